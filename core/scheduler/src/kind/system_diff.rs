@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, Job, Name, NodeId, TaskGroup, Timestamp};
+use model::{Alloc, ClientStatus, DesiredStatus, EphemeralDisk, Job, Name, NodeId, TaskGroup, Timestamp};
 use state::State;
 
 use crate::feasible::{GroupFilter, in_scope};
@@ -54,8 +54,12 @@ impl SystemScope<'_> {
         let mut taken: BTreeSet<Slot> = BTreeSet::new();
         let mut staying: BTreeSet<Slot> = BTreeSet::new();
         let mut ended: BTreeMap<Slot, Arc<Alloc>> = BTreeMap::new();
+        let mut disks: BTreeMap<Slot, Arc<Alloc>> = BTreeMap::new();
         for alloc in allocs {
             let slot = (alloc.node, alloc.group.clone(), alloc.index);
+            if self.is_sticky(&alloc.group) {
+                remember(&mut disks, slot.clone(), Arc::clone(&alloc));
+            }
             // What a drain ended is not repeated.
             let for_good = alloc.transition().migrate_disable_placement == Some(true);
             if alloc.is_terminal() {
@@ -84,7 +88,21 @@ impl SystemScope<'_> {
                 self.fill(&mut diff, *node, group, &taken, &ended);
             }
         }
+
+        // A sticky disk stays on its node through a drain or a stop of the job.
+        for (slot, previous) in &mut diff.missing {
+            if let Some(holder) = disks.remove(slot) {
+                *previous = Some(holder);
+            }
+        }
         diff
+    }
+
+    fn is_sticky(&self, group: &str) -> bool {
+        self.job
+            .group(group)
+            .and_then(|group| group.ephemeral_disk.as_ref())
+            .is_some_and(EphemeralDisk::is_sticky)
     }
 
     /// Names of a group that are missing on a node. What a sysbatch job ran to its end is not missing.

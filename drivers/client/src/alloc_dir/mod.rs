@@ -20,10 +20,10 @@ mod unpack;
 
 pub use browse::FileEntry;
 pub(crate) use browse::{list, open, stat};
-pub(crate) use create::{CreateError, create_alloc, create_task, open_inside, write_payload};
+pub(crate) use create::{Barrier, CreateError, create_alloc, create_task, open_inside, write_payload};
 pub(crate) use inside::{Outside, inside};
 pub(crate) use layout::AllocPaths;
 pub(crate) use pack::pack;
 pub(crate) use remove::{remove_alloc, remove_secrets};
-pub(crate) use sticky::{has_disk, mark_occupied, mark_vacant, take_data};
+pub(crate) use sticky::{has_disk, mark_occupied, mark_vacant, take_data, tasks_with_data};
 pub(crate) use unpack::unpack;

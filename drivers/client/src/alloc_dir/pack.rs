@@ -6,6 +6,9 @@
 //!
 //! Files, directories and links with their owners; devices, pipes and sockets stay behind. Limits: 64 levels of
 //! directories, a million names in one.
+//!
+//! Older clients refuse tar's own entries for hard links and sparse files. Such files are therefore sent in full, after a PAX
+//! header that those clients ignore.
 
 use std::ffi::OsStr;
 use std::io::{self, Read, Write};
@@ -21,6 +24,10 @@ use super::sticky::has_disk;
 
 /// Name of the last entry.
 pub(super) const COMPLETE: &str = "complete";
+/// PAX key whose value is the same for all hard links to one file.
+pub(super) const INODE: &str = "NOMADCTL.inode";
+/// PAX key of a file with holes.
+pub(super) const SPARSE: &str = "NOMADCTL.sparse";
 /// Levels of directories.
 pub(super) const MAX_DEPTH: usize = 64;
 /// Names in one directory.
@@ -62,7 +69,12 @@ fn add_dir(archive: &mut Builder<impl Write>, dir: &Root, path: &Path, depth: us
     }
     let own = rustix::fs::fstat(dir)?;
     archive.append_data(&mut header(&own, EntryType::Directory, 0), path, io::empty())?;
-    for name in dir.entries(MAX_NAMES)? {
+
+    let names = dir.entries(MAX_NAMES + 1)?;
+    if names.len() > MAX_NAMES {
+        return Err(io::Error::other(format!("{} has too many entries", path.display())));
+    }
+    for name in names {
         let found = statat(dir, &name, AtFlags::SYMLINK_NOFOLLOW)?;
         let inner = path.join(&name);
         match FileType::from_raw_mode(found.st_mode) {
@@ -90,16 +102,28 @@ fn add_file(
 ) -> io::Result<()> {
     let size = u64::try_from(found.st_size).unwrap_or(0);
     let file = dir.open_file(Path::new(name), Links::Refused)?;
+
+    let inode = format!("{}:{}", found.st_dev, found.st_ino);
+    let is_sparse = u64::try_from(found.st_blocks).unwrap_or(0).saturating_mul(512) < size;
+    let linked = (found.st_nlink > 1).then_some((INODE, inode.as_bytes()));
+    archive
+        .append_pax_extensions(linked.into_iter().chain(is_sparse.then_some((SPARSE, b"1".as_slice()))))?;
+
     // Exactly as long as its header says, whatever happens to the file meanwhile.
     let exact = file.take(size).chain(io::repeat(0)).take(size);
     archive.append_data(&mut header(found, EntryType::Regular, size), path, exact)
+}
+
+/// Returns the bits of a mode that move. Setgid is harmless on a directory, where it only chooses the group of new files.
+pub(super) fn kept_mode_bits(kind: EntryType) -> u32 {
+    if kind.is_dir() { 0o3777 } else { 0o1777 }
 }
 
 fn header(found: &Stat, kind: EntryType, size: u64) -> Header {
     let mut header = Header::new_gnu();
     header.set_entry_type(kind);
     header.set_size(size);
-    header.set_mode(found.st_mode & 0o1777);
+    header.set_mode(found.st_mode & kept_mode_bits(kind));
     header.set_uid(u64::from(found.st_uid));
     header.set_gid(u64::from(found.st_gid));
     header.set_mtime(u64::try_from(found.st_mtime).unwrap_or(0));

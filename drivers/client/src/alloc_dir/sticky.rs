@@ -15,6 +15,8 @@ use super::create::create_root;
 use super::layout::{AllocPaths, SHARED, check_task_name};
 
 const VACANT: &str = ".vacant";
+/// Entries of an allocation's directory that are searched for data.
+const MAX_TASKS: usize = 1_024;
 
 /// Whether an allocation's directory holds its disk.
 pub(crate) fn has_disk(paths: &AllocPaths) -> bool {
@@ -46,6 +48,16 @@ pub(crate) fn take_data(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> i
         take(&old, &new, task, "local")?;
     }
     Ok(())
+}
+
+/// Returns the tasks of an allocation that have something in their `local`, as far as that can be read.
+pub(crate) fn tasks_with_data(paths: &AllocPaths) -> Vec<Name> {
+    let Ok(root) = Root::open(&paths.root) else { return Vec::new() };
+    let has_data = |task: &String| {
+        let local = root.open_dir(&Path::new(task).join("local"), Links::Refused);
+        task != SHARED && local.and_then(|local| local.entries(1)).is_ok_and(|names| !names.is_empty())
+    };
+    root.names(MAX_TASKS).unwrap_or_default().into_iter().filter(has_data).map(Name::from).collect()
 }
 
 /// Moves a directory to the place of an empty one. Where something is already, that was taken before: by an agent that was

@@ -4,25 +4,32 @@
 //! nothing but files, directories and links is made, none of which changes who runs it. Limits: the bytes that the caller
 //! allows, ten million entries, 64 levels of directories.
 
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read};
-use std::os::fd::AsFd;
-use std::path::{Component, Path};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Component, Path, PathBuf};
+use std::time::{Duration, UNIX_EPOCH};
 
-use rustix::fs::{AtFlags, Gid, Mode, Uid, chownat, fchmod, fchown, symlinkat};
+use rustix::fs::{AtFlags, Gid, Mode, Uid, chownat, fchmod, fchown, linkat, symlinkat};
 use sandbox::beneath::{Links, Root};
 use tar::{Archive, Entry, EntryType};
 
-use super::pack::{COMPLETE, MAX_DEPTH};
+use super::pack::{COMPLETE, INODE, MAX_DEPTH, SPARSE, kept_mode_bits};
 
 const MAX_ENTRIES: usize = 10_000_000;
 /// The maximum number of bytes after the last entry: a tar archive ends in two empty blocks.
 const MAX_TRAILER: u64 = 10_240;
+/// Memory for the paths of files with hard links; further links become copies.
+const MAX_LINK_BYTES: usize = 64 << 20;
+/// The smallest hole in a sparse file.
+const BLOCK: u64 = 4 << 10;
 
 /// Unpacks an archive of [`pack`](super::pack()) into a directory that exists.
 pub(crate) fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result<()> {
-    let root = Root::open(into)?;
-    let mut left = max_bytes;
+    let mut tree =
+        Tree { root: Root::open(into)?, bytes_left: max_bytes, linked: BTreeMap::new(), link_bytes: 0 };
     let mut archive = Archive::new(from);
     for entry in archive.entries()?.take(MAX_ENTRIES) {
         let mut entry = entry?;
@@ -38,39 +45,112 @@ pub(crate) fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result
         if !plain || path.components().count() > MAX_DEPTH + 4 {
             return Err(refused(&path, "its path leads somewhere else"));
         }
-        left = left
-            .checked_sub(entry.size())
-            .ok_or_else(|| refused(&path, "there is not enough disk space for it"))?;
-        add(&root, &path, &mut entry)?;
+        tree.add(&path, &mut entry)?;
     }
     Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the data ends too early"))
 }
 
-fn add(root: &Root, path: &Path, entry: &mut Entry<'_, impl Read>) -> io::Result<()> {
-    let header = entry.header();
-    let (mode, owner) = (Mode::from_raw_mode(header.mode()? & 0o1777), owner(header)?);
-    match header.entry_type() {
-        EntryType::Directory => {
-            let dir = root.create_dir(path, 0o700)?;
-            fchown(&dir, owner.0, owner.1)?;
-            fchmod(&dir, mode)?;
+/// The directory that is being filled.
+struct Tree {
+    root: Root,
+    bytes_left: u64,
+    /// The first path of each file with hard links, by the sender's inode.
+    linked: BTreeMap<Vec<u8>, PathBuf>,
+    link_bytes: usize,
+}
+
+impl Tree {
+    fn add(&mut self, path: &Path, entry: &mut Entry<'_, impl Read>) -> io::Result<()> {
+        let header = entry.header();
+        let kind = header.entry_type();
+        let (mode, (uid, gid)) = (Mode::from_raw_mode(header.mode()? & kept_mode_bits(kind)), owner(header)?);
+        match kind {
+            EntryType::Directory => {
+                let dir = self.root.create_dir(path, 0o700)?;
+                fchown(&dir, uid, gid)?;
+                // Only root could fill a read-only directory.
+                fchmod(&dir, if uid.is_some() { mode } else { mode | Mode::RWXU })?;
+            }
+            EntryType::Regular => {
+                if !self.link(path, entry)? {
+                    let file = self.write(path, entry)?;
+                    fchown(&file, uid, gid)?;
+                    fchmod(&file, mode)?;
+                }
+            }
+            EntryType::Symlink => {
+                let target = entry.link_name()?.ok_or_else(|| refused(path, "it leads nowhere"))?;
+                let (parent, name) = self.open_parent(path)?;
+                symlinkat(&*target, &parent, name)?;
+                chownat(&parent, name, uid, gid, AtFlags::SYMLINK_NOFOLLOW)?;
+            }
+            _ => return Err(refused(path, "it is neither a file nor a directory nor a link")),
         }
-        EntryType::Regular => {
-            let mut file: File = root.create_file(path, 0o600)?;
-            io::copy(entry, &mut file)?;
-            fchown(&file, owner.0, owner.1)?;
-            fchmod(&file, mode)?;
-        }
-        EntryType::Symlink => {
-            let target = entry.link_name()?.ok_or_else(|| refused(path, "it leads nowhere"))?;
-            let parent = root.open_dir(path.parent().unwrap_or(Path::new(".")), Links::Refused)?;
-            let name = path.file_name().unwrap_or_default();
-            symlinkat(&*target, parent.as_fd(), name)?;
-            chownat(parent.as_fd(), name, owner.0, owner.1, AtFlags::SYMLINK_NOFOLLOW)?;
-        }
-        _ => return Err(refused(path, "it is neither a file nor a directory nor a link")),
+        Ok(())
     }
-    Ok(())
+
+    /// Makes a hard link if the file has arrived before under another name, and returns whether it did.
+    fn link(&mut self, path: &Path, entry: &mut Entry<'_, impl Read>) -> io::Result<bool> {
+        let Some(inode) = pax_value(entry, INODE)? else { return Ok(false) };
+        if let Some(first) = self.linked.get(&inode) {
+            let (first_parent, first_name) = self.open_parent(first)?;
+            let (parent, name) = self.open_parent(path)?;
+            // A file system that refuses the link gets a copy.
+            return Ok(linkat(&first_parent, first_name, &parent, name, AtFlags::empty()).is_ok());
+        }
+
+        if self.link_bytes < MAX_LINK_BYTES {
+            self.link_bytes += size_of::<(Vec<u8>, PathBuf)>() + inode.len() + path.as_os_str().len();
+            self.linked.insert(inode, path.to_owned());
+        }
+        Ok(false)
+    }
+
+    fn write(&mut self, path: &Path, entry: &mut Entry<'_, impl Read>) -> io::Result<File> {
+        let mut file = self.root.create_file(path, 0o600)?;
+        if pax_value(entry, SPARSE)?.is_some() {
+            self.write_sparse(path, entry, &file)?;
+        } else {
+            self.reserve(path, entry.size())?;
+            io::copy(entry, &mut file)?;
+        }
+
+        if let Some(modified) = UNIX_EPOCH.checked_add(Duration::from_secs(entry.header().mtime()?)) {
+            file.set_modified(modified)?;
+        }
+        Ok(file)
+    }
+
+    /// Leaves a hole for every block of zeros.
+    fn write_sparse(&mut self, path: &Path, content: &mut impl Read, file: &File) -> io::Result<()> {
+        let (mut block, mut offset) = (Vec::new(), 0);
+        while content.by_ref().take(BLOCK).read_to_end(&mut block)? > 0 {
+            if block.iter().any(|byte| *byte != 0) {
+                self.reserve(path, BLOCK)?;
+                file.write_all_at(&block, offset)?;
+            }
+            offset += block.len() as u64;
+            block.clear();
+        }
+        file.set_len(offset)
+    }
+
+    fn reserve(&mut self, path: &Path, bytes: u64) -> io::Result<()> {
+        let left = self.bytes_left.checked_sub(bytes);
+        self.bytes_left = left.ok_or_else(|| refused(path, "there is not enough disk space for it"))?;
+        Ok(())
+    }
+
+    fn open_parent<'a>(&self, path: &'a Path) -> io::Result<(Root, &'a OsStr)> {
+        let parent = self.root.open_dir(path.parent().unwrap_or(Path::new(".")), Links::Refused)?;
+        Ok((parent, path.file_name().unwrap_or_default()))
+    }
+}
+
+fn pax_value(entry: &mut Entry<'_, impl Read>, key: &str) -> io::Result<Option<Vec<u8>>> {
+    let Some(extensions) = entry.pax_extensions()? else { return Ok(None) };
+    let found = extensions.flatten().find(|extension| extension.key_bytes() == key.as_bytes());
+    Ok(found.map(|extension| extension.value_bytes().to_vec()))
 }
 
 /// Returns whose it was. An agent that is not root owns everything itself, and changes no owner.
@@ -140,6 +220,39 @@ mod tests {
             assert!(error.contains(what), "{error}");
         }
         remove_alloc(&paths).expect("removed");
+    }
+
+    #[test]
+    fn hard_links_holes_times_and_setgid_directories_survive() {
+        const SIZE: u64 = 1 << 20;
+        let dir = tempfile::tempdir().expect("directory");
+        let [old, new] = [1, 2].map(|id| AllocPaths::new(dir.path(), model::AllocId(id)));
+        let (data, long) = (old.root.join("alloc/data"), "n".repeat(200));
+        create_alloc(&old).expect("alloc");
+        fs::set_permissions(&data, fs::Permissions::from_mode(0o2775)).expect("mode");
+        let file = File::create(data.join("sparse")).expect("file");
+        file.write_all_at(b"middle", SIZE / 2).expect("written");
+        file.set_len(SIZE).expect("length");
+        file.set_modified(UNIX_EPOCH + Duration::from_secs(1_000)).expect("time");
+        fs::hard_link(data.join("sparse"), data.join(&long)).expect("link");
+
+        let mut archive = Vec::new();
+        pack(&old, &[], &mut archive).expect("packed");
+        fs::create_dir(&new.root).expect("directory");
+        unpack(&*archive, &new.root, BLOCK).expect("holes and links take no room");
+
+        let moved = new.root.join("alloc/data");
+        let file = fs::metadata(moved.join("sparse")).expect("file");
+        assert_eq!((file.nlink(), file.mtime()), (2, 1_000));
+        assert!(file.blocks() * 512 < SIZE / 2);
+        assert_eq!(fs::read(moved.join(&long)).expect("link"), fs::read(data.join(&long)).expect("original"));
+        assert_eq!(fs::metadata(moved).expect("data").mode() & 0o7777, 0o2775);
+
+        // An older client sees two whole files.
+        let mut archive = Archive::new(&*archive);
+        let entries = archive.entries().expect("entries").flatten();
+        let seen: Vec<_> = entries.map(|entry| (entry.header().entry_type(), entry.size())).collect();
+        assert_eq!(seen[1..3], [(EntryType::Regular, SIZE); 2]);
     }
 
     #[test]
