@@ -125,6 +125,11 @@ impl Budget {
         Ok(DepthGuard { depth: &self.depth, levels })
     }
 
+    /// Fails if steps, bytes or work are used up.
+    pub(crate) fn check(&self) -> Result<(), LimitError> {
+        self.steps(0).and(self.bytes(0)).and(self.work(0))
+    }
+
     /// Counts one evaluated expression.
     pub(crate) fn step(&self) -> Result<(), LimitError> {
         self.steps(1)

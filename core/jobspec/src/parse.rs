@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use hcl2::diagnostic::{Diagnostic, Diagnostics, Report, Severity, Stage};
-use hcl2::evaluate::{Environment, Evaluator, Scope};
+use hcl2::evaluate::{Dialect, Environment, Evaluator, Scope};
 use hcl2::functions::FileAccess;
 use hcl2::limits::{Budget, Limits};
 use hcl2::source::{Format, Source, SourceMap, without_mark};
@@ -109,6 +109,7 @@ impl Parse<'_> {
         sources: SourceMap,
     ) -> Result<Parsed, Diagnostics> {
         let mut environment = Environment {
+            dialect: Dialect::JobFile,
             variables: BTreeMap::new(),
             locals: RefCell::default(),
             broken: RefCell::default(),

@@ -5,7 +5,7 @@
 use text::nearest_name;
 
 use crate::diagnostic::{Diagnostic, Failed};
-use crate::evaluate::{Evaluator, Scope};
+use crate::evaluate::{Dialect, Evaluator, Scope};
 use crate::span::Span;
 use crate::syntax::{Expr, Step, StepKind};
 use crate::values::{Kind, MappingKind, SequenceKind, Value, convert};
@@ -56,7 +56,11 @@ impl Evaluator<'_> {
                 if let Some(value) = entries.get(name) {
                     return Ok(value.clone());
                 }
-                let nearest = nearest_name(name, entries.keys().map(AsRef::as_ref));
+                let nearest = match self.environment.dialect {
+                    Dialect::JobFile => nearest_name(name, entries.keys().map(AsRef::as_ref)),
+                    // The search is not counted by the budget, and nobody would see its result.
+                    Dialect::DriverConfig => None,
+                };
                 let finding = match kind {
                     MappingKind::Object => {
                         let detail = format!("This object does not have an attribute named \"{name}\".");

@@ -7,9 +7,10 @@ use std::rc::Rc;
 use text::nearest_name;
 
 use crate::diagnostic::{Diagnostic, Failed};
-use crate::evaluate::{Evaluator, Scope};
+use crate::evaluate::{Dialect, Evaluator, Scope};
 use crate::functions::{
-    Function, FunctionContext, FunctionError, ParameterType, find_function, function_names,
+    Function, FunctionContext, FunctionError, ParameterType, find_config_function, find_function,
+    function_names,
 };
 use crate::span::Span;
 use crate::syntax::{Expr, ExprKind};
@@ -36,13 +37,14 @@ impl Evaluator<'_> {
     ) -> Result<Value, Failed> {
         let head = Span { end: name_span.end + 1, ..name_span };
         let call = Call { name, head, name_span, args };
-        match name.as_ref() {
+        let function = match name.as_ref() {
+            _ if self.environment.dialect == Dialect::DriverConfig => find_config_function(name),
             "can" => return self.can(&call, scope),
             "try" => return self.try_each(&call, scope),
             "convert" => return self.convert_call(&call, scope),
-            _ => {}
-        }
-        let Some(function) = find_function(name) else {
+            _ => find_function(name),
+        };
+        let Some(function) = function else {
             let nearest = nearest_name(name, function_names());
             let mut detail = format!("There is no function named \"{name}\".");
             if let Some(nearest) = nearest {

@@ -16,8 +16,19 @@ use crate::span::Span;
 use crate::syntax::{Expr, ExprKind, ObjectItem, StepKind};
 use crate::values::{Kind, Value, convert, unify};
 
+/// The place where an expression is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dialect {
+    /// A job file: it has all functions, and unknown names are left for the client.
+    JobFile,
+    /// A string in a driver's `config`: it has few functions, and unknown names are errors.
+    DriverConfig,
+}
+
 /// The variables and functions available to expressions.
 pub struct Environment<'a> {
+    /// Decides which names and functions exist.
+    pub dialect: Dialect,
     /// The values of `var.…` by name.
     pub variables: BTreeMap<Rc<str>, Value>,
     /// The values of `local.…` by name.
@@ -153,6 +164,13 @@ impl Evaluator<'_> {
     ) -> Result<Value, Failed> {
         if let Some(value) = scope.get(root) {
             return self.walk(value.clone(), steps, scope);
+        }
+        if self.environment.dialect == Dialect::DriverConfig {
+            return Err(self.fail(
+                root_span,
+                "Unknown variable",
+                format!("There is no variable named \"{root}\"."),
+            ));
         }
         let locals = self.environment.locals.borrow();
         let values = match root.as_ref() {

@@ -11,6 +11,6 @@ mod operator;
 mod scope;
 mod template;
 
-pub use expression::{Environment, Evaluator};
+pub use expression::{Dialect, Environment, Evaluator};
 pub use iterate::entries_of;
 pub use scope::Scope;

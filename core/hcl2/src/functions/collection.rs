@@ -8,6 +8,17 @@ use crate::values::{Kind, Number, SequenceKind, Value, convert, unify};
 
 const MOST_RANGE: usize = 1_024;
 
+pub(super) fn hasindex(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
+    match args {
+        [Value::Sequence(_, items), Value::Number(index)] => {
+            Ok(Value::Bool(index.to_usize().is_some_and(|index| index < items.len())))
+        }
+        [Value::Mapping(_, entries), Value::String(key)] => Ok(Value::Bool(entries.contains_key(key))),
+        [Value::Sequence(..) | Value::Mapping(..), _] => Ok(Value::Bool(false)),
+        _ => Err(FunctionError::Argument(0, "a list, map or tuple is required".to_owned())),
+    }
+}
+
 pub(super) fn length(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
     let count = match args.first() {
         Some(Value::Sequence(_, items)) => items.len(),

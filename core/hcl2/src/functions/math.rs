@@ -25,6 +25,10 @@ pub(super) fn floor(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
     result(number(args, 0).floor())
 }
 
+pub(super) fn int(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
+    result(Number::from_big_int(number(args, 0).truncated()))
+}
+
 pub(super) fn log(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
     result(Number::from_f64(number(args, 0).to_f64().ln() / number(args, 1).to_f64().ln()))
 }

@@ -34,4 +34,4 @@ pub use json::value_to_json;
 pub(crate) use context::FunctionContext;
 pub(crate) use regex::LastPattern;
 pub(crate) use signature::{Function, FunctionError, ParameterType};
-pub(crate) use table::{find_function, function_names};
+pub(crate) use table::{find_config_function, find_function, function_names};

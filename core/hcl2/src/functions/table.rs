@@ -136,6 +136,35 @@ pub(crate) fn find_function(name: &str) -> Option<&'static Function> {
     FUNCTIONS.binary_search_by(|function| function.name.cmp(name)).ok().map(|at| &FUNCTIONS[at])
 }
 
+/// Returns the function of that name for a driver's `config`, which has two that job files lack.
+pub(crate) fn find_config_function(name: &str) -> Option<&'static Function> {
+    const SHARED: [&str; 13] = [
+        "abs",
+        "coalesce",
+        "concat",
+        "jsondecode",
+        "jsonencode",
+        "length",
+        "lower",
+        "max",
+        "min",
+        "reverse",
+        "strlen",
+        "substr",
+        "upper",
+    ];
+    functions! {
+        "hasindex"(any("collection"), any("key")) => collection::hasindex;
+        "int"(number("num")) => math::int;
+    }
+
+    if SHARED.contains(&name) {
+        find_function(name)
+    } else {
+        FUNCTIONS.iter().find(|function| function.name == name)
+    }
+}
+
 /// Returns the names of all functions.
 pub(crate) fn function_names() -> impl Iterator<Item = &'static str> {
     FUNCTIONS.iter().map(|function| function.name).chain(SPECIAL)

@@ -20,5 +20,5 @@ pub use json_blocks::json_blocks;
 pub use read::read_body;
 pub use tree::{Attribute, Block, Body, Expr, ExprKind, ForExpr, Label, ObjectItem, Part, Step, Syntax};
 
-pub(crate) use read::{check_syntax, read_expression, read_quoted_expression};
+pub(crate) use read::{check_syntax, read_expression, read_quoted_expression, read_template};
 pub(crate) use tree::{BinaryOperator, StepKind, UnaryOperator};

@@ -3,13 +3,14 @@
 //! Limits: a text that does not parse yields no tree, but one finding for each of its top-level
 //! items that is broken.
 
-use hcl_edit::parser::{parse_body, parse_expr};
+use hcl_edit::parser::{parse_body, parse_expr, parse_template};
 
 use super::explain::explain;
 use super::heredoc::settle_heredocs;
 use super::json::read_json;
 use super::json_blocks::json_body;
 use super::lower::{Lowering, Places};
+use super::lower_template::{Quoting, lower_template};
 use super::split::{crowded_object, split_items};
 use super::tree::{Body, Expr, Syntax};
 use crate::diagnostic::{Diagnostic, Failed, Report};
@@ -99,6 +100,13 @@ pub(crate) fn read_quoted_expression(text: &str, span: Span, report: &Report) ->
             Err(report.fail(Diagnostic::error(span, "Invalid expression", detail)))
         }
     }
+}
+
+/// Reads a template that belongs to no file; `None` if it does not parse.
+pub(crate) fn read_template(text: &str, report: &Report) -> Option<Expr> {
+    let span = Span::new(FileId(0), 0..0);
+    let lowering = Lowering { file: span.file, text, places: Places::Fixed(span), report };
+    Some(lower_template(&lowering, parse_template(text).ok()?, span, Quoting::Quoted))
 }
 
 fn checked_text<'a>(

@@ -46,6 +46,7 @@ fn check(
     let report = evaluator.report;
     only_itself(name, &validation.condition, evaluator)?;
     let own = Environment {
+        dialect: evaluator.environment.dialect,
         variables: std::iter::once((name.clone(), assignment.value.clone())).collect(),
         locals: RefCell::default(),
         broken: RefCell::default(),

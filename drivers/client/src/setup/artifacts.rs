@@ -37,13 +37,10 @@ pub(super) async fn fetch(
         };
         let destination =
             inside(paths, task, &scope.text(&wanted.destination)).map_err(|error| failed(&error, false))?;
-        let texts = |map: &model::document::GoMap| {
-            map.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect()
-        };
         let artifact = Artifact {
             source: scope.text(&wanted.source),
-            options: texts(&wanted.options),
-            headers: texts(&wanted.headers),
+            options: scope.block(wanted.options.iter()),
+            headers: scope.block(wanted.headers.iter()),
             mode: match wanted.mode.as_str() {
                 "file" => Mode::File,
                 "dir" => Mode::Dir,

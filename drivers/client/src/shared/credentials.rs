@@ -39,6 +39,8 @@ struct OfTask {
     secrets: Arc<BTreeMap<String, String>>,
     /// The variables of its `env` templates that its configuration uses.
     interpolated: BTreeMap<String, String>,
+    /// Its environment at its last start, without tokens and secrets.
+    service_environment: Option<BTreeMap<String, String>>,
     /// Serves the API to the task.
     serving: Option<Background>,
     access: Option<Arc<Access>>,
@@ -74,6 +76,16 @@ impl TaskCredentials {
     /// Remembers the rendered variables that went into a task's configuration.
     pub(crate) fn put_interpolated(&self, task: &str, variables: BTreeMap<String, String>) {
         self.0.lock().entry(Name::from(task)).or_default().interpolated = variables;
+    }
+
+    /// Remembers the variables that the services of a task can refer to.
+    pub(crate) fn put_service_environment(&self, task: &str, env: BTreeMap<String, String>) {
+        self.0.lock().entry(Name::from(task)).or_default().service_environment = Some(env);
+    }
+
+    /// Returns the variables that the services of a task can refer to, once it has started.
+    pub(crate) fn service_environment(&self, task: &str) -> Option<BTreeMap<String, String>> {
+        self.0.lock().get(task)?.service_environment.clone()
     }
 
     /// Remembers that a task runs with what it was given.

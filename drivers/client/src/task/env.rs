@@ -88,7 +88,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     env.extend(devices.clone());
     let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
     let scope = Scope { node: inputs.node, region: inputs.region, env: &env, secrets: &secrets };
-    let own: Env = inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
+    let own = scope.block(inputs.task.env.iter());
     env.extend(own);
     // A job does not choose devices that others hold.
     env.extend(devices);
@@ -110,22 +110,28 @@ fn inherit(host: &Env, denied: &[String], isolation: FsIsolation) -> Env {
     env
 }
 
-/// Returns what the services of a group, or of one of its tasks, are interpolated with.
+/// Returns what the services of a group, or of one of its tasks, are interpolated with. Limits, directories and
+/// rendered variables are only there once the task has started.
 pub(crate) fn service_environment(
     alloc: &AllocContext,
     group: &TaskGroup,
     task: Option<&Task>,
     node: &Node,
     region: &str,
+    network: Option<&NetworkStatus>,
 ) -> Env {
+    if let Some(env) = task.and_then(|task| alloc.credentials.service_environment(&task.name)) {
+        return env;
+    }
+
     let mut env = Env::new();
     let none = Task::default();
     let task = task.unwrap_or(&none);
     who(alloc, task, node, region, &mut env);
-    add_ports(alloc, group, task, None, &mut env);
+    add_ports(alloc, group, task, network, &mut env);
     metadata(alloc, group, task, (node, region), &mut env);
     let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
-    let own: Env = task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
+    let own = scope.block(task.env.iter());
     env.extend(own);
     env
 }
@@ -237,12 +243,14 @@ fn add_port(port: &AssignedPort, env: &mut Env) {
 
 /// Adds the variables for a port's address within the allocation's own network.
 fn add_inner_address(port: &AssignedPort, network: &NetworkStatus, env: &mut Env) {
-    let label = clean(&port.label);
     let inner = if port.to > 0 { port.to } else { port.value };
-    let mut put = |family: &str, value: String| env.insert(format!("NOMAD_ALLOC_{family}_{label}"), value);
-    put("INTERFACE", network.interface.to_string());
-    put("IP", network.address.to_string());
-    put("ADDR", address(&network.address, inner));
+    for label in [clean(&port.label), port.label.to_string()] {
+        let mut put =
+            |family: &str, value: String| env.insert(format!("NOMAD_ALLOC_{family}_{label}"), value);
+        put("INTERFACE", network.interface.to_string());
+        put("IP", network.address.to_string());
+        put("ADDR", address(&network.address, inner));
+    }
 }
 
 fn address(ip: &str, port: u16) -> String {
@@ -261,10 +269,9 @@ fn metadata(alloc: &AllocContext, group: &TaskGroup, task: &Task, place: (&Node,
         merged.extend(meta.iter().map(|(key, value)| (key.as_str(), value.as_str())));
     }
     let scope = Scope { node: place.0, region: place.1, env, secrets: &NO_SECRETS };
-    let values: Vec<(&str, String)> =
-        merged.into_iter().map(|(key, value)| (key, scope.text(value))).collect();
+    let values = scope.block(merged);
     for (key, value) in values {
-        for name in [key.to_owned(), clean(key), clean(&key.to_uppercase())] {
+        for name in [key.clone(), clean(&key), clean(&key.to_uppercase())] {
             env.insert(format!("NOMAD_META_{name}"), value.clone());
         }
     }

@@ -2,12 +2,14 @@
 //!
 //! References are names of environment variables, `env["NAME"]`, `node.*`, `attr.*`, `meta.*` and `secret.*`. An unknown one is
 //! left as it is. A name may have letters that its variable cannot have: `${NOMAD_PORT_a-b}` is `NOMAD_PORT_a_b`. What
-//! is put in is not looked at again, so that the work is bounded by the text.
+//! is put in is not looked at again. A driver's `config` has expressions as well: see `driver_config.rs`.
 
 use std::collections::BTreeMap;
 
 use model::Node;
-use serde_json::Value;
+
+/// Bytes that references may add to one text or block; further ones are left as they are.
+const MAX_INSERTED: usize = 4 << 20;
 
 /// The empty set of secrets, for what is shown to everybody, such as services.
 pub(crate) static NO_SECRETS: BTreeMap<String, String> = BTreeMap::new();
@@ -27,14 +29,30 @@ pub(crate) struct Scope<'a> {
 impl Scope<'_> {
     /// Replaces every reference in `text`.
     pub(crate) fn text(&self, text: &str) -> String {
+        let mut allowance = MAX_INSERTED;
+        self.replace(text, &mut allowance)
+    }
+
+    /// Replaces every reference in the keys and values of a block.
+    pub(crate) fn block(
+        &self,
+        entries: impl IntoIterator<Item = (impl AsRef<str>, impl AsRef<str>)>,
+    ) -> BTreeMap<String, String> {
+        let mut allowance = MAX_INSERTED;
+        let mut replace = |text: &str| self.replace(text, &mut allowance);
+        entries.into_iter().map(|(key, value)| (replace(key.as_ref()), replace(value.as_ref()))).collect()
+    }
+
+    fn replace(&self, text: &str, allowance: &mut usize) -> String {
         let mut out = String::with_capacity(text.len());
         let mut rest = text;
-        while let Some(start) = rest.find("${") {
+        while let Some(start) = rest.find("${").filter(|_| *allowance > 0) {
             out.push_str(&rest[..start]);
             let inner = &rest[start + 2..];
             let found = inner.find('}').and_then(|end| Some((self.lookup(inner[..end].trim())?, end)));
             match found {
                 Some((value, end)) => {
+                    *allowance = allowance.saturating_sub(value.len());
                     out.push_str(&value);
                     rest = &inner[end + 1..];
                 }
@@ -48,19 +66,7 @@ impl Scope<'_> {
         out
     }
 
-    /// Replaces every reference in the strings of `value`; keys stay as they are.
-    pub(crate) fn value(&self, value: &Value) -> Value {
-        match value {
-            Value::String(text) => Value::String(self.text(text)),
-            Value::Array(items) => items.iter().map(|item| self.value(item)).collect(),
-            Value::Object(entries) => {
-                entries.iter().map(|(key, entry)| (key.clone(), self.value(entry))).collect()
-            }
-            Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
-        }
-    }
-
-    fn lookup(&self, reference: &str) -> Option<String> {
+    pub(super) fn lookup(&self, reference: &str) -> Option<String> {
         let quoted = reference.strip_prefix("env[").and_then(|rest| rest.strip_suffix(']'));
         if let Some(name) = quoted.and_then(|name| name.trim().strip_prefix('"')?.strip_suffix('"')) {
             return self.env.get(name).cloned();
@@ -120,7 +126,6 @@ pub(super) fn clean(key: &str) -> String {
 #[cfg(test)]
 mod tests {
     use model::{Name, NodeId, SecretId};
-    use serde_json::json;
 
     use super::*;
 
@@ -154,7 +159,15 @@ mod tests {
             [&all["attr.cpu.arch"], &all["meta.rack"], &all["node.class"], &all["A"]],
             ["amd64", "r1", "big", "${B}"]
         );
-        let value = json!({ "args": ["${A}", 1], "${A}": { "x": "${node.class}" } });
-        assert_eq!(scope.value(&value), json!({ "args": ["${B}", 1], "${A}": { "x": "big" } }));
+    }
+
+    #[test]
+    fn a_block_cannot_grow_without_bound() {
+        let node = Node::new(NodeId(1), SecretId(2), "n1");
+        let env = BTreeMap::from([("A".to_owned(), "x".repeat(MAX_INSERTED))]);
+        let scope = Scope { node: &node, region: "global", env: &env, secrets: &NO_SECRETS };
+
+        let block = scope.block([("first", "${A}"), ("second", "${A}")]);
+        assert_eq!((block["first"].len(), block["second"].as_str()), (MAX_INSERTED, "${A}"));
     }
 }

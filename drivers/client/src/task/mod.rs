@@ -1,5 +1,6 @@
 //! One task of an allocation, from its block to what a driver starts.
 
+mod driver_config;
 mod env;
 pub(crate) mod env_file;
 pub(crate) mod file;
@@ -19,7 +20,7 @@ pub(crate) use interpolate::{NO_SECRETS, Scope};
 pub(crate) use long_metadata::note_of_long_metadata;
 pub(crate) use look_up::ask;
 pub(crate) use ports::{known_ports, own_ports};
-pub(crate) use resolve::{ResolveError, Scene, resolve};
+pub(crate) use resolve::{ResolveError, Scene, record_service_environment, resolve};
 pub(crate) use signal::send_signal;
 pub(crate) use template_error::TemplateError;
 pub(crate) use unsupported::{unsupported_in_group, unsupported_in_task};

@@ -10,6 +10,7 @@ use driver::{
 };
 use model::{AssignedPort, Nanos, Node, Task, VolumeMount};
 
+use super::driver_config::{EvaluateError, evaluate};
 use super::env::{Inputs, environment};
 use super::env_file::env_of_templates;
 use super::interpolate::Scope;
@@ -17,6 +18,7 @@ use super::long_metadata::take_long;
 use super::ports::{known_ports, publish_own_ports};
 use super::{AllocContext, TemplateError};
 use crate::shared::Shared;
+use crate::shared::credentials::TaskCredentials;
 use crate::shared::csi_mounts::Mounts;
 use crate::state_db::Network;
 use crate::{Config, csi};
@@ -44,6 +46,9 @@ pub(crate) enum ResolveError {
     /// The `config` block is no block.
     #[error("the config of the task is not a block")]
     Config,
+    /// The expressions in the `config` block.
+    #[error("cannot evaluate the config of the task: {0}")]
+    Evaluate(EvaluateError),
     /// A rendered environment.
     #[error("cannot read an environment that a template rendered")]
     Environment(#[source] Box<TemplateError>),
@@ -130,6 +135,32 @@ fn rendered_environment(
     rendered.map_err(|error| ResolveError::Environment(Box::new(error)))
 }
 
+/// Records the environment of a task that starts or was taken over, for the services and script checks that refer to it.
+pub(crate) fn record_service_environment(shared: &Shared, alloc: &AllocContext, name: &str) {
+    let (Some(group), Some(task)) = (alloc.task_group(), alloc.task(name)) else { return };
+    let mut group_checks = group.services.iter().flat_map(|service| &service.checks);
+    if task.services.is_empty() && !group_checks.any(|check| check.check_type == "script") {
+        return;
+    }
+
+    let (config, node, network) = (&shared.config, shared.node.current(), shared.networks.of(alloc.id));
+    let driver = alloc.driver(&shared.drivers, name);
+    let isolation = driver.map_or(FsIsolation::None, |driver| driver.capabilities().fs_isolation);
+    // Registrations are public, so they get neither tokens nor the values of `secret` blocks.
+    let public = AllocContext { credentials: TaskCredentials::default(), ..alloc.clone() };
+    let Ok(mut env) = job_environment(config, &node, &public, name, isolation, network.as_ref()) else {
+        return;
+    };
+
+    match rendered_environment(config, &node, alloc, task, network.as_ref()) {
+        Ok(rendered) => env.extend(rendered),
+        Err(error) => {
+            tracing::warn!(alloc = %alloc.id, task = name, %error, "services lack rendered variables")
+        }
+    }
+    alloc.credentials.put_service_environment(name, env);
+}
+
 /// Returns the variables whose values a driver may quote in an error, since they are in the task's configuration.
 fn interpolated(mut variables: BTreeMap<String, String>, task: &TaskConfig) -> BTreeMap<String, String> {
     let mut texts: Vec<&str> = task.config.values().flat_map(integrations::strings).collect();
@@ -163,9 +194,10 @@ pub(crate) fn resolve(
         None => driver::ConfigMap::new(),
         Some(any) => {
             let entries = any.entries().ok_or(ResolveError::Config)?;
-            entries.iter().map(|(key, value)| (key.clone(), scope.value(value))).collect()
+            entries.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
         }
     };
+    evaluate(&mut block, &scope).map_err(ResolveError::Evaluate)?;
     publish_own_ports(&alloc.assigned, task, &mut block);
     // A simulated node claims drivers that it does not have: their tasks run for ever.
     let block = if task.driver == driver.name() { block } else { for_ever() };
@@ -191,7 +223,7 @@ pub(crate) fn resolve(
         cgroup_parent: config.cgroup_parent.clone(),
         mounts,
         devices: block_devices(&shared.csi_mounts, alloc, task),
-        network: network.map(Network::of_tasks),
+        network: network.map(|network| network.of_tasks(group)),
     };
     if !rendered.is_empty() {
         alloc.credentials.put_interpolated(name, interpolated(rendered, &resolved));
@@ -291,6 +323,7 @@ fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
         cpu_mhz: own.map_or_else(|| positive(asked.cpu), |own| u64::from(own.cpu_shares)),
         cores: own.map(|own| list(&own.cores)),
         core_mhz: core_mhz(node),
+        has_devices: !asked.devices.is_empty(),
         memory_mb: positive(asked.memory_mb),
         memory_max_mb: match asked.memory_max_mb {
             _ if !alloc.assigned.memory_max => None,
