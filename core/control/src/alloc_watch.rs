@@ -169,6 +169,32 @@ fn waits(state: &State, alloc: &Alloc) -> bool {
         })
 }
 
+/// Returns the evicted allocations that still occupy the room of `alloc`. Those that it replaces or evicts may have been waiting for
+/// victims of their own.
+fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
+    fn evicted_by(alloc: &Alloc) -> impl Iterator<Item = AllocId> {
+        alloc.rare.iter().flat_map(|rare| rare.preempted.iter().copied())
+    }
+
+    if alloc.client != ClientStatus::Pending {
+        return Vec::new();
+    }
+
+    let inherited = state.lineage(alloc.previous).flat_map(|previous| evicted_by(previous));
+    let mut queue: Vec<AllocId> = evicted_by(alloc).chain(inherited).collect();
+    let (mut seen, mut victims) = (BTreeSet::new(), Vec::new());
+    while let Some(id) = queue.pop() {
+        if let Some(victim) = state.alloc(id)
+            && victim.node == alloc.node
+            && seen.insert(id)
+        {
+            queue.extend(evicted_by(victim));
+            victims.extend((!has_ended(victim)).then_some(id));
+        }
+    }
+    victims
+}
+
 /// The job versions of a push, each once.
 #[derive(Default)]
 struct JobTable {
@@ -212,6 +238,7 @@ fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) ->
         assigned: alloc.assigned.clone(),
         previous: alloc.previous,
         earlier: state.lineage(alloc.previous).skip(1).map(|earlier| earlier.id).collect(),
+        victims: victims(state, alloc),
         deployment: (!alloc.deployment.is_none()).then(|| alloc.is_canary()),
         no_shutdown_delay: alloc.transition().no_shutdown_delay.unwrap_or(false),
         alloc_modify_index: alloc.alloc_modify_index,
@@ -378,5 +405,23 @@ mod tests {
         }
         assert_eq!(dirty.take(), Dirty::Anything);
         assert_eq!(dirty, Dirty::Only(BTreeSet::new()));
+    }
+
+    #[test]
+    fn a_replacement_inherits_the_victims_that_still_run() {
+        let (job, node) = (Arc::new(job("web")), node(1));
+        let with_status = |number, client| Alloc { client, ..alloc(&job, number, &node) };
+        let (running, mut ended) =
+            (with_status(1, ClientStatus::Running), with_status(2, ClientStatus::Complete));
+        ended.rare_mut().preempted = vec![running.id];
+        let mut first = with_status(3, ClientStatus::Pending);
+        first.rare_mut().preempted = vec![ended.id];
+        let second = Alloc { previous: first.id, ..with_status(4, ClientStatus::Pending) };
+
+        let expected = [running.id];
+        let state =
+            Builder::new().node(node.clone()).alloc(running).alloc(ended).alloc(first.clone()).build();
+        assert_eq!(victims(&state, &first), expected);
+        assert_eq!(victims(&state, &second), expected);
     }
 }

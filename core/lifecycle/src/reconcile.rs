@@ -65,7 +65,7 @@ pub fn reconcile<'a, T>(
         let absent = here.iter().filter(|(id, one)| !present.contains(id) && !local(one).foreign);
         steps.extend(absent.map(|(id, _)| Step::Forget(*id)));
     }
-    let (known, new): (Vec<&Assignment>, Vec<&Assignment>) =
+    let (known, mut new): (Vec<&Assignment>, Vec<&Assignment>) =
         push.allocs.iter().partition(|assignment| here.contains_key(&assignment.id));
     // What stops goes first: others may replace it.
     for assignment in known {
@@ -82,6 +82,8 @@ pub fn reconcile<'a, T>(
         |id: &&AllocId| here.get(*id).map(&local).is_some_and(|local| !local.is_over && local.stop.is_none());
     steps
         .extend(push.ended.iter().filter(revived).map(|id| Step::Stop { id: *id, no_shutdown_delay: false }));
+    // A client that has lost its state may find these still running, and others have to wait for them.
+    new.sort_by_key(|assignment| !assignment.desired.is_terminal());
     for assignment in new {
         steps.push(Step::Add(assignment));
         steps.extend(stop(assignment, None));

@@ -233,6 +233,9 @@ pub struct Assignment {
     /// If that one never started, the allocations before it, newest first: one of them may still have the ephemeral disk.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier: Vec<AllocId>,
+    /// Allocations that were evicted to make room for it and still run: it starts once they have ended.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub victims: Vec<AllocId>,
     /// `None` outside of a deployment; within one, whether it is a canary.
     pub deployment: Option<bool>,
     /// Stops without waiting for the shutdown delay.

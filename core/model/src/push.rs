@@ -76,6 +76,7 @@ mod tests {
             assigned: Assigned::default(),
             previous: AllocId::NONE,
             earlier: Vec::new(),
+            victims: Vec::new(),
             deployment: None,
             no_shutdown_delay: false,
             alloc_modify_index: 1,

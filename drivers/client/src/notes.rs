@@ -56,7 +56,8 @@ pub(crate) fn hook_failure(message: String) -> TaskEventKind {
     TaskEventKind::Hook { kind: Name::from("Task hook failed"), message, details }
 }
 
-fn hook_event(kind: &str, message: String) -> TaskEventKind {
+/// An event of the type `kind`.
+pub(crate) fn hook_event(kind: &str, message: String) -> TaskEventKind {
     let details = std::collections::BTreeMap::new();
     TaskEventKind::Hook { kind: Name::from(kind), message: Name::from(message), details }
 }

@@ -27,6 +27,7 @@ fn assigned(one: u64, changed: u64, desired: DesiredStatus) -> Assignment {
         assigned: Assigned::default(),
         previous: AllocId::NONE,
         earlier: Vec::new(),
+        victims: Vec::new(),
         deployment: None,
         no_shutdown_delay: false,
         alloc_modify_index: changed,

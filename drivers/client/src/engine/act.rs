@@ -179,14 +179,14 @@ impl Engine {
         }
     }
 
-    /// Prepares an allocation, once the one that it replaces has ended, here or on another node. One that was given up while
+    /// Prepares an allocation, once those that it replaces or evicts have ended, here or on another node. One that was given up while
     /// this client was away is replaced by name only.
     fn prepare_in_turn(&mut self, id: AllocId) {
         self.may_be_stopping = self.may_be_stopping && self.runners.values().any(Runner::is_stopping);
         let Some(heir) = self.runners.get(&id) else { return };
         let goes_first = |(other, runner): &(&AllocId, &Runner)| {
             let stops = runner.is_stopping() && **other != id;
-            stops && (heir.replaces(**other) || runner.context.is_same_instance(&heir.context))
+            stops && (heir.displaces(**other) || runner.context.is_same_instance(&heir.context))
         };
         let before = if self.may_be_stopping { self.runners.iter().find(goes_first) } else { None };
         let before = before.map(|(other, _)| *other);

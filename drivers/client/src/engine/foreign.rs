@@ -83,6 +83,7 @@ impl Engine {
                 assigned: assigned.clone(),
                 previous: runner.previous,
                 earlier: Vec::new(),
+                victims: Vec::new(),
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: runner.modify_index,

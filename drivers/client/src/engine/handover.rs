@@ -5,14 +5,20 @@
 
 use std::io;
 
-use model::{AllocId, Name};
+use model::{AllocId, Name, TaskEventKind};
 use text::with_causes;
 use tokio::sync::oneshot;
 
-use crate::alloc_dir::{AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data};
+use super::runner::Runner;
+use crate::alloc_dir::{
+    AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data, tasks_with_data,
+};
 use crate::migrate::{self, MoveError};
-use crate::notes::Notes;
+use crate::notes::{Notes, hook_event};
 use crate::shared::Shared;
+
+/// The type of the task events.
+const EVENT: &str = "Ephemeral Disk";
 
 /// Where a predecessor is, as far as this client knows.
 #[derive(Clone, Copy)]
@@ -93,7 +99,7 @@ impl Handover {
     async fn take(&self, shared: &Shared, source: AllocPaths) -> Result<(), HandoverError> {
         let paths = self.paths.clone();
         let tasks: Vec<Name> = self.tasks.iter().map(|notes| Name::from(notes.task())).collect();
-        on_disk(shared, move || {
+        let left_behind = on_disk(shared, move || {
             if !has_disk(&source) {
                 return Err(HandoverError::NoDisk);
             }
@@ -101,9 +107,18 @@ impl Handover {
             mark_occupied(&paths)?;
             // The data is safe either way: later allocations look at the heir first.
             let _ = mark_vacant(&source);
-            Ok(())
+            Ok(tasks_with_data(&source).into_iter().filter(|task| !tasks.contains(task)).collect::<Vec<_>>())
         })
-        .await
+        .await?;
+
+        if !left_behind.is_empty() {
+            let names = left_behind.join(", ");
+            self.note(format!(
+                "Starting without the local data of tasks that the group no longer has: {names}"
+            ))
+            .await;
+        }
+        Ok(())
     }
 
     async fn fetch(
@@ -134,16 +149,43 @@ impl Handover {
             predecessor.short(),
             with_causes(error)
         );
-        tracing::warn!(alloc = %self.heir, "{message}");
-        for notes in &self.tasks {
-            notes.hook("Ephemeral Disk", message.clone()).await;
-        }
+        self.note(message).await;
 
         let paths = self.paths.clone();
         if let Err(error) = on_disk(shared, move || mark_occupied(&paths)).await {
             tracing::warn!(alloc = %self.heir, %error, "the disk will not pass to this allocation's replacement");
         }
     }
+
+    async fn note(&self, message: String) {
+        tracing::warn!(alloc = %self.heir, "{message}");
+        for notes in &self.tasks {
+            notes.hook(EVENT, message.clone()).await;
+        }
+    }
+}
+
+/// Returns the event for a sticky allocation that has no predecessor although its job has run before.
+pub(super) fn fresh_disk_event<'a>(
+    runner: &Runner,
+    mut on_node: impl Iterator<Item = &'a Runner>,
+) -> Option<TaskEventKind> {
+    let context = &runner.context;
+    let disk = context.task_group()?.ephemeral_disk.as_ref()?;
+    if !disk.is_sticky() || !runner.previous.is_none() || runner.stop_told.is_some() {
+        return None;
+    }
+
+    let is_earlier_instance =
+        |other: &Runner| other.context.id != context.id && other.context.is_same_instance(context);
+    let reason = if runner.canary {
+        "a canary does not take over the data of the allocation that it runs beside"
+    } else if context.job.version > 0 || on_node.any(is_earlier_instance) {
+        "this allocation replaces no other, as after a stop of the job or with a higher count"
+    } else {
+        return None;
+    };
+    Some(hook_event(EVENT, format!("Starting with an empty disk: {reason}")))
 }
 
 async fn on_disk<T: Send + 'static, E: From<io::Error> + Send + 'static>(

@@ -16,7 +16,7 @@ use crate::alloc_dir::{create_alloc, remove_secrets};
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::shared::Shared;
-use crate::task::{AllocContext, resolve, unsupported_in_group};
+use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
 use crate::{csi, devices, network, permissions, services, setup};
 
 /// The time that a driver gets to repeat how a task ended.
@@ -109,6 +109,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     if let Err(error) = permissions::admit(shared, context, &*driver, &config, notes).await {
         return failed(format!("cannot let the task's user into its directories: {error}"), true);
     }
+    record_service_environment(shared, context, task);
     let id = config.id.clone();
     if shared.db.has_handle(context.id, task) {
         // The run before this one ended on a full disk.

@@ -11,12 +11,13 @@ use lifecycle::reconcile::{Step, reconcile};
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, AllocUpdate, Job, Name, Nanos, Node, TaskEventKind};
 
+use super::handover::fresh_disk_event;
 use super::restore::recover_task;
 use super::run::Engine;
 use super::runner::Runner;
 use crate::services::{self, CheckSpec, OfConsul, Offered, ServiceContext};
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::task::{AllocContext, record_service_environment};
 use crate::{clock, network};
 
 impl Engine {
@@ -146,6 +147,19 @@ impl Engine {
         }
     }
 
+    /// Works the services of an allocation out again, now that a task has its environment and its address.
+    pub(super) fn complete_offers(&mut self, id: AllocId, started: &Name) {
+        let Some(context) = self.runners.get(&id).map(|runner| Arc::clone(&runner.context)) else { return };
+        let of_group = context.task_group().is_some_and(|group| !group.services.is_empty());
+        if of_group || context.task(started).is_some_and(|task| !task.services.is_empty()) {
+            self.renew_offers(id);
+        }
+
+        if services_await_start(&context, started) && !context.credentials.has_run(started) {
+            self.note_services(id, |_, task| task == started);
+        }
+    }
+
     fn stop(&mut self, id: AllocId, no_shutdown_delay: bool) {
         if let Some(runner) = self.runners.get_mut(&id) {
             runner.stop_told = Some(no_shutdown_delay);
@@ -160,21 +174,22 @@ impl Engine {
         self.shared.db.put_alloc(assignment, &job);
         self.shared.db.put_cluster(Some(id), &self.cluster);
         let context = context(&self.shared, assignment, &job);
-        let prepared = prepare(&self.shared, context, assignment, job);
-        let context = &prepared.context;
         // Executors of an agent whose state is lost: their tasks go on.
         let mut found = BTreeMap::new();
         for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
             if let Some(handle) = self.shared.drivers.find(&task.driver, &context.task_id(&task.name)) {
                 found.insert(Name::from(task.name.as_str()), recover_task(&self.shared, &handle).await);
                 self.shared.db.put_handle(id, &task.name, &handle);
+                record_service_environment(&self.shared, &context, &task.name);
             }
         }
+        let prepared = prepare(&self.shared, context, assignment, job);
         let now = clock::now();
         if found.is_empty() {
             let (machine, actions) = AllocMachine::new(now, prepared.rules.clone());
             self.insert(assignment, prepared, machine);
             self.act(id, actions);
+            self.note_fresh_disk(id);
         } else {
             let recovered: Vec<Name> = super::restore::recovered(&found);
             let rules = prepared.rules.clone();
@@ -187,7 +202,7 @@ impl Engine {
             }
             self.act(id, actions);
         }
-        self.note_services(id);
+        self.note_services(id, |context, task| !services_await_start(context, task));
     }
 
     /// Takes an allocation on.
@@ -209,6 +224,7 @@ impl Engine {
             in_deployment: assignment.deployment.is_some(),
             previous: assignment.previous,
             earlier: assignment.earlier.clone(),
+            victims: assignment.victims.clone(),
             moving: None,
             ended_at: None,
             modify_index: assignment.alloc_modify_index,
@@ -221,13 +237,26 @@ impl Engine {
     }
 
     /// Says of services that are registered here although the job means Consul, or that cannot be registered at all.
-    fn note_services(&mut self, id: AllocId) {
+    fn note_services(&mut self, id: AllocId, is_due: impl Fn(&AllocContext, &Name) -> bool) {
         let Some(runner) = self.runners.get(&id) else { return };
         let node = self.shared.node.current();
-        let notes = services::notes(&place(&self.shared, &runner.context, &node, runner.canary));
+        let mut notes = services::notes(&place(&self.shared, &runner.context, &node, runner.canary));
+        notes.retain(|task, _| is_due(&runner.context, task));
         for (task, note) in notes {
             let event = lifecycle::task::Event::Note(TaskEventKind::Setup { message: Name::from(note) });
             self.tell(id, Event::Task { task, event });
+        }
+    }
+
+    /// Tells the tasks of a new allocation why their sticky disk is empty, if it has no predecessor.
+    fn note_fresh_disk(&mut self, id: AllocId) {
+        let Some(runner) = self.runners.get(&id) else { return };
+        let Some(kind) = fresh_disk_event(runner, self.runners.values()) else { return };
+
+        let context = Arc::clone(&runner.context);
+        for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
+            let event = lifecycle::task::Event::Note(kind.clone());
+            self.tell(id, Event::Task { task: Name::from(task.name.as_str()), event });
         }
     }
 
@@ -276,6 +305,13 @@ pub(super) fn prepare(
         max_kill_timeout: Nanos::from(shared.config.max_kill_timeout),
     };
     Prepared { context, rules, specs, of_consul }
+}
+
+/// Whether the services of a task may refer to variables that its templates have yet to render.
+fn services_await_start(context: &AllocContext, task: &str) -> bool {
+    context
+        .task(task)
+        .is_some_and(|task| !task.services.is_empty() && task.templates.iter().any(|template| template.env))
 }
 
 fn is_canary(assignment: &Assignment) -> bool {

@@ -16,6 +16,7 @@ use super::push::{context, prepare};
 use super::run::Engine;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
+use crate::task::record_service_environment;
 use crate::{clock, network};
 
 /// An allocation that was recorded, and what the drivers found of its tasks.
@@ -150,6 +151,9 @@ impl Engine {
             context.credentials.put_identities(&task, held);
         }
         let running = recovered(&found);
+        for task in &running {
+            record_service_environment(&self.shared, &context, task);
+        }
         let prepared = prepare(&self.shared, context, &assignment, Arc::clone(&job));
         // A soft reboot, or the restart of a container that holds the agent, keeps the boot id.
         let rebooted =

@@ -99,9 +99,7 @@ impl Engine {
             }
             Message::Task { id, task, event } => {
                 if event == lifecycle::task::Event::Started {
-                    if self.shared.allocs.get(id).is_some_and(|view| !view.addresses.is_empty()) {
-                        self.renew_offers(id);
-                    }
+                    self.complete_offers(id, &task);
                     self.log(id, &task, "started");
                     self.watch(id, &task, true);
                 }

@@ -46,6 +46,8 @@ pub(super) struct Runner {
     pub(super) previous: AllocId,
     /// The allocations before that one, if it never started.
     pub(super) earlier: Vec<AllocId>,
+    /// The allocations that were evicted to make room for it.
+    pub(super) victims: Vec<AllocId>,
     /// Dropped to give up fetching their data from another node.
     pub(super) moving: Option<oneshot::Sender<()>>,
     /// The time at which it ended, while its directory still exists.
@@ -99,8 +101,9 @@ impl Runner {
         std::iter::once(self.previous).chain(self.earlier.iter().copied())
     }
 
-    pub(super) fn replaces(&self, other: AllocId) -> bool {
-        self.predecessors().any(|id| id == other)
+    /// Whether it takes the place or the room of another allocation, and so must wait for its end.
+    pub(super) fn displaces(&self, other: AllocId) -> bool {
+        self.predecessors().any(|id| id == other) || self.victims.contains(&other)
     }
 
     /// Whether it is to start with a predecessor's disk. Once a task has run, it has data of its own.

@@ -346,6 +346,7 @@ mod tests {
             assigned: model::Assigned::default(),
             previous: AllocId::NONE,
             earlier: Vec::new(),
+            victims: Vec::new(),
             deployment: None,
             no_shutdown_delay: false,
             alloc_modify_index: 3,

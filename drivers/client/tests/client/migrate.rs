@@ -10,6 +10,7 @@ use crate::fixture::{Host, block_on, eventually, id, shell};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("data_follows_to_another_node_once_the_old_allocation_has_ended", follows),
     ("an_allocation_that_waits_for_data_can_be_stopped", stopped),
+    ("every_start_without_earlier_data_has_an_event", explained),
 ];
 
 /// A job that writes down how often its data was used.
@@ -55,5 +56,31 @@ fn stopped() {
         eventually(|| new.servers.asked_for_data() > 0, || "nobody asked".to_owned()).await;
         new.servers.stop(second);
         new.reach(second, ClientStatus::Complete).await;
+    });
+}
+
+fn explained() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client().await;
+        let [first, renamed, rerun, canary] = [id(), id(), id(), id()];
+        let events = async |alloc| host.reach(alloc, ClientStatus::Running).await;
+
+        host.servers.assign(&job(), &[first]);
+        assert!(!events(first).await.contains("Ephemeral Disk"));
+        std::fs::write(host.path(first, "web/local/state"), "").expect("file");
+
+        let mut other_task = Job::clone(&job());
+        other_task.task_groups[0].tasks[0].name = "api".to_owned();
+        host.servers.stop(first);
+        host.servers.assign_after(&Arc::new(other_task), renamed, first);
+        assert!(events(renamed).await.contains("tasks that the group no longer has: web"));
+
+        host.servers.stop(renamed);
+        host.servers.assign(&job(), &[rerun]);
+        assert!(events(rerun).await.contains("empty disk: this allocation replaces no other"));
+
+        host.servers.assign_changed(&job(), canary, |assignment| assignment.deployment = Some(true));
+        assert!(events(canary).await.contains("empty disk: a canary"));
     });
 }

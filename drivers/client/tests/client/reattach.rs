@@ -4,12 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{Client, ControlError, ShutdownMode};
-use model::{AllocId, ClientStatus, Job, Nanos};
+use client::{AllocWait, Client, ControlError, ShutdownMode};
+use model::{AllocId, ClientStatus, DesiredStatus, Job, Nanos, Service, Template};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell};
 use crate::servers::Servers;
+use crate::services::{port, service};
+use crate::templates::template;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_detached_agent_comes_back_to_the_same_process", detached),
@@ -24,6 +26,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_ended_does_not_run_again", not_again),
     ("a_cut_link_ends_what_was_given_up_and_nothing_else", link_cut),
     ("what_does_not_run_any_more_waits_for_the_servers", confirmed_first),
+    ("a_preempting_allocation_waits_for_its_victim_across_a_restart", preempting),
+    ("services_keep_rendered_variables_across_a_restart", rendered_service),
 ];
 
 const DETACH: ShutdownMode = ShutdownMode::Detach { back_in: Duration::from_secs(60) };
@@ -327,5 +331,64 @@ fn confirmed_first() {
         };
         eventually(|| starts(wanted) == 2, || format!("{} starts", starts(wanted))).await;
         assert_eq!(starts(replaced), 1);
+    });
+}
+
+fn preempting() {
+    block_on(async {
+        let host = Host::new();
+        let (victim, preemptor) = (id(), id());
+        let mut slow = Job { id: "slow".to_owned(), ..Job::clone(&long_job("raw_exec")) };
+        slow.task_groups[0].tasks[0].kill_signal = "SIGCONT".to_owned();
+        slow.task_groups[0].tasks[0].kill_timeout = Nanos::from_mins(10);
+        let config = client::Config { max_kill_timeout: Duration::from_mins(10), ..host.config() };
+        let await_blocked = async |client: &Client| {
+            let is_blocked =
+                || client.allocations().iter().any(|alloc| alloc.wait == Some(AllocWait::Blocked));
+            eventually(is_blocked, || "nothing waits".to_owned()).await;
+        };
+
+        let client = host.client_with(config.clone()).await;
+        host.servers.assign(&Arc::new(slow), &[victim]);
+        let pid = host.pid(victim).await;
+        host.servers.change(victim, |assignment, _| assignment.desired = DesiredStatus::Evict);
+        host.servers
+            .assign_changed(&long_job("raw_exec"), preemptor, |assignment| assignment.victims = vec![victim]);
+        await_blocked(&client).await;
+
+        client.shutdown(DETACH).await;
+        let client = host.client_with(config).await;
+        await_blocked(&client).await;
+
+        std::fs::write(host.path(victim, "web/local/end"), "").expect("file");
+        host.pid(preemptor).await;
+        assert!(!alive(pid));
+    });
+}
+
+fn rendered_service() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let mut job = Job::clone(&long_job("raw_exec"));
+        let task = &mut job.task_groups[0].tasks[0];
+        task.templates = vec![Template { env: true, ..template("NAME=shop", "local/env", "noop") }];
+        task.services =
+            vec![Service { tags: vec!["${NOMAD_MEMORY_LIMIT}".to_owned()], ..service("${NAME}") }];
+        let registered = || -> Vec<String> {
+            let services = host.servers.update_of(alloc).into_iter().flat_map(|update| update.services);
+            services.map(|service| format!("{} {}", service.name, service.tags.join(","))).collect()
+        };
+
+        let client = host.client().await;
+        host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
+        eventually(|| registered() == ["shop 32"], || format!("{:?}", registered())).await;
+        assert!(!host.events(alloc).contains("is not registered"));
+
+        client.shutdown(DETACH).await;
+        let _client = host.client().await;
+        host.servers.change(alloc, |_, job| {
+            Arc::make_mut(job).task_groups[0].tasks[0].services[0].tags.push("${NAME}".to_owned())
+        });
+        eventually(|| registered() == ["shop 32,shop"], || format!("{:?}", registered())).await;
     });
 }

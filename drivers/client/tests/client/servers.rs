@@ -108,6 +108,7 @@ impl Servers {
                 assigned: assigned.clone(),
                 previous,
                 earlier: Vec::new(),
+                victims: Vec::new(),
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: state.index,
@@ -123,6 +124,12 @@ impl Servers {
     pub(crate) fn assign_after(&self, job: &Arc<Job>, id: AllocId, previous: AllocId) {
         self.assign_quietly(job, &[id], &Assigned::default(), previous);
         self.0.lock().push(&[id], &[], false);
+    }
+
+    /// Assigns an allocation that differs from the usual one.
+    pub(crate) fn assign_changed(&self, job: &Arc<Job>, id: AllocId, change: impl FnOnce(&mut Assignment)) {
+        self.assign_quietly(job, &[id], &Assigned::default(), AllocId::NONE);
+        self.change(id, |assignment, _| change(assignment));
     }
 
     /// Changes an assignment and pushes it.
@@ -333,7 +340,11 @@ impl ServerLink for Servers {
             let wait = changed.wait_for(|found| found.index > asked.newer_than || asked.newer_than == 0);
             let found = wait.await.expect("servers").clone();
             let answer = |question: &Question| found.answer(question);
-            Ok(Findings { index: found.index, answers: asked.questions.iter().map(answer).collect() })
+            Ok(Findings {
+                index: found.index,
+                answers: asked.questions.iter().map(answer).collect(),
+                revisions: Vec::new(),
+            })
         })
     }
 
