@@ -37,8 +37,21 @@ pub struct CheckRestartRules {
     pub limit: u32,
     /// Failures so soon after the start of the tasks do not count.
     pub grace: Nanos,
+    /// Whether a warning is no reason for a restart.
+    pub ignore_warnings: bool,
     /// The tasks.
     pub tasks: Vec<Name>,
+}
+
+/// One result of a check.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CheckOutcome {
+    /// It passed, or warned where `on_update` ignores warnings.
+    Passed,
+    /// It warned.
+    Warned,
+    /// It failed.
+    Failed,
 }
 
 /// The results of a check so far.
@@ -60,10 +73,15 @@ impl CheckTrack {
         now: Timestamp,
         started: Timestamp,
         rules: Option<&CheckRestartRules>,
-        passing: bool,
+        outcome: CheckOutcome,
     ) -> bool {
-        self.passing = passing;
-        let Some(rules) = rules.filter(|_| !passing) else {
+        self.passing = outcome == CheckOutcome::Passed;
+        let is_failure = |rules: &&CheckRestartRules| match outcome {
+            CheckOutcome::Passed => false,
+            CheckOutcome::Warned => !rules.ignore_warnings,
+            CheckOutcome::Failed => true,
+        };
+        let Some(rules) = rules.filter(is_failure) else {
             self.failures = 0;
             return false;
         };

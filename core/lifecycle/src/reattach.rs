@@ -85,7 +85,9 @@ pub fn reattach(
             if !was_running {
                 machine.record(now, TaskEventKind::Started);
             }
-            (machine, Vec::new())
+            let actions =
+                if awaits_restart(machine.state()) { machine.resume_restart(now) } else { Vec::new() };
+            (machine, actions)
         }
         TaskRecovery::Lost { message, .. } => lost(now, with(RunState::Pending), message),
         TaskRecovery::NoHandle if was_running => {
@@ -93,6 +95,14 @@ pub fn reattach(
         }
         TaskRecovery::NoHandle => (with(RunState::Pending), Vec::new()),
     }
+}
+
+/// Whether a restart was requested after the task's last start.
+fn awaits_restart(state: &TaskState) -> bool {
+    let newest_first = state.events.iter().rev().map(|event| &event.kind);
+    newest_first
+        .take_while(|kind| !matches!(kind, TaskEventKind::Started))
+        .any(|kind| matches!(kind, TaskEventKind::RestartSignal { .. }))
 }
 
 fn lost(now: Timestamp, mut machine: TaskMachine, message: Name) -> (TaskMachine, Vec<Action>) {

@@ -54,6 +54,10 @@ pub struct Reservation {
 }
 
 impl Reservation {
+    pub const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     pub(crate) fn budget(&self) -> &Budget {
         &self.budget
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{AllocUpdate, Job, Name, NetworkStatus, Timestamp};
 
-use crate::offer::Offer;
+use crate::offer::{CheckOutcome, Offer};
 use crate::task;
 
 /// An input to an allocation's machine.
@@ -45,8 +45,8 @@ pub enum Event {
     Checked {
         /// Its id.
         check: Name,
-        /// Whether it passed.
-        passing: bool,
+        /// Its result.
+        outcome: CheckOutcome,
     },
     /// Somebody asks for a restart of one task, or of all that run.
     Restart {

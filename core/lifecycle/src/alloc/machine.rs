@@ -39,6 +39,8 @@ pub struct AllocMachine {
     /// It is stopped because its group has run for as long as it may.
     pub(super) expired: bool,
     pub(super) hold: Hold,
+    /// The group's services are withdrawn for a restart.
+    pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
     disconnected_at: Option<Timestamp>,
     /// The checks that run, and what they found.
@@ -110,6 +112,7 @@ impl AllocMachine {
             stop: None,
             expired: false,
             hold: Hold::NotYet,
+            withdrawn: false,
             forgotten: false,
             disconnected_at: None,
             checks: BTreeMap::new(),
@@ -178,7 +181,7 @@ impl AllocMachine {
             Event::Restart { task, revive, reason } => {
                 self.restart(now, task.as_ref(), revive, &reason, &mut actions);
             }
-            Event::Checked { check, passing } => self.checked(now, &check, passing, &mut actions),
+            Event::Checked { check, outcome } => self.checked(now, &check, outcome, &mut actions),
             Event::Reconnected => {
                 let message = Name::from("Client reconnected");
                 for task in self.tasks.iter_mut().filter(|task| !task.is_dead()) {
@@ -283,6 +286,7 @@ impl AllocMachine {
             self.stage = Stage::Over;
             actions.push(Action::Cleanup);
         }
+        self.withdrawn = self.is_restarting();
         self.run_checks(actions);
         self.decide_health(now);
         self.report(actions);
@@ -449,7 +453,9 @@ fn is_blamed(task: &TaskMachine) -> bool {
 fn is_up(task: &TaskMachine) -> bool {
     let state = task.state();
     match task.rules().phase {
-        Phase::Main | Phase::PrestartSidecar | Phase::PoststartSidecar => state.state == RunState::Running,
+        Phase::Main | Phase::PrestartSidecar | Phase::PoststartSidecar => {
+            state.state == RunState::Running && !task.is_withdrawn()
+        }
         Phase::Prestart => state.successful(),
         Phase::Poststart => state.successful() || state.state == RunState::Running,
         Phase::Poststop => true,

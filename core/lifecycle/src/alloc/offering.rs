@@ -4,8 +4,8 @@ use model::{Name, RunState, ServiceInstance, Timestamp};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
-use crate::offer::{CheckRules, Offer};
-use crate::task;
+use crate::offer::{CheckOutcome, CheckRules, Offer};
+use crate::{Phase, task};
 
 impl AllocMachine {
     /// The services that are offered now.
@@ -18,9 +18,21 @@ impl AllocMachine {
             && self.stop_cause().is_none()
             && self.tasks.iter().any(|task| task.state().state == RunState::Running);
         self.rules.offers.iter().filter(move |offer| match &offer.task {
-            None => group,
+            None => group && !self.withdrawn,
             Some(name) => group && self.task(name).is_some_and(task::TaskMachine::is_serving),
         })
+    }
+
+    /// Whether a restart interrupts the group's services: one of the leader or of all main tasks, until the last old
+    /// process is gone. The restart of a helper, such as a log shipper, does not.
+    pub(super) fn is_restarting(&self) -> bool {
+        let main = || self.tasks.iter().filter(|task| task.rules().phase == Phase::Main);
+        let none_serves = !main().any(task::TaskMachine::is_serving);
+        let is_going_down =
+            |task: &task::TaskMachine| task.is_withdrawn() && task.state().state == RunState::Running;
+
+        main().any(|task| task.is_withdrawn() && (none_serves || task.rules().leader))
+            || (self.withdrawn && self.tasks.iter().any(is_going_down))
     }
 
     /// Has exactly the checks of what is offered run.
@@ -46,7 +58,13 @@ impl AllocMachine {
     }
 
     /// Notes the result of a check, and restarts tasks when it failed too often.
-    pub(super) fn checked(&mut self, now: Timestamp, id: &Name, passing: bool, actions: &mut Vec<Action>) {
+    pub(super) fn checked(
+        &mut self,
+        now: Timestamp,
+        id: &Name,
+        outcome: CheckOutcome,
+        actions: &mut Vec<Action>,
+    ) {
         let all = self.rules.offers.iter().flat_map(|offer| &offer.checks);
         let Some(CheckRules { name, restart, .. }) = all.into_iter().find(|check| check.id == *id).cloned()
         else {
@@ -56,7 +74,7 @@ impl AllocMachine {
         let started = tasks.iter().filter_map(|name| Some(self.task(name)?.state().started_at)).max();
         // A result that comes after the check was ended.
         let Some(track) = self.checks.get_mut(id) else { return };
-        if track.note(now, started.unwrap_or(Timestamp::NEVER), restart.as_ref(), passing) {
+        if track.note(now, started.unwrap_or(Timestamp::NEVER), restart.as_ref(), outcome) {
             let reason = Name::from(format!("healthcheck: check {:?} unhealthy", &*name));
             for task in tasks {
                 self.tell_task(now, &task, task::Event::Unhealthy { reason: reason.clone() }, actions);

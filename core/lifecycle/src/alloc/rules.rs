@@ -40,8 +40,12 @@ impl AllocRules {
 
     pub(super) fn tasks(&self) -> Vec<TaskRules> {
         let Some(group) = self.task_group() else { return Vec::new() };
-        let rules =
-            |task| TaskRules::new(self.id, &self.job, task, group.restart.as_ref(), self.max_kill_timeout);
+        let rules = |task| {
+            let mut rules =
+                TaskRules::new(self.id, &self.job, task, group.restart.as_ref(), self.max_kill_timeout);
+            rules.group_shutdown_delay = group.shutdown_delay.unwrap_or(Nanos::ZERO);
+            rules
+        };
         group.tasks.iter().map(rules).collect()
     }
 

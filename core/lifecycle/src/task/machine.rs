@@ -17,7 +17,7 @@ enum Stage {
     Preparing(Step),
     Starting,
     Running,
-    /// The shutdown delay before the stop.
+    /// The shutdown delay before a stop or a restart.
     Delaying {
         until: Timestamp,
     },
@@ -45,6 +45,8 @@ pub struct TaskMachine {
     unhealthy: bool,
     /// It is stopped because something of it failed: no restart.
     doomed: bool,
+    /// It was taken out of service on purpose, and has not started again.
+    withdrawn: bool,
     /// Its artifacts are there.
     fetched: bool,
 }
@@ -75,6 +77,7 @@ impl TaskMachine {
             restarting: false,
             unhealthy: false,
             doomed: false,
+            withdrawn: false,
             fetched,
         }
     }
@@ -135,6 +138,11 @@ impl TaskMachine {
     #[must_use]
     pub const fn is_serving(&self) -> bool {
         matches!(self.stage, Stage::Running) && !self.stopping
+    }
+
+    /// Whether it is out of service for a restart, or because it is about to be failed.
+    pub(crate) const fn is_withdrawn(&self) -> bool {
+        self.withdrawn && !self.is_dead()
     }
 
     /// Returns the time at which it needs [`Event::Tick`].
@@ -225,6 +233,7 @@ impl TaskMachine {
         self.stage = Stage::Running;
         self.state.state = RunState::Running;
         self.state.started_at = now;
+        self.withdrawn = self.restarting;
         self.record(now, TaskEventKind::Started);
         // A stop or a restart that came while the driver was busy.
         if self.stopping || self.restarting { self.send_stop(now) } else { Vec::new() }
@@ -311,6 +320,7 @@ impl TaskMachine {
                 self.stage = Stage::Delaying { until: now + delay };
                 Vec::new()
             }
+            Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
             Stage::Running | Stage::Delaying { .. } => self.send_stop(now),
             // The result of what goes on is awaited: then it ends.
             Stage::Preparing(_) => vec![Action::Interrupt],
@@ -336,6 +346,27 @@ impl TaskMachine {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
+    /// Takes it out of service, and signals it once the shutdown delays of its group and its own have passed.
+    fn withdraw(&mut self, now: Timestamp) -> Vec<Action> {
+        self.withdrawn = true;
+        let until = now + self.rules.group_shutdown_delay + self.rules.shutdown_delay;
+        if until <= now {
+            return self.send_stop(now);
+        }
+
+        if self.rules.shutdown_delay > Nanos::ZERO {
+            self.record(now, TaskEventKind::WaitingShutdownDelay { delay: until.since(now) });
+        }
+        self.stage = Stage::Delaying { until };
+        Vec::new()
+    }
+
+    /// Continues a restart that an earlier agent did not finish.
+    pub(crate) fn resume_restart(&mut self, now: Timestamp) -> Vec<Action> {
+        self.restarting = true;
+        self.withdraw(now)
+    }
+
     fn send_stop(&mut self, now: Timestamp) -> Vec<Action> {
         let timeout = self.rules.kill_timeout;
         self.stage = Stage::Stopping { destroy_at: now + timeout + STOP_MARGIN };
@@ -355,7 +386,7 @@ impl TaskMachine {
         match self.stage {
             Stage::Running => {
                 self.restarting = true;
-                self.send_stop(now)
+                self.withdraw(now)
             }
             Stage::BackingOff { .. } => {
                 self.stage = Stage::BackingOff { until: now };
@@ -379,7 +410,7 @@ impl TaskMachine {
         }
         self.record(now, TaskEventKind::RestartSignal { reason });
         self.unhealthy = true;
-        self.send_stop(now)
+        self.withdraw(now)
     }
 
     fn fail(&mut self, now: Timestamp, reason: Name) -> Vec<Action> {
@@ -388,7 +419,7 @@ impl TaskMachine {
         }
         self.record_kill(now, reason);
         self.doomed = true;
-        self.send_stop(now)
+        self.withdraw(now)
     }
 
     fn tick(&mut self, now: Timestamp) -> Vec<Action> {

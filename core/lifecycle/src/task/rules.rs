@@ -23,6 +23,8 @@ pub struct TaskRules {
     pub kill_signal: Name,
     /// Wait before the signal.
     pub shutdown_delay: Nanos,
+    /// The group's delay. A restart waits for it here; for a stop, the allocation does.
+    pub(crate) group_shutdown_delay: Nanos,
     /// The steps that run before each start.
     pub(super) steps: Vec<Step>,
     pub(super) restart: Restart,
@@ -56,6 +58,7 @@ impl TaskRules {
             kill_timeout: task.kill_timeout.min(max_kill_timeout),
             kill_signal: Name::from(kill_signal),
             shutdown_delay: task.shutdown_delay,
+            group_shutdown_delay: Nanos::ZERO,
             steps: Step::of(task, job),
             restart,
             runs_to_end: phase.runs_to_end() || (job.kind().is_batch() && !phase.is_sidecar()),

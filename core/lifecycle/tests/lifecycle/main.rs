@@ -7,4 +7,5 @@ mod offers;
 mod reattach;
 mod reconcile;
 mod restart;
+mod restart_delays;
 mod script;

@@ -6,7 +6,7 @@ use model::{Job, Name, Nanos, ServiceInstance};
 
 use crate::script::{check_offers, check_taken_over, task, with_tasks};
 
-fn offer(task: Option<&str>, name: &str, checks: Vec<CheckRules>) -> Offer {
+pub(crate) fn offer(task: Option<&str>, name: &str, checks: Vec<CheckRules>) -> Offer {
     let instance = ServiceInstance {
         id: Name::from(format!("id-{name}")),
         name: Name::from(name),
@@ -17,11 +17,11 @@ fn offer(task: Option<&str>, name: &str, checks: Vec<CheckRules>) -> Offer {
     Offer { task: task.map(Name::from), instance: Some(instance), checks }
 }
 
-fn up(restart: Option<CheckRestartRules>) -> CheckRules {
+pub(crate) fn up(restart: Option<CheckRestartRules>) -> CheckRules {
     CheckRules { id: Name::from("up"), name: Name::from("up"), counts: true, restart }
 }
 
-fn delayed(delay: Nanos) -> Job {
+pub(crate) fn delayed(delay: Nanos) -> Job {
     let mut job = testkit::job("web");
     job.task_groups[0].shutdown_delay = Some(delay);
     job
@@ -272,7 +272,12 @@ fn a_check_that_fails_too_often_restarts_its_task_by_the_policy() {
     let mut job = testkit::job("web");
     job.task_groups[0].restart.as_mut().expect("a policy").attempts = 1;
     let job = with_tasks(job, vec![task("web")]);
-    let restart = CheckRestartRules { limit: 2, grace: Nanos::from_secs(5), tasks: vec![Name::from("web")] };
+    let restart = CheckRestartRules {
+        limit: 2,
+        grace: Nanos::from_secs(5),
+        ignore_warnings: false,
+        tasks: vec![Name::from("web")],
+    };
     check_offers(
         &job,
         vec![offer(Some("web"), "web", vec![up(Some(restart))])],

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use expect_test::Expect;
 use lifecycle::alloc::{Action, AllocMachine, AllocRules, Event};
-use lifecycle::offer::Offer;
+use lifecycle::offer::{CheckOutcome, Offer};
 use lifecycle::reattach::{Recorded, TaskRecovery};
 use lifecycle::task::{self, Exit};
 use model::{AllocUpdate, Job, Lifecycle, Name, Nanos, Task, TaskEventKind, TaskStates, Timestamp};
@@ -258,10 +258,12 @@ fn parse_event(words: &str) -> Event {
         _ => {}
     }
     let (task, words) = words.split_once(' ').expect("a task, then words");
-    if let "passes" | "fails" = words {
-        return Event::Checked { check: Name::from(task), passing: words == "passes" };
-    }
+    let checked = |outcome| Event::Checked { check: Name::from(task), outcome };
     let event = match words {
+        "passes" => return checked(CheckOutcome::Passed),
+        "warns" => return checked(CheckOutcome::Warned),
+        "fails" => return checked(CheckOutcome::Failed),
+        "template changed" => task::Event::Restart { revive: false, reason: Name::from("template") },
         "prepared" => task::Event::Prepared,
         "started" => task::Event::Started,
         "start failed" => {

@@ -41,6 +41,8 @@ pub(crate) struct CheckSpec {
     pub(crate) counts: bool,
     /// Its status in Consul before its first run; empty means failing.
     pub(crate) initial: Name,
+    /// Whether Consul performs the probe, and this client only reads the results.
+    pub(crate) run_by_consul: bool,
     /// The probe to perform.
     pub(crate) kind: CheckKind,
     /// Time between the end of one and the next.
@@ -187,7 +189,9 @@ async fn ask(kind: &CheckKind, address: &str) -> Result<Outcome, ConnectError> {
         }
     };
     let warning = answer.status == StatusCode::TOO_MANY_REQUESTS;
-    let passing = answer.status.is_success() || (warning && *warning_passes);
+    // Such as 304. A redirect that could still be followed is one too many.
+    let is_final_3xx = answer.status.is_redirection() && step.after(&answer).is_none();
+    let passing = answer.status.is_success() || is_final_3xx || (warning && *warning_passes);
     let output = if answer.status.is_success() {
         "nomad: http ok".to_owned()
     } else {
@@ -217,6 +221,7 @@ mod tests {
             group: name(),
             counts: true,
             initial: name(),
+            run_by_consul: false,
             kind,
             interval: Duration::from_secs(1),
             timeout,

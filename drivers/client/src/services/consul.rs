@@ -1,34 +1,32 @@
-//! The Consul agent of this host: it hears of the services whose jobs mean Consul, and how their checks go.
+//! The Consul agent of this host: it hears of the services whose jobs mean Consul, and runs their checks.
 //!
 //! ```text
 //!  reports of allocations ─▶ wanted ── compared with what the agent was told ──▶ register, deregister
-//!  results of checks ─────────▶ status of their checks; Consul takes silence for a failure
 //! ```
 //! Now and then the agent is asked what it has: one that was started anew hears everything again, and what an earlier
 //! client of this node left there goes. What it refuses, such as a name that its token may not write, is tried again
-//! later and later, and holds up nothing else. Limits: the checks are made by this client, not by Consul; one request
-//! at a time.
+//! later and later, and holds up nothing else. Limits: one request at a time, on one connection.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use integrations::{ConsulSettings, RemoteError, consul_attributes};
 use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
-use serde_json::{Value, json};
+use serde_json::Value;
 use text::percent_encode;
 use tokio::sync::mpsc;
 
 use super::CheckSpec;
-use super::consul_format::{NODE, definition, latest, stale_checks, status_for};
+use super::consul_checks::{TICK, publish_results, read_results, tell_results};
+use super::consul_format::{NODE, wanted_check};
+use super::consul_requests::{put, register};
 use crate::message::Message;
 use crate::notes::Notes;
 use crate::shared::Shared;
-use crate::shared::consul::{Consul, ConsulService, OfConsul, Refusal, RegisteredState, WantedCheck};
+use crate::shared::consul::{Consul, ConsulService, OfConsul, Refusal, RegisteredState, Status, WantedCheck};
 
-/// Time between two looks at the results of checks.
-const TICK: Duration = Duration::from_secs(1);
 /// Time between two questions what the agent has.
 const LOOK: Duration = Duration::from_secs(30);
 /// The delay before an agent that does not answer is tried again.
@@ -52,17 +50,9 @@ impl Consul {
         let (own, native): (Vec<_>, Vec<_>) =
             all.into_iter().partition(|one| of_consul.contains_key(&one.id));
         update.services = native;
-        let check = |spec: &CheckSpec| WantedCheck {
-            id: Name::clone(&spec.id),
-            name: Name::clone(&spec.name),
-            counts: spec.counts,
-            initial: Name::clone(&spec.initial),
-            notes: Name::clone(&spec.notes),
-            ttl: (spec.interval + spec.timeout).saturating_mul(3).max(Duration::from_secs(30)),
-        };
         let with_checks = |instance: ServiceInstance| {
             let checks =
-                specs.iter().filter(|spec| spec.instance == instance.id && spec.is_made()).map(check);
+                specs.iter().filter(|spec| spec.instance == instance.id && spec.is_made()).map(wanted_check);
             let rest = of_consul.get(&instance.id).cloned().unwrap_or_default();
             ConsulService { checks: checks.collect(), rest, instance }
         };
@@ -115,6 +105,9 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         silent = synced.is_err();
         let served = if silent { HashSet::new() } else { shared.consul.told.lock().await.served() };
         shared.consul.set_served(served);
+        if silent {
+            publish_results(&shared, HashMap::new());
+        }
 
         let messages = match synced {
             Ok(messages) => messages,
@@ -142,6 +135,7 @@ fn not_registered(alloc: AllocId, service: &ConsulService, reason: &str) -> Task
 /// Tells the agent once what has changed. Returns what it refuses now and did not before.
 pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteError> {
     let Some(settings) = &shared.config.consul else { return Ok(Vec::new()) };
+    let settings = &settings.with_connection(shared.consul.connection.clone());
     let mut told = shared.consul.told.lock().await;
     if told.looked.is_none_or(|at| at.elapsed() >= LOOK) {
         look(shared, settings, &mut told).await?;
@@ -157,10 +151,10 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
     let mut said = Vec::new();
     let tokens = &shared.consul.tokens;
     for (id, (alloc, one)) in &wanted {
-        if told.has(one) || told.must_wait(id, Some(one)) || awaits_result(shared, &told, *alloc, one) {
+        if told.has(one) || told.must_wait(id, Some(one)) {
             continue;
         }
-        let registered = register(shared, settings, *alloc, one).await;
+        let registered = register(shared, settings, *alloc, one, told.services.contains_key(id)).await;
         if let Err(news) = told.taken(id, Some(one), registered)? {
             said.extend(news.map(|reason| not_registered(*alloc, one, &reason)));
             continue;
@@ -169,6 +163,7 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
             told.checks.remove(&check.id);
         }
         told.services.insert(Name::clone(id), Some(one.clone()));
+        told.registered_at.insert(Name::clone(id), Instant::now());
     }
     let is_starting = told.first_look.is_none_or(|at| at.elapsed() < LOOK);
     let over = told.services.iter().filter(|(id, known)| {
@@ -186,9 +181,11 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
             Err(None) => {}
         }
     }
-    let RegisteredState { refused, services, .. } = &mut *told;
+    let RegisteredState { refused, services, registered_at, .. } = &mut *told;
+    registered_at.retain(|id, _| services.contains_key(id));
     refused.retain(|id, _| wanted.contains_key(id) || services.contains_key(id));
     tell_results(shared, settings, &mut told, &wanted).await?;
+    read_results(shared, settings, &mut told).await?;
     for id in tokens.services() {
         if !wanted.contains_key(&id) && !told.services.contains_key(&id) && !runs(shared, &id) {
             tokens.retire_service(&shared.db, &id);
@@ -200,92 +197,18 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
     Ok(said)
 }
 
-/// Whether an update waits for the first result of a new check. In-place updates reach all instances at once, and a
-/// check that starts as critical would take them all out of Consul.
-fn awaits_result(shared: &Shared, told: &RegisteredState, alloc: AllocId, service: &ConsulService) -> bool {
-    let is_update = matches!(told.services.get(&service.instance.id), Some(Some(_)));
-    let results = shared.checks.of(alloc);
-    is_update && service.checks.iter().any(|check| latest(check, &results).is_none())
-}
-
-async fn register(
-    shared: &Shared,
-    settings: &ConsulSettings,
-    alloc: AllocId,
-    service: &ConsulService,
-) -> Result<(), RemoteError> {
-    let id = &service.instance.id;
-    if let Some(identity) = &service.rest.identity
-        && let Err(error) =
-            shared.consul.tokens.login(&*shared.link, &shared.db, settings, alloc, id, identity).await
-    {
-        return Err(isolated(settings, error).await);
-    }
-
-    let body = definition(service, &shared.node.current().id.to_string(), &shared.checks.of(alloc));
-    put(shared, settings, id, "/v1/agent/service/register", &body).await?;
-    remove_stale_checks(shared, settings, service).await
-}
-
-/// Consul keeps the checks that a registration leaves out, and they turn the service critical when their TTL ends. Its
-/// option `replace-existing-checks` would also end an operator's maintenance mode, which is a check too.
-async fn remove_stale_checks(
-    shared: &Shared,
-    settings: &ConsulSettings,
-    service: &ConsulService,
-) -> Result<(), RemoteError> {
-    let id = &service.instance.id;
-    // Unlike the id, the name has no characters that a filter would have to escape.
-    let filter = percent_encode(&format!("ServiceName == \"{}\"", service.instance.name));
-    let session = shared.consul.tokens.session(settings, id);
-    let listed = match session.get(&format!("/v1/agent/checks?filter={filter}")).await {
-        Ok(listed) => listed,
-        Err(error) => return Err(isolated(settings, error).await),
-    };
-
-    for check in stale_checks(service, &listed) {
-        put(shared, settings, id, &format!("/v1/agent/check/deregister/{check}"), &Value::Null).await?;
-    }
-    Ok(())
-}
-
-/// Writes with the token of a service. One that Consul rejects is given up, so that the next attempt logs in again.
-async fn put(
-    shared: &Shared,
-    settings: &ConsulSettings,
-    service: &str,
-    path: &str,
-    body: &Value,
-) -> Result<(), RemoteError> {
-    let Err(error) = shared.consul.tokens.session(settings, service).put(path, body).await else {
-        return Ok(());
-    };
-    if error.status() == Some(StatusCode::FORBIDDEN) {
-        shared.consul.tokens.retire_service(&shared.db, service);
-    }
-    Err(isolated(settings, error).await)
-}
-
-/// Consul answers some bad requests with 500. Unless it is out altogether that is a refusal, and holds up no other service.
-async fn isolated(settings: &ConsulSettings, error: RemoteError) -> RemoteError {
-    match error {
-        RemoteError::Unavailable(message) if settings.outage().await.is_none() => {
-            RemoteError::Refused { status: StatusCode::INTERNAL_SERVER_ERROR, message }
-        }
-        other => other,
-    }
-}
-
 impl RegisteredState {
     /// Whether the agent has accepted exactly this service.
     fn has(&self, service: &ConsulService) -> bool {
         self.services.get(&service.instance.id).and_then(Option::as_ref) == Some(service)
     }
 
-    /// Returns the revisions that the agent has accepted, together with a good result for every check that counts.
+    /// Returns the revisions that the agent has accepted, together with a good result for every script that counts.
     fn served(&self) -> HashSet<Name> {
         let is_good = |check: &WantedCheck| {
-            !check.counts || self.checks.get(&check.id).is_some_and(|(status, _)| *status != "critical")
+            !check.counts
+                || check.probe.is_some()
+                || self.checks.get(&check.id).is_some_and(|(status, _)| *status != Status::Critical)
         };
         let served = self.services.values().flatten().filter(|service| service.checks.iter().all(is_good));
         served.map(|service| Name::clone(&service.rest.revision)).collect()
@@ -332,16 +255,15 @@ async fn look(
     let services = settings.get("/v1/agent/services").await?;
     let ours = |entry: &Value| entry["Meta"][NODE].as_str() == Some(&*node.id.to_string());
     let found = services.as_object().into_iter().flatten().filter(|(_, entry)| ours(entry));
-    let mut found: Vec<Name> = found.map(|(id, _)| Name::from(id.as_str())).collect();
+    let mut found: HashSet<Name> = found.map(|(id, _)| Name::from(id.as_str())).collect();
     // The agent's token need not see services that have their own.
     for id in shared.consul.tokens.services() {
-        if !found.contains(&id) {
-            let path = format!("/v1/agent/service/{}", percent_encode(&id));
-            match shared.consul.tokens.session(settings, &id).get(&path).await {
-                Ok(_) => found.push(id),
-                Err(RemoteError::Refused { .. }) => {}
-                Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => return Err(outage),
-            }
+        let path = format!("/v1/agent/service/{}", percent_encode(&id));
+        match shared.consul.tokens.session(settings, &id).get(&path).await {
+            Ok(_) => _ = found.insert(id),
+            // With a deleted token Consul cannot update its catalog. Registering again gets a new one.
+            Err(RemoteError::Refused { .. }) => _ = told.services.remove(&id),
+            Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => return Err(outage),
         }
     }
     let mut before = std::mem::take(&mut told.services);
@@ -356,7 +278,8 @@ async fn look(
         Err(RemoteError::Refused { .. }) => return Ok(()),
         other => other?,
     };
-    shared.node.set_attributes(consul_attributes(&own));
+    let private_ip = || (shared.config.expand_address)("{{ GetPrivateIP }}").ok();
+    shared.node.set_attributes(consul_attributes(&own, private_ip));
     Ok(())
 }
 
@@ -365,41 +288,4 @@ fn runs(shared: &Shared, service: &str) -> bool {
     let alloc = service.strip_prefix(SERVICE_ID_PREFIX).and_then(|rest| rest.get(..36)?.parse().ok());
     let view = alloc.and_then(|alloc| shared.allocs.get(alloc));
     view.is_some_and(|view| view.tasks.iter().any(|(_, state)| *state == RunState::Running))
-}
-
-/// Passes on what checks have found, before Consul takes the last word for too old.
-async fn tell_results(
-    shared: &Shared,
-    settings: &ConsulSettings,
-    told: &mut RegisteredState,
-    wanted: &BTreeMap<Name, (AllocId, ConsulService)>,
-) -> Result<(), RemoteError> {
-    let registered_checks = || told.services.values().flatten().flat_map(|service| &service.checks);
-    told.checks.retain(|id, _| registered_checks().any(|check| check.id == *id));
-    for (id, (alloc, service)) in wanted {
-        // Consul may still have an earlier revision, without the newest checks.
-        let Some(Some(registered)) = told.services.get(id) else { continue };
-        let checks: Vec<WantedCheck> = registered.checks.clone();
-        let results = if checks.is_empty() { Vec::new() } else { shared.checks.of(*alloc) };
-        for check in &checks {
-            let Some((status, output)) = status_for(check, service, &results) else { continue };
-            let fresh = |(last, at): &(&str, Instant)| *last == status && at.elapsed() < check.ttl / 3;
-            if told.checks.get(&check.id).is_some_and(fresh) {
-                continue;
-            }
-            let body = json!({ "Status": status, "Output": output });
-            match put(shared, settings, id, &format!("/v1/agent/check/update/{}", check.id), &body).await {
-                // The others are still to be told. It may have forgotten all, so it is asked soon what it has.
-                Err(error @ RemoteError::Refused { .. }) => {
-                    tracing::debug!(%error, "a result was not taken");
-                    told.looked = None;
-                    // Registering it again brings back a check that was removed, and gets it a new token.
-                    told.services.insert(Name::clone(id), None);
-                }
-                other => other?,
-            }
-            told.checks.insert(Name::clone(&check.id), (status, Instant::now()));
-        }
-    }
-    Ok(())
 }

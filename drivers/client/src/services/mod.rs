@@ -4,8 +4,11 @@
 //! one is configured, and to the servers otherwise.
 
 mod check;
+mod check_spec;
 pub(crate) mod consul;
+mod consul_checks;
 mod consul_format;
+mod consul_requests;
 mod digest;
 mod grpc;
 mod http;

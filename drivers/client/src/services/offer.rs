@@ -1,22 +1,20 @@
 //! From the services of a job to what is registered here: names, tags and addresses are final.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 
-use connector::{Tls, Trust};
 use driver::DriverNetwork;
-use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
+use lifecycle::offer::{CheckRules, Offer};
 use model::document::GoMap;
 use model::{
-    AssignedPort, Check, CheckRestart, IdentityName, MAX_SERVICES, Name, Nanos, NetworkStatus, Node,
-    SERVICE_ID_PREFIX, Service, ServiceInstance, Task, TaskGroup,
+    AssignedPort, IdentityName, MAX_SERVICES, Name, NetworkStatus, Node, SERVICE_ID_PREFIX, Service,
+    ServiceInstance, Task, TaskGroup,
 };
-use sha2::{Digest, Sha256};
 
-use super::check::{CheckKind, CheckSpec};
+use super::check::CheckSpec;
+use super::consul_format::split_address;
 use super::digest::digest;
 use super::registration::{counts_for_health, require_registrations};
-use super::script::Script;
 use crate::shared::consul::OfConsul;
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
 
@@ -50,14 +48,14 @@ pub(crate) struct Offered {
 }
 
 /// A service of an allocation with what it belongs to.
-struct Owned<'a> {
-    place: &'a ServiceContext<'a>,
+pub(super) struct Owned<'a> {
+    pub(super) place: &'a ServiceContext<'a>,
     /// The task; none for the group.
-    task: Option<&'a str>,
+    pub(super) task: Option<&'a str>,
     /// The ports that it may name.
-    ports: &'a [AssignedPort],
-    service: &'a Service,
-    scope: &'a Scope<'a>,
+    pub(super) ports: &'a [AssignedPort],
+    pub(super) service: &'a Service,
+    pub(super) scope: &'a Scope<'a>,
 }
 
 /// Returns what an allocation offers, and how the checks of it are made. What cannot be registered has no instance;
@@ -72,7 +70,7 @@ pub(crate) fn offers(place: &ServiceContext<'_>) -> Offered {
             let checks: Vec<(CheckRules, CheckSpec)> =
                 owned.service.checks.iter().map(|check| owned.check(check, &instance)).collect();
             let (rules, made): (Vec<_>, Vec<_>) = checks.into_iter().unzip();
-            if place.consul && owned.service.provider != "nomad" {
+            if owned.is_in_consul() {
                 let mut details = owned.of_consul(&instance);
                 details.revision = digest(&(&instance, &details, &made));
                 offered.of_consul.insert(Name::clone(&instance.id), details);
@@ -109,7 +107,7 @@ pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
     // Containers get theirs when they start.
     let contained = tasks.iter().filter(|task| {
         matches!(&*task.driver, "docker" | "podman")
-            || mocks_network(task)
+            || may_be_advertised(task)
             || !crate::drivers::is_built_in(&task.driver)
     });
     let addresses = contained
@@ -147,13 +145,14 @@ pub(crate) fn want_addresses_of_drivers(group: &TaskGroup) -> bool {
     let by_driver = |service: &Service| {
         service.address_mode == "driver" || service.checks.iter().any(|check| check.address_mode == "driver")
     };
-    group.services.iter().chain(of_tasks).any(by_driver) || group.tasks.iter().any(mocks_network)
+    group.services.iter().chain(of_tasks).any(by_driver) || group.tasks.iter().any(may_be_advertised)
 }
 
-/// Whether a task is a mock with an address, which its services may get without asking.
-fn mocks_network(task: &Task) -> bool {
+/// Whether a task may have an address that its services get without asking.
+fn may_be_advertised(task: &Task) -> bool {
     let config = task.config.as_ref().and_then(|config| config.entries());
-    task.driver == "mock_driver" && config.is_some_and(|config| config.get("driver_ip").is_some())
+    let keys = ["network_mode", "advertise_ipv6_address", "driver_ip"];
+    config.is_some_and(|config| keys.into_iter().any(|key| config.get(key).is_some()))
 }
 
 fn each(place: &ServiceContext<'_>, mut found: impl FnMut(&Owned<'_>)) {
@@ -163,7 +162,7 @@ fn each(place: &ServiceContext<'_>, mut found: impl FnMut(&Owned<'_>)) {
     let owners =
         std::iter::once((None, &group.services)).chain(tasks.map(|task| (Some(task), &task.services)));
     for (task, services) in owners.filter(|(_, services)| !services.is_empty()) {
-        let env = service_environment(alloc, group, task, node, region);
+        let env = service_environment(alloc, group, task, node, region, place.network.as_ref());
         let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
         let ports = known_ports(&alloc.assigned, group, task);
         for service in services {
@@ -179,6 +178,10 @@ fn each(place: &ServiceContext<'_>, mut found: impl FnMut(&Owned<'_>)) {
 }
 
 impl Owned<'_> {
+    pub(super) fn is_in_consul(&self) -> bool {
+        self.place.consul && self.service.provider != "nomad"
+    }
+
     fn instance(&self) -> Result<ServiceInstance, String> {
         let service = self.service;
         let name = self.scope.text(&service.name);
@@ -221,11 +224,6 @@ impl Owned<'_> {
             map.iter().map(|(key, value)| (self.scope.text(key), self.scope.text(value))).collect()
         };
         let canary = self.place.canary && !service.canary_meta.is_empty();
-        // With a port of its own, or that of the service.
-        let reached = |address: String| match address.parse::<SocketAddr>() {
-            Ok(own) => (own.ip().to_string(), own.port()),
-            Err(_) => (address, instance.port),
-        };
         let first = || self.place.alloc.task_group()?.tasks.first().map(|task| task.name.as_str());
         OfConsul {
             revision: Name::default(),
@@ -233,7 +231,7 @@ impl Owned<'_> {
             meta: texts(if canary { &service.canary_meta } else { &service.meta }),
             addresses: texts(&service.tagged_addresses)
                 .into_iter()
-                .map(|(name, address)| (name, reached(address)))
+                .map(|(name, address)| (name, split_address(&address, instance.port)))
                 .collect(),
             weights: service.weights.as_ref().map(|weights| (weights.passing, weights.warning)),
             enable_tag_override: service.enable_tag_override,
@@ -247,7 +245,7 @@ impl Owned<'_> {
     }
 
     /// Resolves the address of a port: a label of the allocation's ports, or a number on the node's address.
-    fn address(&self, label: &str, mode: &str, fixed: &str) -> Result<(String, u16), String> {
+    pub(super) fn address(&self, label: &str, mode: &str, fixed: &str) -> Result<(String, u16), String> {
         let assigned = self.ports.iter().find(|port| *port.label == *label);
         let node_ip = || self.place.node.resources.networks.first().map(|network| network.ip.to_string());
         let number = || match (assigned, label) {
@@ -275,11 +273,11 @@ impl Owned<'_> {
         let of_task = of_task.into_iter().find_map(|task| self.place.addresses.get(task));
         let address = match (&self.place.network, of_task) {
             (Some(network), _) if mode == "alloc_ipv6" => network.address_v6.to_string(),
-            (Some(network), _) => network.address.to_string(),
-            (None, Some(given)) if mode == "driver" => match given.ports.get(label) {
+            (_, Some(given)) if mode == "driver" => match given.ports.get(label) {
                 Some(port) => return Ok((given.address.to_string(), *port)),
                 None => given.address.to_string(),
             },
+            (Some(network), _) => network.address.to_string(),
             (None, _) => {
                 return Err(format!(
                     "address_mode {mode:?} needs a network of its own, and the group uses the host's"
@@ -297,182 +295,6 @@ impl Owned<'_> {
         };
         Ok((address, port))
     }
-
-    /// Says which checks of the service are not made.
-    fn unmade(&self, instance: &ServiceInstance) -> Vec<String> {
-        let reason = |check: &Check| match self.kind(check, instance) {
-            CheckKind::Unsupported(reason) => Some(format!(
-                "check {:?} of service {:?} is not made: {reason}",
-                check.name, self.service.name
-            )),
-            CheckKind::Tcp(_) | CheckKind::Http { .. } | CheckKind::Grpc { .. } | CheckKind::Script(_) => {
-                None
-            }
-        };
-        self.service.checks.iter().filter_map(reason).collect()
-    }
-
-    fn check(&self, check: &Check, instance: &ServiceInstance) -> (CheckRules, CheckSpec) {
-        let text = |text: &str| self.scope.text(text);
-        let id = Name::from(self.check_id(check));
-        let name = Name::from(text(&check.name));
-        let kind = self.kind(check, instance);
-        // What cannot be made tells nothing: no deployment waits for it.
-        let made = !matches!(kind, CheckKind::Unsupported(_));
-        let counts = self.on_update(check) != "ignore" && made;
-        let spec = CheckSpec {
-            id,
-            name,
-            service: Name::clone(&instance.name),
-            instance: Name::clone(&instance.id),
-            task: Name::from(self.task.unwrap_or_default()),
-            group: Name::from(self.place.alloc.name()),
-            counts,
-            initial: Name::from(check.initial_status.as_str()),
-            kind,
-            interval: at_least_a_second(check.interval),
-            timeout: at_least_a_second(check.timeout),
-            notes: Name::from(text(&check.notes)),
-            warns_after: u32::try_from(check.failures_before_warning).ok().filter(|failures| *failures > 0),
-            turns_after: (in_a_row(check.success_before_passing), in_a_row(check.failures_before_critical)),
-        };
-        let rules = CheckRules {
-            id: spec.key(),
-            name: Name::clone(&spec.name),
-            counts,
-            restart: check
-                .check_restart
-                .as_ref()
-                .filter(|_| made)
-                .and_then(|rules| self.restart(check, rules)),
-        };
-        (rules, spec)
-    }
-
-    /// Hashes what tells one check from every other.
-    fn check_id(&self, check: &Check) -> String {
-        let (alloc, task) = (self.place.alloc.id.to_string(), self.task.unwrap_or_default());
-        let group: &str = &self.place.alloc.group;
-        let service = self.service;
-        let parts: [&str; 11] = [
-            &alloc,
-            group,
-            task,
-            &service.name,
-            &service.port_label,
-            &check.name,
-            &check.check_type,
-            &check.path,
-            &check.method,
-            &check.port_label,
-            &check.body,
-        ];
-        let mut hash = Sha256::new();
-        for part in parts {
-            hash.update(part.as_bytes());
-            hash.update([0]);
-        }
-        hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
-    }
-
-    /// Builds the restart rules of a check. They apply to the named task, else the service's task, else all tasks.
-    fn restart(&self, check: &Check, rules: &CheckRestart) -> Option<CheckRestartRules> {
-        let limit = u32::try_from(rules.limit).ok().filter(|limit| *limit > 0)?;
-        let named =
-            [check.task_name.as_str(), self.service.task_name.as_str(), self.task.unwrap_or_default()];
-        let tasks = match named.into_iter().find(|name| !name.is_empty()) {
-            Some(name) => vec![Name::from(name)],
-            None => {
-                let group = self.place.alloc.task_group();
-                group
-                    .into_iter()
-                    .flat_map(|group| &group.tasks)
-                    .map(|task| Name::from(task.name.as_str()))
-                    .collect()
-            }
-        };
-        Some(CheckRestartRules { limit, grace: rules.grace, tasks })
-    }
-
-    fn kind(&self, check: &Check, instance: &ServiceInstance) -> CheckKind {
-        if check.check_type == "script" {
-            return self.script(check);
-        }
-        let address = match (check.port_label.as_str(), check.address_mode.as_str()) {
-            ("", "") => Ok((instance.address.to_string(), instance.port)),
-            ("", mode) => self.address(&self.scope.text(&self.service.port_label), mode, ""),
-            // A number is a port where the service is.
-            (label, "") if !instance.address.is_empty() && label.parse::<u16>().is_ok() => {
-                Ok((instance.address.to_string(), label.parse().unwrap_or(0)))
-            }
-            (label, mode) => self.address(&self.scope.text(label), mode, ""),
-        };
-        let (host, port) = match address {
-            Ok((_, 0)) => return CheckKind::Unsupported("the check has no port".to_owned()),
-            Ok(address) => address,
-            Err(reason) => return CheckKind::Unsupported(reason),
-        };
-        let address = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-        match check.check_type.as_str() {
-            "tcp" => CheckKind::Tcp(address),
-            "http" => {
-                let tls = (check.protocol == "https").then(|| self.tls(check, host));
-                self.http(check, address, tls)
-            }
-            "grpc" => {
-                let tls = check.grpc_use_tls.then(|| self.tls(check, host));
-                CheckKind::Grpc { address, service: self.scope.text(&check.grpc_service), tls }
-            }
-            other => CheckKind::Unsupported(format!("checks of type {other:?} are not supported yet")),
-        }
-    }
-
-    /// A command in the task that the check or its service names, or that the service belongs to.
-    fn script(&self, check: &Check) -> CheckKind {
-        let named =
-            [check.task_name.as_str(), self.service.task_name.as_str(), self.task.unwrap_or_default()];
-        let Some(task) = named.into_iter().find(|name| !name.is_empty()) else {
-            return CheckKind::Unsupported("a script check needs a task".to_owned());
-        };
-        let words = std::iter::once(&check.command).chain(&check.args);
-        CheckKind::Script(Script {
-            task: task.to_owned(),
-            command: words.map(|word| self.scope.text(word)).collect(),
-            warning_passes: self.on_update(check) == "ignore_warnings",
-        })
-    }
-
-    /// Returns the policy by which a check's result affects deployments.
-    fn on_update<'b>(&'b self, check: &'b Check) -> &'b str {
-        if check.on_update.is_empty() { &self.service.on_update } else { &check.on_update }
-    }
-
-    /// Builds the TLS settings of a check.
-    fn tls(&self, check: &Check, host: String) -> Tls {
-        let name = self.scope.text(&check.tls_server_name);
-        Tls {
-            server_name: Some(if name.is_empty() { host } else { name }),
-            trust: if check.tls_skip_verify { Trust::Unverified } else { Trust::System },
-            identity: None,
-        }
-    }
-
-    fn http(&self, check: &Check, address: String, tls: Option<Tls>) -> CheckKind {
-        let text = |text: &str| self.scope.text(text);
-        let path = text(&check.path);
-        let header = |(name, values): (&String, &Vec<String>)| {
-            values.iter().map(|value| (name.clone(), text(value))).collect::<Vec<_>>()
-        };
-        CheckKind::Http {
-            address,
-            method: if check.method.is_empty() { "GET".to_owned() } else { check.method.clone() },
-            path: if path.starts_with('/') { path } else { format!("/{path}") },
-            headers: check.header.iter().flat_map(header).collect(),
-            body: text(&check.body),
-            tls,
-            warning_passes: self.on_update(check) == "ignore_warnings",
-        }
-    }
 }
 
 /// Whether a text is a label of RFC 1123.
@@ -482,12 +304,4 @@ fn is_label(text: &str) -> bool {
         && text.bytes().all(inner)
         && !text.starts_with('-')
         && !text.ends_with('-')
-}
-
-fn in_a_row(results: i64) -> u32 {
-    u32::try_from(results).unwrap_or(0).max(1)
-}
-
-fn at_least_a_second(time: Nanos) -> std::time::Duration {
-    time.max(Nanos::from_secs(1)).to_duration()
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use lifecycle::alloc::Event;
 use lifecycle::hook_order::Phase;
-use lifecycle::offer::{CheckRules, Offer};
+use lifecycle::offer::{CheckOutcome, CheckRules, Offer};
 use model::{AllocId, Name};
 use tokio::sync::mpsc;
 
@@ -55,7 +55,8 @@ pub(crate) async fn report_registration(
     let mut passing = false;
     while served.wait_for(|served| served.contains(&revision) != passing).await.is_ok() {
         passing = !passing;
-        let event = Event::Checked { check: Name::clone(&revision), passing };
+        let outcome = if passing { CheckOutcome::Passed } else { CheckOutcome::Failed };
+        let event = Event::Checked { check: Name::clone(&revision), outcome };
         if engine.send(Message::Alloc { id, event }).await.is_err() {
             return;
         }

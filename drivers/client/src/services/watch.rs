@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use lifecycle::alloc::Event;
+use lifecycle::offer::CheckOutcome;
 use model::{AllocId, Name, Timestamp};
 
 use super::CheckSpec;
 use super::check::{Outcome, make};
+use super::consul_checks::ResultReader;
 use crate::clock;
 use crate::shared::Shared;
 use crate::shared::checks::{CheckResult, CheckStatus, Results};
@@ -18,6 +20,8 @@ pub(crate) struct Watch {
     spec: CheckSpec,
     key: Name,
     verdict: Verdict,
+    /// Set if Consul runs the check.
+    consul: Option<ResultReader>,
 }
 
 /// The settled status of a check: a single differing result may be an outlier.
@@ -44,26 +48,52 @@ impl Watch {
     /// A check of an allocation that has not been made yet.
     pub(crate) fn new(shared: Arc<Shared>, alloc: AllocId, spec: CheckSpec) -> Self {
         shared.checks.note(alloc, &spec, None, clock::now());
-        Self { shared, alloc, key: spec.key(), spec, verdict: Verdict::default() }
+        let consul = spec.run_by_consul.then(|| ResultReader::new(&shared, &spec));
+        Self { shared, alloc, key: spec.key(), spec, consul, verdict: Verdict::default() }
     }
 
-    /// Makes the check, and returns what its machine is to know.
+    /// Makes the check or waits for Consul's result, and returns what its machine is to know.
     pub(crate) async fn make(&mut self) -> Event {
+        let result = match &mut self.consul {
+            Some(consul) => Some(consul.next(&self.spec.kind).await),
+            None => self.probe().await,
+        };
+        let outcome = match &result {
+            Some(result) if result.passing => CheckOutcome::Passed,
+            Some(result) if result.warning => CheckOutcome::Warned,
+            Some(_) | None => CheckOutcome::Failed,
+        };
+
+        if result.is_some() {
+            self.shared.checks.note(self.alloc, &self.spec, result, clock::now());
+        }
+        Event::Checked { check: Name::clone(&self.key), outcome }
+    }
+
+    /// Returns none for a success that is not yet enough to pass. Reporting it as a failure would turn a healthy
+    /// service critical whenever the agent restarts.
+    async fn probe(&mut self) -> Option<Outcome> {
         let simulated = self.shared.is_simulated();
         let mut outcome =
             if simulated { Outcome::simulated() } else { make(&self.shared, self.alloc, &self.spec).await };
         self.verdict = self.verdict.after(outcome.passing, self.spec.turns_after);
         let passing = self.verdict.passing;
+        if outcome.passing && !passing {
+            return None;
+        }
+
         outcome.passing = passing;
         outcome.warning |=
             passing && self.spec.warns_after.is_some_and(|failures| self.verdict.against >= failures);
-        self.shared.checks.note(self.alloc, &self.spec, Some(outcome), clock::now());
-        Event::Checked { check: Name::clone(&self.key), passing }
+        Some(outcome)
     }
 
     /// Waits until it is time for the next one.
-    pub(crate) async fn rest(&self) {
-        tokio::time::sleep(self.spec.interval).await;
+    pub(crate) async fn rest(&mut self) {
+        match &mut self.consul {
+            Some(consul) => consul.rest(self.spec.interval).await,
+            None => tokio::time::sleep(self.spec.interval).await,
+        }
     }
 }
 

@@ -3,20 +3,31 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
+use integrations::KeptConnection;
 use model::{AllocId, IdentityName, Name, ServiceInstance};
 use parking_lot::Mutex;
+use serde_json::{Map, Value};
 use tokio::sync::{Notify, watch};
 
+use super::consul_queries::SharedQueries;
 use super::consul_tokens::ConsulTokens;
 use crate::state_db::StateDb;
+
+/// Results are repeated after a third of the TTL, so this leaves the agent 30 seconds for a restart.
+const MIN_TTL: Duration = Duration::from_secs(45);
 
 /// The services that the Consul agent should have, and those already registered with it.
 #[derive(Debug, Default)]
 pub(crate) struct Consul {
     pub(crate) wanted: Mutex<HashMap<AllocId, Vec<ConsulService>>>,
     pub(crate) changed: Notify,
-    /// The revisions of services that Consul has accepted, and for whose checks it has good results.
+    /// The revisions of services that Consul has accepted, and for whose script checks it has good results.
     pub(crate) served: watch::Sender<HashSet<Name>>,
+    /// The results of the checks that Consul runs, by their ids there. Empty while it is unreachable.
+    pub(crate) results: watch::Sender<HashMap<Name, ProbeResult>>,
+    /// Carries registrations and results, so that templates cannot crowd them out.
+    pub(crate) connection: KeptConnection,
+    pub(crate) queries: SharedQueries,
     pub(crate) tokens: ConsulTokens,
     pub(crate) told: tokio::sync::Mutex<RegisteredState>,
 }
@@ -57,10 +68,52 @@ pub(crate) struct WantedCheck {
     /// Whether the health of the allocation depends on it.
     pub(crate) counts: bool,
     /// Its status before its first run.
-    pub(crate) initial: Name,
+    pub(crate) initial: Status,
     pub(crate) notes: Name,
-    /// The time for which Consul considers a result valid.
-    pub(crate) ttl: Duration,
+    /// The longest time between two results.
+    pub(crate) period: Duration,
+    /// The fields that have Consul run it; none for a script, whose results go to a TTL check.
+    pub(crate) probe: Option<Map<String, Value>>,
+}
+
+impl WantedCheck {
+    /// Returns the time for which Consul considers a script's result valid.
+    pub(crate) fn ttl(&self) -> Duration {
+        self.period.saturating_mul(3).max(MIN_TTL)
+    }
+}
+
+/// The status of a check in Consul, from best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Status {
+    Passing,
+    Warning,
+    Critical,
+}
+
+impl Status {
+    /// Takes any unknown word for critical.
+    pub(crate) fn from_word(word: &str) -> Self {
+        [Self::Passing, Self::Warning]
+            .into_iter()
+            .find(|status| status.as_str() == word)
+            .unwrap_or(Self::Critical)
+    }
+
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Passing => "passing",
+            Self::Warning => "warning",
+            Self::Critical => "critical",
+        }
+    }
+}
+
+/// The latest result of a check that Consul runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ProbeResult {
+    pub(crate) status: Status,
+    pub(crate) output: String,
 }
 
 /// A service that the agent refuses.
@@ -77,7 +130,10 @@ pub(crate) struct RegisteredState {
     /// By the ids of services; none of what an earlier client registered.
     pub(crate) services: BTreeMap<Name, Option<ConsulService>>,
     pub(crate) refused: HashMap<Name, Refusal>,
-    pub(crate) checks: HashMap<Name, (&'static str, Instant)>,
+    /// The time of each service's last registration.
+    pub(crate) registered_at: HashMap<Name, Instant>,
+    /// The last report to each TTL check.
+    pub(crate) checks: HashMap<Name, (Status, Instant)>,
     pub(crate) looked: Option<Instant>,
     /// The time at which this client first reached the agent.
     pub(crate) first_look: Option<Instant>,

@@ -5,6 +5,7 @@ mod allocs;
 pub(crate) mod checks;
 mod chores;
 pub(crate) mod consul;
+pub(crate) mod consul_queries;
 pub(crate) mod consul_tokens;
 mod contact;
 pub(crate) mod context;

@@ -1,14 +1,20 @@
 //! Blocking queries of Consul.
+//!
+//! Of the watchers with the same query and token, one leads and the others follow. When the leader ends or fails, the
+//! next takes over, so each task has its own errors and retries.
 
+use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 use integrations::{Backoff, Budget, ConsulSettings, Document, RemoteError, chance, encode_path};
-use render::{ConsulEndpoint, ConsulQuery};
+use render::{ConsulEndpoint, ConsulQuery, NeedValue};
 use serde_json::Value;
 use text::percent_encode;
 
 use super::{Watcher, budget};
 use crate::TemplateSettings;
+use crate::shared::consul_queries::{Answer, Leadership, SharedQuery};
 
 /// Shortest time between two queries.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -23,34 +29,86 @@ pub(super) async fn watch(watcher: &Watcher, query: &ConsulQuery) {
     let own = watcher.access.get(|tokens| tokens.consul.clone());
     let token = own.or_else(|| settings.use_client_consul_token.then(|| agent.token.clone()));
     let consul = agent.with_token(token.unwrap_or_default());
-    let budget = budget(&watcher.shared, &watcher.access);
-    let (mut backoff, mut index) = (Backoff::new(settings.consul_retry), 0);
+    let shared_query = watcher.shared.consul.queries.join(&consul.token, query);
+    let mut backoff = Backoff::new(settings.consul_retry);
+
     loop {
-        let fetched = match path(&watcher.shared, &consul, query).await {
-            Ok(path) => fetch(&consul, settings, &path, index, &budget).await,
-            Err(error) => Err(error),
+        let Err(error) = tokio::select! {
+            biased;
+            leadership = shared_query.lead() => lead(watcher, &consul, query, leadership, &mut backoff).await,
+            failure = follow(watcher, &shared_query, &mut backoff) => failure,
         };
-        match fetched {
+        watcher.failed(&mut backoff, error).await;
+        pause().await;
+
+        // When Consul comes back, registrations get their connection before queries can use up its limit.
+        let connection = &watcher.shared.consul.connection;
+        if connection.is_closed() {
+            agent.with_connection(connection.clone()).outage().await;
+        }
+    }
+}
+
+/// Repeats the query for all its watchers, until a request fails.
+async fn lead(
+    watcher: &Watcher,
+    consul: &ConsulSettings,
+    query: &ConsulQuery,
+    leadership: Leadership<'_>,
+    backoff: &mut Backoff,
+) -> Result<Infallible, RemoteError> {
+    let budget = budget(&watcher.shared, &watcher.access);
+    let mut index = 0;
+    loop {
+        let path = path(&watcher.shared, consul, query).await?;
+        match fetch(consul, &watcher.shared.config.templates, &path, index, &budget).await? {
             // A restored snapshot, or a server that is behind.
-            Ok((_, Some(newest))) if newest < index => index = 0,
-            Ok((mut response, newest)) => {
+            (_, Some(newest)) if newest < index => index = 0,
+            (mut response, newest) => {
                 if query.endpoint == ConsulEndpoint::ReachableDatacenters {
-                    response.json = reachable(&consul, &response.json, &budget).await;
+                    response.json = reachable(consul, &response.json, &budget).await;
                 }
                 watcher.publish(response.json.into(), response.memory);
+                leadership.share(published(watcher));
                 backoff.reset();
                 match newest {
                     Some(newest) => index = newest,
                     None => tokio::time::sleep(POLL).await,
                 }
             }
-            Err(error) => {
-                index = 0;
-                watcher.failed(&mut backoff, error).await;
-            }
         }
-        tokio::time::sleep(PAUSE.mul_f64(1.0 + 0.2 * chance())).await;
+        pause().await;
     }
+}
+
+/// Copies the answers of the leading watcher, until one exceeds this task's memory limit.
+async fn follow(
+    watcher: &Watcher,
+    query: &SharedQuery,
+    backoff: &mut Backoff,
+) -> Result<Infallible, RemoteError> {
+    let budget = budget(&watcher.shared, &watcher.access);
+    let mut answers = query.subscribe();
+    loop {
+        let latest = answers.borrow_and_update().clone();
+        if let Some(Answer { json, bytes }) = latest {
+            watcher.publish(json, Some(budget.reserve(bytes)?.into()));
+            backoff.reset();
+        }
+        answers.changed().await.expect("the query owns the sender");
+    }
+}
+
+/// Returns the answer that a watcher's task holds, so that sharing it takes no further memory.
+fn published(watcher: &Watcher) -> Option<Answer> {
+    let table = watcher.access.watchers.0.borrow();
+    let entry = table.entries.get(&watcher.need)?;
+    let Some(NeedValue::Json(json)) = &entry.answer else { return None };
+    Some(Answer { json: Arc::clone(json), bytes: entry.memory.as_ref().map_or(0, |memory| memory.bytes()) })
+}
+
+async fn pause() {
+    tokio::time::sleep(PAUSE.mul_f64(1.0 + 0.2 * chance())).await;
 }
 
 /// Returns the response with its index, which is at least 1: a query for 0 does not block.

@@ -1,4 +1,4 @@
-//! Memory limits of watchers, with one mock server as Consul and Vault.
+//! Memory limits and shared queries of watchers, with one mock server as Consul and Vault.
 
 use std::future::pending;
 
@@ -62,6 +62,27 @@ async fn an_exceeded_limit_does_not_wait_for_slow_queries() {
     let outcome =
         tokio::time::timeout(Duration::from_mins(2), read(&shared, &task, one_stalls, "large", 11)).await;
     assert_eq!(outcome, Ok(Err(LimitError::Task)));
+}
+
+#[tokio::test]
+async fn tasks_share_queries_only_if_they_have_the_same_token() {
+    let (server, shared) = node();
+    let [first, second, other] = [(); 3].map(|()| task(&shared));
+    other.update(|tokens| tokens.consul = Some(Secret::new("other".to_owned())));
+
+    for (task, requests) in [(&first, 3), (&second, 3), (&other, 6)] {
+        assert_eq!(read(&shared, task, key, "small", 3).await, Ok(3));
+        assert_eq!(server.requests().len(), requests);
+    }
+
+    first.stop();
+    other.stop();
+    let taken_over = async {
+        while server.requests().len() < 9 {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(2), taken_over).await.unwrap();
 }
 
 /// Watches `count` keys or secrets, and returns the number of answers.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{AllocId, Check, ClientStatus, Job, Nanos, Service, Update};
+use model::{AllocId, Check, CheckRestart, ClientStatus, Job, Nanos, Service, Update};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
@@ -15,6 +15,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("edited_and_removed_checks_leave_consul", edited_checks),
     ("an_allocation_is_healthy_only_once_consul_has_its_service", refused_service),
     ("an_allocation_is_not_healthy_while_consul_is_down", outage),
+    ("health_and_restarts_follow_the_checks_that_consul_runs", checks_run_by_consul),
+    ("only_an_old_consul_goes_without_the_newer_fields_of_checks", newer_fields),
 ];
 
 /// An agent of Consul: it keeps services, and writes down what it is told.
@@ -23,6 +25,8 @@ struct Agent {
     /// A name that the token may not write, while it may not.
     forbidden: Option<&'static str>,
     down: bool,
+    /// Whether it is older than 1.11.
+    old: bool,
     checks: BTreeMap<String, serde_json::Value>,
     services: BTreeMap<String, serde_json::Value>,
     told: Vec<String>,
@@ -35,7 +39,7 @@ impl Agent {
         let last_segment = path.rsplit('/').next().expect("a segment");
         match (method, path) {
             _ if self.down => return (503, "Unavailable".to_owned()),
-            ("GET", path) if path.starts_with("/v1/agent/checks?filter=") => {
+            ("GET", path) if path.starts_with("/v1/agent/checks") => {
                 return (200, serde_json::to_string(&self.checks).expect("JSON"));
             }
             ("PUT", path) if path.starts_with("/v1/agent/check/deregister/") => {
@@ -52,6 +56,9 @@ impl Agent {
             }
             ("PUT", "/v1/agent/service/register") if body["Name"].as_str() == self.forbidden => {
                 return (403, "Permission denied".to_owned());
+            }
+            ("PUT", _) if self.old && body["Checks"][0].get("FailuresBeforeWarning").is_some() => {
+                return (400, "Request decode failed".to_owned());
             }
             ("PUT", "/v1/agent/service/register") => {
                 let text = |key: &str| body[key].as_str().expect(key).to_owned();
@@ -294,5 +301,83 @@ fn outage() {
         deploy(&host, alloc, 120, |_| {});
         agent.lock().down = false;
         await_health(&host, alloc, true).await;
+    });
+}
+
+fn checks_run_by_consul() {
+    block_on(async {
+        let (host, agent) = (Host::new(), Arc::default());
+        let _client = client_of(&host, &agent).await;
+        let alloc = start_web(&host).await;
+        eventually(|| !agent.lock().services.is_empty(), || host.events(alloc)).await;
+
+        // Version 0.2.0 registered every check like this.
+        let service_id = agent.lock().services.keys().next().cloned();
+        let ttl_check = serde_json::json!({ "TTL": "30s", "Status": "passing", "ServiceID": service_id });
+        agent.lock().checks.insert("0".repeat(64), ttl_check);
+
+        let check = Check {
+            name: "up".to_owned(),
+            check_type: "http".to_owned(),
+            path: "/up".to_owned(),
+            interval: Nanos::from_mins(10),
+            timeout: Nanos::from_secs(1),
+            check_restart: Some(CheckRestart { limit: 1, ..CheckRestart::default() }),
+            ..Check::default()
+        };
+        deploy(&host, alloc, 2, |service| service.checks = vec![check]);
+        let listed = || -> String {
+            agent
+                .lock()
+                .checks
+                .values()
+                .map(|check| format!("{} {}", check["HTTP"], check["Status"]))
+                .collect()
+        };
+        eventually(|| listed() == r#""http://127.0.0.1:8080/up" "passing""#, listed).await;
+        // That status is only inherited.
+        await_health(&host, alloc, false).await;
+
+        let run_checks = |status: &str| {
+            for check in agent.lock().checks.values_mut() {
+                check["Status"] = status.into();
+                check["Output"] = "it has run".into();
+            }
+        };
+        run_checks("passing");
+        deploy(&host, alloc, 120, |_| {});
+        await_health(&host, alloc, true).await;
+
+        run_checks("critical");
+        eventually(|| host.events(alloc).contains("healthcheck"), || host.events(alloc)).await;
+    });
+}
+
+fn newer_fields() {
+    block_on(async {
+        let (host, agent) = (Host::new(), Arc::default());
+        let _client = client_of(&host, &agent).await;
+        let alloc = start_web(&host).await;
+        let listed = || -> String {
+            let describe = |check: &serde_json::Value| {
+                format!("{} {}", check["TLSServerName"], check["FailuresBeforeWarning"])
+            };
+            agent.lock().checks.values().map(describe).collect()
+        };
+
+        for (old, expected) in [(false, r#""web.test" 2"#), (true, "null null")] {
+            let check = Check {
+                name: format!("old: {old}"),
+                check_type: "grpc".to_owned(),
+                grpc_use_tls: true,
+                tls_server_name: "web.test".to_owned(),
+                failures_before_warning: 2,
+                failures_before_critical: 3,
+                ..Check::default()
+            };
+            agent.lock().old = old;
+            deploy(&host, alloc, 120, |service| service.checks = vec![check]);
+            eventually(|| listed() == expected, listed).await;
+        }
     });
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agent_config::AgentConfig;
-use client::{ConsulSettings, Registration, RemoteError};
+use client::{ConsulSettings, KeptConnection, Registration, RemoteError};
 use http_api::Backend;
 use serde_json::{Value, json};
 use text::percent_encode;
@@ -75,7 +75,7 @@ impl Advertisement {
                 health,
             ));
         }
-        Some(Self { consul: section.settings(), services })
+        Some(Self { consul: section.settings().with_connection(KeptConnection::default()), services })
     }
 
     /// Reports until it is dropped. After any failure it registers again, since Consul may have been restarted.

@@ -1,0 +1,83 @@
+//! Shutdown delays before restarts.
+
+use expect_test::expect;
+use lifecycle::offer::CheckRestartRules;
+use model::{Name, Nanos, Task};
+
+use crate::offers::{delayed, offer, up};
+use crate::script::{check_offers, check_taken_over, task, with_tasks};
+
+fn slow_task(name: &str) -> Task {
+    Task { shutdown_delay: Nanos::from_secs(4), ..task(name) }
+}
+
+#[test]
+fn group_services_stay_away_until_the_last_old_process_is_gone() {
+    check_offers(
+        &with_tasks(delayed(Nanos::from_secs(3)), vec![slow_task("web"), task("logs")]),
+        vec![offer(None, "group", vec![])],
+        "0s prepared
+         0s web prepared
+         0s logs prepared
+         0s web started
+         0s logs started
+         20s restart
+         24s logs exit 0
+         25s logs prepared
+         25s logs started
+         28s web exit 0",
+        expect![[""]],
+    );
+}
+
+#[test]
+fn a_helper_that_restarts_withdraws_only_its_own_services() {
+    check_offers(
+        &with_tasks(delayed(Nanos::from_secs(3)), vec![task("web"), task("logs")]),
+        vec![offer(None, "group", vec![]), offer(Some("logs"), "logs", vec![])],
+        "0s prepared
+         0s web prepared
+         0s logs prepared
+         0s web started
+         0s logs started
+         20s logs template changed
+         24s logs exit 0",
+        expect![[""]],
+    );
+}
+
+#[test]
+fn check_restart_can_ignore_warnings_and_a_stop_does_not_shorten_its_delay() {
+    let restart = CheckRestartRules {
+        limit: 1,
+        grace: Nanos::ZERO,
+        ignore_warnings: true,
+        tasks: vec![Name::from("web")],
+    };
+    check_offers(
+        &with_tasks(testkit::job("web"), vec![slow_task("web")]),
+        vec![offer(None, "group", vec![up(Some(restart))])],
+        "0s prepared
+         0s web prepared
+         0s web started
+         1s up warns
+         20s up fails
+         21s stop
+         25s web exit 0",
+        expect![[""]],
+    );
+}
+
+#[test]
+fn the_next_agent_finishes_a_delayed_restart() {
+    check_taken_over(
+        &with_tasks(delayed(Nanos::from_secs(3)), vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         20s restart",
+        "24s web exit 0
+         25s web prepared",
+        expect![[""]],
+    );
+}
