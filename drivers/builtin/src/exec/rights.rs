@@ -1,7 +1,7 @@
 //! Capabilities and user of a task.
 
 use driver::StartError;
-use sandbox::isolate::{CapabilitySet, Rights};
+use sandbox::isolate::{CapabilityChange, CapabilitySet, Rights};
 use sandbox::spawn::Identity;
 use text::with_causes;
 
@@ -12,9 +12,9 @@ use crate::process::{DeniedIds, check_user};
 /// The user of a task whose job names none.
 pub(super) const DEFAULT_USER: &str = "nobody";
 
-/// Returns what a task may do: the default, what it asks for and may have, without what it drops.
+/// Returns what a task may do: the default without what it drops, and what it asks for and may have.
 ///
-/// What root has from the start others have only if their job asks for it by name: a task of `nobody` that could
+/// Most of what root has from the start others have only if their job asks for it by name: a task of `nobody` that could
 /// change any file's owner would be root by another name.
 ///
 /// # Errors
@@ -26,21 +26,23 @@ pub(super) fn of(config: &Config, allowed: CapabilitySet) -> Result<Rights, Star
         let text = format!("driver does not allow the following capabilities: {refused}");
         return Err(StartError::Fatal(text));
     }
+    let change = CapabilityChange { add: config.cap_add, drop: config.cap_drop };
     // `all` means all that is allowed.
-    let added = config.cap_add.intersection(allowed).without(config.cap_drop);
+    let added = change.apply(CapabilitySet::EMPTY).intersection(allowed);
     let held = CapabilitySet::held();
     let absent = added.without(held);
     if !all && !absent.is_empty() {
         let text = format!("the agent itself does not have the capabilities {absent}");
         return Err(StartError::Fatal(text));
     }
-    let default = CapabilitySet::of_tasks().intersection(allowed);
-    let most = default.union(added).without(config.cap_drop).intersection(held);
+    let most = change.apply(CapabilitySet::of_tasks()).intersection(allowed).intersection(held);
+    let ambient =
+        added.union(CapabilitySet::SETPCAP).union(CapabilitySet::NET_BIND_SERVICE).intersection(most);
 
     // Linux lets a process look into another of its user, as through `/proc/PID/root`, only if it has all of that one's
-    // capabilities. So any capability keeps the host's processes out, and this one grants nothing under `no_new_privs`.
-    let ambient = if added.is_empty() { CapabilitySet::SETPCAP } else { added };
-    Ok(Rights { most, ambient: ambient.intersection(most) })
+    // capabilities. So a task always keeps one, and `setpcap` grants nothing under `no_new_privs`. A private group id would
+    // not do: `execve` resets the saved one, and a different real one makes every program run as if it were set-group-id.
+    Ok(Rights { most, ambient: if ambient.is_empty() { CapabilitySet::SETPCAP } else { ambient } })
 }
 
 /// Returns who a task runs as.

@@ -1,5 +1,6 @@
 //! From a task and its block to what an executor starts.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use driver::{Propagation, StartError, TaskConfig};
@@ -26,7 +27,7 @@ pub(super) fn of(
         root: text(&task.dirs.task),
         binds: binds(options, task),
         devices: task.devices.iter().map(|device| device.host_path.clone()).collect(),
-        hidden: options.hidden.iter().filter_map(|path| hidden(options, path)).collect(),
+        hidden: hidden(options),
         pid: config.pid_mode.unwrap_or(settings.default_pid_mode),
         ipc: config.ipc_mode.unwrap_or(settings.default_ipc_mode),
         rights: rights::of(config, settings.allow_caps)?,
@@ -57,12 +58,24 @@ fn binds(options: &ExecOptions, task: &TaskConfig) -> Vec<Bind> {
         target: target.clone(),
         read_only: true,
         spread: Spread::Nowhere,
+        merge: true,
+    });
+    // The executor mounts the network's files over the host's, which is enough if the task has the host's `/etc`.
+    let has_host_etc = options.chroot_env.get("/etc").is_some_and(|target| target == "/etc");
+    let network_files = network(task).filter(|_| !has_host_etc).into_iter().flat_map(|entry| entry.files);
+    let network_files = network_files.map(|(source, target)| Bind {
+        source,
+        target,
+        read_only: true,
+        spread: Spread::Nowhere,
+        merge: false,
     });
     let shared = Bind {
         source: text(&task.dirs.shared),
         target: "/alloc".to_owned(),
         read_only: false,
         spread: Spread::Nowhere,
+        merge: false,
     };
     let volumes = task.mounts.iter().map(|mount| Bind {
         source: text(&mount.source),
@@ -73,16 +86,25 @@ fn binds(options: &ExecOptions, task: &TaskConfig) -> Vec<Bind> {
             Propagation::HostToTask => Spread::Inwards,
             Propagation::Bidirectional => Spread::BothWays,
         },
+        merge: false,
     });
-    host.chain([shared]).chain(volumes).collect()
+    host.chain(network_files).chain([shared]).chain(volumes).collect()
 }
 
-/// Returns where a path of the host that no task may see is in a task's root, if it is there at all.
-fn hidden(options: &ExecOptions, path: &Path) -> Option<String> {
-    options.chroot_env.iter().find_map(|(source, target)| {
-        let inner = path.strip_prefix(source).ok()?;
-        Some(text(&Path::new(target).join(inner)))
-    })
+/// Returns where the paths of the host that no task may see are in a task's root. Links are resolved on the host too, because
+/// a job can replace those in its root.
+fn hidden(options: &ExecOptions) -> Vec<String> {
+    let spellings = |path: &Path| [Some(path.to_owned()), path.canonicalize().ok()].into_iter().flatten();
+    let paths: Vec<_> = options.hidden.iter().flat_map(|path| spellings(path)).collect();
+
+    let mut targets = BTreeSet::new();
+    for (source, target) in &options.chroot_env {
+        for source in spellings(Path::new(source)) {
+            let below = paths.iter().filter_map(|path| path.strip_prefix(&source).ok());
+            targets.extend(below.map(|inner| text(&Path::new(target).join(inner))));
+        }
+    }
+    targets.into_iter().collect()
 }
 
 /// Returns what a task may open: the usual devices and its own.

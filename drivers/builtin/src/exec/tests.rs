@@ -92,15 +92,19 @@ fn rights_are_the_default_plus_what_is_asked_for_and_allowed() {
     let (default, held) = (CapabilitySet::of_tasks(), CapabilitySet::held());
     let rights = of(&[], &["mknod"], default).expect("rights");
     assert_eq!(rights.most, default.without(capabilities(&["mknod"])).intersection(held));
-    assert_eq!(rights.ambient, capabilities(&["setpcap"]).intersection(held));
-    assert_eq!(of(&[], &["all"], default).expect("rights").most, CapabilitySet::EMPTY);
+    let low_ports = CapabilitySet::NET_BIND_SERVICE.intersection(held);
+    assert_eq!(rights.ambient, low_ports.union(CapabilitySet::SETPCAP));
+    for rights in [of(&[], &["all"], default), of(&[], &[], CapabilitySet::EMPTY)] {
+        let rights = rights.expect("rights");
+        assert_eq!((rights.most, rights.ambient), (CapabilitySet::EMPTY, CapabilitySet::SETPCAP));
+    }
     let refused = of(&["net_raw", "chown", "sys_admin"], &[], default).expect_err("refused");
     let expected = "driver does not allow the following capabilities: net_raw, sys_admin";
     assert_eq!(refused.to_string(), expected);
     // An agent that allows less than the default gives less.
     let rights = of(&["all"], &[], capabilities(&["chown", "net_raw"])).expect("rights");
     assert_eq!(rights.most, capabilities(&["chown", "net_raw"]).intersection(held));
-    assert_eq!(rights.ambient, rights.most);
+    assert_eq!(rights.ambient.without(CapabilitySet::SETPCAP), rights.most);
 }
 
 #[test]

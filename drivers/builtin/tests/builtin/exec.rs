@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("no_descriptor_of_the_executor_is_a_way_out", no_way_out_by_descriptors),
     ("an_agent_without_cgroups_starts_no_exec_task", without_cgroups),
     ("limits_of_an_exec_task_hold_within_five_percent", limits_hold),
+    ("an_exec_task_has_the_oom_score_of_its_job", oom_score),
     ("a_task_opens_its_own_devices_and_the_usual_ones", opens_its_own_devices),
 ];
 
@@ -72,8 +73,8 @@ fn denied() {
         let task = host.config(json!({ "command": "true", "cap_add": ["net_raw"] }));
         let error = driver.start(task).await.expect_err("error");
         assert_eq!(error.to_string(), "driver does not allow the following capabilities: net_raw");
-        let task = host.config(json!({ "command": "grep", "args": ["CapEff", "/proc/self/status"], "cap_add": ["net_bind_service"] }));
-        assert_eq!(output_of(&driver, task).await, "CapEff:\t0000000000000400\n");
+        let task = host.config(json!({ "command": "grep", "args": ["CapEff", "/proc/self/status"], "cap_drop": ["all"], "cap_add": ["chown", "net_bind_service"] }));
+        assert_eq!(output_of(&driver, task).await, "CapEff:\t0000000000000401\n");
     });
 }
 
@@ -175,4 +176,11 @@ fn limits_hold() {
         assert!((peak / f64::from(64 << 20) - 1.0).abs() <= 0.05, "64 MiB are {peak} bytes");
         driver.destroy(&handle.id).await.expect("destroy");
     });
+}
+
+fn oom_score() {
+    let host = ExecHost::new();
+    let task =
+        host.config(json!({ "command": "cat", "args": ["/proc/self/oom_score_adj"], "oom_score_adj": 300 }));
+    assert_eq!(on_runtime(output_of(&host.driver(), task)), "300\n");
 }

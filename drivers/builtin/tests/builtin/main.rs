@@ -4,6 +4,7 @@
 mod example;
 mod exec;
 mod exec_fixture;
+mod exec_root;
 mod fixture;
 mod java;
 mod leaks;
@@ -27,6 +28,7 @@ fn main() {
         (&[], raw_exec::TESTS),
         (&[Cgroups], raw_exec::WITH_CGROUPS),
         (&[Isolation], exec::TESTS),
+        (&[Isolation], exec_root::TESTS),
         (&[Isolation, Program("/usr/bin/java"), Program("python3")], java::TESTS),
         (&[Program("qemu-system-x86_64")], qemu::TESTS),
         (&[Program("sh")], example::TESTS),

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use builtin::RawExec;
 use driver::conformance::{self, Fixture};
 use driver::{Driver, Health, RecoverError};
+use sandbox::cgroup::Hierarchies;
 use sandbox::pidfd::PidFd;
 use serde_json::json;
 
@@ -26,6 +27,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 
 pub(crate) const WITH_CGROUPS: &[(&str, fn())] = &[
     ("raw_exec_passes_the_suite_with_a_cgroup", || passes_the_suite(true)),
+    ("a_task_joins_the_cgroup_that_its_job_names", cgroup_override),
     ("too_much_memory_is_reported_as_such", too_much_memory_is_reported_as_such),
 ];
 
@@ -178,5 +180,35 @@ fn a_hundred_tasks_start_at_once() {
             driver.destroy(&handle.id).await.expect("destroy");
         }
         assert!(host.leftovers(&host.shell("true")).is_empty());
+    });
+}
+
+fn cgroup_override() {
+    let host = Host::new(false);
+    let driver = RawExec::new(host.options());
+    let (hierarchies, parent) = (Hierarchies::detect().expect("hierarchies"), host.cgroup_parent());
+    let name = parent.as_str();
+
+    on_runtime(async {
+        for controller in [Some("pids"), None] {
+            let Some(dir) = hierarchies.directory(controller, name) else { continue };
+            std::fs::create_dir(&dir).expect("cgroup");
+
+            for path in [json!(name), json!(dir)] {
+                let mut task = host.shell("cat /proc/self/cgroup");
+                match controller {
+                    Some(controller) => {
+                        task.config.insert("cgroup_v1_override".to_owned(), json!({ controller: path }))
+                    }
+                    None => task.config.insert("cgroup_v2_override".to_owned(), path),
+                };
+                let groups = output_of(&driver, task).await;
+                assert!(
+                    groups.contains(&format!(":{}:/{name}\n", controller.unwrap_or_default())),
+                    "{groups}"
+                );
+            }
+            std::fs::remove_dir(dir).expect("an empty cgroup");
+        }
     });
 }

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::ShutdownMode;
+use model::document::Any;
 use model::{AllocId, ClientStatus};
+use serde_json::json;
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
 
@@ -93,16 +95,21 @@ fn same_user() {
     block_on(async {
         let host = Host::new();
         let _client = host.client().await;
-        let alloc = start(&host, &[("exec", "nobody")]).await;
-        let secret = format!("secrets/{alloc}");
-        std::fs::write(host.path(alloc, "as-nobody").join(&secret), "hunter2").expect("secret");
+        for cap_drop in [json!([]), json!(["setpcap", "net_bind_service"]), json!(["all"])] {
+            let (mut job, alloc) = (shell("service", 0, ""), id());
+            let task = &mut job.task_groups[0].tasks[0];
+            task.driver = "exec".to_owned();
+            let script = format!("printf hunter2 >/secrets/{alloc}; exec sleep 60");
+            task.config = Some(Any(json!({ "command": "sh", "args": ["-c", script], "cap_drop": cap_drop })));
+            host.servers.assign(&Arc::new(job), &[alloc]);
 
-        let read_as = |id: u32| {
-            let script = format!("cat /proc/[0-9]*/root/{secret}");
-            Command::new("sh").args(["-c", &script]).uid(id).gid(id).output().expect("sh").stdout
-        };
-        assert_eq!(read_as(0), b"hunter2");
-        assert_eq!(read_as(NOBODY), b"");
+            let read_as = |id: u32| {
+                let script = format!("cat /proc/[0-9]*/root/secrets/{alloc}");
+                Command::new("sh").args(["-c", &script]).uid(id).gid(id).output().expect("sh").stdout
+            };
+            eventually(|| read_as(0) == b"hunter2", || host.events(alloc)).await;
+            assert_eq!(read_as(NOBODY), b"", "{cap_drop}");
+        }
     });
 }
 

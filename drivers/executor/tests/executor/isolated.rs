@@ -27,6 +27,7 @@ fn isolated(host: &Host, script: &str) -> LaunchSpec {
         target: (*path).to_owned(),
         read_only: true,
         spread: Spread::Nowhere,
+        merge: true,
     };
     let mut spec = host.shell(script);
     spec.program = "sh".to_owned();

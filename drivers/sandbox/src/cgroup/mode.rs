@@ -133,14 +133,15 @@ impl Hierarchies {
 
     /// Returns the directory of a group that somebody else owns: below a v1 controller, or unified for `None`.
     ///
-    /// `None` when the host does not mount it; a leading slash in `path` is the root of the hierarchy.
+    /// `None` when the host does not mount it; `path` starts at the root of the hierarchy, with or without its mount point.
     #[must_use]
     pub fn directory(&self, controller: Option<&str>, path: &str) -> Option<PathBuf> {
         let root = match controller {
             None => self.unified.as_ref()?,
             Some(name) => &self.v1.iter().find(|(known, _)| known.name() == name)?.1,
         };
-        Some(root.join(path.trim_start_matches('/')))
+        let full = PathBuf::from(path);
+        Some(if full.starts_with(root) { full } else { root.join(path.trim_start_matches('/')) })
     }
 
     /// Returns what keeps this process from limiting tasks here; `None` when nothing does.

@@ -73,11 +73,36 @@ pub struct CapabilitySet(u64);
 #[error("unknown capability {0:?}")]
 pub struct UnknownCapability(pub String);
 
+/// The `cap_add` and `cap_drop` of a task.
+#[derive(Clone, Copy, Debug)]
+pub struct CapabilityChange {
+    /// The capabilities to add.
+    pub add: CapabilitySet,
+    /// The capabilities to drop.
+    pub drop: CapabilitySet,
+}
+
+impl CapabilityChange {
+    /// Applies the change as Docker does: a capability that is added by name survives any drop, one added by `all` does not.
+    #[must_use]
+    pub fn apply(self, defaults: CapabilitySet) -> CapabilitySet {
+        if self.add == CapabilitySet::ALL {
+            self.add.without(self.drop)
+        } else {
+            defaults.without(self.drop).union(self.add)
+        }
+    }
+}
+
 impl CapabilitySet {
     /// None.
     pub const EMPTY: Self = Self(0);
     /// `CAP_SETPCAP` alone.
     pub const SETPCAP: Self = Self(1 << 8);
+    /// `CAP_NET_BIND_SERVICE` alone.
+    pub const NET_BIND_SERVICE: Self = Self(1 << 10);
+    /// `CAP_NET_RAW` alone.
+    pub const NET_RAW: Self = Self(1 << 13);
     /// Every one that this build knows.
     pub const ALL: Self = Self((1 << NAMES.len()) - 1);
 

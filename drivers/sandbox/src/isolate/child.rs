@@ -17,6 +17,8 @@ use rustix::mount::{
     move_mount, open_tree, unmount,
 };
 
+use super::CapabilitySet;
+use super::merge::HostEntry;
 use super::mounts::{self, READ_ONLY};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
@@ -172,6 +174,9 @@ pub(super) fn enter(world: &Prepared) -> Result<(), Failed> {
     let flags = MoveMountFlags::MOVE_MOUNT_F_EMPTY_PATH;
     let place = if world.no_pivot_root { c"/" } else { world.root_path.as_c_str() };
     at(5, move_mount(&world.root, c"", CWD, place, flags).map_err(io::Error::from))?;
+    for entry in &world.host_entries {
+        at(6, attach_host_entry(world, entry))?;
+    }
     for mount in &world.mounts {
         at(6, attach(world, mount.tree.as_fd(), &mount.target))?;
     }
@@ -206,6 +211,14 @@ fn attach(world: &Prepared, tree: std::os::fd::BorrowedFd<'_>, target: &CStr) ->
     let target = place(world, target, ResolveFlags::BENEATH | ResolveFlags::NO_SYMLINKS)?;
     let flags = MoveMountFlags::MOVE_MOUNT_F_EMPTY_PATH | MoveMountFlags::MOVE_MOUNT_T_EMPTY_PATH;
     Ok(move_mount(tree, c"", &target, c"", flags)?)
+}
+
+fn attach_host_entry(world: &Prepared, entry: &HostEntry) -> io::Result<()> {
+    match mounts::copy_entry(&entry.source) {
+        // The host has removed it since it was listed.
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        tree => attach(world, tree?.as_fd(), &entry.target),
+    }
 }
 
 /// Opens a place that may not be there.
@@ -267,6 +280,12 @@ fn prctl(option: libc::c_int, second: libc::c_ulong, third: libc::c_ulong) -> li
 
 /// Becomes the user, with the rights of the plan and no way to gain others.
 fn give_up(identity: &Identity, rights: &Rights) -> io::Result<()> {
+    check(prctl(libc::PR_SET_KEEPCAPS, 1, 0))?;
+    crate::spawn::become_user(identity)?;
+
+    // A capability can be made inheritable only while it is in the bounding set, and shrinking that set takes `setpcap`.
+    let own = if identity.uid == 0 { rights.most } else { rights.ambient };
+    set_capabilities(own.union(CapabilitySet::SETPCAP).bits())?;
     for number in 0..64_u32 {
         // Numbers that the kernel does not know are refused, and need not be dropped.
         if !rights.most.has(number) && prctl(libc::PR_CAPBSET_DROP, number.into(), 0) < 0 {
@@ -276,9 +295,7 @@ fn give_up(identity: &Identity, rights: &Rights) -> io::Result<()> {
             }
         }
     }
-    check(prctl(libc::PR_SET_KEEPCAPS, 1, 0))?;
-    crate::spawn::become_user(identity)?;
-    let own = if identity.uid == 0 { rights.most } else { rights.ambient };
+
     set_capabilities(own.bits())?;
     if identity.uid != 0 {
         for number in (0..64_u32).filter(|number| rights.ambient.has(*number)) {

@@ -23,6 +23,7 @@ pub mod capability;
 mod child;
 mod enter;
 mod filter;
+mod merge;
 mod mounts;
 mod plan;
 mod prepare;
@@ -30,7 +31,7 @@ mod rules;
 mod spawn;
 mod support;
 
-pub use capability::CapabilitySet;
+pub use capability::{CapabilityChange, CapabilitySet};
 pub use enter::Entrance;
 pub use plan::{Bind, Plan, PrepareError, Rights, Share, Spread};
 pub use prepare::{Prepared, prepare};

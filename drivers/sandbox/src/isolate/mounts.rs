@@ -58,6 +58,17 @@ pub(super) fn copy_of(dir: BorrowedFd<'_>, restrictions: u64) -> io::Result<Owne
     Ok(tree)
 }
 
+/// As [`copy`], for reading only, and a symbolic link stays a link. Allocates nothing, so that a forked child may call it.
+pub(super) fn copy_entry(path: &std::ffi::CStr) -> io::Result<OwnedFd> {
+    let flags = OpenTreeFlags::OPEN_TREE_CLONE
+        | OpenTreeFlags::OPEN_TREE_CLOEXEC
+        | OpenTreeFlags::AT_RECURSIVE
+        | OpenTreeFlags::AT_SYMLINK_NOFOLLOW;
+    let tree = open_tree(CWD, path, flags)?;
+    restrict(tree.as_fd(), READ_ONLY | NO_SUID | NO_DEVICES, true)?;
+    Ok(tree)
+}
+
 /// Restricts a mount, and cuts it off from what is mounted on the host later.
 pub(super) fn restrict(tree: BorrowedFd<'_>, restrictions: u64, recursive: bool) -> io::Result<()> {
     set(tree, restrictions, Spread::Nowhere, recursive)

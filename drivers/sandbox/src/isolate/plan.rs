@@ -40,6 +40,8 @@ pub struct Bind {
     pub read_only: bool,
     /// The propagation of later mounts below it.
     pub spread: Spread,
+    /// Whether the root's own files at the target stay visible, among those of the source. For read-only binds.
+    pub merge: bool,
 }
 
 /// The propagation of mounts that are made later below a bind mount.
@@ -66,9 +68,9 @@ pub enum Share {
 /// The capabilities of a task's processes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rights {
-    /// The most that any process of the task can ever have; root has all of them.
+    /// The bounding set; root has all of them.
     pub most: CapabilitySet,
-    /// The capabilities that a task starts with when it does not run as root.
+    /// The capabilities that a task starts with when it does not run as root. They need not be in the bounding set.
     pub ambient: CapabilitySet,
 }
 
@@ -81,9 +83,9 @@ pub enum PrepareError {
     /// A place for a mount.
     #[error("cannot make the mount point {target} in {root}", root = root.display())]
     MountPoint {
-        /// The directory that becomes `/`.
+        /// The directory of the host that was to hold it.
         root: PathBuf,
-        /// The path in it.
+        /// The path in the task's root.
         target: String,
         /// The system's answer.
         source: io::Error,

@@ -1,15 +1,16 @@
 //! From a plan to what the child only has to attach: opened sources, detached mounts, a filter.
 
 use std::ffi::CString;
-use std::fs;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::{Component, Path};
+use std::{fs, io};
 
 use rustix::mount::MountAttrFlags;
 
 use super::filter;
+use super::merge::{HostEntry, Merger};
 use super::mounts::{self, NO_DEVICES, NO_SUID, READ_ONLY};
-use super::plan::{Plan, PrepareError, Rights, Share};
+use super::plan::{Bind, Plan, PrepareError, Rights, Share};
 use crate::beneath::Root;
 
 /// Hidden in every task: what tells of the kernel or of other tasks.
@@ -44,6 +45,8 @@ pub struct Prepared {
     pub(super) root: OwnedFd,
     /// The mount point of the root before it replaces `/`.
     pub(super) root_path: CString,
+    /// Attached before `mounts`.
+    pub(super) host_entries: Vec<HostEntry>,
     pub(super) mounts: Vec<Mount>,
     pub(super) hidden: Vec<CString>,
     pub(super) read_only: Vec<CString>,
@@ -67,20 +70,30 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
     };
     let root = Root::open(root_dir).map_err(failed(&plan.root))?;
     for place in ["dev", "proc", "sys"] {
-        mount_point(plan, &root, place, true)?;
+        root.create_dir(Path::new(place), 0o755).map_err(no_mount_point(&plan.root, place))?;
     }
     let mut mounts = Vec::with_capacity(plan.binds.len() + 4);
     // Each device file of the host, and where it appears. One that is the source of a bind appears at its target only.
     let unbound = plan.devices.iter().filter(|file| plan.binds.iter().all(|bind| bind.source != **file));
     let mut devices: Vec<(&str, &str)> = unbound.map(|file| (file.as_str(), file.as_str())).collect();
+    let mut binds = Vec::with_capacity(plan.binds.len());
     for bind in &plan.binds {
-        let is_device = plan.devices.contains(&bind.source);
-        if is_device && bind.target.starts_with("/dev/") {
+        if plan.devices.contains(&bind.source) && bind.target.starts_with("/dev/") {
             devices.push((&bind.source, &bind.target));
+        } else {
+            mount_point(plan, &root, bind, &binds)?;
+            binds.push(bind);
+        }
+    }
+
+    // All mount points exist by now, and count as files of the root.
+    let mut merger = Merger::new(plan, &root);
+    for bind in binds {
+        let target = Path::new(relative(&bind.target)?);
+        if bind.merge && merger.merge(Path::new(&bind.source), target).map_err(failed(&bind.source))? {
             continue;
         }
-        let found = fs::metadata(&bind.source).map_err(failed(&bind.source))?;
-        mount_point(plan, &root, relative(&bind.target)?, found.is_dir())?;
+        let is_device = plan.devices.contains(&bind.source);
         let restrictions =
             NO_SUID | if is_device { 0 } else { NO_DEVICES } | if bind.read_only { READ_ONLY } else { 0 };
         let tree =
@@ -95,6 +108,7 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
     Ok(Prepared {
         root: mounts::copy_of(root.as_fd(), NO_SUID | NO_DEVICES).map_err(failed(&plan.root))?,
         root_path: path(&plan.root)?,
+        host_entries: merger.entries,
         mounts,
         hidden: hidden.collect::<Result<_, _>>()?,
         read_only: READ_ONLY_PATHS.into_iter().map(path).collect::<Result<_, _>>()?,
@@ -120,20 +134,38 @@ fn fresh_mounts(devices: &[(&str, &str)]) -> Result<[(&'static str, OwnedFd); 4]
     Ok([("dev", dev), ("dev/pts", pts), ("dev/shm", shm), ("sys", sys)])
 }
 
-/// Makes the directory or the empty file that something is mounted on.
-fn mount_point(plan: &Plan, root: &Root, target: &str, is_dir: bool) -> Result<(), PrepareError> {
-    let target_path = Path::new(target);
-    let made = if is_dir {
-        root.create_dir(target_path, 0o755).map(drop)
-    } else {
-        let parent = target_path.parent().unwrap_or(Path::new(""));
-        root.create_dir(parent, 0o755).and_then(|_| root.append_file(target_path, 0o644)).map(drop)
+/// Makes the directory or the empty file that a bind is mounted on: in the root, or in the earlier bind that covers its target.
+fn mount_point(plan: &Plan, root: &Root, bind: &Bind, earlier: &[&Bind]) -> Result<(), PrepareError> {
+    let target = Path::new(relative(&bind.target)?);
+    let metadata = fs::metadata(&bind.source)
+        .map_err(|source| PrepareError::Mount { what: bind.source.clone(), source })?;
+    let create = |root: &Root, path: &Path| {
+        if metadata.is_dir() {
+            return root.create_dir(path, 0o755).map(drop);
+        }
+        root.create_dir(path.parent().unwrap_or(Path::new("")), 0o755)?;
+        root.append_file(path, 0o644).map(drop)
     };
-    made.map_err(|source| PrepareError::MountPoint {
-        root: plan.root.clone().into(),
-        target: target.to_owned(),
-        source,
-    })
+
+    let covering = earlier.iter().rev().filter(|outer| !outer.merge).find_map(|outer| {
+        let inner = target.strip_prefix(outer.target.trim_start_matches('/')).ok()?;
+        (!inner.as_os_str().is_empty()).then_some((outer, inner))
+    });
+    let Some((outer, inner)) = covering else {
+        return create(root, target).map_err(no_mount_point(&plan.root, &bind.target));
+    };
+
+    let volume = fs::canonicalize(&outer.source).and_then(|path| Root::open(&path));
+    let created = volume.and_then(|volume| match volume.resolves(inner) {
+        Ok(()) => Ok(()),
+        Err(_) if outer.read_only => Err(io::ErrorKind::ReadOnlyFilesystem.into()),
+        Err(_) => create(&volume, inner),
+    });
+    created.map_err(no_mount_point(&outer.source, &bind.target))
+}
+
+fn no_mount_point(root: &str, target: &str) -> impl FnOnce(io::Error) -> PrepareError {
+    move |source| PrepareError::MountPoint { root: root.into(), target: target.to_owned(), source }
 }
 
 /// Returns a path of a plan without its leading slash.
