@@ -181,6 +181,12 @@ impl Config {
         }
     }
 
+    /// Returns the image without the tag that was only implied, as `docker ps` is to show it.
+    pub(crate) fn image_as_written(&self) -> &str {
+        let is_implied = self.decoded.text("image").is_some_and(|written| !written.ends_with(":latest"));
+        self.image.strip_suffix(":latest").filter(|_| is_implied).unwrap_or(&self.image)
+    }
+
     /// Returns a text that is given and not empty.
     pub(crate) fn filled(&self, key: &str) -> Option<String> {
         self.decoded.text(key).filter(|text| !text.is_empty())

@@ -9,7 +9,7 @@ use text::matches_wildcard;
 use crate::config::Config;
 use crate::daemon::Connection;
 use crate::settings::{DockerSettings, Logging};
-use crate::{limits, mounts, network};
+use crate::{limits, mounts, network, seccomp};
 
 /// Label with the id of the allocation, as Nomad has it.
 pub(crate) const ALLOC_LABEL: &str = "com.hashicorp.nomad.alloc_id";
@@ -22,6 +22,9 @@ pub(crate) const TASK_LABEL: &str = "nomadctl.task";
 
 /// Label of a container whose services are reached by IPv6.
 pub(crate) const IPV6_LABEL: &str = "nomadctl.advertise_ipv6";
+
+/// Label of a container in a user-defined network, whose services are registered at its own address.
+pub(crate) const ADVERTISE_LABEL: &str = "nomadctl.advertise";
 
 /// The inputs for creating a container.
 pub(crate) struct Parts<'a> {
@@ -53,7 +56,7 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
         "Init": config.bool("init"),
         "ReadonlyRootfs": config.bool("readonly_rootfs"),
         "GroupAdd": config.list("group_add"),
-        "SecurityOpt": config.list("security_opt"),
+        "SecurityOpt": seccomp::security_options(config, task)?,
         "StorageOpt": config.text_map("storage_opt"),
         "Sysctls": config.text_map("sysctl"),
         "VolumeDriver": config.filled("volume_driver"),
@@ -70,9 +73,13 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
     let (exposed, networking_config) = network::set(&mut host, config, task)?;
     let unchecked = config.block("healthchecks").and_then(|checks| checks.bool("disable")) == Some(true);
     let env: Vec<String> = task.env.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    // In the allocation's namespace, the name comes from the container that holds it.
+    let group_hostname = network::inherited(config, task)
+        .filter(|group| group.namespace.is_none())
+        .and_then(|group| group.hostname);
     let mut body = json!({
-        "Image": parts.image,
-        "Hostname": config.filled("hostname"),
+        "Image": config.image_as_written(),
+        "Hostname": config.filled("hostname").or(group_hostname),
         "User": task.user,
         "Tty": config.bool("tty"),
         "OpenStdin": config.bool("interactive"),
@@ -151,6 +158,12 @@ pub(crate) fn labels(parts: &Parts<'_>) -> BTreeMap<String, String> {
     labels.insert(TASK_LABEL.to_owned(), task.id.to_string());
     if parts.config.on("advertise_ipv6_address") {
         labels.insert(IPV6_LABEL.to_owned(), "true".to_owned());
+    }
+    // The host cannot reach the addresses of a rootless network.
+    let is_rootless = parts.connection.libpod.as_ref().is_some_and(|libpod| libpod.rootless);
+    if !is_rootless && parts.config.filled("network_mode").is_some_and(|mode| network::is_user_defined(&mode))
+    {
+        labels.insert(ADVERTISE_LABEL.to_owned(), "true".to_owned());
     }
     labels
 }

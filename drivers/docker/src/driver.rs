@@ -1,6 +1,5 @@
 //! The driver: tasks as containers.
 
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,9 +7,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
-    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
-    TaskHandle, TaskId, TaskStats,
+    BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest,
+    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 
 use crate::address::Address;
@@ -43,6 +42,9 @@ impl Docker {
     pub fn new(settings: DockerSettings, state_dir: PathBuf) -> Self {
         let address = Address::configured(&settings, |name| std::env::var(name).ok());
         let daemon = Arc::new(Daemon::new(address));
+        if !daemon.is_local() && daemon.tls().is_some_and(|tls| tls.skip_verify) {
+            tracing::warn!("the certificate of the Docker daemon is not verified: set DOCKER_TLS_VERIFY=1");
+        }
         let records = Records::new(state_dir);
         let tasks = Tasks::new(NAME, settings.clone(), Arc::clone(&daemon), records.clone());
         let reaper = Reaper::new(settings.dangling.clone());
@@ -118,8 +120,8 @@ impl Driver for Docker {
         Box::pin(self.tasks.wait(id))
     }
 
-    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
-        Box::pin(self.tasks.address(id))
+    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
+        Box::pin(self.tasks.network(id))
     }
 
     fn make_network<'a>(

@@ -8,7 +8,7 @@ use std::io::{self, Write as _};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
-use driver::{StartError, TaskConfig, TaskNetwork};
+use driver::{DnsOverrides, StartError, TaskConfig, TaskNetwork};
 use sandbox::beneath::Root;
 
 use crate::config::Config;
@@ -47,21 +47,26 @@ pub(crate) fn binds(
     let read = |path: &Path| fs::read_to_string(path).map_err(unwritten);
 
     let mut hosts = network.hosts.clone();
-    if let (Some(path), extra @ [_, ..]) = (&hosts, &*list("extra_hosts")) {
+    let mut extra = list("extra_hosts");
+    let address = network.address.unwrap_or(Ipv4Addr::LOCALHOST.into());
+    extra.extend(config.filled("hostname").map(|name| format!("{name}:{address}")));
+    if let Some(path) = hosts.as_ref().filter(|_| !extra.is_empty()) {
         let gateway = || gateway(network.namespace.as_deref()?);
         let lines: Result<String, String> = extra.iter().map(|entry| host(entry, gateway)).collect();
         hosts = Some(own("etc-hosts", read(path)? + &lines.map_err(StartError::Fatal)?)?);
     }
+
     let mut resolvers = network.resolv_conf.clone();
-    let asked = [
-        ("nameserver", list("dns_servers")),
-        ("search", list("dns_search_domains")),
-        ("options", list("dns_options")),
-    ];
-    if replaces_resolvers(network) && asked.iter().any(|(_, values)| !values.is_empty()) {
+    let overrides = DnsOverrides {
+        servers: &list("dns_servers"),
+        searches: &list("dns_search_domains"),
+        options: &list("dns_options"),
+    };
+    if replaces_resolvers(network) && overrides != DnsOverrides::default() {
         let before = read(resolvers.as_deref().unwrap_or(Path::new(RESOLVERS)))?;
-        resolvers = Some(own("etc-resolv.conf", resolv_conf(&before, &asked))?);
+        resolvers = Some(own("etc-resolv.conf", overrides.apply(&before))?);
     }
+
     let files = [(hosts, "/etc/hosts"), (resolvers, RESOLVERS)];
     Ok(files.into_iter().filter_map(|(file, place)| Some(format!("{}:{place}", file?.display()))).collect())
 }
@@ -77,23 +82,6 @@ fn host(entry: &str, gateway: impl Fn() -> Option<Ipv4Addr>) -> Result<String, S
     let address =
         gateway().ok_or_else(|| format!("extra_hosts: {entry:?}: the network has no way to the host"))?;
     Ok(format!("{address} {name}\n"))
-}
-
-/// Replaces the kinds of lines that are asked for.
-fn resolv_conf(before: &str, asked: &[(&str, Vec<String>); 3]) -> String {
-    let replaced = |line: &&str| {
-        let word = line.split_whitespace().next();
-        asked.iter().any(|(kind, values)| word == Some(*kind) && !values.is_empty())
-    };
-    let mut text: String =
-        before.lines().filter(|line| !replaced(line)).map(|line| format!("{line}\n")).collect();
-    for (kind, values) in asked.iter().filter(|(_, values)| !values.is_empty()) {
-        match *kind {
-            "nameserver" => text.extend(values.iter().map(|value| format!("{kind} {value}\n"))),
-            _ => text.push_str(&format!("{kind} {}\n", values.join(" "))),
-        }
-    }
-    text
 }
 
 /// Returns the address by which a namespace reaches everything else: that of the host. `namespace` is a process's.
@@ -129,16 +117,5 @@ mod tests {
             );
         }
         assert_eq!(line("db").unwrap_err(), "extra_hosts: \"db\" is not name:address");
-    }
-
-    #[test]
-    fn only_what_is_asked_for_is_replaced() {
-        let asked = [
-            ("nameserver", vec!["10.0.0.1".to_owned(), "10.0.0.2".to_owned()]),
-            ("search", vec![]),
-            ("options", vec![]),
-        ];
-        let text = resolv_conf("nameserver 192.0.2.1\nsearch a b\n", &asked);
-        assert_eq!(text, "search a b\nnameserver 10.0.0.1\nnameserver 10.0.0.2\n");
     }
 }

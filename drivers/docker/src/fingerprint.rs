@@ -30,6 +30,7 @@ async fn healthy(name: &str, connection: &Connection, settings: &DockerSettings)
         ("os_type", info.os_type.clone()),
         ("runtimes", Some(info.runtimes.join(","))),
         ("bridge_ip", bridge_ip(connection).await),
+        ("pids.limit", (settings.pids_limit > 0).then(|| settings.pids_limit.to_string())),
         ("volumes.enabled", settings.volumes.then(|| "true".to_owned())),
         ("privileged.enabled", settings.allow_privileged.then(|| "true".to_owned())),
     ];

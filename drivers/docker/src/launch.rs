@@ -71,7 +71,7 @@ impl Tasks {
             }
             Err(error) => {
                 if let Err(left) = remove(connection, &record).await {
-                    tracing::warn!(task = %task.id, reason = left, "a container that did not start is left");
+                    tracing::warn!(task = %task.id, reason = %left, "a container that did not start is left");
                 } else if let Err(error) = self.records.remove(&task.id) {
                     tracing::warn!(task = %task.id, error = with_causes(&error), "a record is left");
                 }
@@ -125,7 +125,9 @@ async fn create(
                     {
                         return Err(StartError::Fatal(format!("another container is called {name}")));
                     }
-                    remove_container(connection, name).await.map_err(StartError::Recoverable)?;
+                    remove_container(connection, name)
+                        .await
+                        .map_err(|error| StartError::Recoverable(error.to_string()))?;
                 } else {
                     // On its way out.
                     tokio::time::sleep(AGAIN).await;

@@ -11,11 +11,11 @@ use text::percent_encode;
 
 use crate::address::Address;
 use crate::container::{AGENT_LABEL, TASK_LABEL};
-use crate::daemon::{Connection, Daemon, reason};
+use crate::daemon::{Daemon, reason};
 use crate::exit::now_ns;
 use crate::record::{Record, Records};
 use crate::settings::Dangling;
-use crate::tasks::{Tasks, remove, remove_container};
+use crate::tasks::{RemoveError, Tasks, remove, remove_container};
 
 /// Looks for such containers now and then.
 pub(crate) struct Reaper {
@@ -95,7 +95,7 @@ async fn reap(
         }
         match remove_container(&connection, id).await {
             Ok(()) => removed.push(task.to_owned()),
-            Err(reason) => tracing::warn!(task, container = id, reason, "cannot remove a dangling container"),
+            Err(error) => tracing::warn!(task, container = id, %error, "cannot remove a dangling container"),
         }
     }
     Ok(removed)
@@ -136,10 +136,13 @@ pub(crate) fn remove_recorded(state_dir: &Path, daemon_at: fn(Address) -> Daemon
     done.unwrap_or_else(|_| Err(vec!["removing containers panicked".to_owned()])).err().unwrap_or_default()
 }
 
-pub(crate) async fn remove_left(record: &Record, daemon_at: fn(Address) -> Daemon) -> Result<(), String> {
+pub(crate) async fn remove_left(
+    record: &Record,
+    daemon_at: fn(Address) -> Daemon,
+) -> Result<(), RemoveError> {
     let daemon = daemon_at(Address { endpoint: record.endpoint.clone(), tls: record.tls.clone() });
-    let connection: Connection = daemon.connect().await.map_err(|error| error.to_string())?;
+    let connection = daemon.connect().await?;
     tokio::time::timeout(Duration::from_secs(30), remove(&connection, record))
         .await
-        .map_err(|_| "the daemon does not remove it".to_owned())?
+        .map_err(|_| RemoveError::Timeout)?
 }

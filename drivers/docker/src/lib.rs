@@ -39,6 +39,7 @@ pub mod podman;
 mod position;
 mod pull;
 mod record;
+mod seccomp;
 mod settings;
 mod stats;
 mod tasks;

@@ -1,7 +1,7 @@
 //! Limits and rights of a container, from what the task asks for and the agent allows.
 
 use driver::{Resources, StartError, TaskConfig};
-use sandbox::isolate::CapabilitySet;
+use sandbox::isolate::{CapabilityChange, CapabilitySet};
 use serde_json::{Value, json};
 
 use crate::config::Config;
@@ -42,6 +42,12 @@ pub(crate) fn set(
         host["CpuQuota"] = ((period as f64 * share) as i64).max(LEAST_QUOTA).into();
     }
     let positive = |number: i64| Some(number).filter(|number| *number > 0);
+    if let Some(limit) = positive(settings.pids_limit).filter(|limit| config.int("pids_limit") > Some(*limit))
+    {
+        return Err(StartError::Fatal(format!(
+            "pids_limit cannot be greater than this node's, which is {limit}"
+        )));
+    }
     host["PidsLimit"] =
         config.int("pids_limit").and_then(positive).or_else(|| positive(settings.pids_limit)).into();
     host["OomScoreAdj"] = config.int("oom_score_adj").or(Some(settings.oom_score_adj)).into();
@@ -123,7 +129,8 @@ pub(crate) fn allow(
         }
         host[field] = mode.into();
     }
-    let gpus = task.env.get(GPUS).is_some_and(|ids| !matches!(ids.as_str(), "" | "none" | "void"));
+    let gpus = task.resources.has_devices
+        && task.env.get(GPUS).is_some_and(|ids| !matches!(ids.as_str(), "" | "none" | "void"));
     let wanted = config.filled("runtime").or_else(|| gpus.then(|| settings.nvidia_runtime.clone()));
     if let Some(runtime) = &wanted {
         if !settings.allow_runtimes.contains(runtime) {
@@ -139,7 +146,7 @@ pub(crate) fn allow(
     Ok(())
 }
 
-/// Returns the default, what is asked for and allowed, without what is dropped.
+/// Returns Docker's default without what is dropped, and what is added, as far as the agent allows them.
 pub(crate) fn capabilities(settings: &DockerSettings, config: &Config) -> Result<CapabilitySet, StartError> {
     let set = |key: &str| {
         let names = config.text_list(key).unwrap_or_default();
@@ -152,8 +159,8 @@ pub(crate) fn capabilities(settings: &DockerSettings, config: &Config) -> Result
         return Err(StartError::Fatal(text));
     }
     // `all` means all that is allowed.
-    let most = CapabilitySet::of_tasks().union(added).intersection(settings.allow_caps);
-    Ok(most.without(dropped))
+    let defaults = CapabilitySet::of_tasks().union(CapabilitySet::NET_RAW);
+    Ok(CapabilityChange { add: added, drop: dropped }.apply(defaults).intersection(settings.allow_caps))
 }
 
 fn signed(number: u64) -> Option<i64> {

@@ -30,6 +30,12 @@ pub(crate) fn binds(
     let dirs = &task.dirs;
     let label = settings.selinux_label.as_deref().map(|label| format!(":{label}")).unwrap_or_default();
     let own = [(&dirs.shared, "/alloc"), (&dirs.local, "/local"), (&dirs.secrets, "/secrets")];
+    // A container that mounts the task's directory can replace what is in it.
+    if let Some((_, target)) = own.iter().find(|(source, _)| source.is_symlink() || dirs.task.is_symlink()) {
+        return Err(StartError::Fatal(format!(
+            "cannot mount {target}: its directory was replaced by a link"
+        )));
+    }
     let mut binds: Vec<String> =
         own.iter().map(|(source, target)| format!("{}:{target}{label}", source.display())).collect();
     binds.extend(task.mounts.iter().map(volume));
@@ -104,6 +110,10 @@ fn mount(settings: &DockerSettings, task: &TaskConfig, block: &Decoded) -> Resul
             }
         }
         "volume" => {
+            // The daemon's volumes belong to no job or namespace.
+            if let Some(name) = source.filter(|_| !settings.volumes) {
+                return fatal(format!("{DISABLED}: cannot mount volume {name:?}"));
+            }
             if let Some(options) = block.block("volume_options") {
                 mount["VolumeOptions"] = volume_options(settings, &options)?;
             }

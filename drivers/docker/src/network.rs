@@ -2,11 +2,11 @@
 
 use std::net::IpAddr;
 
-use driver::{StartError, TaskConfig, TaskPort};
+use driver::{DriverNetwork, StartError, TaskConfig, TaskNetwork, TaskPort};
 use serde_json::{Map, Value, json};
 
 use crate::config::Config;
-use crate::container::IPV6_LABEL;
+use crate::container::{ADVERTISE_LABEL, IPV6_LABEL};
 use crate::{etc_files, pause};
 
 /// Networks that every daemon has: containers get no address or name of their choice there.
@@ -26,7 +26,8 @@ pub(crate) fn set(
     config: &Config,
     task: &TaskConfig,
 ) -> Result<(Value, Option<Value>), StartError> {
-    let joined = task.network.as_ref().filter(|_| config.filled("network_mode").is_none());
+    let joined = inherited(config, task);
+    let joined = joined.as_ref();
     let mode = match (config.filled("network_mode"), joined.and_then(|network| network.namespace.as_ref())) {
         (Some(mode), _) => mode,
         (None, Some(_)) => format!("container:{}", pause::name(&task.id.alloc)),
@@ -61,15 +62,38 @@ pub(crate) fn set(
     Ok((exposed, endpoints))
 }
 
-/// Returns the address of a container: the first by the names of its networks.
-pub(crate) fn address(container: &Value) -> Option<IpAddr> {
-    let by_v6 = container["Config"]["Labels"].get(IPV6_LABEL).is_some();
+/// Returns what a container gets of its group's network. With a `network_mode` of its own, that is only the `dns` block.
+pub(crate) fn inherited(config: &Config, task: &TaskConfig) -> Option<TaskNetwork> {
+    let group = task.network.clone()?;
+    if config.filled("network_mode").is_none() {
+        return Some(group);
+    }
+    group.has_dns_block.then_some(TaskNetwork {
+        resolv_conf: group.resolv_conf,
+        has_dns_block: true,
+        ..TaskNetwork::default()
+    })
+}
+
+/// Whether a `network_mode` names a network that an operator has created.
+pub(crate) fn is_user_defined(mode: &str) -> bool {
+    !BUILT_IN.contains(&mode)
+        && !matches!(mode, "host" | "podman" | "pasta" | "slirp4netns")
+        && !mode.contains(':')
+}
+
+/// Returns the network of an inspected container: the first by name in which it has an address.
+pub(crate) fn of_container(container: &Value) -> Option<DriverNetwork> {
+    let has_label = |label: &str| container["Config"]["Labels"].get(label).is_some();
+    let by_v6 = has_label(IPV6_LABEL);
+    let advertise = by_v6 || has_label(ADVERTISE_LABEL);
+
     let field = if by_v6 { "GlobalIPv6Address" } else { "IPAddress" };
     let networks = container["NetworkSettings"]["Networks"].as_object()?;
     let addresses = networks
         .iter()
         .filter_map(|(name, endpoint)| Some((name, endpoint[field].as_str()?.parse::<IpAddr>().ok()?)));
-    addresses.min().map(|(_, address)| address)
+    addresses.min().map(|(_, address)| DriverNetwork { advertise, ..DriverNetwork::at(address) })
 }
 
 fn endpoint(config: &Config, mode: &str) -> Result<Option<Value>, StartError> {

@@ -50,7 +50,7 @@ pub(crate) async fn make(
     let failed = |reason: String| StartError::Recoverable(format!("no container for the network: {reason}"));
     let record = record(endpoint, alloc);
     records.put(&record).map_err(|error| failed(error.to_string()))?;
-    remove_container(connection, &record.container).await.map_err(failed)?;
+    remove_container(connection, &record.container).await.map_err(|error| failed(error.to_string()))?;
     let started = async {
         load(connection).await?;
         let agent = records.dir().to_string_lossy().into_owned();
@@ -80,7 +80,7 @@ pub(crate) async fn remove(
 ) -> Result<(), StartError> {
     let failed =
         |reason: String| StartError::Recoverable(format!("the container of a network is left: {reason}"));
-    remove_container(connection, &name(alloc)).await.map_err(failed)?;
+    remove_container(connection, &name(alloc)).await.map_err(|error| failed(error.to_string()))?;
     records.remove(&task(alloc)).map_err(|error| failed(error.to_string()))
 }
 

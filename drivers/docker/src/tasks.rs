@@ -1,15 +1,14 @@
 //! The containers that a driver holds, and what happens to them.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{
-    ExecRequest, ExecSession, ExitResult, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
-    TaskHandle, TaskId, TaskStats,
+    DriverNetwork, ExecRequest, ExecSession, ExitResult, RecoverError, StartError, StopRequest, TaskConfig,
+    TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use parking_lot::Mutex;
@@ -20,7 +19,7 @@ use tokio::task::JoinSet;
 use crate::api::{Call, Error};
 use crate::config::Config;
 use crate::container::{self, Parts};
-use crate::daemon::{Connection, Daemon, is_missing, reason, status};
+use crate::daemon::{Connection, Daemon, Unreachable, is_missing, reason, status};
 use crate::exec::{self, ExecTarget};
 use crate::exit::now_ns;
 use crate::image::Images;
@@ -39,6 +38,17 @@ const LAST_OUTPUT: Duration = Duration::from_secs(2);
 const MARGIN: Duration = Duration::from_secs(60);
 /// Pause before a name is tried again that another container has.
 pub(crate) const AGAIN: Duration = Duration::from_millis(500);
+
+/// An error from removing a container.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RemoveError {
+    #[error(transparent)]
+    Unreachable(#[from] Unreachable),
+    #[error("{}", reason(.0))]
+    Request(#[from] Error),
+    #[error("the removal of the container timed out")]
+    Timeout,
+}
 
 /// Containers by task.
 pub(crate) struct Tasks {
@@ -158,7 +168,8 @@ impl Tasks {
                         Some(_) => state.error.filter(|_| connection.libpod.is_some()),
                     };
                     if let Some(trouble) = trouble {
-                        return Err(lost(&remove(&connection, &record).await.err().unwrap_or(trouble)));
+                        let removed = remove(&connection, &record).await;
+                        return Err(lost(&removed.err().map_or(trouble, |error| error.to_string())));
                     }
                 }
                 Err(error) if is_missing(&error) => return Err(lost("its container is gone")),
@@ -232,11 +243,11 @@ impl Tasks {
         exec::start(place, request).await
     }
 
-    /// Returns the address that the daemon has given to a container; those in the network of another have none.
-    pub(crate) async fn address(&self, id: &TaskId) -> Option<IpAddr> {
+    /// Returns the network that the daemon has given to a container; those in the network of another have none.
+    pub(crate) async fn network(&self, id: &TaskId) -> Option<DriverNetwork> {
         let task = self.running(id).ok()?;
         let connection = self.connection(id).await.ok()?;
-        network::address(&connection.inspect(&task.record.container).await.ok()?)
+        network::of_container(&connection.inspect(&task.record.container).await.ok()?)
     }
 
     /// Returns what a task uses.
@@ -260,7 +271,7 @@ impl Tasks {
         };
         let connection = self.connection(id).await?;
         if self.settings.remove_containers {
-            remove(&connection, &record).await.map_err(|reason| failed(id, reason))?;
+            remove(&connection, &record).await.map_err(|error| failed(id, error.to_string()))?;
         } else {
             match kill(&connection, &record.container, Signal::KILL).await {
                 Err(error) if !is_over(&error) => return Err(failed(id, reason(&error))),
@@ -326,14 +337,14 @@ fn is_over(error: &Error) -> bool {
 }
 
 /// Kills and removes a container with its nameless volumes; one that is gone is fine.
-pub(crate) async fn remove(connection: &Connection, record: &Record) -> Result<(), String> {
+pub(crate) async fn remove(connection: &Connection, record: &Record) -> Result<(), RemoveError> {
     remove_container(connection, &record.container).await?;
     monitor::finish_logs(record.collector.clone()).await;
     Ok(())
 }
 
 /// As [`remove`], by id or name.
-pub(crate) async fn remove_container(connection: &Connection, container: &str) -> Result<(), String> {
+pub(crate) async fn remove_container(connection: &Connection, container: &str) -> Result<(), RemoveError> {
     for _ in 0..20 {
         let removed = match &connection.libpod {
             Some(libpod) => libpod.remove(container).await,
@@ -346,10 +357,10 @@ pub(crate) async fn remove_container(connection: &Connection, container: &str) -
             Err(error) if is_missing(&error) => return Ok(()),
             // Somebody else removes it already.
             Err(error) if status(&error) == Some(409) => tokio::time::sleep(AGAIN).await,
-            Err(error) => return Err(reason(&error)),
+            Err(error) => return Err(error.into()),
         }
     }
-    Err("its removal does not end".to_owned())
+    Err(RemoveError::Timeout)
 }
 
 async fn kill(connection: &Connection, container: &str, signal: Signal) -> Result<(), Error> {

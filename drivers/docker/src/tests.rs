@@ -72,11 +72,17 @@ fn made(settings: Value, config: Value) -> Result<Value, String> {
 
 /// As [`made`], in the network of an allocation.
 fn made_in(network: Option<TaskNetwork>, settings: Value, config: Value) -> Result<Value, String> {
+    made_after(|task| task.network = network, settings, config)
+}
+
+/// As [`made`], after a change to the task.
+fn made_after(change: impl FnOnce(&mut TaskConfig), settings: Value, config: Value) -> Result<Value, String> {
     let dir = tempfile::tempdir().expect("directory");
     std::fs::create_dir_all(dir.path().join("web/local")).expect("directory");
     std::os::unix::fs::symlink("/etc", dir.path().join("web/local/link")).expect("link");
     let settings = DockerSettings::decode(&block(settings)).map_err(|errors| errors.to_string())?;
-    let task = TaskConfig { network, ..task(dir.path(), config) };
+    let mut task = task(dir.path(), config);
+    change(&mut task);
     let config = Config::decode(&task.config).map_err(|errors| errors.to_string())?;
     let info = Info { runtimes: vec!["runc".to_owned()], ..Info::default() };
     let connection = Connection { api: Api::default(), info: Arc::new(info), libpod: None };
@@ -242,6 +248,10 @@ fn what_the_agent_does_not_allow_is_refused_by_name() {
             json!({ "mount": { "target": "/x", "volume_options": { "driver_config": { "name": "local" } } } }),
             "volumes are not enabled on this node: driver_config cannot be used",
         ),
+        (
+            json!({ "mount": { "target": "/x", "source": "db" } }),
+            "volumes are not enabled on this node: cannot mount volume \"db\"",
+        ),
         (json!({ "ports": ["htp"] }), "port \"htp\" not found; the group's network has http, admin"),
         (
             json!({ "ipv4_address": "10.0.0.9" }),
@@ -315,4 +325,107 @@ fn systemd_makes_containers_beside_the_other_tasks() {
     assert_eq!(own_slice("nomad.slice").as_deref(), Some("nomad_containers.slice"));
     assert_eq!(own_slice("nomad"), None);
     assert_eq!(own_slice("dev/nomad.slice"), None);
+}
+
+#[test]
+fn capabilities_are_dropped_from_dockers_default_and_then_added() {
+    let granted = |add: &[&str], drop: &[&str]| {
+        let settings = json!({ "allow_caps": ["chown", "net_raw", "sys_nice"] });
+        made(settings, json!({ "image": "x", "cap_add": add, "cap_drop": drop })).unwrap()["HostConfig"]["CapAdd"].take()
+    };
+    assert_eq!(granted(&[], &[]), json!(["CHOWN", "NET_RAW"]));
+    assert_eq!(granted(&["chown"], &["all"]), json!(["CHOWN"]));
+    assert_eq!(granted(&["all"], &["chown"]), json!(["NET_RAW", "SYS_NICE"]));
+}
+
+#[test]
+fn a_container_is_created_from_the_name_of_its_image() {
+    for image in ["redis", "redis:7", "redis:latest"] {
+        assert_eq!(made(json!({}), json!({ "image": image })).unwrap()["Image"], image);
+    }
+}
+
+#[test]
+fn only_a_task_with_devices_gets_the_nvidia_runtime() {
+    for (has_devices, runtime) in [(false, Value::Null), (true, json!("runc"))] {
+        let change = |task: &mut TaskConfig| {
+            task.env.insert("NVIDIA_VISIBLE_DEVICES".to_owned(), "all".to_owned());
+            task.resources.has_devices = has_devices;
+        };
+        let body = made_after(change, json!({ "nvidia_runtime": "runc" }), json!({ "image": "x" })).unwrap();
+        assert_eq!(body["HostConfig"]["Runtime"], runtime);
+    }
+}
+
+#[test]
+fn a_seccomp_profile_is_read_from_its_file() {
+    let sent = |option: &str, content: &str| {
+        let write = |task: &mut TaskConfig| std::fs::write(task.dirs.local.join("p"), content).unwrap();
+        let body = made_after(write, json!({}), json!({ "image": "x", "security_opt": [option] }));
+        body.map(|mut body| body["HostConfig"]["SecurityOpt"][0].take())
+    };
+    let inline = r#"seccomp={"defaultAction":"SCMP_ACT_LOG"}"#;
+
+    assert_eq!(sent("seccomp=local/p", r#"{ "defaultAction": "SCMP_ACT_LOG" }"#).unwrap(), inline);
+    for option in [inline, "seccomp=unconfined", "no-new-privileges"] {
+        assert_eq!(sent(option, "").unwrap(), option);
+    }
+    assert_eq!(
+        sent("seccomp:local/p", r#"{"token":"secret"}"#).unwrap_err(),
+        "security_opt: cannot read the seccomp profile \"local/p\": it has no defaultAction"
+    );
+}
+
+#[test]
+fn a_network_mode_keeps_only_the_dns_block_of_the_group() {
+    for has_dns_block in [true, false] {
+        let network = TaskNetwork {
+            hosts: Some("/h".into()),
+            resolv_conf: Some("/r".into()),
+            has_dns_block,
+            ..TaskNetwork::default()
+        };
+        let body =
+            made_in(Some(network), json!({}), json!({ "image": "x", "network_mode": "host" })).unwrap();
+        let binds = body["HostConfig"]["Binds"].to_string();
+        assert_eq!(
+            (binds.contains("/r:/etc/resolv.conf"), binds.contains("/etc/hosts")),
+            (has_dns_block, false)
+        );
+    }
+}
+
+#[test]
+fn only_an_address_in_a_user_defined_network_is_advertised() {
+    for (mode, advertise) in [("own", true), ("bridge", false), ("default", false)] {
+        let body = made(json!({}), json!({ "image": "x", "network_mode": mode })).unwrap();
+        let networks = json!({ "Networks": { mode: { "IPAddress": "10.9.0.4" } } });
+        let network = crate::network::of_container(&json!({ "Config": body, "NetworkSettings": networks }));
+        assert_eq!(network.unwrap().advertise, advertise, "{mode}");
+    }
+}
+
+#[test]
+fn advertise_ipv6_address_selects_that_address_in_any_network() {
+    let body = made(json!({}), json!({ "image": "x", "advertise_ipv6_address": true })).unwrap();
+    let networks =
+        json!({ "Networks": { "bridge": { "IPAddress": "10.9.0.4", "GlobalIPv6Address": "fd00::4" } } });
+    let network =
+        crate::network::of_container(&json!({ "Config": body, "NetworkSettings": networks })).unwrap();
+    assert_eq!((network.address.to_string().as_str(), network.advertise), ("fd00::4", true));
+}
+
+#[test]
+fn a_task_cannot_raise_the_pids_limit_of_its_node() {
+    let with_limit =
+        |limit: i64| made(json!({ "pids_limit": 50 }), json!({ "image": "x", "pids_limit": limit }));
+    assert_eq!(with_limit(50).unwrap()["HostConfig"]["PidsLimit"], 50);
+    assert_eq!(with_limit(51).unwrap_err(), "pids_limit cannot be greater than this node's, which is 50");
+}
+
+#[test]
+fn a_link_in_the_place_of_a_task_directory_is_not_mounted() {
+    let link = |task: &mut TaskConfig| std::os::unix::fs::symlink("local", &task.dirs.secrets).unwrap();
+    let error = made_after(link, json!({}), json!({ "image": "x" })).unwrap_err();
+    assert_eq!(error, "cannot mount /secrets: its directory was replaced by a link");
 }

@@ -110,6 +110,11 @@ pub trait Driver: Send + Sync {
         None
     }
 
+    /// Returns whether unprivileged users of the host may have to enter the directories of its tasks.
+    fn may_use_host_users(&self) -> bool {
+        self.capabilities().fs_isolation == FsIsolation::None
+    }
+
     /// Finds out whether the driver works on this host.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint>;
 
@@ -162,16 +167,10 @@ pub trait Driver: Send + Sync {
     /// [`TaskError::NotFound`] for an id that the driver does not hold.
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>>;
 
-    /// Returns the address that the driver has given to a running task; `None` when it has that of its allocation or host.
-    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
+    /// Returns the network that the driver has given to a running task; `None` when it has that of its allocation or host.
+    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
         let _ = id;
         Box::pin(async { None })
-    }
-
-    /// Returns [`Driver::address`] together with what else services need to know of the task's network.
-    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
-        let address = self.address(id);
-        Box::pin(async move { address.await.map(DriverNetwork::at) })
     }
 
     /// Makes a network namespace for an allocation, for drivers whose tasks can join no other; `None` leaves it to the

@@ -9,6 +9,7 @@ pub mod config;
 #[cfg(feature = "conformance")]
 pub mod conformance;
 mod contract;
+mod dns;
 mod error;
 mod exec;
 mod exit;
@@ -22,6 +23,7 @@ mod task_name;
 pub use contract::{
     BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, KeepAlloc, Leftovers, StopRequest,
 };
+pub use dns::DnsOverrides;
 pub use error::{RecoverError, StartError, TaskError};
 pub use exec::{ExecExit, ExecRequest, ExecSession, TerminalSize};
 pub use exit::{ExitResult, exit_code};

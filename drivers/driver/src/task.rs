@@ -74,6 +74,18 @@ pub struct TaskNetwork {
     pub hosts: Option<PathBuf>,
     /// File that stands in the place of `/etc/resolv.conf`.
     pub resolv_conf: Option<PathBuf>,
+    /// Whether that file comes from the group's `dns` block, which also applies to a task in another network.
+    pub has_dns_block: bool,
+    /// The allocation's address in it.
+    pub address: Option<std::net::IpAddr>,
+}
+
+impl TaskNetwork {
+    /// Returns the host name of an allocation's containers if their job sets none. It has the form of a container's short id.
+    #[must_use]
+    pub fn default_hostname(alloc: &str) -> String {
+        alloc.chars().filter(char::is_ascii_alphanumeric).take(12).collect()
+    }
 }
 
 /// A device file of the host in a task.
@@ -148,6 +160,8 @@ pub struct Resources {
     pub memory_mb: u64,
     /// Memory that it may grow to, in MiB.
     pub memory_max_mb: Option<u64>,
+    /// Whether its job asks for devices.
+    pub has_devices: bool,
 }
 
 /// Directories of a task. They exist.

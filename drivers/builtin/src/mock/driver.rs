@@ -1,7 +1,6 @@
 //! The driver: a map of plans.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -130,10 +129,6 @@ impl Driver for Mock {
 
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
         Box::pin(async { Ok(self.task(id)?.wait().await) })
-    }
-
-    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
-        Box::pin(async { Some(self.task(id).ok()?.network()?.address) })
     }
 
     fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {

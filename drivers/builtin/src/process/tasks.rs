@@ -200,7 +200,9 @@ pub(crate) fn logs(task: &TaskConfig) -> Option<LogSpec> {
 /// Returns the way into the network of a task; `None` when it has the host's as it is.
 pub(crate) fn network(task: &TaskConfig) -> Option<Entry> {
     let network = task.network.as_ref()?;
-    let files = [(&network.hosts, "/etc/hosts"), (&network.resolv_conf, "/etc/resolv.conf")];
+    // A process that keeps the host's name needs the host's file to resolve it.
+    let hosts = network.hosts.clone().filter(|_| network.hostname.is_some());
+    let files = [(&hosts, "/etc/hosts"), (&network.resolv_conf, "/etc/resolv.conf")];
     let file = |(file, place): (&Option<PathBuf>, &str)| Some((text(file.as_ref()?), place.to_owned()));
     Some(Entry {
         namespace: network.namespace.as_deref().map(text),

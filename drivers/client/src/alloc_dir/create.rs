@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path};
 
-use rustix::fs::{Gid, Mode, Uid, fchmod, fchown};
+use rustix::fs::{Gid, Mode, Uid, fchmod, fchown, fstat};
 use sandbox::beneath::{Links, Root};
 use sandbox::secrets;
 
@@ -81,12 +81,26 @@ pub(crate) fn create_task(
     Ok(secrets)
 }
 
-/// Opens the secrets of a task to the users of its image, whom the host does not know. No user of the host gets there:
-/// the task's own directory is closed to them, and the container has its parts mounted.
-pub(crate) fn open_inside(paths: &AllocPaths, task: &str) -> Result<(), CreateError> {
+/// The directory whose mode keeps the host's users away from the secrets of a container.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Barrier {
+    /// The allocation's, so that any user of the container can read a mount of the task's directory.
+    AllocDir,
+    /// The task's, because another task may let users into the allocation's.
+    TaskDir,
+}
+
+/// Opens the secrets of a task to the users of its image, whom the host does not know. The container has them mounted.
+pub(crate) fn open_inside(paths: &AllocPaths, task: &str, barrier: Barrier) -> Result<(), CreateError> {
     check_task_name(task)?;
-    let own = open(paths)?.open_dir(Path::new(task), Links::Refused).map_err(io_error(task))?;
-    fchmod(&own, Mode::from_raw_mode(0o700)).map_err(|error| io_error(task)(error.into()))?;
+    let root = open(paths)?;
+    let own = root.open_dir(Path::new(task), Links::Refused).map_err(io_error(task))?;
+
+    let is_closed = fstat(&root).is_ok_and(|stat| stat.st_mode & 0o011 == 0);
+    if barrier == Barrier::TaskDir || !is_closed {
+        fchmod(&own, Mode::from_raw_mode(0o700)).map_err(|error| io_error(task)(error.into()))?;
+    }
+
     let secrets = own.open_dir(Path::new("secrets"), Links::Refused).map_err(io_error("secrets"))?;
     fchmod(&secrets, Mode::from_raw_mode(0o777)).map_err(|error| io_error("secrets")(error.into()))
 }
@@ -107,7 +121,8 @@ pub(crate) fn write_payload(
     let local =
         open(paths)?.open_dir(&Path::new(task).join("local"), Links::Refused).map_err(io_error("local"))?;
     let dir = local.create_dir(path.parent().unwrap_or(Path::new("")), 0o755).map_err(io_error(file))?;
-    let mut written = dir.replace_file(name, 0o644).map_err(io_error(file))?;
+    // A payload may be the script that the task runs.
+    let mut written = dir.replace_file(name, 0o755).map_err(io_error(file))?;
     written.write_all(payload).map_err(io_error(file))
 }
 
@@ -147,7 +162,9 @@ mod tests {
         assert_eq!(["alloc", "alloc/logs", "web", "web/local"].map(mode), [0o777; 4]);
         assert_eq!(mode("web/secrets"), 0o700);
         assert_eq!(fs::metadata(paths.root.join("web/secrets")).expect("secrets").uid(), 65_534);
-        open_inside(&paths, "web").expect("opened");
+        open_inside(&paths, "web", Barrier::AllocDir).expect("opened");
+        assert_eq!(["", "web", "web/secrets"].map(mode), [0o700, 0o777, 0o777]);
+        open_inside(&paths, "web", Barrier::TaskDir).expect("opened");
         assert_eq!(["web", "web/local", "web/secrets"].map(mode), [0o700, 0o777, 0o777]);
         remove_secrets(&paths, &["web".into()]);
         assert!(!paths.root.join("web/secrets").exists() && paths.root.join("web/local").exists());

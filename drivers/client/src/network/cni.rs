@@ -79,10 +79,14 @@ fn programs(settings: &NetworkSettings) -> Vec<PathBuf> {
     entries.take(MAX_FILES).map(|entry| entry.path()).filter(|path| path.is_file()).collect()
 }
 
-/// Reads `CNI bridge plugin v1.3.0`.
+/// Returns the first word that is a version, as in `CNI bridge plugin v1.3.0`. For a plugin built without one, such as Debian's,
+/// that is the last of the protocol versions, which it lists with commas.
 fn version(text: &str) -> Option<String> {
-    let word = text.lines().next()?.split_whitespace().last()?.strip_prefix('v')?;
-    word.starts_with(|c: char| c.is_ascii_digit()).then(|| word.to_owned())
+    let is_version = |word: &&str| {
+        let numbers = word.trim_start_matches('v').split(['-', '+']).next().unwrap_or_default();
+        numbers.split('.').all(|number| number.parse::<u64>().is_ok())
+    };
+    text.split_whitespace().find(is_version).map(str::to_owned)
 }
 
 impl Made {
@@ -222,6 +226,16 @@ if grep -q broken $(dirname $0)/../calls; then echo '{"code":7,"msg":"out of add
 echo '{"cniVersion":"1.0.0","ips":[{"address":"fd00::5/64"},{"address":"10.9.0.5/24"}],"dns":{"nameservers":["10.9.0.1"],"domain":"pods"}}'
 "#;
 
+    #[test]
+    fn a_plugin_without_a_version_has_that_of_its_newest_protocol() {
+        let of = |own: &str| {
+            version(&format!("CNI bridge plugin {own}\nCNI protocol versions supported: 0.4.0, 1.0.0"))
+        };
+        assert_eq!(of("version unknown").as_deref(), Some("1.0.0"));
+        assert_eq!(of("1.4.0-rc1").as_deref(), Some("1.4.0-rc1"));
+        assert_eq!(version("usage: tool -v"), None);
+    }
+
     #[tokio::test]
     async fn plugins_are_called_in_order_and_back() {
         let dir = tempfile::tempdir().expect("directory");
@@ -240,7 +254,7 @@ echo '{"cniVersion":"1.0.0","ips":[{"address":"fd00::5/64"},{"address":"10.9.0.5
         fs::write(conf.join("20-bad.conf"), "{}").expect("file");
         fs::write(conf.join("30-one.conf"), r#"{"name":"broken","type":"own"}"#).expect("file");
         let settings = NetworkSettings { cni_path: vec![bin], ..NetworkSettings::default() };
-        assert_eq!(versions(&settings).await["own"], "1.2.3");
+        assert_eq!(versions(&settings).await["own"], "v1.2.3");
         let mut configs = configs(&conf);
         assert_eq!(configs.keys().collect::<Vec<_>>(), ["broken", "net"]);
         let subject = Subject {

@@ -4,6 +4,7 @@ use std::fs;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
+use driver::DnsOverrides;
 use model::Dns;
 
 const RESOLVERS: &str = "/etc/resolv.conf";
@@ -22,15 +23,10 @@ pub(super) fn hosts(address: &str, name: &str) -> String {
     format!("127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n{own}")
 }
 
-/// Returns the resolvers that a job asks for, as `resolv.conf(5)` has them.
-pub(super) fn resolvers(dns: &Dns) -> String {
-    let mut text: String = dns.servers.iter().map(|server| format!("nameserver {server}\n")).collect();
-    for (word, values) in [("search", &dns.searches), ("options", &dns.options)] {
-        if !values.is_empty() {
-            text.push_str(&format!("{word} {}\n", values.join(" ")));
-        }
-    }
-    text
+/// Returns the `resolv.conf` for a job's settings. Those that it leaves out come from `inherited`, or else from the host.
+pub(super) fn resolvers(dns: &Dns, inherited: Option<String>) -> String {
+    let inherited = inherited.or_else(|| fs::read_to_string(RESOLVERS).ok()).unwrap_or_default();
+    DnsOverrides { servers: &dns.servers, searches: &dns.searches, options: &dns.options }.apply(&inherited)
 }
 
 /// Returns other resolvers than the host's for a network of its own, where the host's are only on its loopback: those
@@ -87,7 +83,8 @@ mod tests {
             searches: texts(&["a.b", "c"]),
             options: Vec::new(),
         };
-        assert_eq!(resolvers(&dns), "nameserver 10.0.0.1\nnameserver 10.0.0.2\nsearch a.b c\n");
+        let merged = resolvers(&dns, Some("nameserver 192.0.2.1\noptions ndots:3\n".to_owned()));
+        assert_eq!(merged, "nameserver 10.0.0.1\nnameserver 10.0.0.2\nsearch a.b c\noptions ndots:3\n");
         assert!(hosts("10.0.0.7", "web").ends_with("loopback\n10.0.0.7 web\n"));
         let dir = tempfile::tempdir().expect("directory");
         let [stub, upstream] = ["stub", "upstream"].map(|name| dir.path().join(name));

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
+use driver::TaskNetwork;
 use model::{AllocId, Name, NetworkStatus, Node, NodeNetwork};
 use sandbox::network::{self as host, Attachment, Attachment6, INNER};
 use serde_json::json;
@@ -183,6 +184,11 @@ fn outer(alloc: AllocId) -> String {
     format!("nv{:012x}", alloc.0 >> 80)
 }
 
+/// Returns the host name of an allocation's containers.
+fn hostname(alloc: AllocId, network: &Network) -> String {
+    network.hostname.clone().unwrap_or_else(|| TaskNetwork::default_hostname(&alloc.to_string()))
+}
+
 /// Makes the network that an allocation asks for; `None` when that is the host's.
 pub(crate) async fn prepare(
     shared: &Arc<Shared>,
@@ -205,7 +211,7 @@ pub(crate) async fn prepare(
     if network.namespace.is_some()
         && let Some(made) = shared
             .drivers
-            .make_network(drivers, alloc, network.hostname.as_deref())
+            .make_network(drivers, alloc, Some(&hostname(alloc, &network)))
             .await
             .map_err(MakeError::Driver)?
     {
@@ -273,9 +279,8 @@ async fn make(
         (network.cni, network.status) = (Some(made), Some(status));
     }
     let dir = shared.networks.dir.clone();
-    let name = format!("{}-{}", context.group, context.index);
     let bridge = settings.gateway();
-    let written = shared.block(move || write_files(&dir, alloc, &name, &wanted, network, bridge));
+    let written = shared.block(move || write_files(&dir, alloc, &wanted, network, bridge));
     written
         .await
         .ok_or(MakeError::NotRecorded)?
@@ -326,7 +331,6 @@ fn wire(shared: &Shared, alloc: AllocId, network: Network) -> Result<Network, Ma
 fn write_files(
     dir: &Path,
     alloc: AllocId,
-    name: &str,
     wanted: &NetworkRequest,
     mut network: Network,
     bridge: Ipv4Addr,
@@ -337,15 +341,14 @@ fn write_files(
     };
     if network.namespace.is_some() || network.hostname.is_some() {
         let address = network.status.as_ref().map_or("127.0.1.1", |status| &*status.address);
-        let name = network.hostname.as_deref().unwrap_or(name);
-        network.hosts = Some(write("hosts", files::hosts(address, name))?);
+        network.hosts = Some(write("hosts", files::hosts(address, &hostname(alloc, &network)))?);
     }
     let bridge = network.address.map(|_| bridge);
     let of_plugins = network.cni.as_ref().and_then(Made::dns);
+    let reachable = network.status.as_ref().and_then(|_| files::reachable_resolvers(bridge));
     let resolvers = match wanted.dns.as_ref().or(of_plugins.as_ref()) {
-        Some(dns) => Some(files::resolvers(dns)),
-        None if network.status.is_some() => files::reachable_resolvers(bridge),
-        None => None,
+        Some(dns) => Some(files::resolvers(dns, reachable)),
+        None => reachable,
     };
     network.resolv_conf = resolvers.map(|text| write("resolv", text)).transpose()?;
     Ok(network)

@@ -45,7 +45,7 @@ impl NetworkRequest {
         region: &str,
     ) -> Result<Option<Self>, MakeError> {
         let Some(ask) = group.networks.first() else { return Ok(None) };
-        let env = service_environment(alloc, group, None, node, region);
+        let env = service_environment(alloc, group, None, node, region, None);
         let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
         let texts = |list: &[String]| list.iter().map(|text| scope.text(text)).collect();
         let mode = match ask.mode.as_str() {
@@ -67,6 +67,9 @@ impl NetworkRequest {
             options: texts(&dns.options),
         });
         let arguments = ask.cni.iter().flat_map(|cni| &cni.args);
+        let mut arguments: BTreeMap<_, _> =
+            arguments.map(|(key, value)| (key.clone(), scope.text(value))).collect();
+        arguments.extend(workload_arguments(alloc, region));
         Ok(Some(Self {
             ports: if matches!(mode, Mode::Bridge | Mode::Cni(_)) {
                 ports(settings, alloc, group, mode == Mode::Bridge)?
@@ -76,7 +79,7 @@ impl NetworkRequest {
             mode,
             hostname,
             dns,
-            arguments: arguments.map(|(key, value)| (key.clone(), scope.text(value))).collect(),
+            arguments,
         }))
     }
 
@@ -84,6 +87,21 @@ impl NetworkRequest {
     pub(super) fn port_maps(&self, address: Ipv4Addr) -> Vec<PortMap> {
         self.ports.iter().map(|&(host, port, to)| PortMap::new(host, port, address, to)).collect()
     }
+}
+
+/// Returns the arguments that tell CNI plugins whose network they make, except for values that `CNI_ARGS` cannot hold.
+fn workload_arguments(alloc: &AllocContext, region: &str) -> impl Iterator<Item = (String, String)> {
+    let arguments = [
+        ("NOMAD_REGION", region.to_owned()),
+        ("NOMAD_NAMESPACE", alloc.job.namespace.clone()),
+        ("NOMAD_JOB_ID", alloc.job.id.clone()),
+        ("NOMAD_GROUP_NAME", alloc.group.to_string()),
+        ("NOMAD_ALLOC_ID", alloc.id.to_string()),
+    ];
+    arguments
+        .into_iter()
+        .filter(|(_, value)| !value.contains([';', '=']))
+        .map(|(key, value)| (key.to_owned(), value))
 }
 
 fn ports(

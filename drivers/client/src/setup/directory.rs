@@ -6,7 +6,7 @@ use std::sync::Arc;
 use driver::FsIsolation;
 use model::Task;
 
-use crate::alloc_dir::{CreateError, create_task, open_inside};
+use crate::alloc_dir::{Barrier, CreateError, create_task, open_inside};
 use crate::credentials::{bind_socket, serve_socket};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
@@ -44,7 +44,9 @@ pub(super) async fn make(
 ) -> Result<(), SetupError> {
     let driver = context.driver(&shared.drivers, task);
     let users = match driver {
-        Some(driver) if driver.capabilities().fs_isolation == FsIsolation::Image => Users::OfImage,
+        Some(driver) if driver.capabilities().fs_isolation == FsIsolation::Image => {
+            Users::OfImage(barrier(shared, context))
+        }
         driver => Users::OfHost { default: driver.and_then(|driver| driver.default_user()) },
     };
     let (own, name) = (Arc::clone(context), task.to_owned());
@@ -65,13 +67,24 @@ pub(super) async fn make(
     served.map_err(|source| SetupError::new(&DirectoryError::Socket(source), true))
 }
 
+/// Relies on the allocation's directory if none of its tasks can have a user of the host admitted to it.
+fn barrier(shared: &Shared, context: &AllocContext) -> Barrier {
+    let needs_no_access =
+        |task: &Task| shared.drivers.get(&task.driver).is_some_and(|driver| !driver.may_use_host_users());
+    if context.task_group().is_some_and(|group| group.tasks.iter().all(needs_no_access)) {
+        Barrier::AllocDir
+    } else {
+        Barrier::TaskDir
+    }
+}
+
 /// The user database in which a task's user is looked up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Users {
     /// The host's; this one runs a task whose job names nobody.
     OfHost { default: Option<&'static str> },
     /// An image's, which the host does not know.
-    OfImage,
+    OfImage(Barrier),
 }
 
 /// Returns the socket of the task's API; a simulated node has none.
@@ -91,9 +104,9 @@ fn make_now(alloc: &AllocContext, name: &str, users: Users) -> Result<Option<Uni
             let user = Some(task.user.as_str()).filter(|user| !user.is_empty()).or(default);
             create_task(paths, name, user, secrets_mb(task))?
         }
-        Users::OfImage => {
+        Users::OfImage(barrier) => {
             let secrets = create_task(paths, name, None, secrets_mb(task))?;
-            open_inside(paths, name)?;
+            open_inside(paths, name, barrier)?;
             secrets
         }
     };

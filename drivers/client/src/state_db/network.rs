@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 
 use driver::TaskNetwork;
-use model::NetworkStatus;
+use model::{NetworkStatus, TaskGroup};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -27,12 +27,14 @@ pub(crate) struct Network {
 
 impl Network {
     /// As tasks join it.
-    pub(crate) fn of_tasks(&self) -> TaskNetwork {
+    pub(crate) fn of_tasks(&self, group: &TaskGroup) -> TaskNetwork {
         TaskNetwork {
             namespace: self.namespace.clone(),
             hostname: self.hostname.clone(),
             hosts: self.hosts.clone(),
             resolv_conf: self.resolv_conf.clone(),
+            has_dns_block: group.networks.first().is_some_and(|network| network.dns.is_some()),
+            address: self.status.as_ref().and_then(|status| status.address.parse().ok()),
         }
     }
 }

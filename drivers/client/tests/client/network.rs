@@ -232,7 +232,10 @@ fn resolvers_of_a_plugin() {
             host.servers.assign(&job, &[alloc]);
             host.reach(alloc, ClientStatus::Running).await;
             let file = host.dir.path().join(format!("state/network/{alloc}.resolv"));
-            assert_eq!(std::fs::read_to_string(file).expect("resolvers"), expected);
+            let text = std::fs::read_to_string(file).expect("resolvers");
+            let servers: String =
+                text.split_inclusive('\n').filter(|line| line.starts_with("nameserver")).collect();
+            assert_eq!(servers, expected);
         }
         client.shutdown(ShutdownMode::Leave).await;
     });
@@ -364,7 +367,8 @@ fn names() {
         let client = start(&host, "nvtest3", 3).await;
         for driver in ["raw_exec", "exec"] {
             let alloc = id();
-            let script = "cat /proc/sys/kernel/hostname /etc/resolv.conf; grep -c front /etc/hosts";
+            let script =
+                "cat /proc/sys/kernel/hostname; grep nameserver /etc/resolv.conf; grep -c front /etc/hosts";
             let mut job = shell("batch", 0, script);
             job.task_groups[0].tasks[0].driver = driver.to_owned();
             let job = asking(job, |ask| {

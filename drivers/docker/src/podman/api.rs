@@ -26,7 +26,7 @@ const KILLED: i64 = 137;
 pub(crate) struct Libpod {
     pub(super) socket: PathBuf,
     pub(super) api: Api,
-    pub(super) rootless: bool,
+    pub(crate) rootless: bool,
     pub(super) cgroup_v2: bool,
 }
 

@@ -1,15 +1,15 @@
 //! The driver: it routes each task to one of the configured Podman services.
 
-use std::net::IpAddr;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
 use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
-    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
-    TaskHandle, TaskId, TaskStats,
+    BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest,
+    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use futures::future::join_all;
@@ -134,6 +134,12 @@ impl Driver for Podman {
         service.daemon.endpoint().strip_prefix("unix://").map(Path::new)
     }
 
+    fn may_use_host_users(&self) -> bool {
+        let mut sockets =
+            self.services.iter().filter_map(|service| service.daemon.endpoint().strip_prefix("unix://"));
+        !sockets.all(|socket| std::fs::metadata(socket).is_ok_and(|socket| socket.uid() == 0))
+    }
+
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(self.probe())
     }
@@ -179,8 +185,10 @@ impl Driver for Podman {
                 Some(service) => service.tasks.recover(handle).await,
                 None => {
                     let removed = crate::leftovers::remove_left(&record, podman_at).await;
-                    let reason =
-                        removed.err().unwrap_or_else(|| "its socket is no longer configured".to_owned());
+                    let reason = removed.map_or_else(
+                        |error| error.to_string(),
+                        |()| "its socket is no longer configured".to_owned(),
+                    );
                     Err(RecoverError::Lost { id: handle.id.clone(), reason })
                 }
             }
@@ -191,8 +199,8 @@ impl Driver for Podman {
         Box::pin(self.tasks_of(id).wait(id))
     }
 
-    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
-        Box::pin(self.tasks_of(id).address(id))
+    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
+        Box::pin(self.tasks_of(id).network(id))
     }
 
     fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {

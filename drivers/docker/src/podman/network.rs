@@ -1,6 +1,6 @@
 //! The network settings of a container.
 
-use driver::{StartError, TaskConfig, TaskId};
+use driver::{StartError, TaskConfig, TaskId, TaskNetwork};
 use serde_json::{Value, json};
 
 use super::config::addresses;
@@ -17,8 +17,8 @@ pub(super) fn set(
     task: &TaskConfig,
 ) -> Result<Vec<String>, StartError> {
     let asked = config.filled("network_mode");
-    // With a network of its own, a task keeps only the `dns` block of a group that has no namespace.
-    let group = task.network.as_ref().filter(|group| asked.is_none() || group.namespace.is_none());
+    let group = network::inherited(config, task);
+    let group = group.as_ref();
     let mode = match (asked, group.and_then(|group| group.namespace.as_ref())) {
         (Some(mode), _) => mode,
         (None, Some(_)) if libpod.rootless => {
@@ -34,7 +34,10 @@ pub(super) fn set(
     if set_mode(spec, &mode, config, &task.id)? {
         spec["portmappings"] = ports;
     }
-    spec["hostname"] = config.filled("hostname").or_else(|| group?.hostname.clone()).into();
+    let default_hostname =
+        group.is_some_and(etc_files::replaces_hosts).then(|| TaskNetwork::default_hostname(&task.id.alloc));
+    spec["hostname"] =
+        config.filled("hostname").or_else(|| group?.hostname.clone()).or(default_hostname).into();
     if !group.is_some_and(etc_files::replaces_hosts) {
         spec["hostadd"] = config.list("extra_hosts").into();
     }

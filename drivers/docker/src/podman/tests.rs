@@ -114,3 +114,25 @@ fn memory_options_override_the_defaults() {
     let expected = json!({ "limit": 256 << 20, "reservation": 32 << 20, "swap": 1 << 30, "swappiness": 10 });
     assert_eq!(spec["resource_limits"]["memory"], expected);
 }
+
+#[test]
+fn a_container_in_the_network_of_its_group_finds_its_name_in_etc_hosts() {
+    let dir = tempfile::tempdir().expect("directory");
+    let hosts = dir.path().join("hosts");
+    std::fs::create_dir(dir.path().join("web")).expect("directory");
+    std::fs::write(&hosts, "10.0.0.7 a1\n").expect("file");
+
+    for (hostname, expected) in [("", "a1"), ("own", "own")] {
+        let mut task = task(dir.path(), json!({ "image": "app", "hostname": hostname }));
+        let network = task.network.insert(driver::TaskNetwork::default());
+        (network.hosts, network.address) = (Some(hosts.clone()), Some([10, 0, 0, 7].into()));
+        let (config, mut spec) = (config::decode(&task.config).expect("config"), json!({}));
+
+        let binds =
+            super::network::set(&mut spec, &PodmanSettings::default(), &Libpod::default(), &config, &task)
+                .expect("network");
+        let text = std::fs::read_to_string(binds[0].trim_end_matches(":/etc/hosts")).expect("file");
+        assert_eq!(spec["hostname"], expected);
+        assert!(text.ends_with(&format!("10.0.0.7 {expected}\n")), "{text}");
+    }
+}

@@ -132,7 +132,7 @@ async fn networks(host: &mut Host) {
         to: 80,
     });
     driver.start(server.clone()).await.expect("start");
-    let address = driver.address(&server.id).await.expect("address");
+    let address = driver.network(&server.id).await.expect("network").address;
     for url in ["http://127.0.0.1:25080/passwd".to_owned(), format!("http://{address}/passwd")] {
         let get = || {
             host.0.beside("curl").args(["--noproxy", "*", "--max-time", "5", &url]).output().expect("curl")

@@ -1,7 +1,6 @@
 //! The driver that a plugin provides, and the tasks that it holds.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,9 +8,9 @@ use std::time::Duration;
 use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
-    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, HandleError, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest,
-    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
+    Fingerprint, FsIsolation, HandleError, Health, KeepAlloc, Leftovers, RecoverError, StartError,
+    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::now_ns;
 use parking_lot::Mutex;
@@ -230,8 +229,8 @@ impl Driver for ExternalDriver {
         })
     }
 
-    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
-        Box::pin(async move { self.watch(id).ok()?.borrow().record.address })
+    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
+        Box::pin(async move { self.watch(id).ok()?.borrow().record.address.map(DriverNetwork::at) })
     }
 
     fn make_network<'a>(
