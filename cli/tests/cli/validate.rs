@@ -217,9 +217,8 @@ const JOB_WITH_GAPS: &str = r#"job "j" {
     task "t" {
       driver = "docker"
       config {
-        imgae       = "redis"
-        dns_servers = ["${attr.consul.dns.addr}"]
-        privileged  = "${meta.privileged}"
+        imgae      = "redis"
+        privileged = "${meta.privileged}"
         mount { tagret = "/data" }
       }
       artifact { source = "gcs::https://example.test/a?token=hunter2" }
@@ -236,7 +235,7 @@ fn gaps_and_misspellings_are_warned_of_with_and_without_an_agent() {
     let answer = r#"{"DriverConfigValidated":true,"Warnings":"1 warning:\n\n* from the agent"}"#;
     let (working, broken) = (Agent::start(&[("PUT /v1/validate/job", 200, answer)]), Agent::start(&[]));
 
-    for (agent, heading) in [(working, "10 warnings:\n\n* from the agent\n"), (broken, "\n9 warnings:")] {
+    for (agent, heading) in [(working, "9 warnings:\n\n* from the agent\n"), (broken, "\n8 warnings:")] {
         let ran = run_with(
             &["job", "validate", "-address", &agent.address, "-"],
             Environment::default(),
@@ -247,7 +246,6 @@ fn gaps_and_misspellings_are_warned_of_with_and_without_an_agent() {
         for expected in [
             heading,
             "attr.platform.aws.placement.availability-zone: cloud attributes",
-            "attr.consul.dns.addr: attributes of Consul's DNS server",
             "windows: macOS and Windows are not supported yet",
             r#"group "g" task "t": gcs:: artifacts are not supported yet"#,
             r#"docker config: unknown key "imgae", did you mean "image"?"#,

@@ -106,12 +106,6 @@ gaps! {
         effect: "Services are registered with provider `nomad`, and templates cannot read Consul.",
         workaround: "Add `consul {}` to the configuration of servers and clients.",
     }
-    /// The address of Consul's DNS server as a node attribute.
-    CONSUL_DNS_ATTRIBUTES {
-        feature: "attributes of Consul's DNS server (`attr.consul.dns.*`)",
-        effect: "No node has them.",
-        workaround: "Put the values into the client's `meta` block, and use `${meta.NAME}`.",
-    }
     /// More than one Consul.
     CONSUL_CLUSTERS {
         feature: "Consul clusters other than \"default\"",

@@ -8,9 +8,6 @@ use serde_json::Value;
 
 use crate::{Affinity, Artifact, Constraint, Gap, Job, Service, Spread, Task};
 
-/// Prefixes of the node attributes that no client reports.
-const MISSING_ATTRIBUTES: [(&str, Gap); 2] =
-    [("platform.", Gap::CLOUD_ATTRIBUTES), ("consul.dns.", Gap::CONSUL_DNS_ATTRIBUTES)];
 /// Attributes that one warning names.
 const MAX_NAMED: usize = 3;
 
@@ -108,8 +105,8 @@ impl<'a> NodeNeeds<'a> {
         for word in text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '-' | '_')) {
             let Some(name) = word.strip_prefix("attr.") else { continue };
             let name = name.strip_prefix("unique.").unwrap_or(name);
-            if let Some((_, gap)) = MISSING_ATTRIBUTES.iter().find(|(prefix, _)| name.starts_with(prefix)) {
-                self.note(*gap, word);
+            if name.starts_with("platform.") {
+                self.note(Gap::CLOUD_ATTRIBUTES, word);
             }
         }
     }
