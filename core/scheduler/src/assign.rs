@@ -57,6 +57,7 @@ fn pick_ports(
     let asked = group.all_networks().map(|(_, ask)| ask.reserved_ports.len() + ask.dynamic_ports.len());
     let mut ports: Vec<AssignedPort> = Vec::with_capacity(asked.sum());
     for (task, network) in group.all_networks() {
+        let of_others = ports.len();
         for ask in &network.reserved_ports {
             let (ips, host_network) = addresses(node, ask)?;
             let Ok(value) = u16::try_from(ask.value) else {
@@ -65,9 +66,15 @@ fn pick_ports(
 
             // Only ports of a group can be shared.
             let shared = ask.ignore_collision && task.is_none();
-            let is_free = |ip: &Name| {
-                used.port_free(ip, value) && !host_keeps(node, ip, value) && !holds(&ports, ip, value)
+            // Repeats within one block and host network are left to validation.
+            let is_repeat = |ip: &Name| {
+                let (others, own) = ports.split_at(of_others);
+                let mut on_other_networks = own.iter().filter(|port| port.host_network != host_network);
+                holds(others, ip, value)
+                    || on_other_networks.any(|port| port.value == value && port.host_ip == *ip)
             };
+            let is_free =
+                |ip: &Name| used.port_free(ip, value) && !host_keeps(node, ip, value) && !is_repeat(ip);
             let wildcard_collides = &*host_network == DEFAULT_NETWORK && !ips.iter().copied().all(is_free);
             let free =
                 assignable(&ips, &host_network).find(|ip| shared || (is_free(ip) && !wildcard_collides));
