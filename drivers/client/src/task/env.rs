@@ -183,7 +183,10 @@ fn who(alloc: &AllocContext, task: &Task, node: &Node, region: &str, env: &mut E
 
 fn limits(inputs: &Inputs<'_>, env: &mut Env) {
     let resources = inputs.resources;
-    env.insert("NOMAD_MEMORY_LIMIT".to_owned(), resources.memory_mb.to_string());
+    // Nomad reports the whole reservation, which includes the secrets directory.
+    let secrets_mb = inputs.task.resources.as_ref().map_or(0, |requested| requested.secrets_mb);
+    let memory_mb = resources.memory_mb.saturating_add_signed(secrets_mb);
+    env.insert("NOMAD_MEMORY_LIMIT".to_owned(), memory_mb.to_string());
     env.insert("NOMAD_CPU_LIMIT".to_owned(), resources.cpu_mhz.to_string());
     if let Some(max) = resources.memory_max_mb {
         env.insert("NOMAD_MEMORY_MAX_LIMIT".to_owned(), max.to_string());

@@ -330,7 +330,7 @@ fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
             0 => None,
             // No limit of its own means the node's memory.
             max if max < 0 => Some(node.resources.memory_mb),
-            max => Some(positive(max)),
+            max => Some(positive(max) + positive(asked.secrets_mb)),
         },
     }
 }
