@@ -77,7 +77,7 @@ async fn an_artifact_is_verified_with_a_ca_outside_of_its_sandbox() {
     };
 
     let error = fetch(CaLocations::default()).await.unwrap_err().to_string();
-    assert!(error.contains("unknown authority"), "{error}");
+    assert!(error.contains("UnknownIssuer"), "{error}");
 
     fetch(CaLocations { file: Some(certificates.path("ca.pem").into()), dirs: Vec::new() }).await.unwrap();
     assert_eq!(std::fs::read_to_string(root.join("local/file")).unwrap(), "content");

@@ -53,12 +53,13 @@ fn the_page_of_the_configuration_has_every_key() {
 
 #[test]
 fn not_there_yet_is_the_table_of_gaps() {
+    const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/differences.md");
     const HEAD: &str = "| what | what happens | what to do instead |\n|---|---|---|\n";
-    let (before, table) = include_str!("../../docs/differences.md").split_once(HEAD).unwrap();
+    let page = std::fs::read_to_string(PAGE).unwrap();
+    let (before, table) = page.split_once(HEAD).unwrap();
     let (_, after) = table.split_once("\n\n").unwrap();
 
     let row = |gap: &model::Gap| format!("| {} | {} | {} |\n", gap.feature, gap.effect, gap.workaround);
     let rows: String = model::Gap::ALL.iter().map(row).collect();
-    expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/docs/differences.md")]
-        .assert_eq(&format!("{before}{HEAD}{rows}\n{after}"));
+    expect_test::expect_file![PAGE].assert_eq(&format!("{before}{HEAD}{rows}\n{after}"));
 }
