@@ -26,7 +26,42 @@ fn group_services_stay_away_until_the_last_old_process_is_gone() {
          25s logs prepared
          25s logs started
          28s web exit 0",
-        expect![[""]],
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) logs=pending web=pending
+            0s prepared
+                web: prepare
+                logs: prepare
+            0s web prepared
+                web: start
+            0s logs prepared
+                logs: start
+            0s web started
+                report running (Tasks are running) logs=pending web=running +group:80
+            0s logs started
+                report running (Tasks are running) logs=running web=running +group:80
+            10s (tick)
+                report running (Tasks are running) logs=running web=running +group:80 healthy
+            20s restart
+                report running (Tasks are running) logs=running web=running healthy
+            23s (tick)
+                logs: stop by SIGINT within 5s
+            24s logs exit 0
+                logs: destroy
+                report running (Tasks are running) logs=pending web=running healthy
+            24s (tick)
+                logs: prepare
+            25s logs prepared
+                logs: start
+            25s logs started
+                report running (Tasks are running) logs=running web=running healthy
+            27s (tick)
+                web: stop by SIGINT within 5s
+            28s web exit 0
+                web: destroy
+                report running (Tasks are running) logs=running web=pending +group:80 healthy
+        "#]],
     );
 }
 
@@ -42,7 +77,31 @@ fn a_helper_that_restarts_withdraws_only_its_own_services() {
          0s logs started
          20s logs template changed
          24s logs exit 0",
-        expect![[""]],
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) logs=pending web=pending
+            0s prepared
+                web: prepare
+                logs: prepare
+            0s web prepared
+                web: start
+            0s logs prepared
+                logs: start
+            0s web started
+                report running (Tasks are running) logs=pending web=running +group:80
+            0s logs started
+                report running (Tasks are running) logs=running web=running +group:80 +logs:80
+            10s (tick)
+                report running (Tasks are running) logs=running web=running +group:80 +logs:80 healthy
+            20s logs template changed
+                report running (Tasks are running) logs=running web=running +group:80 healthy
+            23s (tick)
+                logs: stop by SIGINT within 5s
+            24s logs exit 0
+                logs: destroy
+                report running (Tasks are running) logs=pending web=running +group:80 healthy
+        "#]],
     );
 }
 
@@ -64,7 +123,30 @@ fn check_restart_can_ignore_warnings_and_a_stop_does_not_shorten_its_delay() {
          20s up fails
          21s stop
          25s web exit 0",
-        expect![[""]],
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            0s prepared
+                web: prepare
+            0s web prepared
+                web: start
+            0s web started
+                run checks [up]
+                report running (Tasks are running) web=running +group:80
+            1s up warns
+            20s up fails
+                run checks []
+                report running (Tasks are running) web=running
+            21s stop
+                report running (Tasks are running) web=running unhealthy
+            24s (tick)
+                web: stop by SIGINT within 5s
+            25s web exit 0
+                web: destroy
+                cleanup
+                report complete (All tasks have completed) web=dead unhealthy
+        "#]],
     );
 }
 
@@ -78,6 +160,18 @@ fn the_next_agent_finishes_a_delayed_restart() {
          20s restart",
         "24s web exit 0
          25s web prepared",
-        expect![[""]],
+        expect![[r#"
+            0s begin
+                report running (Tasks are running) web=running
+            23s (tick)
+                web: stop by SIGINT within 5s
+            24s web exit 0
+                web: destroy
+                report pending (No tasks have started) web=pending
+            24s (tick)
+                web: prepare
+            25s web prepared
+                web: start
+        "#]],
     );
 }

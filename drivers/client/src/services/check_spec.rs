@@ -55,11 +55,7 @@ impl Owned<'_> {
             id: spec.key(),
             name: Name::clone(&spec.name),
             counts: counts && counts_for_health(self.place.alloc, self.task),
-            restart: check
-                .check_restart
-                .as_ref()
-                .filter(|_| made)
-                .and_then(|rules| self.restart(check, rules)),
+            restart: check.check_restart.as_ref().filter(|_| made).and_then(|rules| self.restart(rules)),
         };
         (rules, spec)
     }
@@ -82,12 +78,10 @@ impl Owned<'_> {
         hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// Builds the restart rules of a check. They apply to the named task, else the service's task, else all tasks.
-    fn restart(&self, check: &Check, rules: &CheckRestart) -> Option<CheckRestartRules> {
+    /// Builds the restart rules of a check. They apply to the task that has the service, or to all tasks of the group.
+    fn restart(&self, rules: &CheckRestart) -> Option<CheckRestartRules> {
         let limit = u32::try_from(rules.limit).ok().filter(|limit| *limit > 0)?;
-        let named =
-            [check.task_name.as_str(), self.service.task_name.as_str(), self.task.unwrap_or_default()];
-        let tasks = match named.into_iter().find(|name| !name.is_empty()) {
+        let tasks = match self.task {
             Some(name) => vec![Name::from(name)],
             None => {
                 let group = self.place.alloc.task_group();
