@@ -13,7 +13,7 @@ use super::{Arguments, Function};
 use crate::scalars::Scalar;
 
 static COMPARISON: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"([=!<>~^]*) *([^ ,]+)(?: +- +([^ ,]+))?").expect("the pattern is valid"));
+    LazyLock::new(|| Regex::new(r" *([=!<>~^]*) *([^ ,]+)(?: +- +([^ ,]+))?").expect("the pattern is valid"));
 
 pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("semver", |of| {
