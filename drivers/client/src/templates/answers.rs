@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableMetadata};
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::debounce::Debouncer;
 use super::missing::without_secrets;
 use super::pass::LastPass;
 use super::plan::Plan;
@@ -52,6 +53,7 @@ pub(super) struct TemplateData {
     /// Answers that stand in for those of the servers and the watchers.
     pinned: BTreeMap<Need, NeedValue>,
     pub(super) last_pass: LastPass,
+    pub(super) debouncer: Debouncer,
     /// Covers the files among the answers.
     file_memory: Memory,
     /// Covers the variables among them.
@@ -71,6 +73,7 @@ impl TemplateData {
             version: 0,
             pinned: BTreeMap::new(),
             last_pass: LastPass::default(),
+            debouncer: Debouncer::default(),
             file_memory: Memory::default(),
             variable_memory: Memory::default(),
             response_memory: Vec::new(),

@@ -20,13 +20,20 @@ pub(super) struct Output {
     pub(super) text: String,
     /// Whether the template reads data that can change.
     pub(super) is_dynamic: bool,
-    digests: Digests,
+    pub(super) digests: Digests,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
-struct Digests {
-    inputs: String,
-    text: String,
+pub(super) struct Digests {
+    pub(super) inputs: String,
+    pub(super) text: String,
+}
+
+impl Digests {
+    /// Whether two outputs of a template count as the same.
+    pub(super) fn matches(&self, other: &Self) -> bool {
+        self.inputs == other.inputs || self.text == other.text
+    }
 }
 
 /// How an output relates to the last one of its template.
@@ -98,7 +105,7 @@ impl History {
         let Output { template, digests, .. } = output;
         match self.by_destination.get(&template.spec.destination) {
             None => Comparison::Unrecorded,
-            Some(last) if last.inputs == digests.inputs || last.text == digests.text => Comparison::Unchanged,
+            Some(last) if last.matches(digests) => Comparison::Unchanged,
             Some(_) => Comparison::Changed,
         }
     }

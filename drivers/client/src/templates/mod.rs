@@ -10,6 +10,7 @@
 
 mod answers;
 mod change;
+mod debounce;
 mod first;
 mod history;
 mod missing;

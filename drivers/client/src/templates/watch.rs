@@ -69,7 +69,7 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
     }
 }
 
-/// Waits for one change and carries it out. Tells whether there can be another.
+/// Carries out the changes that are due, then waits for news or for the next of them. Tells whether there can be another.
 async fn follow(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
@@ -85,16 +85,18 @@ async fn follow(
         owed.add(Change::of_token(vault));
         owe(shared, context, notes.task(), owed).await;
     }
-    let mut rendered = render_known(shared, context, plan, known).await?;
+    let rendered = render_known(shared, context, plan, known).await?;
     let mut history = History::load(&shared.db, context.id, notes.task());
     let mut changed = changes(shared, plan, &mut history, Output::complete(plan, known, &rendered)).await?;
     // The old token and its leases are about to end, so nothing waits after a new one.
-    if !changed.is_empty() && !new_token {
-        rendered = settle(shared, context, plan, known, &changed).await?;
+    if !new_token {
+        let (now, wait) = (Instant::now(), |output: &Output| waits(shared, &output.template.spec));
+        known.debouncer.observe(now, changed.iter().map(|output| (wait(output), output.digests.clone())));
+        let expired = known.debouncer.take_expired(now);
+        changed.retain(|output| expired.contains(&wait(output)));
         if known.access.has_new_token() {
             return Ok(true);
         }
-        changed = changes(shared, plan, &mut history, Output::complete(plan, known, &rendered)).await?;
     }
     if !changed.is_empty() {
         owed.add(Change::of(changed.iter().map(|output| &output.template.spec)));
@@ -116,62 +118,16 @@ async fn follow(
     // Addresses of the host stay as they are while it runs.
     let is_fixed = needs.iter().all(|need| matches!(need, Need::Address(_)))
         || plan.templates.iter().all(|planned| planned.spec.once);
-    if is_fixed && vault.is_none() {
+    let time_left = known.debouncer.time_left(Instant::now());
+    if is_fixed && vault.is_none() && time_left.is_none() {
         return Ok(false);
     }
     let followed = plan.templates.iter().zip(rendered).filter(|(planned, _)| !planned.spec.once);
     let followed: Vec<Rendered> = followed.map(|(_, rendered)| rendered).collect();
     missing.report(notes, known, &followed).await?;
-    known.learn(shared, context, plan, &needs, true).await?;
+    let news = known.learn(shared, context, plan, &needs, true);
+    tokio::time::timeout(time_left.unwrap_or(Duration::MAX), news).await.unwrap_or(Ok(()))?;
     Ok(true)
-}
-
-/// Waits until nothing more changes, for the time that the templates want.
-async fn settle(
-    shared: &Arc<Shared>,
-    context: &Arc<AllocContext>,
-    plan: &Arc<Plan>,
-    known: &mut TemplateData,
-    changed: &[Output],
-) -> Result<Vec<Rendered>, TemplateError> {
-    let wanted = changed.iter().map(|output| waits(shared, &output.template.spec));
-    let (min, max) = wanted.fold((Duration::ZERO, Duration::ZERO), |a, b| (a.0.max(b.0), a.1.max(b.1)));
-    let start = Instant::now();
-    let mut quiet = Quiet { start, last: start, min, max };
-    let mut rendered = render_known(shared, context, plan, known).await?;
-    loop {
-        let left = quiet.left(Instant::now());
-        let needs = needs_of(&rendered);
-        match tokio::time::timeout(left, known.learn(shared, context, plan, &needs, true)).await {
-            Ok(learnt) => learnt?,
-            Err(_) => return Ok(rendered),
-        }
-        if known.access.has_new_token() {
-            return Ok(rendered);
-        }
-        let newer = render_known(shared, context, plan, known).await?;
-        if newer != rendered {
-            quiet.last = Instant::now();
-            rendered = newer;
-        }
-    }
-}
-
-/// The settling period for changes: until nothing has changed for `min`, and no longer than `max` in all.
-#[derive(Clone, Copy, Debug)]
-struct Quiet {
-    start: Instant,
-    /// The time of the latest change.
-    last: Instant,
-    min: Duration,
-    max: Duration,
-}
-
-impl Quiet {
-    fn left(&self, now: Instant) -> Duration {
-        let quiet = self.min.saturating_sub(now.duration_since(self.last));
-        quiet.min(self.max.saturating_sub(now.duration_since(self.start)))
-    }
 }
 
 /// Returns the outputs that have to be written.
@@ -204,22 +160,4 @@ async fn changes(
         }
     }
     Ok(changed)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_quiet_time_follows_the_last_change() {
-        let start = Instant::now();
-        let (seconds, at) = (Duration::from_secs, |seconds| start + Duration::from_secs(seconds));
-        let mut quiet = Quiet { start, last: start, min: seconds(5), max: seconds(8) };
-        assert_eq!(quiet.left(start), seconds(5));
-        // The address that replaces another comes a second after that one went.
-        quiet.last = at(1);
-        assert_eq!([quiet.left(at(1)), quiet.left(at(4)), quiet.left(at(6))], [5, 2, 0].map(seconds));
-        quiet.last = at(6);
-        assert_eq!([quiet.left(at(6)), quiet.left(at(9))], [2, 0].map(seconds));
-    }
 }
