@@ -94,7 +94,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     let network = shared.networks.of(context.id);
     let config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref()) {
         Ok(config) => config,
-        Err(error) => return failed(error.to_string(), false),
+        Err(error) => return failed(with_causes(&error), false),
     };
     let isolation = driver.capabilities().fs_isolation;
     let attached =
