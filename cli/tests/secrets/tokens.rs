@@ -12,11 +12,12 @@ pub(crate) fn a_token_lives_as_long_as_its_task() {
     let (bao, mut agent) = Bao::with_agent("");
     bao.write("default/web/db", "own");
     bao.write("default/other/db", "foreign");
-    let web = agent.run("web", &["vault {}"]);
+    let web = agent.run("web", &["vault { namespace = \"root\" }"]);
     let hidden = agent.run("hidden", &["vault {\n env = false\n disable_file = true\n}"]);
     let named = agent.run("named", &[VAULT]);
     let token = web.await_start(1);
     assert_eq!(web.read("secrets/vault_token"), token);
+    assert!(web.read("local/env").contains("VAULT_NAMESPACE=root\n"));
     assert_eq!(web.dir.join("secrets/vault_token").metadata().unwrap().permissions().mode() & 0o777, 0o600);
     let read = |job| bao.api.with_token(&token).status(&format!("secret/data/default/{job}/db"));
     assert_eq!(["web", "other"].map(read), [200, 403]);

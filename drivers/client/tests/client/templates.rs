@@ -130,6 +130,7 @@ fn changed() {
             command: "/bin/sh".to_owned(),
             args: vec!["-c".to_owned(), format!("echo script >> {}", host.dir.path().join("said").display())],
             timeout: Nanos::from_secs(10),
+            run_on_first_render: true,
             ..ChangeScript::default()
         };
         let signal = Template { change_signal: "SIGHUP".to_owned(), ..template(PORTS, "local/a", "signal") };
@@ -149,11 +150,12 @@ fn changed() {
             host.reach(alloc, ClientStatus::Running).await;
             eventually(|| said(alloc).ends_with('\n'), || "nothing said".to_owned()).await;
         }
+        let script = || std::fs::read_to_string(host.dir.path().join("said")).unwrap_or_default();
+        eventually(|| script() == "script\n", script).await;
         host.servers.serve(&[1, 2]);
         eventually(|| said(quiet).contains("1;2;"), || said(quiet)).await;
         eventually(|| said(restarted) == "1;\n1;2;\n", || said(restarted)).await;
-        let script = || std::fs::read_to_string(host.dir.path().join("said")).unwrap_or_default();
-        eventually(|| script() == "script\n", script).await;
+        eventually(|| script() == "script\nscript\n", script).await;
         let update = host.servers.update_of(quiet).expect("update");
         assert!(update.tasks.values().all(|state| state.restarts == 0), "{}", host.events(quiet));
     });
