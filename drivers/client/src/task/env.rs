@@ -110,15 +110,14 @@ fn inherit(host: &Env, denied: &[String], isolation: FsIsolation) -> Env {
     env
 }
 
-/// Returns what the services of a group, or of one of its tasks, are interpolated with. Limits, directories and
-/// rendered variables are only there once the task has started.
+/// Returns what the services of a group, or of one of its tasks, are interpolated with. Limits, directories, inner
+/// addresses and rendered variables are only there once the task has started.
 pub(crate) fn service_environment(
     alloc: &AllocContext,
     group: &TaskGroup,
     task: Option<&Task>,
     node: &Node,
     region: &str,
-    network: Option<&NetworkStatus>,
 ) -> Env {
     if let Some(env) = task.and_then(|task| alloc.credentials.service_environment(&task.name)) {
         return env;
@@ -128,7 +127,7 @@ pub(crate) fn service_environment(
     let none = Task::default();
     let task = task.unwrap_or(&none);
     who(alloc, task, node, region, &mut env);
-    add_ports(alloc, group, task, network, &mut env);
+    add_ports(alloc, group, task, None, &mut env);
     metadata(alloc, group, task, (node, region), &mut env);
     let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
     let own = scope.block(task.env.iter());
