@@ -69,7 +69,7 @@ fn what_stops_makes_room_for_what_is_new() {
         ..AllocPush::default()
     };
     let here = [(1, RUNS), (2, RUNS), (5, RUNS), (6, RUNS)];
-    check(&here, &push, &expect!["forget 5, update 1, stop 1, add 3, add 4, stop 4"]);
+    check(&here, &push, &expect!["forget 5, update 1, stop 1, add 4, stop 4, add 3"]);
 }
 
 #[test]

@@ -357,6 +357,7 @@ fn preempting() {
         await_blocked(&client).await;
 
         client.shutdown(DETACH).await;
+        drop(client);
         let client = host.client_with(config).await;
         await_blocked(&client).await;
 
@@ -385,6 +386,7 @@ fn rendered_service() {
         assert!(!host.events(alloc).contains("is not registered"));
 
         client.shutdown(DETACH).await;
+        drop(client);
         let _client = host.client().await;
         host.servers.change(alloc, |_, job| {
             Arc::make_mut(job).task_groups[0].tasks[0].services[0].tags.push("${NAME}".to_owned())
