@@ -119,6 +119,10 @@ impl Watch for Fake {
         self.state.borrow().clone()
     }
 
+    fn floor(&self, snapshot: &Snapshot) -> u64 {
+        snapshot.restored
+    }
+
     fn changed<'a>(&'a self, seen: &'a Snapshot, topics: &'a [WatchKey]) -> BoxFuture<'a, ()> {
         let mut newest = self.state.subscribe();
         // Whoever waits for one record is woken by every change of another, which is allowed.
