@@ -46,8 +46,7 @@ pub(crate) async fn fetch(
 ) -> Result<(), SetupError> {
     let Some(task) = context.task(notes.task()) else { return Ok(()) };
     let scene = Scene::of(shared, context, &task.name).map_err(|error| SetupError::new(&error, false))?;
-    let scope =
-        Scope { node: &scene.node, region: &shared.config.region, env: &scene.env, secrets: &NO_SECRETS };
+    let scope = Scope::new(&scene.node, &shared.config.region, &scene.env, &NO_SECRETS);
     let (variables, others): (Vec<SecretBlock>, Vec<SecretBlock>) =
         task.secrets.iter().cloned().partition(|secret| secret.provider == "nomad");
     let (mut secrets, mut bytes) = (BTreeMap::new(), 0);
@@ -61,7 +60,7 @@ pub(crate) async fn fetch(
             read.map_err(|error| SetupError::new(&Failed(name.clone(), error), false))?
         } else {
             // A plugin may need an earlier secret to log in with.
-            let scope = Scope { secrets: &secrets, ..scope };
+            let scope = Scope { secrets: &secrets, ..scope.clone() };
             let env = secret
                 .env
                 .iter()

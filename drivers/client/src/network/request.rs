@@ -46,7 +46,7 @@ impl NetworkRequest {
     ) -> Result<Option<Self>, MakeError> {
         let Some(ask) = group.networks.first() else { return Ok(None) };
         let env = service_environment(alloc, group, None, node, region);
-        let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
+        let scope = Scope::new(node, region, &env, &NO_SECRETS);
         let texts = |list: &[String]| list.iter().map(|text| scope.text(text)).collect();
         let mode = match ask.mode.as_str() {
             "" | "host" => Mode::Host,

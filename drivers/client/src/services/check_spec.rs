@@ -147,7 +147,7 @@ impl Owned<'_> {
 
         // A group's script runs in a task, and sees that task's variables.
         let env = self.place.alloc.credentials.service_environment(task);
-        let scope = Scope { env: env.as_ref().unwrap_or(self.scope.env), ..*self.scope };
+        let scope = Scope { env: env.as_ref().unwrap_or(self.scope.env), ..self.scope.clone() };
         let words = std::iter::once(&check.command).chain(&check.args);
         CheckKind::Script(Script {
             task: task.to_owned(),

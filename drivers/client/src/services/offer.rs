@@ -163,7 +163,7 @@ fn each(place: &ServiceContext<'_>, mut found: impl FnMut(&Owned<'_>)) {
         std::iter::once((None, &group.services)).chain(tasks.map(|task| (Some(task), &task.services)));
     for (task, services) in owners.filter(|(_, services)| !services.is_empty()) {
         let env = service_environment(alloc, group, task, node, region);
-        let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
+        let scope = Scope::new(node, region, &env, &NO_SECRETS);
         let ports = known_ports(&alloc.assigned, group, task);
         for service in services {
             found(&Owned {

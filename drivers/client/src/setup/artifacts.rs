@@ -19,12 +19,7 @@ pub(super) async fn fetch(
 ) -> Result<(), SetupError> {
     let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return Ok(()) };
     let scene = Scene::of(shared, context, task).map_err(|error| SetupError::new(&error, false))?;
-    let scope = Scope {
-        node: &scene.node,
-        region: &shared.config.region,
-        env: &scene.host_env,
-        secrets: &scene.secrets,
-    };
+    let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
     let getter = getter(shared);
     for wanted in &spec.artifacts {
         let failed = |error: &dyn std::error::Error, recoverable| {

@@ -87,7 +87,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     let devices = variables(&inputs.alloc.assigned, &inputs.task.name);
     env.extend(devices.clone());
     let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
-    let scope = Scope { node: inputs.node, region: inputs.region, env: &env, secrets: &secrets };
+    let scope = Scope::new(inputs.node, inputs.region, &env, &secrets);
     let own = scope.block(inputs.task.env.iter());
     env.extend(own);
     // A job does not choose devices that others hold.
@@ -129,7 +129,7 @@ pub(crate) fn service_environment(
     who(alloc, task, node, region, &mut env);
     add_ports(alloc, group, task, None, &mut env);
     metadata(alloc, group, task, (node, region), &mut env);
-    let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
+    let scope = Scope::new(node, region, &env, &NO_SECRETS);
     let own = scope.block(task.env.iter());
     env.extend(own);
     env
@@ -270,7 +270,7 @@ fn metadata(alloc: &AllocContext, group: &TaskGroup, task: &Task, place: (&Node,
     for meta in [&job.meta, &group.meta, &task.meta] {
         merged.extend(meta.iter().map(|(key, value)| (key.as_str(), value.as_str())));
     }
-    let scope = Scope { node: place.0, region: place.1, env, secrets: &NO_SECRETS };
+    let scope = Scope::new(place.0, place.1, env, &NO_SECRETS);
     let values = scope.block(merged);
     for (key, value) in values {
         for name in [key.clone(), clean(&key), clean(&key.to_uppercase())] {

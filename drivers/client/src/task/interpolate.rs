@@ -5,16 +5,19 @@
 //! is put in is not looked at again. A driver's `config` has expressions as well: see `driver_config.rs`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use model::Node;
 
-/// Bytes that references may add to one text or block; further ones are left as they are.
+/// Bytes that references may add in one scope, such as all services of a task; further ones are left as they are.
 const MAX_INSERTED: usize = 4 << 20;
 
 /// The empty set of secrets, for what is shown to everybody, such as services.
 pub(crate) static NO_SECRETS: BTreeMap<String, String> = BTreeMap::new();
 
 /// The values that references resolve to.
+#[derive(Clone)]
 pub(crate) struct Scope<'a> {
     /// The node that the task runs on.
     pub(crate) node: &'a Node,
@@ -24,13 +27,18 @@ pub(crate) struct Scope<'a> {
     pub(crate) env: &'a BTreeMap<String, String>,
     /// The secrets of the task, as `name.key`.
     pub(crate) secrets: &'a BTreeMap<String, String>,
+    /// Bytes inserted so far, by this scope and by those derived from it.
+    pub(crate) inserted: Arc<AtomicUsize>,
 }
 
-impl Scope<'_> {
-    /// Replaces every reference in `text`.
-    pub(crate) fn text(&self, text: &str) -> String {
-        let mut allowance = MAX_INSERTED;
-        self.replace(text, &mut allowance)
+impl<'a> Scope<'a> {
+    pub(crate) fn new(
+        node: &'a Node,
+        region: &'a str,
+        env: &'a BTreeMap<String, String>,
+        secrets: &'a BTreeMap<String, String>,
+    ) -> Self {
+        Self { node, region, env, secrets, inserted: Arc::default() }
     }
 
     /// Replaces every reference in the keys and values of a block.
@@ -38,21 +46,24 @@ impl Scope<'_> {
         &self,
         entries: impl IntoIterator<Item = (impl AsRef<str>, impl AsRef<str>)>,
     ) -> BTreeMap<String, String> {
-        let mut allowance = MAX_INSERTED;
-        let mut replace = |text: &str| self.replace(text, &mut allowance);
-        entries.into_iter().map(|(key, value)| (replace(key.as_ref()), replace(value.as_ref()))).collect()
+        entries.into_iter().map(|(key, value)| (self.text(key.as_ref()), self.text(value.as_ref()))).collect()
     }
 
-    fn replace(&self, text: &str, allowance: &mut usize) -> String {
+    /// Replaces every reference in `text`.
+    pub(crate) fn text(&self, text: &str) -> String {
         let mut out = String::with_capacity(text.len());
         let mut rest = text;
-        while let Some(start) = rest.find("${").filter(|_| *allowance > 0) {
+        while let Some(start) =
+            rest.find("${").filter(|_| self.inserted.load(Ordering::Relaxed) < MAX_INSERTED)
+        {
             out.push_str(&rest[..start]);
             let inner = &rest[start + 2..];
-            let found = inner.find('}').and_then(|end| Some((self.lookup(inner[..end].trim())?, end)));
+            // The search ends at the next reference, so that many unclosed ones take linear time.
+            let end = inner.find(['{', '}']).filter(|end| inner[*end..].starts_with('}'));
+            let found = end.and_then(|end| Some((self.lookup(inner[..end].trim())?, end)));
             match found {
                 Some((value, end)) => {
-                    *allowance = allowance.saturating_sub(value.len());
+                    self.inserted.fetch_add(value.len(), Ordering::Relaxed);
                     out.push_str(&value);
                     rest = &inner[end + 1..];
                 }
@@ -138,7 +149,7 @@ mod tests {
         let env = [("A", "${B}"), ("odd name", "x"), ("NOMAD_PORT_a_b", "1")];
         let env = BTreeMap::from(env.map(|(name, value)| (name.to_owned(), value.to_owned())));
         let secrets = BTreeMap::from([("db.user".to_owned(), "u".to_owned())]);
-        let scope = Scope { node: &node, region: "global", env: &env, secrets: &secrets };
+        let scope = Scope::new(&node, "global", &env, &secrets);
         for (text, expected) in [
             ("plain", "plain"),
             ("${A}-${ node.class }", "${B}-big"),
@@ -162,12 +173,13 @@ mod tests {
     }
 
     #[test]
-    fn a_block_cannot_grow_without_bound() {
+    fn the_texts_of_a_scope_share_one_limit() {
         let node = Node::new(NodeId(1), SecretId(2), "n1");
         let env = BTreeMap::from([("A".to_owned(), "x".repeat(MAX_INSERTED))]);
-        let scope = Scope { node: &node, region: "global", env: &env, secrets: &NO_SECRETS };
+        let scope = Scope::new(&node, "global", &env, &NO_SECRETS);
 
         let block = scope.block([("first", "${A}"), ("second", "${A}")]);
         assert_eq!((block["first"].len(), block["second"].as_str()), (MAX_INSERTED, "${A}"));
+        assert_eq!(scope.clone().text("${A}"), "${A}");
     }
 }

@@ -129,7 +129,7 @@ fn rendered_environment(
     };
     let host_env = job_environment(config, node, alloc, &task.name, FsIsolation::None, network)?;
     let secrets = alloc.credentials.secrets(&task.name);
-    let scope = Scope { node, region: &config.region, env: &host_env, secrets: &secrets };
+    let scope = Scope::new(node, &config.region, &host_env, &secrets);
     let rendered = task.templates.iter().filter(|one| one.env).map(|one| scope.text(&one.destination));
     let rendered = env_of_templates(paths, &task.name, rendered);
     rendered.map_err(|error| ResolveError::Environment(Box::new(error)))
@@ -189,7 +189,7 @@ pub(crate) fn resolve(
     let rendered = rendered_environment(config, node, alloc, task, network)?;
     env.extend(rendered.clone());
     let secrets = alloc.credentials.secrets(name);
-    let scope = Scope { node, region: &config.region, env: &env, secrets: &secrets };
+    let scope = Scope::new(node, &config.region, &env, &secrets);
     let mut block = match &task.config {
         None => driver::ConfigMap::new(),
         Some(any) => {

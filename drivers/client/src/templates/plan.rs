@@ -48,12 +48,7 @@ impl Plan {
     ) -> Result<Option<Self>, TemplateError> {
         let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return Ok(None) };
         let scene = Scene::of(shared, context, task)?;
-        let scope = Scope {
-            node: &scene.node,
-            region: &shared.config.region,
-            env: &scene.host_env,
-            secrets: &scene.secrets,
-        };
+        let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
         let settings = &shared.config.templates;
         let place = |path: &str| inside(paths, task, &scope.text(path));
         let planned = |spec: &Template| {
