@@ -12,7 +12,7 @@ use crate::run::{cargo, stage, target_dir};
 const VERSIONS: [(&str, &str); 4] =
     [("consul", "1.7.3"), ("nomad", "1.11.3"), ("traefik", "3.7.1"), ("vault", "2.0.1")];
 
-const INSTALLERS: [&str; 3] = ["micromamba", "mamba", "conda"];
+const MICROMAMBA_PACKAGE: &str = "micromamba-2.3.2-0.tar.bz2";
 
 /// The program that a scenario calls `nomad`.
 #[derive(Debug)]
@@ -72,12 +72,25 @@ pub(super) fn locate(name: &str) -> Result<PathBuf> {
     let path = prefix.join("bin").join(name);
 
     if !path.exists() {
-        let installer = INSTALLERS.into_iter().find_map(find_program).with_context(|| {
-            format!("put {name} {version} on the PATH, or one of {} to install it", INSTALLERS.join(", "))
-        })?;
-        let mut install = Command::new(installer);
+        let mut install = Command::new(micromamba()?);
         install.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]);
         stage(name, install.arg("--prefix").arg(prefix).arg(format!("{name}=={version}")))?;
     }
+    Ok(path)
+}
+
+/// Finds micromamba on the `PATH`, or else unpacks conda-forge's build below `target`.
+fn micromamba() -> Result<PathBuf> {
+    let prefix = target_dir().join("conda/micromamba");
+    let path = find_program("micromamba").unwrap_or_else(|| prefix.join("bin/micromamba"));
+    if path.exists() {
+        return Ok(path);
+    }
+
+    let platform = if cfg!(target_arch = "aarch64") { "linux-aarch64" } else { "linux-64" };
+    let url = format!("https://conda.anaconda.org/conda-forge/{platform}/{MICROMAMBA_PACKAGE}");
+    std::fs::create_dir_all(&prefix)?;
+    stage("download", Command::new("curl").args(["-fsSLO", &url]).current_dir(&prefix))?;
+    stage("unpack", Command::new("tar").args(["-xf", MICROMAMBA_PACKAGE]).current_dir(&prefix))?;
     Ok(path)
 }
