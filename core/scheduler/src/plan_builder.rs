@@ -192,11 +192,6 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
-    /// Whether a placement of the group failed already.
-    pub(crate) fn has_failed(&self, group: &str) -> bool {
-        self.failed.contains_key(group)
-    }
-
     /// The counts of a group.
     pub(crate) fn desired_of(&mut self, group: &str) -> &mut DesiredUpdates {
         if !self.desired.contains_key(group) {

@@ -65,6 +65,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         now: options.now,
         placer: &mut placer,
         builder: &mut builder,
+        unplaceable: BTreeSet::new(),
     };
     outcomes.iter().for_each(|outcome| writer.stop_and_update(outcome));
     // Outcomes are in the order of the job's groups.
@@ -120,6 +121,8 @@ struct Writer<'w, 'a> {
     now: model::Timestamp,
     placer: &'w mut Placer<'a>,
     builder: &'w mut PlanBuilder<'a>,
+    /// Job versions and positions of the groups that found no node. An older version may fit where its canary does not.
+    unplaceable: BTreeSet<(u64, usize)>,
 }
 
 impl Writer<'_, '_> {
@@ -202,7 +205,7 @@ impl Writer<'_, '_> {
     ) -> bool {
         let group = &*outcome.group;
         let at = place.job.group_position(group);
-        let Some(at) = at.filter(|_| !self.builder.has_failed(group)) else {
+        let Some(at) = at.filter(|at| !self.unplaceable.contains(&(place.job.version, *at))) else {
             self.builder.fail(group, None);
             return false;
         };
@@ -219,6 +222,7 @@ impl Writer<'_, '_> {
                 true
             }
             Err(metric) => {
+                self.unplaceable.insert((place.job.version, at));
                 self.builder.fail(group, Some(metric));
                 false
             }

@@ -53,8 +53,8 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
         blocked: Vec::new(),
     };
     let mut updates = writer.settle_known(diff.known);
-    if job.version == 0 && !sysbatch {
-        // The first version is rolled out as well.
+    if !sysbatch {
+        // A version that replaces nothing is rolled out as well, or it could not be reverted.
         for ((_, group, _), _) in &diff.missing {
             updates.entry(Name::clone(group)).or_default();
         }
@@ -256,7 +256,7 @@ impl SystemWriter<'_, '_> {
             if current.status.is_active() {
                 self.deployment = current.id;
             }
-            // For the first version a group is also listed when a node lacks it, even a node that its constraints exclude.
+            // A group is also listed when a node lacks it, even a node that its constraints exclude.
             let quiet =
                 sorted.iter().all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
             self.complete_deployment(quiet);
@@ -267,8 +267,9 @@ impl SystemWriter<'_, '_> {
         }
         let mut groups = BTreeMap::new();
         for (name, replaced, in_place) in sorted {
-            let Some(update) = self.update_of(name) else { continue };
-            if replaced.is_empty() && in_place.is_empty() && self.job.version > 0 {
+            let Some(update) = self.update_of(name).cloned() else { continue };
+            let desired_total = self.feasible_nodes(name);
+            if desired_total == 0 && replaced.is_empty() && in_place.is_empty() {
                 continue;
             }
             let share =
@@ -281,15 +282,11 @@ impl SystemWriter<'_, '_> {
                     auto_promote: update.auto_promote,
                     progress_deadline: update.progress_deadline,
                     desired_canaries: u32::try_from(canaries).unwrap_or(u32::MAX),
-                    desired_total: 0,
+                    desired_total,
                     ..DeploymentGroup::default()
                 },
             );
         }
-        for (name, group) in &mut groups {
-            group.desired_total = self.feasible_nodes(name);
-        }
-        groups.retain(|_, group| group.desired_total > 0 || self.job.version > 0);
         if !groups.is_empty() {
             self.begin(groups);
         }

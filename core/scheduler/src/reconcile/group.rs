@@ -45,6 +45,8 @@ struct Updates {
     in_place: Vec<Arc<Alloc>>,
     /// Replaced only for their numbers, which takes neither canaries nor a deployment.
     doubles: Vec<Arc<Alloc>>,
+    /// The number of failed ones that keep their version. They cannot become healthy, so no deployment waits for them.
+    failed: u32,
 }
 
 impl Updates {
@@ -111,15 +113,16 @@ pub(crate) fn reconcile_group(
     let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
     destroy(&mut outcome, &updates, if ready { left } else { 0 }, &mut bearers);
     migrate(scope, &mut outcome, &kinds.migrate, canarying, &mut bearers);
-    truncate(&mut outcome, serving);
+    truncate(scope, &mut outcome, count);
 
     let replaced = updates.replaced();
     outcome.desired.in_place_update += updates.in_place.len() as u64;
     let changes = !updates.destructive.is_empty() || !updates.in_place.is_empty();
     outcome.in_place = updates.in_place;
-    let deploys = update_of(group).is_some() && !scope.batch && state.desired_total > 0;
+    let desired_total = state.desired_total.saturating_sub(updates.failed);
+    let deploys = update_of(group).is_some() && !scope.batch && desired_total > 0;
     if scope.deployment.is_none() && deploys && (!had_version || changes) {
-        outcome.deployment = Some(state.clone());
+        outcome.deployment = Some(DeploymentGroup { desired_total, ..state.clone() });
     }
     outcome.complete = is_complete(&outcome, &state, &kinds.now, missing, replaced);
     outcome
@@ -313,6 +316,9 @@ fn sort_updates(
             updates.doubles.push(Arc::clone(alloc));
         } else if done {
             outcome.desired.ignore += 1;
+        } else if alloc.client_terminal() {
+            outcome.desired.ignore += 1;
+            updates.failed += 1;
         } else {
             updates.in_place.push(Arc::clone(alloc));
         }
@@ -457,10 +463,11 @@ fn migrate(
     }
 }
 
-/// Never more placements than the count.
-fn truncate(outcome: &mut GroupOutcome, count: usize) {
+/// Never more placements than the count, but canaries do not crowd out the older version that runs beside them.
+fn truncate(scope: &Scope<'_>, outcome: &mut GroupOutcome, count: usize) {
     if outcome.place.len() > count {
-        outcome.place.truncate(count);
+        let beyond = outcome.place.split_off(count);
+        outcome.place.extend(beyond.into_iter().filter(|place| place.job.version < scope.job.version));
     }
 }
 

@@ -346,3 +346,21 @@ fn a_failed_deployment_holds_back_only_what_was_never_healthy_and_is_not_forced(
     check(&world("unhealthy force"), &replaced);
     check(&world("healthy"), &replaced);
 }
+
+#[test]
+fn an_update_in_place_does_not_wait_for_an_allocation_that_has_failed_for_good() {
+    check(
+        r#"
+        node a
+        job web service count=2 {"Group": {"Update": {"MaxParallel": 1}, "ReschedulePolicy": {"Attempts": 0, "Unlimited": false}}}
+        version web count=2 {"Group": {"Update": {"MaxParallel": 1}, "ReschedulePolicy": {"Attempts": 0, "Unlimited": false}}}
+        alloc web 0 a running v=0
+        alloc web 1 a failed ended=900 v=0
+        eval web job-register
+        "#,
+        &expect![[r#"
+            update web/0 to version 1 deployed
+            deployment of g: 1 wanted, 0 canaries: Deployment is running
+        "#]],
+    );
+}

@@ -356,3 +356,20 @@ fn the_first_version_of_a_system_job_is_rolled_out_by_a_deployment() {
         "#]],
     );
 }
+
+#[test]
+fn a_later_version_that_replaces_nothing_has_a_deployment_too() {
+    check(
+        r#"
+        node a
+        job logs system {"Group": {"Update": {"MaxParallel": 1}}}
+        version logs cpu=600 {"Group": {"Update": {"MaxParallel": 1}}}
+        eval logs job-register
+        "#,
+        &expect![[r#"
+            place g[0] on a deployed
+            deployment of g: 1 wanted, 0 canaries: Deployment is running
+            deployment new running: Deployment is running
+        "#]],
+    );
+}

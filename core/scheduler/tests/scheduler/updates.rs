@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::decisions::check;
+use crate::decisions::{check, decisions};
 
 #[test]
 fn one_is_replaced_at_a_time() {
@@ -454,4 +454,22 @@ fn when_all_are_healthy_the_deployment_is_done() {
             deployment old successful: Deployment completed successfully
         "#]],
     );
+}
+
+#[test]
+fn a_canary_that_fits_nowhere_does_not_keep_the_old_version_from_moving() {
+    let decided = decisions(
+        r#"
+        node a drain
+        node b
+        job web service {"Group": {"Update": {"MaxParallel": 1, "Canary": 1}}}
+        version web cpu=900000 {"Group": {"Update": {"MaxParallel": 1, "Canary": 1}}}
+        alloc web 0 a running v=0 migrate
+        deployment web 1 v=1 {"DesiredTotal": 1, "DesiredCanaries": 1}
+        eval web node-drain
+        "#,
+    );
+
+    assert!(decided.starts_with("place g[0] on b version 0 after web/0\n"), "{decided}");
+    assert!(decided.contains("failed g 1"), "{decided}");
 }
