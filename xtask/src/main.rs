@@ -45,6 +45,9 @@ Usage: cargo xtask <tool>
                      replays the scenarios of testdata/compare against Nomad's recordings, as root;
                      --record runs them on a real Nomad first
   compat [BINARY]    says of every endpoint, command, flag and setting of Nomad whether it is here, or why not
+  sequences [--seeds A..B] [--clusters N] [--binary PATH] [--no-shrink]
+                     takes generated jobs through edits, failures and drains on Nomad and on nomadctl, and shrinks
+                     each repeatable difference to a scenario
   dist [--target aarch64-unknown-linux-gnu] [--profile NAME]
                      a tarball and Debian packages for glibc 2.28 below target/dist, the same bytes for the same commit
   bench client       tasks, commands in them and logs of one node, beside the goals
@@ -98,6 +101,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["compare", rest @ ..] => compare::compare(rest)?,
         ["compat"] => compat::compat(None)?,
         ["compat", binary] => compat::compat(Some(binary))?,
+        ["sequences", rest @ ..] => compare::sequences(rest)?,
         ["dist", rest @ ..] => dist::dist(rest)?,
         ["nightly", parts @ ..] => nightly::nightly(parts)?,
         ["sim", rest @ ..] => sim::sim(rest)?,

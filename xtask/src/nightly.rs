@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 26] = [
+const PARTS: [Part; 27] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -29,6 +29,7 @@ const PARTS: [Part; 26] = [
     ("csi", csi),
     ("release-build", release_build),
     ("compare", || compare::compare(&["--binary", &release()?.to_string_lossy()])),
+    ("sequences", || compare::sequences(&["--no-shrink", "--binary", &release()?.to_string_lossy()])),
     ("released", || released::released(None)),
     ("released-0.1.0", || released::released(Some("0.1.0"))),
     ("cgroup2", || cgroup2::cgroup2(&[])),

@@ -10,5 +10,7 @@ mod programs;
 mod recording;
 mod runner;
 mod scenario;
+mod sequences;
 
 pub(crate) use command::{compare, quick_replay};
+pub(crate) use sequences::sequences;
