@@ -32,6 +32,7 @@ impl Engine {
             let mut watch = Watch::new(Arc::clone(&self.shared), id, spec.clone());
             let sender = self.sender.clone();
             let repeat = async move {
+                watch.await_task().await;
                 loop {
                     let event = watch.make().await;
                     if sender.send(Message::Alloc { id, event }).await.is_err() {

@@ -1,17 +1,20 @@
 //! Making one check again and again, for as long as its machine wants it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use lifecycle::alloc::Event;
 use lifecycle::offer::CheckOutcome;
-use model::{AllocId, Name, Timestamp};
+use model::{AllocId, Name, RunState, Timestamp};
 
 use super::CheckSpec;
-use super::check::{Outcome, make};
+use super::check::{CheckKind, Outcome, make};
 use super::consul_checks::ResultReader;
 use crate::clock;
 use crate::shared::Shared;
 use crate::shared::checks::{CheckResult, CheckStatus, Results};
+
+const START_POLL: Duration = Duration::from_millis(250);
 
 /// A check that is made again and again.
 pub(crate) struct Watch {
@@ -50,6 +53,19 @@ impl Watch {
         shared.checks.note(alloc, &spec, None, clock::now());
         let consul = spec.run_by_consul.then(|| ResultReader::new(&shared, &spec));
         Self { shared, alloc, key: spec.key(), spec, consul, verdict: Verdict::default() }
+    }
+
+    /// Waits until the task of a script has started. A group's checks begin as soon as any of its tasks runs.
+    pub(crate) async fn await_task(&self) {
+        let CheckKind::Script(script) = &self.spec.kind else { return };
+        let is_pending = || {
+            let Some(view) = self.shared.allocs.get(self.alloc) else { return false };
+            view.tasks.iter().any(|(name, state)| **name == *script.task && *state == RunState::Pending)
+        };
+
+        while is_pending() {
+            tokio::time::sleep(START_POLL).await;
+        }
     }
 
     /// Makes the check or waits for Consul's result, and returns what its machine is to know.
