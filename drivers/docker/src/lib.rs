@@ -31,6 +31,7 @@ mod limits;
 mod logs;
 mod monitor;
 mod mounts;
+mod named_volumes;
 #[cfg(test)]
 mod names;
 mod network;

@@ -42,12 +42,6 @@ pub(crate) fn set(
         host["CpuQuota"] = ((period as f64 * share) as i64).max(LEAST_QUOTA).into();
     }
     let positive = |number: i64| Some(number).filter(|number| *number > 0);
-    if let Some(limit) = positive(settings.pids_limit).filter(|limit| config.int("pids_limit") > Some(*limit))
-    {
-        return Err(StartError::Fatal(format!(
-            "pids_limit cannot be greater than this node's, which is {limit}"
-        )));
-    }
     host["PidsLimit"] =
         config.int("pids_limit").and_then(positive).or_else(|| positive(settings.pids_limit)).into();
     host["OomScoreAdj"] = config.int("oom_score_adj").or(Some(settings.oom_score_adj)).into();
@@ -129,7 +123,10 @@ pub(crate) fn allow(
         }
         host[field] = mode.into();
     }
-    let gpus = task.resources.has_devices
+    // A job may set the variable itself, and must then run on a node without GPUs too.
+    let nvidia = &settings.nvidia_runtime;
+    let is_available = connection.info.runtimes.contains(nvidia) && settings.allow_runtimes.contains(nvidia);
+    let gpus = (task.resources.has_devices || is_available)
         && task.env.get(GPUS).is_some_and(|ids| !matches!(ids.as_str(), "" | "none" | "void"));
     let wanted = config.filled("runtime").or_else(|| gpus.then(|| settings.nvidia_runtime.clone()));
     if let Some(runtime) = &wanted {

@@ -110,10 +110,6 @@ fn mount(settings: &DockerSettings, task: &TaskConfig, block: &Decoded) -> Resul
             }
         }
         "volume" => {
-            // The daemon's volumes belong to no job or namespace.
-            if let Some(name) = source.filter(|_| !settings.volumes) {
-                return fatal(format!("{DISABLED}: cannot mount volume {name:?}"));
-            }
             if let Some(options) = block.block("volume_options") {
                 mount["VolumeOptions"] = volume_options(settings, &options)?;
             }

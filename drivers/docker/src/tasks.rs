@@ -28,7 +28,7 @@ use crate::logs::Copier;
 use crate::monitor::MonitoredContainer;
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
-use crate::{monitor, network, stats};
+use crate::{monitor, named_volumes, network, stats};
 
 /// The time to wait for a stop request; by then the daemon has received it and enforces the timeout itself.
 const ASKED: Duration = Duration::from_millis(250);
@@ -147,6 +147,10 @@ impl Tasks {
         let agent = self.agent();
         let parts = Parts { settings: &self.settings, config, task, connection, image, agent: &agent };
         let body = container::body(&parts)?;
+        // With volumes enabled, any task can mount any path of the host anyway.
+        if !self.settings.volumes {
+            named_volumes::claim(connection, task, &body["HostConfig"]["Mounts"]).await?;
+        }
         let logs = LogFiles::of(&task.logs).filter(|_| self.settings.collect_logs);
         self.launch(&parts, Launch { blueprint: Blueprint::Docker(&body), logs, collector: None }).await
     }

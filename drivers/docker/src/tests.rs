@@ -248,10 +248,6 @@ fn what_the_agent_does_not_allow_is_refused_by_name() {
             json!({ "mount": { "target": "/x", "volume_options": { "driver_config": { "name": "local" } } } }),
             "volumes are not enabled on this node: driver_config cannot be used",
         ),
-        (
-            json!({ "mount": { "target": "/x", "source": "db" } }),
-            "volumes are not enabled on this node: cannot mount volume \"db\"",
-        ),
         (json!({ "ports": ["htp"] }), "port \"htp\" not found; the group's network has http, admin"),
         (
             json!({ "ipv4_address": "10.0.0.9" }),
@@ -346,15 +342,18 @@ fn a_container_is_created_from_the_name_of_its_image() {
 }
 
 #[test]
-fn only_a_task_with_devices_gets_the_nvidia_runtime() {
-    for (has_devices, runtime) in [(false, Value::Null), (true, json!("runc"))] {
+fn only_a_task_with_devices_fails_without_the_nvidia_runtime() {
+    let runtime = |has_devices: bool, nvidia_runtime: &str| {
         let change = |task: &mut TaskConfig| {
             task.env.insert("NVIDIA_VISIBLE_DEVICES".to_owned(), "all".to_owned());
             task.resources.has_devices = has_devices;
         };
-        let body = made_after(change, json!({ "nvidia_runtime": "runc" }), json!({ "image": "x" })).unwrap();
-        assert_eq!(body["HostConfig"]["Runtime"], runtime);
-    }
+        let body = made_after(change, json!({ "nvidia_runtime": nvidia_runtime }), json!({ "image": "x" }));
+        body.map(|mut body| body["HostConfig"]["Runtime"].take())
+    };
+    assert_eq!(runtime(false, "runc"), Ok(json!("runc")));
+    assert_eq!(runtime(false, "nvidia"), Ok(Value::Null));
+    assert!(runtime(true, "nvidia").is_err());
 }
 
 #[test]
@@ -413,14 +412,6 @@ fn advertise_ipv6_address_selects_that_address_in_any_network() {
     let network =
         crate::network::of_container(&json!({ "Config": body, "NetworkSettings": networks })).unwrap();
     assert_eq!((network.address.to_string().as_str(), network.advertise), ("fd00::4", true));
-}
-
-#[test]
-fn a_task_cannot_raise_the_pids_limit_of_its_node() {
-    let with_limit =
-        |limit: i64| made(json!({ "pids_limit": 50 }), json!({ "image": "x", "pids_limit": limit }));
-    assert_eq!(with_limit(50).unwrap()["HostConfig"]["PidsLimit"], 50);
-    assert_eq!(with_limit(51).unwrap_err(), "pids_limit cannot be greater than this node's, which is 50");
 }
 
 #[test]

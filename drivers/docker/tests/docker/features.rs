@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_container_joins_the_network_of_its_allocation", joined),
     ("output_is_whole_over_ten_restarts_of_the_agent", output),
     ("an_image_can_come_as_a_file_of_the_task", load),
+    ("a_named_volume_belongs_to_the_namespace_that_created_it", named_volume),
     ("what_an_earlier_agent_forgot_is_swept", sweep),
     ("real_time_signals_arrive_and_unknown_names_are_refused", signals),
     ("five_lives_leave_nothing", leaks),
@@ -169,6 +170,27 @@ fn load() {
             }
             other => panic!("{other:?}"),
         }
+    });
+}
+
+fn named_volume() {
+    let host = host();
+    let task = |namespace: &str, volume: &str| {
+        let mut task = host.shell("echo x >>/data/file; cat /data/file");
+        task.config.insert("mount".to_owned(), json!({ "source": volume, "target": "/data" }));
+        task.labels.insert("namespace".to_owned(), namespace.to_owned());
+        task
+    };
+    on_runtime(async {
+        let driver = host.driver_with(json!({ "volumes": { "enabled": false } }));
+        assert_eq!(run_to_end(&driver, task("shop", "owned")).await, "x\n");
+        let error = driver.start(task("blog", "owned")).await.expect_err("refused");
+        assert_eq!(error.to_string(), "cannot mount volume \"owned\": it belongs to another namespace");
+        assert_eq!(run_to_end(&driver, task("shop", "owned")).await, "x\nx\n");
+
+        let unrestricted = host.driver_with(json!({ "volumes": { "enabled": true } }));
+        run_to_end(&unrestricted, task("shop", "unlabelled")).await;
+        assert_eq!(run_to_end(&driver, task("blog", "unlabelled")).await, "x\nx\n");
     });
 }
 

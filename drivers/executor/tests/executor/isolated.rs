@@ -173,5 +173,5 @@ fn what_it_lacks_is_named() {
     );
     std::os::unix::fs::symlink("/tmp", host.path("root/link")).expect("link");
     let link = failure(&|spec| plan(spec).binds[0].target = "/link/x".to_owned());
-    assert!(link.to_string().contains("cannot make the mount point link/x"), "{link}");
+    assert!(link.to_string().contains("cannot make the mount point /link/x"), "{link}");
 }
