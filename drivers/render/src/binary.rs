@@ -5,10 +5,18 @@
 
 /// Added to a byte from 0x80 on.
 const OFFSET: u32 = 0x10_FF00;
+/// The first byte of all those code points in UTF-8.
+const LEAD_BYTE: u8 = 0xF4;
 
 /// Returns a text that [`to_bytes`] turns into exactly these bytes.
 #[must_use]
 pub fn from_bytes(bytes: &[u8]) -> String {
+    if let Ok(text) = str::from_utf8(bytes)
+        && !bytes.contains(&LEAD_BYTE)
+    {
+        return text.to_owned();
+    }
+
     let stand_in = |byte: u8| char::from_u32(OFFSET + u32::from(byte));
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
