@@ -57,6 +57,10 @@ fn differs_on_purpose(sequence: &Sequence, earlier: &[Step], action: &str) -> bo
             includes(earlier, "deploy_broken placement")
                 || (sequence.has("manual-canary") && includes(earlier, "edit"))
         }
+        // Nomad may revert to the stopped version.
+        _ if action.starts_with("deploy_broken") && sequence.has("auto-revert") => {
+            earlier.iter().any(|step| step.action == Some("stop"))
+        }
         // The failed version of a system job does not spread.
         _ => action.starts_with("deploy_broken") && sequence.job_type == "system" && keeps_failed_version,
     }
