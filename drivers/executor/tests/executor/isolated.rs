@@ -14,6 +14,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("an_isolated_task_sees_its_own_root_and_processes", sees_its_own_root_and_processes),
     ("an_isolated_task_has_no_more_rights_than_its_plan", has_no_more_rights_than_its_plan),
     ("the_mounts_of_an_isolated_task_show_nowhere_else", mounts_show_nowhere_else),
+    ("a_task_that_sees_all_processes_cannot_look_into_another", cannot_look_into_another),
     ("what_an_isolated_task_lacks_is_named", what_it_lacks_is_named),
 ];
 
@@ -92,6 +93,23 @@ fn sees_its_own_root_and_processes() {
     let text = output(&host, &spec);
     let (count, rest) = text.split_once('\n').expect("lines");
     assert!(count.parse::<u32>().expect("count") > 3 && rest == "/usr\n", "{text}");
+}
+
+fn cannot_look_into_another() {
+    let (other, host) = (Host::new(), Host::new());
+    let marker = format!("marker-{}", std::process::id());
+    let spec = isolated(&other, "sleep 600");
+    fs::write(other.path("root").join(&marker), "secret").expect("marker");
+    let _running = other.launch(&spec);
+
+    // A hard link across directories is what Landlock forbids by default.
+    let script = format!("cat /proc/*/root/{marker}; mkdir /a /b; echo own > /a/f; ln /a/f /b/f; cat /b/f");
+    let mut spec = isolated(&host, &script);
+    plan(&mut spec).pid = Share::Host;
+    let seen = output(&host, &spec);
+
+    executor::link::destroy(&other.state_dir()).expect("destroy");
+    assert_eq!(seen, "own\n");
 }
 
 fn has_no_more_rights_than_its_plan() {

@@ -17,11 +17,11 @@ use rustix::mount::{
     move_mount, open_tree, unmount,
 };
 
-use super::CapabilitySet;
 use super::merge::HostEntry;
 use super::mounts::{self, READ_ONLY};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
+use super::{CapabilitySet, fence};
 use crate::spawn::{Identity, default_signals, join_group, new_session, take_terminal, write_oom_score};
 use crate::texts::Texts;
 
@@ -193,7 +193,11 @@ pub(super) fn enter(world: &Prepared) -> Result<(), Failed> {
     for path in &world.hidden {
         at(10, hide(world, path))?;
     }
-    at(11, change_root(world))
+    at(11, change_root(world))?;
+    if fence::is_needed(world.pid, world.rights) {
+        at(12, fence::enter())?;
+    }
+    Ok(())
 }
 
 /// Opens a place in the root for a mount. Links are followed only for what we mounted ourselves.

@@ -10,7 +10,7 @@ use std::os::fd::AsFd;
 use super::child::at;
 use super::plan::Rights;
 use super::spawn::{Isolated, SpawnError, start};
-use super::{Plan, Share, filter};
+use super::{Plan, Share, fence, filter};
 
 /// The way into the world of a running task. Only for the process that started it: its children are in the pid
 /// namespace already.
@@ -18,6 +18,7 @@ use super::{Plan, Share, filter};
 pub struct Entrance {
     mounts: File,
     ipc: Option<File>,
+    pid: Share,
     rights: Rights,
 }
 
@@ -29,7 +30,7 @@ impl Entrance {
     pub fn open(pid: i32, plan: &Plan) -> io::Result<Self> {
         let namespace = |kind: &str| File::open(format!("/proc/{pid}/ns/{kind}"));
         let ipc = (plan.ipc == Share::Private).then(|| namespace("ipc")).transpose()?;
-        Ok(Self { mounts: namespace("mnt")?, ipc, rights: plan.rights })
+        Ok(Self { mounts: namespace("mnt")?, ipc, pid: plan.pid, rights: plan.rights })
     }
 
     /// Starts a process in it, with the rights of the task.
@@ -43,7 +44,11 @@ impl Entrance {
                 at(3, join(ipc, LinkNameSpaceType::InterProcessCommunication))?;
             }
             // Also changes root and working directory to those of the namespace.
-            at(3, join(&self.mounts, LinkNameSpaceType::Mount))
+            at(3, join(&self.mounts, LinkNameSpaceType::Mount))?;
+            if fence::is_needed(self.pid, self.rights) {
+                at(12, fence::enter())?;
+            }
+            Ok(())
         })
     }
 }

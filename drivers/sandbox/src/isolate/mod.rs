@@ -22,6 +22,7 @@
 pub mod capability;
 mod child;
 mod enter;
+mod fence;
 mod filter;
 mod merge;
 mod mounts;
