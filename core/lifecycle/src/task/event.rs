@@ -84,6 +84,12 @@ pub enum Event {
         /// The reason for the restart.
         reason: Name,
     },
+    /// A changed template or token restarts it. That happens in all instances at once, so the group's shutdown delay is
+    /// skipped: it would take them out of service together.
+    InputsChanged {
+        /// The reason that its event shows.
+        reason: Name,
+    },
     /// A check says that it does not work: it is restarted, which counts as a failure.
     Unhealthy {
         /// The reason that it is unhealthy.

@@ -188,7 +188,10 @@ impl TaskMachine {
             }
             Event::Exited(exit) => self.exited(now, exit),
             Event::Stop { cause, no_shutdown_delay } => self.stop(now, cause, no_shutdown_delay),
-            Event::Restart { revive, reason } => self.restart(now, revive, reason),
+            Event::Restart { revive, reason } => {
+                self.restart(now, revive, reason, self.rules.group_shutdown_delay)
+            }
+            Event::InputsChanged { reason } => self.restart(now, false, reason, Nanos::ZERO),
             Event::Unhealthy { reason } => self.restart_unhealthy(now, reason),
             Event::Fail { reason } => self.fail(now, reason),
             Event::Tick => self.tick(now),
@@ -347,9 +350,9 @@ impl TaskMachine {
     }
 
     /// Takes it out of service, and signals it once the shutdown delays of its group and its own have passed.
-    fn withdraw(&mut self, now: Timestamp) -> Vec<Action> {
+    fn withdraw(&mut self, now: Timestamp, group_delay: Nanos) -> Vec<Action> {
         self.withdrawn = true;
-        let until = now + self.rules.group_shutdown_delay + self.rules.shutdown_delay;
+        let until = now + group_delay + self.rules.shutdown_delay;
         if until <= now {
             return self.send_stop(now);
         }
@@ -364,7 +367,7 @@ impl TaskMachine {
     /// Continues a restart that an earlier agent did not finish.
     pub(crate) fn resume_restart(&mut self, now: Timestamp) -> Vec<Action> {
         self.restarting = true;
-        self.withdraw(now)
+        self.withdraw(now, self.rules.group_shutdown_delay)
     }
 
     fn send_stop(&mut self, now: Timestamp) -> Vec<Action> {
@@ -373,7 +376,7 @@ impl TaskMachine {
         vec![Action::Stop { signal: self.rules.kill_signal.clone(), timeout }]
     }
 
-    fn restart(&mut self, now: Timestamp, revive: bool, reason: Name) -> Vec<Action> {
+    fn restart(&mut self, now: Timestamp, revive: bool, reason: Name, group_delay: Nanos) -> Vec<Action> {
         if self.stage == Stage::Dead && revive && !self.stopping {
             self.record(now, TaskEventKind::RestartSignal { reason });
             self.state.failed = false;
@@ -386,7 +389,7 @@ impl TaskMachine {
         match self.stage {
             Stage::Running => {
                 self.restarting = true;
-                self.withdraw(now)
+                self.withdraw(now, group_delay)
             }
             Stage::BackingOff { .. } => {
                 self.stage = Stage::BackingOff { until: now };
@@ -410,7 +413,7 @@ impl TaskMachine {
         }
         self.record(now, TaskEventKind::RestartSignal { reason });
         self.unhealthy = true;
-        self.withdraw(now)
+        self.withdraw(now, self.rules.group_shutdown_delay)
     }
 
     fn fail(&mut self, now: Timestamp, reason: Name) -> Vec<Action> {
@@ -419,7 +422,7 @@ impl TaskMachine {
         }
         self.record_kill(now, reason);
         self.doomed = true;
-        self.withdraw(now)
+        self.withdraw(now, self.rules.group_shutdown_delay)
     }
 
     fn tick(&mut self, now: Timestamp) -> Vec<Action> {

@@ -66,7 +66,7 @@ fn group_services_stay_away_until_the_last_old_process_is_gone() {
 }
 
 #[test]
-fn a_helper_that_restarts_withdraws_only_its_own_services() {
+fn a_changed_template_skips_the_delay_of_the_group_and_withdraws_only_its_task() {
     check_offers(
         &with_tasks(delayed(Nanos::from_secs(3)), vec![task("web"), task("logs")]),
         vec![offer(None, "group", vec![]), offer(Some("logs"), "logs", vec![])],
@@ -95,9 +95,8 @@ fn a_helper_that_restarts_withdraws_only_its_own_services() {
             10s (tick)
                 report running (Tasks are running) logs=running web=running +group:80 +logs:80 healthy
             20s logs template changed
-                report running (Tasks are running) logs=running web=running +group:80 healthy
-            23s (tick)
                 logs: stop by SIGINT within 5s
+                report running (Tasks are running) logs=running web=running +group:80 healthy
             24s logs exit 0
                 logs: destroy
                 report running (Tasks are running) logs=pending web=running +group:80 healthy

@@ -263,7 +263,7 @@ fn parse_event(words: &str) -> Event {
         "passes" => return checked(CheckOutcome::Passed),
         "warns" => return checked(CheckOutcome::Warned),
         "fails" => return checked(CheckOutcome::Failed),
-        "template changed" => task::Event::Restart { revive: false, reason: Name::from("template") },
+        "template changed" => task::Event::InputsChanged { reason: Name::from("template") },
         "prepared" => task::Event::Prepared,
         "started" => task::Event::Started,
         "start failed" => {

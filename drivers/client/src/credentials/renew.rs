@@ -64,7 +64,7 @@ fn next<'a>(context: &AllocContext, task: &'a Task) -> Option<(Timestamp, &'a Id
 async fn change(shared: &Arc<Shared>, context: &AllocContext, notes: &Notes, identity: &Identity) {
     let reason = format!("Identity {:?} was renewed", identity.name);
     match identity.change_mode.as_str() {
-        "restart" => notes.tell(Event::Restart { revive: false, reason: Name::from(reason) }).await,
+        "restart" => notes.tell(Event::InputsChanged { reason: Name::from(reason) }).await,
         "signal" => send_signal(shared, context, notes, &identity.change_signal, &reason).await,
         _ => {}
     }

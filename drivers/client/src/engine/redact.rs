@@ -19,7 +19,10 @@ fn texts(event: &mut Event) -> Vec<&mut Name> {
         Event::PrepareFailed { kind, .. } | Event::Note(kind) => texts_of_kind(kind),
         Event::StartFailed { message, .. } | Event::InvalidConfig { message } => vec![message],
         Event::Exited(exit) => vec![&mut exit.error],
-        Event::Restart { reason, .. } | Event::Unhealthy { reason } | Event::Fail { reason } => vec![reason],
+        Event::Restart { reason, .. }
+        | Event::InputsChanged { reason }
+        | Event::Unhealthy { reason }
+        | Event::Fail { reason } => vec![reason],
         Event::Start | Event::Prepared | Event::Started | Event::Stop { .. } | Event::Tick => Vec::new(),
     }
 }

@@ -117,7 +117,7 @@ pub(super) async fn carry_out(shared: &Arc<Shared>, context: &AllocContext, note
     if change.restart {
         // It is owed until the task has started again.
         let reason = Name::from(cause.unwrap_or("Template with change_mode restart re-rendered"));
-        return notes.tell(Event::Restart { revive: false, reason }).await;
+        return notes.tell(Event::InputsChanged { reason }).await;
     }
     for signal in change.signals {
         send_signal(shared, context, notes, &signal, cause.unwrap_or("Template re-rendered")).await;
