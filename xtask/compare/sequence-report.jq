@@ -13,7 +13,8 @@
 | ([$history[][] | select(.JobID == $job)] | group_by(.CreateIndex) | map(max_by(.ModifyIndex))) as $deployments
 | "\($job) " + (
   # Nomad calls a system job running even if it runs nowhere, and reverts it without a deployment.
-  (select(.Type != "system" or .Stop) | "job: \(.Status)\(if .Stop then ", stopped" else "" end)"),
+  # It calls a job that finds no room either pending or running, depending on the order of its writes.
+  (select(.Type != "system" or .Stop) | "job: \(.Status | sub("pending"; "running"))\(if .Stop then ", stopped" else "" end)"),
   (if .Type == "system" then $deployments[] | select(.Status | IN("running", "failed")) else $deployments[-1:][] end
     | "deployment: v\(.JobVersion) \(.Status)"),
 

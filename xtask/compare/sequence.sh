@@ -72,7 +72,11 @@ edit_twice() { submit interim && sleep 1 && edit; }
 
 deploy_broken() { submit "$1"; }
 
-restart() { timeout 90 nomad job restart -yes -on-error fail -batch-size 100% "$@" "$job"; }
+# Nomad also tries to restart allocations that have ended, and fails; nomadctl skips them.
+restart() {
+  api "job/$job/allocations" | jq -e 'all(.DesiredStatus != "run" or .ClientStatus == "running")' &&
+    timeout 90 nomad job restart -yes -on-error fail -batch-size 100% "$@" "$job"
+}
 
 scale() {
   local count
