@@ -2,7 +2,6 @@
 //!
 //! Limits: defaults come from canonicalisation.
 
-use hcl2::diagnostic::Diagnostic;
 use model::{
     DisconnectDraft, MigrateDraft, ParameterizedDraft, PeriodicDraft, RescheduleDraft, RestartDraft,
     ScalingDraft, UpdateDraft,
@@ -68,13 +67,6 @@ pub(super) fn scaling(reader: &mut Reader<'_>) -> ScalingDraft {
     reader.require("max");
     let mut draft = scaling_fields(reader);
     draft.scaling_type = reader.text("type").or_else(|| Some("horizontal".to_owned()));
-
-    if let Some(other) = draft.scaling_type.as_deref().filter(|name| !matches!(*name, "" | "horizontal"))
-        && let Some(attribute) = reader.attribute("type")
-    {
-        let detail = format!("The scaling policy of a group is \"horizontal\", not \"{other}\".");
-        reader.decoder.report.add(Diagnostic::error(attribute.span, "Invalid group scaling type", detail));
-    }
     draft
 }
 

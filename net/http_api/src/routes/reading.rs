@@ -86,7 +86,7 @@ pub(super) fn job_key<C: Cluster>(call: &Call<C>) -> JobKey {
 /// The index of some tables. It is not 0, so that clients can wait, but for evaluations and allocations: clients expect
 /// 0 before the first of those.
 pub(super) fn index_of(state: &Snapshot, tables: &[Table]) -> u64 {
-    let least = u64::from(!matches!(tables, [Table::Evals | Table::Allocs]));
+    let least = u64::from(!matches!(tables, [Table::Evals | Table::Allocs] | [Table::Allocs, Table::Jobs]));
     state.indexes.newest(tables).max(least)
 }
 

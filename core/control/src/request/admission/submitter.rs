@@ -29,7 +29,7 @@ impl Submitter<'_> {
             .unwrap_or(state.config.memory_oversubscription);
 
         let mut report = job.validate_within(&JobLimits { memory_oversubscription, ..self.limits.clone() });
-        report.warnings.extend(job.gap_warnings());
+        report.warnings.extend(job.unsupported().iter().map(ToString::to_string));
         report
     }
 
