@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use sim::hunt::{find, without_plant};
+use sim::hunt::{find, with_plant, without_plant};
 use sim::{ControlPlane, Fault, Faults, Options, Plant, Report, run, run_with};
 
 #[test]
@@ -47,8 +47,14 @@ fn disks_that_lie_about_syncs_are_found() {
 
 #[test]
 fn plans_that_nobody_verifies_are_found() {
-    let text = found(Plant::TrustingApplier).violations.join("\n");
-    assert!(text.contains("is over-committed"), "{text}");
+    // This bug has other symptoms too, which an earlier seed may show.
+    let plant = Plant::TrustingApplier;
+    let is_over_committed =
+        |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains("is over-committed");
+    let seed = (100..=179).find(is_over_committed).expect("a node is over-committed within eighty seeds");
+
+    let clean = without_plant(seed, plant);
+    assert!(clean.passed(), "without the bug the same seed passes: {clean}");
 }
 
 #[test]
