@@ -127,7 +127,11 @@ await_clients() {
   for agent in c1 c2 c3; do WAIT=180 await api "client/stats?node_id=$(node_id $agent)"; done
 }
 
-restart_client() { restart_agent $active "${1:-TERM}" && await_clients; }
+# A Nomad client can hang in its shutdown, and is then killed as systemd would do.
+restart_client() {
+  WAIT=15 stop_agent $active "${1:-TERM}" || stop_agent $active KILL
+  start_agent $active && await_clients
+}
 
 restart_server() { restart_agent c1 && await_clients; }
 
