@@ -314,23 +314,23 @@ fn nowhere() -> TaskDirs {
 
 fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
     let positive = |number: i64| u64::try_from(number).unwrap_or(0);
-    let Some(asked) = &task.resources else { return Resources::default() };
+    let Some(requested) = &task.resources else { return Resources::default() };
     let exclusive = alloc.assigned.exclusive.as_deref();
     let own = exclusive.and_then(|exclusive| exclusive.tasks.iter().find(|own| *own.task == *task.name));
     let own = own.filter(|own| !own.cores.is_empty());
     let list = |cores: &[u16]| cores.iter().map(u16::to_string).collect::<Vec<_>>().join(",");
     Resources {
-        cpu_mhz: own.map_or_else(|| positive(asked.cpu), |own| u64::from(own.cpu_shares)),
+        cpu_mhz: own.map_or_else(|| positive(requested.cpu), |own| u64::from(own.cpu_shares)),
         cores: own.map(|own| list(&own.cores)),
         core_mhz: core_mhz(node),
-        has_devices: !asked.devices.is_empty(),
-        memory_mb: positive(asked.memory_mb),
-        memory_max_mb: match asked.memory_max_mb {
+        has_devices: !requested.devices.is_empty(),
+        memory_mb: positive(requested.memory_mb),
+        memory_max_mb: match requested.memory_max_mb {
             _ if !alloc.assigned.memory_max => None,
             0 => None,
             // No limit of its own means the node's memory.
             max if max < 0 => Some(node.resources.memory_mb),
-            max => Some(positive(max) + positive(asked.secrets_mb)),
+            max => Some(positive(max) + positive(requested.secrets_mb)),
         },
     }
 }

@@ -128,8 +128,8 @@ fn decoded(entry: &Json) -> String {
 }
 
 fn health(of: &Arguments<'_>, endpoint: Endpoint) -> Result<Value, TemplateError> {
-    let asked = of.joined("|")?;
-    let (name, states) = asked.split_once('|').unwrap_or((&asked, "passing"));
+    let selector = of.joined("|")?;
+    let (name, states) = selector.split_once('|').unwrap_or((&selector, "passing"));
     if name.is_empty() {
         return Ok(Value::List([].into()));
     }

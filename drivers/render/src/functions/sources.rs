@@ -52,11 +52,11 @@ pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("nomadVarListSafe", |of| variables(of, true)),
     ("nomadService", service),
     ("nomadServices", |of| {
-        let asked = if of.values.is_empty() { String::new() } else { of.text(0)? };
-        let (place, tag) = places::service(of, &asked)?;
+        let query = if of.values.is_empty() { String::new() } else { of.text(0)? };
+        let (place, tag) = places::service(of, &query)?;
         if !place.name.is_empty() || !tag.is_empty() {
             return Err(
-                of.failed(format!("{asked:?} is not understood: only \"?ns=\" and a namespace may be given"))
+                of.failed(format!("{query:?} is not understood: only \"?ns=\" and a namespace may be given"))
             );
         }
         let Some(NeedValue::Services(services)) = of.world.answer(Need::Services(place.namespace)) else {
