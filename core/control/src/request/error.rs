@@ -59,6 +59,17 @@ pub enum RequestError {
     /// The caller may not use the job's volumes or storage plugins.
     #[error("Permission denied")]
     PermissionDenied,
+    /// The caller may not let a task join the PID or IPC namespace of its host.
+    #[error(
+        "Permission denied: {key} of task {task:?} must be \"private\" without the capability alloc-node-exec, \
+         also in a version that auto_revert would restore"
+    )]
+    HostNamespace {
+        /// The task's name.
+        task: String,
+        /// The key of its `config`.
+        key: &'static str,
+    },
     /// The job cannot use a volume in this way.
     #[error(transparent)]
     Volume(#[from] crate::csi::ChangeError),

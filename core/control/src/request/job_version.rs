@@ -67,8 +67,8 @@ pub fn set_stability(
         let earlier = state.job_versions(&key).filter(|job| job.stable && job.version < version);
         earlier.max_by_key(|job| job.version).map(|job| &**job)
     };
-    if revert_target.is_some_and(|job| !submitter.may_use_storage(job)) {
-        return Err(RequestError::PermissionDenied);
+    if let Some(job) = revert_target {
+        submitter.check_rights(state, job)?;
     }
 
     Ok(Command::SetJobStability { key, version, stable })

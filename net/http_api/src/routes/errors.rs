@@ -19,9 +19,9 @@ pub(crate) fn refused(error: RequestError) -> ApiError {
         | RequestError::Volume(_)
         | RequestError::ChildChanged { .. } => ApiError::bad_request(text),
         RequestError::PermissionDenied => ApiError::permission_denied(),
-        RequestError::RegistrationRejected | RequestError::NodeSecret(_) => {
-            ApiError::new(StatusCode::FORBIDDEN, text)
-        }
+        RequestError::RegistrationRejected
+        | RequestError::HostNamespace { .. }
+        | RequestError::NodeSecret(_) => ApiError::new(StatusCode::FORBIDDEN, text),
         RequestError::DeploymentTerminal { .. }
         | RequestError::OtherRegion { .. }
         | RequestError::NoNamespace { .. }

@@ -129,9 +129,9 @@ impl Operation<'_> {
 
 /// Checks a specification that a caller chose, and returns its warnings.
 fn check(state: &State, job: &mut Job, submitter: &Submitter<'_>) -> Result<Vec<String>, RequestError> {
-    let may_restore = auto_revert_target(state, job).is_none_or(|stable| submitter.may_use_storage(stable));
-    if !submitter.may_use_storage(job) || !may_restore {
-        return Err(RequestError::PermissionDenied);
+    submitter.check_rights(state, job)?;
+    if let Some(stable) = auto_revert_target(state, job) {
+        submitter.check_rights(state, stable)?;
     }
 
     let mut report = submitter.validate(state, job);

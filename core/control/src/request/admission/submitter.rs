@@ -3,8 +3,10 @@
 use std::borrow::Cow;
 
 use acl::{Level, Permit};
-use model::{Job, JobLimits, JobReport, VolumeRequest};
+use model::{Job, JobLimits, JobReport, Task, VolumeRequest};
 use state::State;
+
+use crate::request::RequestError;
 
 /// A caller, and the settings of the server that they ask.
 #[derive(Debug)]
@@ -33,8 +35,21 @@ impl Submitter<'_> {
         report
     }
 
+    /// Checks the caller's rights for what the job uses outside of its namespace.
+    pub(crate) fn check_rights(&self, state: &State, job: &Job) -> Result<(), RequestError> {
+        if !self.may_use_storage(job) {
+            return Err(RequestError::PermissionDenied);
+        }
+
+        let is_shared_cluster = state.namespaces().nth(1).is_some();
+        if is_shared_cluster && !self.permit.in_namespace(&job.namespace, "alloc-node-exec") {
+            job.task_groups.iter().flat_map(|group| &group.tasks).try_for_each(check_isolated)?;
+        }
+        Ok(())
+    }
+
     /// Returns whether the caller may mount all of the job's volumes and run its storage plugins.
-    pub(crate) fn may_use_storage(&self, job: &Job) -> bool {
+    fn may_use_storage(&self, job: &Job) -> bool {
         job.task_groups.iter().all(|group| {
             let has_plugin = group.tasks.iter().any(|task| task.csi_plugin.is_some());
             group.volumes.values().all(|volume| self.may_mount(&job.namespace, volume))
@@ -50,4 +65,21 @@ impl Submitter<'_> {
             self.permit.in_namespace(namespace, "csi-mount-volume") && self.permit.on_plugin(Level::Read)
         }
     }
+}
+
+/// Refuses a task that could reach other tasks' processes or shared memory. For containers, the client's settings decide that.
+fn check_isolated(task: &Task) -> Result<(), RequestError> {
+    let config = task.config.as_ref().and_then(|config| config.entries());
+    let ("exec" | "java", Some(config)) = (task.driver.as_str(), config) else { return Ok(()) };
+
+    for key in ["pid_mode", "ipc_mode"] {
+        // Any other value may become "host" when the client interpolates it.
+        if config
+            .get(key)
+            .is_some_and(|mode| !mode.is_null() && !matches!(mode.as_str(), Some("" | "private")))
+        {
+            return Err(RequestError::HostNamespace { task: task.name.clone(), key });
+        }
+    }
+    Ok(())
 }

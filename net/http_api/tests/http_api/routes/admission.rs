@@ -303,3 +303,31 @@ async fn negative_and_overflowing_resources_are_refused() {
         refused_everywhere(&world, &task_with(json!({ "Resources": resources })), "cannot exceed").await;
     }
 }
+
+#[tokio::test]
+async fn sharing_the_processes_of_the_host_takes_a_right_once_there_are_other_namespaces() {
+    let world = secured();
+    let root = secret(world.ask("PUT", "/v1/acl/bootstrap", None).await);
+    let team = writer(&world, &root, "team", "").await;
+    let trusted =
+        writer(&world, &root, "trusted", r#"namespace "default" { capabilities = ["alloc-node-exec"] }"#)
+            .await;
+    let with_mode = |driver, key: &str, mode| task_with(json!({ "Driver": driver, "Config": { key: mode } }));
+    accepted(put_as(&world, &team, "/v1/jobs", &with_mode("exec", "pid_mode", "host")).await);
+
+    accepted(put_as(&world, &root, "/v1/namespace", &json!({ "Name": "other" })).await);
+    let scale = json!({ "Target": { "Group": "g" }, "Count": 2 });
+    accepted(put_as(&world, &team, "/v1/job/app/scale", &scale).await);
+    accepted(put_as(&world, &team, "/v1/jobs", &with_mode("exec", "pid_mode", "private")).await);
+    let revert = json!({ "JobID": "app", "JobVersion": 0 });
+    refused(put_as(&world, &team, "/v1/job/app/revert", &revert).await, "alloc-node-exec");
+
+    for job in [
+        with_mode("exec", "pid_mode", "host"),
+        with_mode("java", "ipc_mode", "host"),
+        with_mode("exec", "pid_mode", "${NOMAD_META_mode}"),
+    ] {
+        refused(put_as(&world, &team, "/v1/jobs", &job).await, "alloc-node-exec");
+        accepted(put_as(&world, &trusted, "/v1/jobs", &job).await);
+    }
+}
