@@ -100,18 +100,15 @@ pub(super) fn runs_here(scope: &Scope<'_>, alloc: &Alloc) -> bool {
 }
 
 /// The version that an allocation runs: the newest, or, beside canaries, that of the older one that it replaces, else the last
-/// one that was promoted.
+/// one that was promoted. A failed version does not replace a stable one.
 pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, downgrade: bool) -> Arc<Job> {
     if !downgrade {
-        return Arc::clone(scope.job);
+        return Arc::clone(stable_after_failure(scope, group, previous).unwrap_or(scope.job));
+    }
+    if let Some(job) = previous.and_then(|alloc| older_version(scope, alloc)) {
+        return Arc::clone(job);
     }
     let stored = |version: u64| scope.snapshot.job_version(&scope.eval.job, version).cloned();
-    let is_older = |alloc: &&Alloc| {
-        alloc.job.create_index == scope.job.create_index && alloc.job.version < scope.job.version
-    };
-    if let Some(job) = previous.filter(is_older).and_then(|alloc| stored(alloc.job.version)) {
-        return job;
-    }
     let deployments = scope.snapshot.deployments_of_job(&scope.eval.job).filter(|deployment| {
         let state = deployment.groups.get(group);
         deployment.job_create_index == scope.job.create_index
@@ -120,4 +117,35 @@ pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, 
     let promoted =
         deployments.max_by_key(|deployment| deployment.job_version).map(|deployment| deployment.job_version);
     promoted.and_then(stored).unwrap_or_else(|| Arc::clone(scope.job))
+}
+
+/// After a failed deployment, returns the stable version of `previous`, or of an allocation that left its node and found no room.
+fn stable_after_failure<'a>(
+    scope: &Scope<'a>,
+    group: &str,
+    previous: Option<&Alloc>,
+) -> Option<&'a Arc<Job>> {
+    if !scope.failed() {
+        return None;
+    }
+
+    let stable_version = |alloc: &Alloc| older_version(scope, alloc).filter(|job| job.stable);
+    if let Some(previous) = previous {
+        return stable_version(previous);
+    }
+
+    let left_its_node =
+        |alloc: &Alloc| alloc.client == ClientStatus::Lost || alloc.transition().should_migrate();
+    scope
+        .snapshot
+        .allocs_of_job(&scope.eval.job)
+        .filter(|alloc| alloc.group.as_str() == group && left_its_node(alloc) && !has_heir(scope, alloc))
+        .filter_map(|alloc| stable_version(alloc))
+        .max_by_key(|job| job.version)
+}
+
+/// Returns the stored version of an allocation that runs an older one than the job's.
+fn older_version<'a>(scope: &Scope<'a>, alloc: &Alloc) -> Option<&'a Arc<Job>> {
+    let is_older = alloc.job.create_index == scope.job.create_index && alloc.job.version < scope.job.version;
+    scope.snapshot.job_version(&scope.eval.job, alloc.job.version).filter(|_| is_older)
 }

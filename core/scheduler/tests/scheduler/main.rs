@@ -17,6 +17,7 @@ mod decisions;
 mod doubles;
 mod explain;
 mod explain_properties;
+mod failed_rollouts;
 mod generated;
 mod golden;
 mod groups;

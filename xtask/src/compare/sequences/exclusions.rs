@@ -8,6 +8,7 @@ pub(super) fn is_comparable(sequence: &Sequence) -> bool {
         !applies(sequence, earlier, action)
             || is_race(action, step.event)
             || differs_on_purpose(sequence, earlier, action)
+            || moves_after_failed_rollout(sequence, &sequence.steps[position..], action)
             || meets_nomad_bug(sequence, &sequence.steps[position..], action)
     };
 
@@ -64,6 +65,15 @@ fn differs_on_purpose(sequence: &Sequence, earlier: &[Step], action: &str) -> bo
         // The failed version of a system job does not spread.
         _ => action.starts_with("deploy_broken") && sequence.job_type == "system" && keeps_failed_version,
     }
+}
+
+/// Nomad gives the failed version to an instance that moves, and nomadctl does not.
+fn moves_after_failed_rollout(sequence: &Sequence, remaining: &[Step], action: &str) -> bool {
+    let stays_failed = has_deployments(sequence) && !has_canaries(sequence) && !sequence.has("auto-revert");
+    let moves =
+        |step: &Step| step.event == Some("drain") || matches!(step.action, Some("stop_alloc" | "crash"));
+
+    action.starts_with("deploy_broken") && stays_failed && remaining.iter().any(moves)
 }
 
 fn meets_nomad_bug(sequence: &Sequence, remaining: &[Step], action: &str) -> bool {

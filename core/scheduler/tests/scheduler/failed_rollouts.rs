@@ -1,0 +1,46 @@
+//! Instances of the stable version that have to move after a rolling update has failed.
+
+use crate::decisions::decisions;
+
+/// Returns the placements of a job whose second version failed on its first instance.
+fn placements(stable: bool, second_instance: &str) -> String {
+    let decided = decisions(&format!(
+        r#"
+        node a
+        job web service count=2 {{"Stable": {stable}, "Group": {{"Update": {{"MaxParallel": 1}}}}}}
+        version web count=2 cpu=600 {{"Group": {{"Update": {{"MaxParallel": 1}}}}}}
+        alloc web 0 a running v=1 unhealthy deployment=1
+        {second_instance}
+        deployment web 1 v=1 {{"Status": "failed", "DesiredTotal": 2}}
+        eval web node-update
+        "#
+    ));
+    decided.lines().filter(|line| line.starts_with("place")).collect()
+}
+
+#[test]
+fn drained_and_lost_instances_keep_the_stable_version() {
+    for instance in [
+        "node b drain\nalloc web 1 b running v=0 migrate",
+        "node b status=down\nalloc web 1 b running v=0",
+        // It found no room at first.
+        "node b drain\nalloc web 1 b complete v=0 migrate desired=stop",
+    ] {
+        let placed = placements(true, instance);
+        assert!(
+            placed.starts_with("place g[1] on a") && placed.contains("version 0"),
+            "{instance}: {placed}"
+        );
+    }
+}
+
+#[test]
+fn a_version_that_was_never_stable_is_not_kept() {
+    let placed = placements(false, "node b drain\nalloc web 1 b running v=0 migrate");
+    assert!(placed.starts_with("place g[1] on a") && !placed.contains("version 0"), "{placed}");
+}
+
+#[test]
+fn an_instance_that_was_stopped_on_purpose_does_not_come_back() {
+    assert_eq!(placements(true, "alloc web 1 a complete v=0 desired=stop"), "");
+}
