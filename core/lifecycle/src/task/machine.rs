@@ -189,9 +189,11 @@ impl TaskMachine {
             Event::Exited(exit) => self.exited(now, exit),
             Event::Stop { cause, no_shutdown_delay } => self.stop(now, cause, no_shutdown_delay),
             Event::Restart { revive, reason } => {
-                self.restart(now, revive, reason, self.rules.group_shutdown_delay)
+                self.restart(now, revive, reason, self.rules.restart_delay())
             }
-            Event::InputsChanged { reason } => self.restart(now, false, reason, Nanos::ZERO),
+            Event::InputsChanged { reason } => {
+                self.restart(now, false, reason, self.rules.input_change_delay)
+            }
             Event::Unhealthy { reason } => self.restart_unhealthy(now, reason),
             Event::Fail { reason } => self.fail(now, reason),
             Event::Tick => self.tick(now),
@@ -349,10 +351,10 @@ impl TaskMachine {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
-    /// Takes it out of service, and signals it once the shutdown delays of its group and its own have passed.
-    fn withdraw(&mut self, now: Timestamp, group_delay: Nanos) -> Vec<Action> {
+    /// Takes it out of service, and signals it after `delay`.
+    fn withdraw(&mut self, now: Timestamp, delay: Nanos) -> Vec<Action> {
         self.withdrawn = true;
-        let until = now + group_delay + self.rules.shutdown_delay;
+        let until = now + delay;
         if until <= now {
             return self.send_stop(now);
         }
@@ -367,7 +369,7 @@ impl TaskMachine {
     /// Continues a restart that an earlier agent did not finish.
     pub(crate) fn resume_restart(&mut self, now: Timestamp) -> Vec<Action> {
         self.restarting = true;
-        self.withdraw(now, self.rules.group_shutdown_delay)
+        self.withdraw(now, self.rules.restart_delay())
     }
 
     fn send_stop(&mut self, now: Timestamp) -> Vec<Action> {
@@ -376,7 +378,7 @@ impl TaskMachine {
         vec![Action::Stop { signal: self.rules.kill_signal.clone(), timeout }]
     }
 
-    fn restart(&mut self, now: Timestamp, revive: bool, reason: Name, group_delay: Nanos) -> Vec<Action> {
+    fn restart(&mut self, now: Timestamp, revive: bool, reason: Name, delay: Nanos) -> Vec<Action> {
         if self.stage == Stage::Dead && revive && !self.stopping {
             self.record(now, TaskEventKind::RestartSignal { reason });
             self.state.failed = false;
@@ -389,7 +391,7 @@ impl TaskMachine {
         match self.stage {
             Stage::Running => {
                 self.restarting = true;
-                self.withdraw(now, group_delay)
+                self.withdraw(now, delay)
             }
             Stage::BackingOff { .. } => {
                 self.stage = Stage::BackingOff { until: now };
@@ -413,7 +415,7 @@ impl TaskMachine {
         }
         self.record(now, TaskEventKind::RestartSignal { reason });
         self.unhealthy = true;
-        self.withdraw(now, self.rules.group_shutdown_delay)
+        self.withdraw(now, self.rules.restart_delay())
     }
 
     fn fail(&mut self, now: Timestamp, reason: Name) -> Vec<Action> {
@@ -422,7 +424,7 @@ impl TaskMachine {
         }
         self.record_kill(now, reason);
         self.doomed = true;
-        self.withdraw(now, self.rules.group_shutdown_delay)
+        self.withdraw(now, self.rules.restart_delay())
     }
 
     fn tick(&mut self, now: Timestamp) -> Vec<Action> {

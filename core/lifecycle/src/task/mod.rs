@@ -19,9 +19,11 @@
 mod event;
 mod machine;
 mod rules;
+mod stagger;
 mod step;
 
 pub use event::{Action, Event, Exit, StopCause};
 pub use machine::{EXPIRED, STOP_MARGIN, TaskMachine};
 pub use rules::{DEFAULT_KILL_SIGNAL, TaskRules};
+pub use stagger::restart_stagger;
 pub use step::Step;

@@ -25,6 +25,8 @@ pub struct TaskRules {
     pub shutdown_delay: Nanos,
     /// The group's delay. A restart waits for it here; for a stop, the allocation does.
     pub(crate) group_shutdown_delay: Nanos,
+    /// The delay of a restart for changed inputs. Instances of a system job have none, since they cannot be staggered.
+    pub(super) input_change_delay: Nanos,
     /// The steps that run before each start.
     pub(super) steps: Vec<Step>,
     pub(super) restart: Restart,
@@ -59,10 +61,16 @@ impl TaskRules {
             kill_signal: Name::from(kill_signal),
             shutdown_delay: task.shutdown_delay,
             group_shutdown_delay: Nanos::ZERO,
+            input_change_delay: if job.kind().is_system() { Nanos::ZERO } else { task.shutdown_delay },
             steps: Step::of(task, job),
             restart,
             runs_to_end: phase.runs_to_end() || (job.kind().is_batch() && !phase.is_sidecar()),
             seed,
         }
+    }
+
+    /// Returns the time that callers get before a restart: the group's shutdown delay plus the task's.
+    pub(super) const fn restart_delay(&self) -> Nanos {
+        Nanos(self.group_shutdown_delay.0.saturating_add(self.shutdown_delay.0))
     }
 }

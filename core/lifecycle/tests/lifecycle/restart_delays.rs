@@ -1,11 +1,14 @@
 //! Shutdown delays before restarts.
 
+use std::time::Duration;
+
 use expect_test::expect;
 use lifecycle::offer::CheckRestartRules;
-use model::{Name, Nanos, Task};
+use lifecycle::task::restart_stagger;
+use model::{Name, Nanos, Service, Task};
 
 use crate::offers::{delayed, offer, up};
-use crate::script::{check_offers, check_taken_over, task, with_tasks};
+use crate::script::{check_events, check_offers, check_taken_over, task, with_tasks};
 
 fn slow_task(name: &str) -> Task {
     Task { shutdown_delay: Nanos::from_secs(4), ..task(name) }
@@ -172,5 +175,33 @@ fn the_next_agent_finishes_a_delayed_restart() {
             25s web prepared
                 web: start
         "#]],
+    );
+}
+
+#[test]
+fn odd_instances_serve_until_the_even_ones_are_back_from_a_changed_template() {
+    let group = testkit::group("g", 3);
+    let web = Task { services: vec![Service::default()], ..slow_task("web") };
+    let stagger = |task: &Task, index| restart_stagger(&group, task, index, Duration::from_secs(2)).as_secs();
+
+    assert_eq!([0, 1, 2].map(|index| stagger(&web, index)), [0, 2 + 4 + 5 + 10, 0]);
+    assert_eq!(stagger(&slow_task("without-services"), 1), 0);
+    assert_eq!(stagger(&Task { shutdown_delay: Nanos::ZERO, ..web }, 1), 0);
+}
+
+#[test]
+fn a_changed_template_restarts_a_system_job_without_its_delay() {
+    check_events(
+        &with_tasks(testkit::system_job("proxy"), vec![slow_task("web")]),
+        "web",
+        "0s prepared
+         0s web prepared
+         0s web started
+         20s web template changed",
+        expect![[r#"
+            Received
+            Setup
+            Started
+            RestartSignal"#]],
     );
 }

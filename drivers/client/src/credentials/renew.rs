@@ -64,7 +64,12 @@ fn next<'a>(context: &AllocContext, task: &'a Task) -> Option<(Timestamp, &'a Id
 async fn change(shared: &Arc<Shared>, context: &AllocContext, notes: &Notes, identity: &Identity) {
     let reason = format!("Identity {:?} was renewed", identity.name);
     match identity.change_mode.as_str() {
-        "restart" => notes.tell(Event::InputsChanged { reason: Name::from(reason) }).await,
+        "restart" => {
+            // The identity that the task still uses has a third of its TTL left.
+            let stagger = context.restart_stagger(notes.task(), Duration::ZERO);
+            tokio::time::sleep(stagger.min(identity.ttl.to_duration() / 4)).await;
+            notes.tell(Event::InputsChanged { reason: Name::from(reason) }).await;
+        }
         "signal" => send_signal(shared, context, notes, &identity.change_signal, &reason).await,
         _ => {}
     }

@@ -1,6 +1,7 @@
 //! Context of an allocation for the setup of its tasks.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use driver::{Driver, TaskId};
 use model::{AllocId, Assigned, Job, Name, Task, TaskGroup};
@@ -39,6 +40,12 @@ impl AllocContext {
     /// One of its tasks.
     pub(crate) fn task(&self, name: &str) -> Option<&Task> {
         self.task_group()?.task(name)
+    }
+
+    /// Returns how long a task waits for other instances before it restarts for a changed template or token.
+    pub(crate) fn restart_stagger(&self, task: &str, splay: Duration) -> Duration {
+        let (Some(group), Some(task)) = (self.task_group(), self.task(task)) else { return Duration::ZERO };
+        lifecycle::task::restart_stagger(group, task, self.index, splay)
     }
 
     /// Whether its group or one of its tasks has a service of this name.

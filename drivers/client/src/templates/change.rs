@@ -115,6 +115,7 @@ pub(super) async fn carry_out(shared: &Arc<Shared>, context: &AllocContext, note
     }
     let cause = change.new_token.then_some("Vault: new Vault token acquired");
     if change.restart {
+        tokio::time::sleep(context.restart_stagger(notes.task(), change.splay)).await;
         // It is owed until the task has started again.
         let reason = Name::from(cause.unwrap_or("Template with change_mode restart re-rendered"));
         return notes.tell(Event::InputsChanged { reason }).await;
