@@ -129,7 +129,8 @@ pub(super) async fn tell_results(
         let results = if checks.is_empty() { Vec::new() } else { shared.checks.of(*alloc) };
         for check in &checks {
             let Some((status, output)) = status_for(check, service, &results) else { continue };
-            let fresh = |(last, at): &(Status, Instant)| *last == status && at.elapsed() < check.ttl() / 3;
+            let fresh =
+                |(last, at): &(Status, Instant)| *last == status && at.elapsed() < check.refresh_interval();
             if told.checks.get(&check.id).is_some_and(fresh) {
                 continue;
             }

@@ -13,8 +13,10 @@ use super::consul_queries::SharedQueries;
 use super::consul_tokens::ConsulTokens;
 use crate::state_db::StateDb;
 
-/// Results are repeated after a third of the TTL, so this leaves the agent 30 seconds for a restart.
-const MIN_TTL: Duration = Duration::from_secs(45);
+/// The shortest time after which an unchanged result of a script is sent again.
+const MIN_REFRESH: Duration = Duration::from_secs(15);
+/// How long a script's last result outlives the agent. Consul notices a dead host by itself.
+const AGENT_DOWNTIME: Duration = Duration::from_mins(10);
 
 /// The services that the Consul agent should have, and those already registered with it.
 #[derive(Debug, Default)]
@@ -79,7 +81,12 @@ pub(crate) struct WantedCheck {
 impl WantedCheck {
     /// Returns the time for which Consul considers a script's result valid.
     pub(crate) fn ttl(&self) -> Duration {
-        self.period.saturating_mul(3).max(MIN_TTL)
+        self.refresh_interval().saturating_mul(3).saturating_add(AGENT_DOWNTIME)
+    }
+
+    /// Returns the time after which an unchanged result is sent again.
+    pub(crate) fn refresh_interval(&self) -> Duration {
+        self.period.max(MIN_REFRESH)
     }
 }
 

@@ -261,6 +261,11 @@ fn edited_checks() {
             agent.lock().forbidden = forbidden;
             deploy(&host, alloc, 120, |service| service.checks = checks);
             eventually(|| listed() == format!("{expected}maintenance=critical "), listed).await;
+
+            // A result must outlast a slow restart of the agent.
+            let ttls: Vec<_> =
+                agent.lock().checks.values().filter_map(|check| check.get("TTL").cloned()).collect();
+            assert_eq!(ttls, Vec::from_iter((!expected.is_empty()).then_some("693s")));
         }
     });
 }
