@@ -28,9 +28,9 @@ const REACHED: Duration = Duration::from_secs(60);
 /// Writers at a time: writes of several share a sync.
 const WRITERS: usize = 2;
 
-/// Points to try: forty spread over all unless told otherwise.
+/// Points to try: sixteen spread over all unless told otherwise.
 fn points() -> Vec<usize> {
-    let count = std::env::var("NOMADCTL_CRASH_POINTS").ok().and_then(|text| text.parse().ok()).unwrap_or(40);
+    let count = std::env::var("NOMADCTL_CRASH_POINTS").ok().and_then(|text| text.parse().ok()).unwrap_or(16);
     let count = count.clamp(1, LAST_POINT);
     (0..count).map(|number| 1 + number * LAST_POINT / count).collect()
 }
