@@ -111,7 +111,10 @@ pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, 
     let stored = |version: u64| scope.snapshot.job_version(&scope.eval.job, version).cloned();
     let deployments = scope.snapshot.deployments_of_job(&scope.eval.job).filter(|deployment| {
         let state = deployment.groups.get(group);
+        let was_held = state.is_some_and(|state| state.placed == 0)
+            && stored(deployment.job_version).is_some_and(|job| job.is_dependent(group));
         deployment.job_create_index == scope.job.create_index
+            && !was_held
             && state.is_some_and(|state| state.promoted || state.desired_canaries == 0)
     });
     let promoted =
@@ -139,7 +142,7 @@ fn stable_after_failure<'a>(
     scope
         .snapshot
         .allocs_of_job(&scope.eval.job)
-        .filter(|alloc| alloc.group.as_str() == group && left_its_node(alloc) && !has_heir(scope, alloc))
+        .filter(|alloc| &*alloc.group == group && left_its_node(alloc) && !has_heir(scope, alloc))
         .filter_map(|alloc| stable_version(alloc))
         .max_by_key(|job| job.version)
 }
