@@ -127,6 +127,17 @@ fn flags_stand_anywhere_and_become_the_question() {
 }
 
 #[test]
+fn a_job_may_be_json_with_or_without_its_envelope() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("job");
+    for text in [r#"{"ID": "web"}"#, "\u{feff}\r\n{\"Job\": {\"ID\": \"web\"}}"] {
+        std::fs::write(&path, text).unwrap();
+        let (question, ran) = asked(&["whatif", "run", path.to_str().unwrap()]);
+        assert!(question.contains(r#""ID":"web""#), "{text}: {}", ran.err);
+    }
+}
+
+#[test]
 fn questions_that_are_none_are_refused_before_anything_is_asked() {
     let refused = |words: &[&str]| {
         let (question, ran) = asked(words);

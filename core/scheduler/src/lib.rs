@@ -10,8 +10,8 @@
 //! Modules import only from earlier lines of this list, and from their left:
 //!
 //! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`
-//! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
-//! 3. `candidate_set`, `sparse`, `lazy_use`, `cluster`
+//! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
+//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `cluster`, `device_survey`
 //! 4. `place`, `plan_builder`, `kind`
 //! 5. `schedule`, `explain`, `verify`
 //!
@@ -25,6 +25,8 @@ mod assign;
 mod assign_task;
 mod candidate_set;
 mod cluster;
+mod dependency;
+mod device_survey;
 mod dispatch_limit;
 mod explain;
 mod feasible;
@@ -42,11 +44,14 @@ mod rank;
 mod reason;
 mod reconcile;
 mod schedule;
+mod shared_ports;
 mod sparse;
 mod triggers;
 mod usage;
 mod verify;
 
+pub use dependency::{DependencyChecker, UnmetDependency};
+pub use device_survey::{DeviceSurvey, DeviceUse};
 pub use dispatch_limit::DispatchLimit;
 pub use explain::{
     Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,
@@ -55,7 +60,7 @@ pub use feasible::{INELIGIBLE, unmet};
 pub use fits::{Misfit, fits};
 pub use in_flight::{InFlightPlans, PlanHandle};
 pub use options::Options;
-pub use place::NodeVerdict;
+pub use place::{Distance, NodeVerdict};
 pub use plain::is_plain;
 pub use rank::vector_level;
 pub use reason::Reason;

@@ -74,10 +74,18 @@ impl Reason {
     pub(crate) const DRIVER_MISSING: &str = "missing drivers";
     /// The text of [`Reason::DeviceMissing`].
     pub(crate) const DEVICE_MISSING: &str = "missing devices";
+    /// The text of [`Reason::DevicesTaken`].
+    pub(crate) const DEVICES_TAKEN: &str = "devices: no devices match request";
     /// The text of [`Reason::SecretsProviderMissing`].
     pub(crate) const SECRETS_PROVIDER_MISSING: &str = "missing secrets provider";
     /// The text of [`Reason::HostVolumeMissing`].
     pub(crate) const HOST_VOLUME_MISSING: &str = "missing compatible host volumes";
+
+    /// Whether the node has no suitable devices, or too few free ones.
+    #[must_use]
+    pub const fn is_about_devices(&self) -> bool {
+        matches!(self, Self::DeviceMissing | Self::DevicesTaken)
+    }
 }
 
 impl fmt::Display for Reason {
@@ -104,7 +112,7 @@ impl fmt::Display for Reason {
             Self::PortInvalid(port) => write!(f, "network: invalid port {port} (out of range)"),
             Self::PortTaken { label, port } => write!(f, "network: reserved port collision {label}={port}"),
             Self::DynamicPorts => f.write_str("network: dynamic port selection failed"),
-            Self::DevicesTaken => f.write_str("devices: no devices match request"),
+            Self::DevicesTaken => f.write_str(Self::DEVICES_TAKEN),
             Self::NumaCores => f.write_str("numa-cores"),
         }
     }

@@ -1,7 +1,7 @@
 //! `node status`.
 
-use api::view::{AllocView, NodeStub};
-use api::{ApiError, Client, Query};
+use api::view::{AllocView, DeviceGroupView, NodeStub, NodeView};
+use api::{ApiError, Client, Query, Reply};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, PageArgs, document};
@@ -82,9 +82,8 @@ impl StatusArgs {
             query = query.with("os", "true");
         }
         let reply = client.nodes().list(query).await.map_err(querying)?;
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         if self.quiet {
             let ids: Vec<&str> = reply.value.iter().map(|node| node.id.as_str()).collect();
@@ -100,10 +99,13 @@ impl StatusArgs {
     }
 
     async fn show(&self, client: &Client, context: &Context<'_>, id: &str, length: Length) -> CommandResult {
-        let node = document::NODE.of(client.nodes().info(id).await.map_err(querying)?);
-        if let Some(text) = self.output.render(&node.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        let mut node = document::NODE.of(client.nodes().info(id).await.map_err(querying)?);
+        let devices = devices(client, &node.value).await.map_err(querying)?;
+        if self.output.is_machine() {
+            if let Some(devices) = devices {
+                node.raw["AllocatedDevices"] = devices.raw;
+            }
+            return self.output.print_data(context.ui, &node.raw);
         }
         let allocs = client.nodes().allocations(id).await;
         let allocs =
@@ -111,6 +113,7 @@ impl StatusArgs {
         let mut page = NodePage {
             node: node.value,
             allocs,
+            devices: devices.map(|reply| reply.value).unwrap_or_default(),
             short: self.short,
             stats: self.stats,
             ..NodePage::default()
@@ -134,6 +137,19 @@ impl StatusArgs {
         context.ui.print(&show::node_status(&page, context.clock, length));
         context.web_hint(client, "client details and metrics", &format!("clients/{id}"));
         Ok(Exit::OK)
+    }
+}
+
+/// Reads the use of a node's devices, if it has any and the agent can tell.
+async fn devices(client: &Client, node: &NodeView) -> Result<Option<Reply<Vec<DeviceGroupView>>>, ApiError> {
+    if node.node_resources.devices.is_empty() {
+        return Ok(None);
+    }
+
+    match client.nodes().devices(&node.id).await {
+        // Older agents and Nomad do not have the route, and answer with various errors.
+        Err(error) if error.status().is_some() => Ok(None),
+        result => result.map(Some),
     }
 }
 

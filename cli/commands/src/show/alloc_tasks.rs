@@ -34,6 +34,8 @@ pub(super) fn task_sections(page: &AllocPage, clock: &Clock) -> Vec<String> {
             Some(resources) => format!("{title}\nTask Resources:\n{resources}"),
             None => title,
         });
+        let own = page.alloc.allocated_resources.as_ref().and_then(|allocated| allocated.tasks.get(name));
+        sections.extend(own.and_then(|own| super::devices::assigned(&own.devices)));
         let usage = page.usage.as_ref().and_then(|usage| usage.tasks.get(name));
         if let Some(usage) = usage.filter(|_| page.stats) {
             sections.extend(super::stats::task_sections(usage));

@@ -1,7 +1,49 @@
-//! Statistics of devices such as GPUs, as text.
+//! Reservations and statistics of devices such as GPUs, as text.
 
-use api::view::{DeviceStat, DeviceStats};
+use api::view::{AssignedDeviceView, DeviceGroupView, DeviceStat, DeviceStats};
+use api::words::STRANDED_NOTE;
 use frontend::format::{KeyValue, Table};
+
+/// Returns a section with the used, free and stranded devices of each model.
+pub(super) fn allocated(groups: &[DeviceGroupView]) -> Option<String> {
+    let mut table = Table::new(&["Device", "Used", "Free", "Stranded", "Unhealthy"]);
+    for DeviceGroupView { vendor, device_type, name, usage, instances } in groups {
+        table.row([
+            format!("{vendor}/{device_type}/{name}"),
+            format!("{}/{}", usage.used, usage.total),
+            usage.free.to_string(),
+            usage.stranded.to_string(),
+            instances.iter().filter(|instance| !instance.healthy).count().to_string(),
+        ]);
+    }
+
+    let has_stranded = groups.iter().any(|group| group.usage.stranded > 0.0);
+    let note = if has_stranded { format!("\n{STRANDED_NOTE}") } else { String::new() };
+    (!table.is_empty()).then(|| format!("Allocated Devices\n{}{note}", table.render()))
+}
+
+/// Returns a section with the allocated part of each device.
+pub(super) fn instances(groups: &[DeviceGroupView]) -> Option<String> {
+    let mut table = Table::new(&["Device", "Used", "Healthy"]);
+    for DeviceGroupView { vendor, device_type, name, instances, .. } in groups {
+        for instance in instances {
+            let device = format!("{vendor}/{device_type}/{name}[{}]", instance.id);
+            table.row([device, instance.used.to_string(), instance.healthy.to_string()]);
+        }
+    }
+    (!table.is_empty()).then(|| format!("Device Instances\n{}", table.render()))
+}
+
+/// Returns a section with the devices of a task.
+pub(super) fn assigned(devices: &[AssignedDeviceView]) -> Option<String> {
+    let mut table = Table::new(&["Device", "Share"]);
+    for AssignedDeviceView { vendor, device_type, name, ids, share } in devices {
+        for id in ids {
+            table.row([format!("{vendor}/{device_type}/{name}[{id}]"), share.unwrap_or(1.0).to_string()]);
+        }
+    }
+    (!table.is_empty()).then(|| format!("Task Devices:\n{}", table.render()))
+}
 
 /// Returns a section with a line for each device.
 pub(super) fn overview(groups: &[DeviceStats]) -> Option<String> {

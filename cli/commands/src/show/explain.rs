@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use api::view::{AmountView, ExplainView, GroupExplainedView, NodeExplainedView};
-use api::words::{ask, change_text, lack, nowhere, runs_everywhere};
+use api::words::{
+    DEVICE_LOSS_NOTE, STRANDED_NOTE, ask, change_text, device_loss, device_use, lack, nodes_text, nowhere,
+    runs_everywhere,
+};
 use frontend::format::{Length, Table};
 
 use super::alloc::three_digits;
@@ -29,7 +32,7 @@ pub fn planned(job: &serde_json::Value, groups: Vec<GroupExplainedView>) -> Stri
 
 fn group_page(view: &ExplainView, group: &GroupExplainedView, length: Length) -> String {
     let mut sections = vec![headline(view, group, length)];
-    if !group.metric.quota_exhausted.is_empty() {
+    if !group.metric.quota_exhausted.is_empty() || !group.dependencies.is_empty() {
         // The nodes are not what holds it back.
         return sections.concat();
     }
@@ -37,6 +40,7 @@ fn group_page(view: &ExplainView, group: &GroupExplainedView, length: Length) ->
         sections.extend(changes(group, length));
     }
     sections.extend(scored(group, length));
+    sections.extend(gpus(group, length));
     sections.extend(closed(group, length));
     let shown = group.nodes.len() as u64;
     if shown < group.nodes_total {
@@ -70,6 +74,18 @@ fn headline(view: &ExplainView, group: &GroupExplainedView, length: Length) -> S
     if !group.preempted.is_empty() {
         let ids: Vec<&str> = group.preempted.iter().map(|id| length.id(id)).collect();
         lines.push(format!("It would preempt {}", ids.join(", ")));
+    }
+    if group.tied_nodes > 0 {
+        lines.push(format!(
+            "It is a tie between {}: a real run may choose another",
+            nodes_text(group.tied_nodes + 1)
+        ));
+    }
+    if let Some(usage) = device_use(&group.gpus) {
+        lines.push(format!("GPUs of the nodes checked: {usage}"));
+    }
+    if group.gpus.stranded > 0.0 {
+        lines.push(STRANDED_NOTE.to_owned());
     }
     lines.join("\n")
 }
@@ -133,11 +149,30 @@ fn scored(group: &GroupExplainedView, length: Length) -> Option<String> {
         );
         row.push(node.group_allocs.to_string());
         let fill = &node.fill;
-        row.extend([&fill.cpu, &fill.memory, &fill.disk, &fill.network, &fill.devices].map(percent));
+        row.extend([&fill.cpu, &fill.memory, &fill.disk, &fill.network].map(percent));
+        row.push(
+            fill.device_fill.map_or_else(|| percent(&fill.devices), |full| format!("{:.0}%", full * 100.0)),
+        );
         table.row(row);
     }
     let note = "Here: allocations of the group; CPU to Devices: how full the node would be";
     Some(format!("Nodes that take it\n{}\n{note}", table.render()))
+}
+
+/// The GPUs of the nodes that may be used, and their term of the score in words.
+fn gpus(group: &GroupExplainedView, length: Length) -> Option<String> {
+    let mut table = Table::new(&["Node ID", "Name", "GPUs now", "Placing it there"]);
+    for node in group.nodes.iter().filter(|node| node.verdict == "scored") {
+        let cells = [device_use(&node.gpus), device_loss(node)];
+        if cells.iter().any(Option::is_some) {
+            let [usage, loss] = cells.map(|cell| cell.unwrap_or_else(|| "-".to_owned()));
+            table.row([length.id(&node.node_id).to_owned(), node.node_name.clone(), usage, loss]);
+        }
+    }
+
+    let is_scored = group.nodes.iter().any(|node| node.device_loss.is_some());
+    let note = if is_scored { format!("\n{DEVICE_LOSS_NOTE}") } else { String::new() };
+    (!table.is_empty()).then(|| format!("Their devices\n{}{note}", table.render()))
 }
 
 /// Formats the utilization that would result, as a percentage.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::view::{AllocView, HostStats, NodeView, ResourceUsage};
+use api::view::{AllocView, DeviceGroupView, HostStats, NodeView, ResourceUsage};
 use frontend::format::{Clock, KeyValue, Length, Table, go_duration, ibytes, mebibytes};
 
 /// Everything that is shown of a node.
@@ -14,6 +14,8 @@ pub struct NodePage {
     pub allocs: Vec<AllocView>,
     /// Ids of the CSI volumes that they use.
     pub csi_volumes: Vec<String>,
+    /// Its devices with their use.
+    pub devices: Vec<DeviceGroupView>,
     /// Measurements of its host; `None` when it does not say.
     pub host: Option<HostStats>,
     /// The resource usage of those running allocations that report it.
@@ -40,6 +42,10 @@ pub fn node_status(page: &NodePage, clock: &Clock, length: Length) -> String {
     }
     sections.push(format!("Node Events\n{}", events(&page.node, clock, full)));
     sections.push(format!("Allocated Resources\n{}", allocated(page)));
+    sections.extend(super::devices::allocated(&page.devices));
+    if full {
+        sections.extend(super::devices::instances(&page.devices));
+    }
     sections.extend(alloc_usage(page));
     sections.extend(host_usage(page));
     sections.extend(page.host.as_ref().and_then(|host| super::devices::overview(&host.device_stats)));

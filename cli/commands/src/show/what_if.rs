@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::view::{AmountView, MoveView, NamedNode, UnplacedView, UtilisationView, WhatIfView};
+use api::view::{AmountView, DeviceUseView, MoveView, NamedNode, UnplacedView, UtilisationView, WhatIfView};
+use api::words::{STRANDED_NOTE, TIE_NOTE, device_reason, near_reason};
 use frontend::format::{Length, Table, mebibytes};
 
 use super::explain::changes;
@@ -36,14 +37,22 @@ fn moves(view: &WhatIfView, length: Length) -> Option<String> {
     let mut table = Table::with_blanks(&["Allocation", "ID", "From", "To", ""]);
     for one in &view.moves {
         let name = format!("{}.{}[{}]", one.job_id, one.task_group, one.index);
-        let remark = if one.preempted { "preempted" } else { "" };
+        let remark = if one.preempted {
+            "preempted"
+        } else if one.tied {
+            "tie"
+        } else {
+            ""
+        };
         let id = length.id(&one.alloc_id).to_owned();
         table.row([name, id, node(one.from.as_ref()), node(one.to.as_ref()), remark.to_owned()]);
     }
     let listed = view.moves.len() as u64;
     let more = view.moves_total.saturating_sub(listed);
     let more = if more > 0 { format!("\n… and {more} more") } else { String::new() };
-    Some(format!("Changes\n{}{more}", table.render()))
+    let has_ties = view.moves.iter().any(|placement| placement.tied);
+    let note = if has_ties { format!("\n{TIE_NOTE}") } else { String::new() };
+    Some(format!("Changes\n{}{more}{note}", table.render()))
 }
 
 fn node(node: Option<&NamedNode>) -> String {
@@ -72,6 +81,10 @@ fn by_group(moves: &[MoveView]) -> String {
 
 fn unplaced(group: &UnplacedView, length: Length) -> String {
     let (job, name, queued) = (&group.job_id, &group.task_group, group.queued);
+    if let Some(dependency) = group.dependency() {
+        return format!("Job {job:?}: {}", dependency.description);
+    }
+
     let before = if group.queued_before > 0 {
         format!(", {} of them already waiting", group.queued_before)
     } else {
@@ -80,6 +93,9 @@ fn unplaced(group: &UnplacedView, length: Length) -> String {
     let mut text = format!("Job {job:?}, group {name:?}: {queued} would wait for capacity{before}");
     if let Some(why) = &group.why {
         text.push_str(&format!("\n  {}", api::words::nodes_checked(&why.metric)));
+        for miss in why.metric.nearest_miss.iter().filter(|miss| device_reason(&miss.reason).is_some()) {
+            text.push_str(&format!("\n  {}", near_reason(miss)));
+        }
         if let Some(changes) = changes(why, length) {
             text.extend(changes.lines().map(|line| format!("\n  {line}")));
         }
@@ -98,7 +114,21 @@ fn utilisation(view: &WhatIfView) -> String {
     table.row(["CPU".to_owned(), full(&before.cpu, mhz), full(&after.cpu, mhz)]);
     table.row(["Memory".to_owned(), full(&before.memory, bytes), full(&after.memory, bytes)]);
     table.row(["Disk".to_owned(), full(&before.disk, bytes), full(&after.disk, bytes)]);
-    table.render()
+
+    let gpus = [&before.gpus, &after.gpus];
+    if gpus.iter().any(|gpus| gpus.total > 0.0) {
+        let mut row = |name: &str, [before, after]: [String; 2]| table.row([name.to_owned(), before, after]);
+        row("GPUs", gpus.map(gpus_used));
+        row("GPUs free", gpus.map(|gpus| format!("{} ({} stranded)", gpus.free, gpus.stranded)));
+    }
+
+    let table = table.render();
+    if gpus.iter().any(|gpus| gpus.stranded > 0.0) { format!("{table}\n{STRANDED_NOTE}") } else { table }
+}
+
+fn gpus_used(gpus: &DeviceUseView) -> String {
+    let percent = if gpus.total > 0.0 { gpus.used / gpus.total * 100.0 } else { 0.0 };
+    format!("{percent:.0}% ({} of {})", gpus.used, gpus.total)
 }
 
 fn full(amount: &AmountView, words: impl Fn(u64) -> String) -> String {

@@ -27,7 +27,7 @@ pub(crate) struct RunArgs {
     #[arg(long = "var-file", value_name = "path", action = clap::ArgAction::Append)]
     var_files: Vec<std::path::PathBuf>,
 
-    /// Path of the job file; - reads stdin
+    /// Path of the job file, in HCL or in the JSON of the HTTP API; - reads stdin
     #[arg(value_name = "path")]
     path: String,
 }
@@ -40,7 +40,7 @@ impl RunArgs {
             var_files: self.var_files.clone(),
             ..JobFileArgs::default()
         };
-        let file = JobFile::load(&self.path, &files, &self.ask.global, context)?;
+        let file = JobFile::load_any_format(&self.path, &files, &self.ask.global, context)?;
         for warning in &file.warnings {
             context.ui.warn(&format!("Warning: {warning}"));
         }

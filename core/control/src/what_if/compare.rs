@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, JobKey, Name, NodeId};
-use scheduler::GroupExplained;
+use scheduler::{DeviceSurvey, DeviceUse, GroupExplained};
 use state::State;
 
 /// An allocation that would be somewhere else.
@@ -24,6 +24,8 @@ pub struct Move {
     pub alloc: Option<AllocId>,
     /// Whether it gives way to one of higher priority.
     pub preempted: bool,
+    /// Whether its group had a choice between equally good nodes, which a real run may make differently.
+    pub tied: bool,
 }
 
 /// A group that would wait for room: with more allocations than before, or with any if its job is the one in question.
@@ -58,6 +60,8 @@ pub struct Utilisation {
     pub memory_mb: (u64, u64),
     /// Disk in MiB.
     pub disk_mb: (u64, u64),
+    /// GPUs. Of nodes that take no allocations, only those in use count.
+    pub gpus: DeviceUse,
 }
 
 impl Utilisation {
@@ -65,6 +69,7 @@ impl Utilisation {
     #[must_use]
     pub fn of(state: &State) -> Self {
         let mut sum = Self::default();
+        let survey = DeviceSurvey::new(state);
         let amount = |number: i32| u64::try_from(number).unwrap_or(0);
         for (node, row) in state.nodes().zip(state.columns().in_order()) {
             if node.status != model::NodeStatus::Ready {
@@ -84,6 +89,10 @@ impl Utilisation {
                 total.0 += counts * amount(has);
                 total.1 += amount(used);
             }
+
+            let gpus = survey.gpus(node);
+            let in_use = DeviceUse { total: gpus.used, used: gpus.used, ..DeviceUse::default() };
+            sum.gpus += if row.ready { gpus } else { in_use };
         }
         sum
     }
@@ -103,9 +112,13 @@ pub(super) fn moves(before: &State, after: &State) -> Vec<Move> {
         by_name.entry((alloc.job_key(), &alloc.group, alloc.index)).or_default().insert(alloc.id);
     }
     let mut moves = Vec::new();
+    let mut tied_groups = BTreeSet::new();
     for alloc in after.allocs().filter(live) {
         if before.alloc(alloc.id).is_some_and(|old| !old.is_terminal()) {
             continue;
+        }
+        if won_a_tie(alloc) {
+            tied_groups.insert((alloc.job_key(), alloc.group.clone()));
         }
         let named = by_name.get(&(alloc.job_key(), &alloc.group, alloc.index));
         let source = origin(after, alloc, &gone)
@@ -118,9 +131,22 @@ pub(super) fn moves(before: &State, after: &State) -> Vec<Move> {
             ..ends(alloc, after)
         });
     }
+
+    // One tie changes what is left for the rest of the group.
+    for placement in &mut moves {
+        placement.tied = tied_groups.contains(&(placement.job.clone(), placement.group.clone()));
+    }
+
     moves.extend(gone.values().map(|alloc| ends(alloc, after)));
     moves.sort();
     moves
+}
+
+/// Whether the evaluation's ID may have decided between an allocation's node and another. It plays no part in preemption.
+fn won_a_tie(alloc: &Alloc) -> bool {
+    let preempts = alloc.rare.as_ref().is_some_and(|rare| !rare.preempted.is_empty());
+    let [best, second, ..] = alloc.metrics.scores.as_slice() else { return false };
+    !preempts && best.score.total_cmp(&second.score).is_eq()
 }
 
 /// An allocation that ends where it is.
@@ -134,6 +160,7 @@ fn ends(alloc: &Alloc, after: &State) -> Move {
         to: None,
         alloc: Some(alloc.id),
         preempted,
+        tied: false,
     }
 }
 

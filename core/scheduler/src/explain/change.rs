@@ -2,6 +2,8 @@
 
 use model::{AllocId, Name, NodeId};
 
+use crate::place::SHARE_UNIT;
+
 /// Something that allocations take and nodes have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource {
@@ -19,6 +21,8 @@ pub enum Resource {
     Bandwidth,
     /// Device instances.
     Devices,
+    /// A share of one device, in millionths.
+    DeviceShare,
     /// Ports whose number is picked.
     DynamicPorts,
     /// A port.
@@ -37,6 +41,7 @@ impl Resource {
             Self::Allocs => "allocations",
             Self::Bandwidth => "bandwidth",
             Self::Devices => "devices",
+            Self::DeviceShare => "device share",
             Self::DynamicPorts => "dynamic ports",
             Self::Port(_) => "port",
         }
@@ -52,6 +57,7 @@ impl Resource {
             Self::Allocs => "allocations",
             Self::Bandwidth => "Mbit/s",
             Self::Devices => "devices",
+            Self::DeviceShare => SHARE_UNIT,
             Self::DynamicPorts => "ports",
             Self::Port(_) => "",
         }
@@ -90,6 +96,15 @@ pub enum Change {
         /// The constraint, as metrics count it; [`Change::NUMA`] for cores of one NUMA node.
         constraint: Name,
         /// Nodes that it excludes and that would fit.
+        nodes: u32,
+    },
+    /// Ask for another model of a device.
+    Device {
+        /// The name that the job asks for.
+        from: Name,
+        /// The name that would fit, as `vendor/type/model`.
+        to: Name,
+        /// Nodes that would fit then.
         nodes: u32,
     },
     /// Give a node what the job needs.
@@ -131,4 +146,6 @@ impl Change {
     pub const MOST: usize = 5;
     /// Changes that are tried for one group.
     pub const TRIES: usize = 16;
+    /// Allocations that are named to free room on one node.
+    pub(super) const MAX_STOPPED: usize = 16;
 }

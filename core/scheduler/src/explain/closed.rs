@@ -14,7 +14,7 @@ use crate::reason::Reason;
 pub(super) struct Closed {
     /// Too little of something: how much, out of what was asked, on which node.
     pub(super) short: BTreeMap<Resource, Short>,
-    /// As `short`, among nodes on which so much is taken.
+    /// As `short`, among nodes on which so much is taken. Devices are left to `devices::stop_holders`.
     pub(super) taken: BTreeMap<Resource, Short>,
     /// Filters and how many nodes they exclude, in the order of their texts.
     pub(super) filters: BTreeMap<String, (Reason, u32)>,
@@ -54,20 +54,22 @@ impl Closed {
     }
 
     fn note(&mut self, node: &NodeExplained, reason: &Reason, lack: &Lack) {
-        if resource_of(reason) == Some(Resource::Devices) {
+        if reason.is_about_devices() {
             self.without_devices += 1;
         }
         if let Reason::PortTaken { port, .. } = reason {
             self.ports.entry(*port).or_default().push(node.node);
         }
         match lack {
-            Lack::Short { by, asked, .. } => {
+            Lack::Short { by, asked, unit } => {
                 let Some(resource) = resource_of(reason) else { return };
+                let resource =
+                    if **unit == *Resource::DeviceShare.unit() { Resource::DeviceShare } else { resource };
                 let short = Short { by: *by, asked: *asked, node: node.node };
                 if asked > by {
                     nearer(&mut self.short, resource, short);
                 }
-                if node.fill.used_of(resource) >= *by {
+                if !reason.is_about_devices() && node.fill.used_of(resource) >= *by {
                     nearer(&mut self.taken, resource, short);
                 }
             }

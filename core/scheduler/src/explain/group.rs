@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Eval, Job, Lack, Name, NodeId, PassMetrics};
+use model::{Alloc, AllocId, DeviceAsk, Eval, Job, Lack, Name, NodeId, PassMetrics, Share};
 use state::Snapshot;
 
 use super::change::{Change, Resource};
 use super::needed::needed;
 use super::trial::Trial;
 use crate::cluster::Cluster;
-use crate::place::{GroupPass, NodeVerdict, Request};
+use crate::dependency::{DependencyChecker, UnmetDependency};
+use crate::place::{Distance, GroupPass, NodeVerdict, Request, describe_shortage, device_asks};
 use crate::reason::Reason;
 use crate::usage::Amounts;
 
@@ -39,8 +40,8 @@ pub struct Fill {
     pub used: Amounts,
     /// Bandwidth that it has and that is in use, in Mbit/s.
     pub mbits: (u64, u64),
-    /// Device instances that it has and that are in use.
-    pub devices: (u32, u32),
+    /// Devices that it has and that are in use, shares included.
+    pub devices: (Share, Share),
     /// Ports in use.
     pub ports: u32,
     /// Cores in use.
@@ -60,7 +61,8 @@ impl Fill {
             Resource::Cores => u64::from(self.cores),
             Resource::Allocs => u64::from(self.allocs),
             Resource::Bandwidth => self.mbits.1,
-            Resource::Devices => u64::from(self.devices.1),
+            Resource::Devices => self.devices.1.ceil(),
+            Resource::DeviceShare => self.devices.1.millionths(),
             Resource::DynamicPorts | Resource::Port(_) => u64::from(self.ports),
         }
     }
@@ -77,6 +79,12 @@ pub struct NodeExplained {
     pub verdict: NodeVerdict,
     /// Everything that it lacks; nothing when it may be used.
     pub lacks: Vec<(Reason, Lack)>,
+    /// Its distance from taking the allocation.
+    pub distance: Distance,
+    /// The state of its devices if they are among its reasons, as a phrase such as `has no "nvidia/gpu"`.
+    pub device_shortage: Option<String>,
+    /// The devices that the placement would leave unusable for the cluster's tasks, where that is part of the score.
+    pub device_loss: Option<f64>,
     /// Allocations of the group that it has.
     pub of_group: u32,
     /// Its utilisation.
@@ -90,6 +98,8 @@ pub struct GroupExplained {
     pub group: Name,
     /// The resources that one allocation requests.
     pub ask: model::GroupAsk,
+    /// The devices that it requests.
+    pub devices: Vec<DeviceAsk>,
     /// Every candidate, in the order of node ids.
     pub nodes: Vec<NodeExplained>,
     /// Counts over them.
@@ -100,6 +110,8 @@ pub struct GroupExplained {
     pub evicted: Vec<AllocId>,
     /// The changes that would let it be placed, smallest first. Empty where a node would be used.
     pub changes: Vec<Change>,
+    /// The dependencies that hold it back, whatever the nodes have.
+    pub dependencies: Vec<UnmetDependency>,
 }
 
 /// Explains where one more allocation of a group would go and, if it finds no node, what would have to change.
@@ -120,7 +132,13 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
     let nodes: Vec<NodeExplained> =
         (0..cluster.len()).map(|row| node_of(pass, cluster, row, &request)).collect();
     let mut metrics = pass.metrics(cluster);
+    // An existing allocation is replaced without waiting.
+    let dependencies = match question.without {
+        Some(_) => Vec::new(),
+        None => DependencyChecker::new(snapshot).unmet_of_group(&job.key(), question.group),
+    };
     let (best, evicted) = match placer.place(job, group, &mut request) {
+        Ok(_) if !dependencies.is_empty() => (None, Vec::new()),
         Ok(placed) => (Some(placed.node), placed.evicted),
         Err(failed) => {
             metrics = PassMetrics::clone(&failed.pass);
@@ -128,23 +146,33 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         }
     };
     let placed_everywhere = job.kind().is_system() && nodes.iter().any(|node| node.of_group > 0);
-    // No change to a node helps while a quota holds the group back.
-    let over_quota = !metrics.quota_exhausted.is_empty();
+    // No change to a node helps while a quota or a dependency holds the group back.
+    let is_held = !metrics.quota_exhausted.is_empty() || !dependencies.is_empty();
     let changes =
-        if best.is_some() || placed_everywhere || over_quota { Vec::new() } else { needed(&trial, &nodes) };
+        if best.is_some() || placed_everywhere || is_held { Vec::new() } else { needed(&trial, &nodes) };
+    let devices = device_asks(&job.task_groups[group]).cloned().collect();
     let group = Name::from(question.group);
-    Some(GroupExplained { group, ask, nodes, pass: metrics, best, evicted, changes })
+    Some(GroupExplained { group, ask, devices, nodes, pass: metrics, best, evicted, changes, dependencies })
 }
 
 fn node_of(pass: &GroupPass, cluster: &mut Cluster<'_>, row: usize, request: &Request) -> NodeExplained {
     let verdict = pass.explain_row(cluster, row, request);
     let lacks = pass.lacking(cluster, request.index, row);
     let node = Arc::clone(cluster.node(row));
+    let device_shortage = if lacks.iter().any(|(reason, _)| reason.is_about_devices()) {
+        describe_shortage(&node, cluster.node_use(row), pass.task_group())
+    } else {
+        None
+    };
+
     NodeExplained {
         node: node.id,
         name: node.name.clone(),
         verdict,
+        distance: pass.distance(cluster, row, &lacks),
         lacks,
+        device_shortage,
+        device_loss: pass.device_loss(cluster, row),
         of_group: pass.counted().of_group(row),
         fill: fill_of(cluster, row),
     }
@@ -154,13 +182,13 @@ fn fill_of(cluster: &mut Cluster<'_>, row: usize) -> Fill {
     let (has, used, allocs) = (cluster.has(row), cluster.used(row), cluster.allocs(row));
     let node = Arc::clone(cluster.node(row));
     let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
-    let instances = node.resources.devices.iter().map(|device| device.instances.len()).sum();
+    let instances = node.resources.devices.iter().map(|device| device.instances.len() as u64).sum();
     let held = cluster.node_use(row);
     Fill {
         has,
         used,
         mbits: (has.mbits, used.mbits),
-        devices: (count(instances), count(held.devices.len())),
+        devices: (Share::devices(instances), held.devices.iter().map(|device| device.share).sum()),
         ports: count(held.ports.len()),
         cores: count(held.cores.len()),
         allocs,

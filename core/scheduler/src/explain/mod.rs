@@ -8,6 +8,8 @@
 
 mod change;
 mod closed;
+mod devices;
+mod gpus;
 mod group;
 mod needed;
 mod nodes;

@@ -11,13 +11,14 @@ use model::{Alloc, AllocId, GroupAsk, Job, Name, NodeId, Task, TaskGroup};
 
 use super::change::{Change, Resource};
 use super::closed::{Closed, Missing, Short};
+use super::devices::{other_models, stop_holders};
 use super::group::NodeExplained;
 use super::trial::{Trial, text_of};
-use crate::feasible::is_named;
+use crate::place::device_asks;
 use crate::reason::Reason;
 
-/// Allocations that are named to free room on one node.
-const STOPPED: usize = 16;
+/// Added to the cost of freeing room: lowering the ask by as much affects nobody else.
+const STOPPING_COST: f64 = 1e-9;
 
 /// A change that was not tried yet.
 struct Candidate {
@@ -30,6 +31,11 @@ struct Candidate {
 /// The changes that would do, the smallest first. Each was tried.
 pub(super) fn needed(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Vec<Change> {
     let mut candidates = candidates(trial, &Closed::of(nodes));
+    if let Some((change, part)) = stop_holders(trial, nodes) {
+        candidates.push(Candidate { change, cost: part + STOPPING_COST, nodes: 1 });
+    }
+    candidates.extend(other_models(trial, nodes).into_iter().map(|change| whole(change, 1)));
+
     candidates
         .sort_by(|left, right| left.cost.total_cmp(&right.cost).then_with(|| right.nodes.cmp(&left.nodes)));
     candidates.truncate(Change::TRIES);
@@ -44,6 +50,7 @@ fn confirm(trial: &Trial<'_>, change: Change) -> Option<Change> {
     let first = *open.first()?;
     Some(match change {
         Change::Drop { constraint, .. } => Change::Drop { constraint, nodes: opened },
+        Change::Device { from, to, .. } => Change::Device { from, to, nodes: opened },
         Change::Datacenter { name, .. } => Change::Datacenter { name, nodes: opened },
         Change::Lower {
             resource: resource @ (Resource::Cores | Resource::Devices | Resource::DynamicPorts),
@@ -94,9 +101,7 @@ fn candidates(trial: &Trial<'_>, closed: &Closed) -> Vec<Candidate> {
         all.extend(nodes.iter().find_map(|node| free_port(trial, port, *node)));
     }
     if closed.without_devices > 0 {
-        let asks =
-            group.tasks.iter().filter_map(|task| task.resources.as_ref()).flat_map(|asked| &asked.devices);
-        for constraint in asks.flat_map(|ask| &ask.constraints) {
+        for constraint in device_asks(group).flat_map(|ask| &ask.constraints) {
             let constraint = Name::from(text_of(constraint));
             all.push(whole(Change::Drop { constraint, nodes: 0 }, closed.without_devices));
         }
@@ -132,7 +137,12 @@ fn lower(group: &TaskGroup, resource: Resource, short: Short) -> Option<Candidat
     let (task, from) = match resource {
         Resource::Allocs | Resource::Port(_) => return None,
         Resource::Disk | Resource::DynamicPorts => (Name::from(""), short.asked),
-        Resource::Cpu | Resource::Memory | Resource::Cores | Resource::Devices | Resource::Bandwidth => {
+        Resource::Cpu
+        | Resource::Memory
+        | Resource::Cores
+        | Resource::Devices
+        | Resource::DeviceShare
+        | Resource::Bandwidth => {
             let of_group = group.networks.first().map_or(0, |network| network.mbits);
             let of_group = if resource == Resource::Bandwidth { of_group } else { 0 };
             let of_group = std::iter::once((u64::try_from(of_group).unwrap_or(0), ""));
@@ -156,6 +166,10 @@ fn asked(task: &Task, resource: Resource) -> u64 {
             let counts = resources.devices.iter().map(|ask| ask.count);
             i64::try_from(counts.max().unwrap_or(0)).unwrap_or(i64::MAX)
         }
+        Resource::DeviceShare => {
+            let shares = resources.devices.iter().filter(|ask| ask.share.is_some());
+            shares.map(|ask| ask.per_instance().millionths().cast_signed()).max().unwrap_or(0)
+        }
         Resource::Cpu | Resource::Disk | Resource::Allocs | Resource::DynamicPorts | Resource::Port(_) => 0,
     });
     u64::try_from(number).unwrap_or(0)
@@ -163,8 +177,9 @@ fn asked(task: &Task, resource: Resource) -> u64 {
 
 /// Ends allocations of other jobs, as few as will do: one if there is one, else the largest first.
 fn free(trial: &Trial<'_>, resource: Resource, short: Short) -> Option<Candidate> {
-    let mut held: Vec<(u64, &Arc<Alloc>)> = others(trial, short.node)
-        .map(|alloc| (held_by(alloc, resource, &trial.job.task_groups[trial.group]), alloc))
+    let mut held: Vec<(u64, &Arc<Alloc>)> = trial
+        .others_on(short.node)
+        .map(|alloc| (held_by(alloc, resource), alloc))
         .filter(|holder| holder.0 > 0)
         .collect();
     let single = held.iter().filter(|holder| holder.0 >= short.by);
@@ -175,7 +190,7 @@ fn free(trial: &Trial<'_>, resource: Resource, short: Short) -> Option<Candidate
     } else {
         held.sort_by_key(|(held, alloc)| (std::cmp::Reverse(*held), alloc.job.priority, alloc.id));
         let mut freed = 0;
-        for (held, alloc) in held.into_iter().take(STOPPED) {
+        for (held, alloc) in held.into_iter().take(Change::MAX_STOPPED) {
             if freed < short.by {
                 freed += held;
                 stopping.push(alloc.id);
@@ -186,27 +201,19 @@ fn free(trial: &Trial<'_>, resource: Resource, short: Short) -> Option<Candidate
         }
     }
     let change = Change::Free { resource, by: short.by, node: short.node, stopping };
-    // A little more than lowering the ask by the same: others are not touched by that.
-    Some(Candidate { change, cost: part(short) + 1e-9, nodes: 1 })
+    Some(Candidate { change, cost: part(short) + STOPPING_COST, nodes: 1 })
 }
 
 fn free_port(trial: &Trial<'_>, port: u16, node: NodeId) -> Option<Candidate> {
-    let holder = others(trial, node)
+    let holder = trial
+        .others_on(node)
         .find(|alloc| alloc.assigned.ports.iter().any(|assigned| assigned.value == port))?;
     let resource = Resource::Port(port);
     Some(whole(Change::Free { resource, by: 1, node, stopping: vec![holder.id] }, 1))
 }
 
-/// Returns the running allocations of other jobs on a node.
-fn others<'a>(trial: &'a Trial<'_>, node: NodeId) -> impl Iterator<Item = &'a Arc<Alloc>> {
-    let key = trial.job.key();
-    let gone = |alloc: &Alloc| trial.gone.iter().any(|gone| gone.id == alloc.id);
-    let running = trial.snapshot.allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
-    running.filter(move |alloc| alloc.job_key() != key && !gone(alloc))
-}
-
-/// Returns the amount of a resource that an allocation holds; of devices, only those that `group` could request.
-fn held_by(alloc: &Alloc, resource: Resource, group: &TaskGroup) -> u64 {
+/// Returns the amount of a resource that an allocation holds, unless it matters which ones it holds.
+fn held_by(alloc: &Alloc, resource: Resource) -> u64 {
     let ask = alloc.task_group().map(GroupAsk::of).unwrap_or_default();
     match resource {
         Resource::Cpu => ask.cpu_with_cores(alloc.assigned.exclusive.as_deref()),
@@ -216,20 +223,8 @@ fn held_by(alloc: &Alloc, resource: Resource, group: &TaskGroup) -> u64 {
         Resource::Allocs => 1,
         Resource::Bandwidth => ask.mbits,
         Resource::DynamicPorts => alloc.assigned.ports.len() as u64,
-        Resource::Devices => devices_held_by(alloc, group),
-        Resource::Port(_) => 0,
+        Resource::Devices | Resource::DeviceShare | Resource::Port(_) => 0,
     }
-}
-
-fn devices_held_by(alloc: &Alloc, group: &TaskGroup) -> u64 {
-    let asks =
-        || group.tasks.iter().filter_map(|task| task.resources.as_ref()).flat_map(|asked| &asked.devices);
-    let tasks = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
-    let held = tasks.flat_map(|task| &task.devices).filter(|held| {
-        let parts = [&*held.vendor, &*held.device_type, &*held.name];
-        asks().any(|ask| is_named(&ask.name, parts))
-    });
-    held.map(|held| held.ids.len() as u64).sum()
 }
 
 /// The constraint that a filter's reason is about.

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId, Task, TaskGroup, Timestamp};
+use model::{
+    Alloc, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId, Share, Task, TaskGroup, Timestamp,
+};
 use state::{Command, Entry, Snapshot, State};
 
 use super::change::{Change, Resource};
@@ -44,6 +46,18 @@ impl Trial<'_> {
         placer
     }
 
+    /// Returns the allocations that hold room on a node.
+    pub(super) fn running_on(&self, node: NodeId) -> impl Iterator<Item = &Arc<Alloc>> {
+        let running = self.snapshot.allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
+        running.filter(move |alloc| self.gone.iter().all(|gone| gone.id != alloc.id))
+    }
+
+    /// Returns the allocations of other jobs that hold room on a node.
+    pub(super) fn others_on(&self, node: NodeId) -> impl Iterator<Item = &Arc<Alloc>> {
+        let key = self.job.key();
+        self.running_on(node).filter(move |alloc| alloc.job_key() != key)
+    }
+
     /// The nodes that are open once the change is made; none when it cannot be made.
     pub(super) fn after(&self, change: &Change) -> Vec<NodeId> {
         match change {
@@ -54,6 +68,15 @@ impl Trial<'_> {
             Change::Drop { constraint, .. } => {
                 self.with_job(|job, group| drop_constraint(job, group, constraint))
             }
+            Change::Device { from, to, .. } => self.with_job(|job, group| {
+                let resources = job.task_groups[group].tasks.iter_mut().flat_map(|task| &mut task.resources);
+                for ask in
+                    resources.flat_map(|resources| &mut resources.devices).filter(|ask| *ask.name == **from)
+                {
+                    ask.name = to.to_string();
+                }
+                true
+            }),
             Change::Datacenter { name, .. } => self.with_job(|job, _| {
                 job.datacenters.push(name.to_string());
                 true
@@ -173,6 +196,11 @@ fn lower(group: &mut TaskGroup, resource: Resource, task: &str, to: u64) -> Opti
             let most = asked.devices.iter().map(|ask| ask.count).max()?;
             asked.devices.iter_mut().find(|ask| ask.count == most)?.count = u64::try_from(to).ok()?;
         }
+        Resource::DeviceShare => {
+            let shares = asked.devices.iter_mut().filter(|ask| ask.share.is_some());
+            let share = Share::from_millionths(u64::try_from(to).ok()?);
+            shares.max_by_key(|ask| ask.per_instance())?.share = Some(share.as_f64());
+        }
         Resource::Disk | Resource::Allocs | Resource::DynamicPorts | Resource::Port(_) => return None,
     }
     Some(())
@@ -191,6 +219,7 @@ fn lower_shared(group: &mut TaskGroup, resource: Resource, to: i64) -> Option<()
         | Resource::Cores
         | Resource::Allocs
         | Resource::Devices
+        | Resource::DeviceShare
         | Resource::Port(_) => return None,
     }
     Some(())

@@ -2,12 +2,16 @@
 
 mod by_set;
 mod change;
+mod chunk_scan;
 mod cohorts;
 mod counted;
+mod device_loss;
+mod device_shortage;
 mod group_feasibility;
 mod group_pass;
 mod holders;
 mod metrics;
+mod miss_groups;
 mod near_miss;
 mod picks;
 mod placer;
@@ -24,8 +28,11 @@ mod supply;
 mod tally;
 mod ties;
 
+pub(crate) use device_shortage::{SHARE_UNIT, describe_shortage, device_asks, full_name};
 pub(crate) use group_feasibility::GroupFeasibility;
 pub(crate) use group_pass::GroupPass;
+pub(crate) use holders::free_devices;
+pub use near_miss::Distance;
 pub(crate) use placer::{Placed, Placer, Rejection, RuledOut};
 pub(crate) use request::Request;
 pub(crate) use select::Detail;

@@ -1,6 +1,6 @@
 //! Near misses of a failed placement: the reasons over all nodes, and the node that came closest to each.
 //!
-//! Limits: [`LOOKED`] nodes are looked at closely; of the others only the first reason is counted.
+//! Limits: [`LOOKED`] groups of like nodes are looked at closely; of the others only the first reason is counted.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -10,20 +10,32 @@ use std::sync::Arc;
 use model::{ExhaustedAsk, Lack, Name, NearMiss, Node, PassMetrics, TaskGroup};
 
 use super::GroupPass;
+use super::device_shortage::{describe_shortage, device_asks, shortfall};
+use super::miss_groups::MissGroup;
 use super::tally::Verdict;
 use crate::assign::{free_ports, pick};
-use crate::assign_task::unmet_devices;
 use crate::cluster::Cluster;
-use crate::feasible::INELIGIBLE;
+use crate::feasible::{INELIGIBLE, matches_name};
 use crate::fits::Misfit;
 use crate::reason::Reason;
 use crate::usage::NodeUse;
 
-/// Nodes that are looked at closely.
+/// Groups of nodes that are looked at closely.
 const LOOKED: usize = 1_024;
 
-/// A node's distance from taking an allocation: first the number of reasons, then the shortfall of one.
-type Distance = (usize, u64);
+/// A node's distance from taking an allocation. Fields are compared in order, and the smaller is nearer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Distance {
+    /// The group asks for devices, and the node has none at all.
+    no_devices: bool,
+    /// A request names none of the node's devices.
+    other_devices: bool,
+    /// Waiting for room would not help.
+    filtered: bool,
+    reasons: usize,
+    /// The missing amount of the first reason.
+    shortfall: u64,
+}
 
 /// One reason while nodes are gone through.
 #[derive(Debug)]
@@ -90,20 +102,24 @@ impl GroupPass {
     fn near_misses(&self, cluster: &mut Cluster<'_>, index: u32, rows: Range<usize>) -> Vec<NearMiss> {
         let mut reasons = Reasons::new();
         let mut classes: BTreeMap<u64, Name> = BTreeMap::new();
-        for (number, row) in rows.enumerate() {
+        let mut groups = self.miss_groups(cluster, rows);
+        if groups.len() > LOOKED && device_asks(self.task_group()).next().is_some() {
+            groups.sort_by_key(|group| cluster.committed_devices(group.nearest).is_none());
+        }
+        for (number, group) in groups.into_iter().enumerate() {
             if number < LOOKED {
-                self.look_closely(cluster, index, row, &mut reasons, &mut classes);
+                self.look_closely(cluster, index, group, &mut reasons, &mut classes);
             } else {
-                self.look_once(cluster, row, &mut reasons, &classes);
+                self.look_once(cluster, group, &mut reasons, &classes);
             }
         }
         let mut found: Vec<NearMiss> = reasons
             .into_iter()
             .filter_map(|((exhausted, reason), found)| {
                 let (_, row, lack) = found.nearest?;
-                let node = cluster.node(row);
+                let node = Arc::clone(cluster.node(row));
                 let (nodes, only) = (found.nodes, found.only);
-                let detail = why_undetected(node, &reason, &lack);
+                let detail = self.detail(cluster, row, &reason, &lack);
                 Some(NearMiss {
                     reason,
                     exhausted,
@@ -145,12 +161,12 @@ impl GroupPass {
         all
     }
 
-    /// Notes all that keeps the group off a row.
+    /// Notes all that keeps the task group off some like rows.
     fn look_closely(
         &self,
         cluster: &mut Cluster<'_>,
         index: u32,
-        row: usize,
+        MissGroup { nearest: row, rows, .. }: MissGroup,
         reasons: &mut Reasons,
         classes: &mut BTreeMap<u64, Name>,
     ) {
@@ -161,27 +177,26 @@ impl GroupPass {
         };
         let all = self.lacking(cluster, index, row);
         let many = all.len();
+        let distance = self.distance(cluster, row, &all);
         let Some((reason, lack)) = all.into_iter().next() else { return };
         let reason = Name::from(reason.to_string());
         if !exhausted {
             classes.entry(cluster.node(row).computed_class).or_insert_with(|| reason.clone());
         }
-        let by = if let Lack::Short { by, .. } = &lack { *by } else { 0 };
         let fresh = || ReasonCount { nodes: 0, only: 0, nearest: None };
         let found = reasons.entry((exhausted, reason)).or_insert_with(fresh);
-        found.nodes += 1;
-        found.only += u32::from(many == 1);
-        let distance = (many, by);
-        if found.nearest.as_ref().is_none_or(|nearest| distance < nearest.0) {
+        found.nodes += rows;
+        found.only += if many == 1 { rows } else { 0 };
+        if found.nearest.as_ref().is_none_or(|nearest| (distance, row) < (nearest.0, nearest.1)) {
             found.nearest = Some((distance, row, lack));
         }
     }
 
-    /// Counts a row under the reason that its verdict names.
+    /// Counts like rows under the reason that their verdict names.
     fn look_once(
         &self,
         cluster: &Cluster<'_>,
-        row: usize,
+        MissGroup { nearest: row, rows, .. }: MissGroup,
         reasons: &mut Reasons,
         classes: &BTreeMap<u64, Name>,
     ) {
@@ -195,8 +210,38 @@ impl GroupPass {
             name = classes.get(&cluster.node(row).computed_class).cloned().unwrap_or(name);
         }
         if let Some(found) = reasons.get_mut(&(exhausted, name)) {
-            found.nodes += 1;
+            found.nodes += rows;
         }
+    }
+
+    /// Returns the distance of a row, given all that it lacks.
+    pub(crate) fn distance(&self, cluster: &Cluster<'_>, row: usize, lacks: &[(Reason, Lack)]) -> Distance {
+        let devices = &cluster.node(row).resources.devices;
+        let other_devices = device_asks(self.task_group())
+            .any(|ask| !devices.iter().any(|device| matches_name(&ask.name, device)));
+
+        Distance {
+            no_devices: other_devices && devices.is_empty(),
+            other_devices,
+            filtered: matches!(self.verdict(row), Verdict::Filtered(_)),
+            reasons: lacks.len(),
+            shortfall: if let Some((_, Lack::Short { by, .. })) = lacks.first() { *by } else { 0 },
+        }
+    }
+
+    /// Returns more about one reason of a row: the state of its devices, or why a driver is missing.
+    pub(super) fn detail(
+        &self,
+        cluster: &mut Cluster<'_>,
+        row: usize,
+        reason: &str,
+        lack: &Lack,
+    ) -> Option<Name> {
+        let node = Arc::clone(cluster.node(row));
+        if reason == Reason::DEVICE_MISSING || reason == Reason::DEVICES_TAKEN {
+            return describe_shortage(&node, cluster.node_use(row), self.task_group()).map(Name::from);
+        }
+        why_undetected(&node, reason, lack)
     }
 
     /// Every dimension that a row has too little of, in the order in which they are asked for.
@@ -239,10 +284,10 @@ impl GroupPass {
             return Vec::new();
         }
         let node = Arc::clone(cluster.node(row));
-        let used = cluster.node_use(row).clone();
+        let used = cluster.host_use(row);
         let Err(reason) = pick(&node, &used, group, model::AllocId::NONE) else { return Vec::new() };
         let lack = if reason == Reason::DevicesTaken {
-            missing_devices(&node, &used, group)
+            shortfall(&node, &used, group)
         } else if reason == Reason::DynamicPorts {
             missing_ports(&node, &used, group)
         } else if reason == Reason::Misfit(Misfit::Cores) {
@@ -266,17 +311,6 @@ fn why_undetected(node: &Node, reason: &str, lack: &Lack) -> Option<Name> {
     let Lack::Without(driver) = lack else { return None };
     let info = node.drivers.get(driver).filter(|_| Reason::DriverMissing.to_string() == reason)?;
     (!info.description.is_empty()).then(|| info.description.clone())
-}
-
-/// Returns the shortfall of devices for the first request that a node cannot meet, if it has any of them free.
-fn missing_devices(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
-    match unmet_devices(node, used, group).filter(|unmet| unmet.free > 0) {
-        Some(unmet) => {
-            let asked = unmet.ask.count;
-            Lack::Short { by: asked - unmet.free, asked, unit: "devices".into() }
-        }
-        None => Lack::Plain,
-    }
 }
 
 /// Returns a node's shortfall of the cores that a group requests.

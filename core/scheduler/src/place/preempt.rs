@@ -9,15 +9,16 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, JobKey, Name, NodeId, NodeScore, ScorePart};
 
+use super::device_shortage::device_asks;
 use super::group_pass::GroupPass;
 use super::holders::{free_bandwidth, free_devices};
 use super::request::Request;
 use super::row::After;
-use super::select::Selection;
+use super::select::{NAMED, Selection};
 use super::tally::Verdict;
 use crate::assign::{Picked, pick};
 use crate::cluster::Cluster;
-use crate::rank::{Algorithm, Terms, lost_work_score, preemption_score};
+use crate::rank::{Algorithm, DeviceTerms, Terms, lost_work_score, preemption_score};
 use crate::usage::{Amounts, Claim, NodeUse};
 
 /// Only jobs that are at least this much less important may be preempted.
@@ -57,14 +58,19 @@ impl GroupPass {
     ) -> Option<PreemptingSelection> {
         let mut best: Option<(f64, u64, PreemptingSelection)> = None;
         let mut scores: Vec<NodeScore> = Vec::new();
-        for row in rows {
-            if !matches!(self.verdict(row), Verdict::Exhausted(_)) {
-                continue;
+        for (bound, row) in self.preemptible_rows(cluster, request, rows) {
+            if scores.get(NAMED - 1).is_some_and(|last| last.score > bound) {
+                break;
             }
+
             let Some((victims, after)) = self.victims(cluster, row, request, evicted) else { continue };
-            let terms = self.preempting_terms(cluster, row, &after, request, &victims);
-            let (score, tie) = (terms.mean(), self.tie(cluster, row, after.used));
+            let priorities: Vec<i32> = victims.iter().map(|alloc| priority(alloc)).collect();
+            let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
+            let (score, tie) = (terms.mean(), self.preemption_tie(cluster, row, after.used));
             scores.push(NodeScore { node: cluster.id(row), score, parts: terms.parts.as_slice().into() });
+            scores.sort_by(|left, right| right.score.total_cmp(&left.score).then(left.node.cmp(&right.node)));
+            scores.truncate(NAMED);
+
             let better = best.as_ref().is_none_or(|best| match score.total_cmp(&best.0) {
                 Ordering::Greater => true,
                 Ordering::Equal => tie > best.1,
@@ -76,10 +82,47 @@ impl GroupPass {
             }
         }
         let (_, _, mut chosen) = best?;
-        scores.sort_by(|left, right| right.score.total_cmp(&left.score));
-        scores.truncate(5);
         chosen.selection.scores = scores;
         Some(chosen)
+    }
+
+    /// Returns the full rows that may have victims, each with an upper bound on its score, highest first.
+    ///
+    /// The bound assumes the best devices and a single victim of the lowest priority, so it needs no allocation to be read.
+    fn preemptible_rows(
+        &self,
+        cluster: &Cluster<'_>,
+        request: &Request,
+        rows: std::ops::Range<usize>,
+    ) -> Vec<(f64, usize)> {
+        let asks = || device_asks(self.task_group());
+        let has_affinity = asks().flat_map(|ask| &ask.affinities).any(|affinity| affinity.weight != 0);
+        let devices = DeviceTerms {
+            affinity: has_affinity.then_some(1.0),
+            fill: asks().next().map(|_| 1.0),
+            loss: None,
+        };
+
+        let bound = |row: usize| {
+            let floor = cluster.priority_floor(row);
+            if self.ask.cores > 0 || floor < 1 || cluster.broken(row).is_some() {
+                return f64::INFINITY;
+            }
+            let after = After {
+                used: cluster.used(row).plus(self.plain_amounts()),
+                picked: Picked::default(),
+                devices,
+            };
+            self.preempting_terms(cluster, row, &after, request, &[floor.into()]).mean()
+        };
+
+        let mut bounded: Vec<_> = rows
+            .filter(|&row| self.job().priority - i64::from(cluster.priority_floor(row)) >= PRIORITY_GAP)
+            .filter(|&row| matches!(self.verdict(row), Verdict::Exhausted(_)))
+            .map(|row| (bound(row), row))
+            .collect();
+        bounded.sort_by(|left, right| right.0.total_cmp(&left.0));
+        bounded
     }
 
     fn preempting_terms(
@@ -88,13 +131,12 @@ impl GroupPass {
         row: usize,
         after: &After,
         request: &Request,
-        victims: &[Arc<Alloc>],
+        priorities: &[i32],
     ) -> Terms {
         let mut terms = self.terms(cluster, row, after, request);
-        let priorities: Vec<i32> = victims.iter().map(|alloc| priority(alloc)).collect();
         let score = match self.algorithm {
-            Algorithm::Pack => lost_work_score(&priorities),
-            Algorithm::Binpack | Algorithm::Spread => preemption_score(&priorities),
+            Algorithm::Pack => lost_work_score(priorities),
+            Algorithm::Binpack | Algorithm::Spread => preemption_score(priorities),
         };
         terms.push(ScorePart::Preemption, score);
         terms
@@ -114,7 +156,7 @@ impl GroupPass {
         if candidates.is_empty() {
             return None;
         }
-        let mut used = cluster.node_use(row).clone();
+        let mut used = cluster.host_use(row);
         let mut victims = free_devices(&node, &mut used, self.task_group(), &candidates)?;
         let picked = loop {
             match pick(&node, &used, self.task_group(), request.id) {
@@ -139,7 +181,8 @@ impl GroupPass {
         let rest = rest.into_iter().filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id));
         victims.extend(make_room(&room, &mut used, rest.collect(), evicted)?);
         let counted = cluster.used(row).plus(ask);
-        Some((victims, After { used: counted, picked }))
+        let devices = DeviceTerms::new(picked.affinity, None);
+        Some((victims, After { used: counted, picked, devices }))
     }
 
     /// The allocations on a row that may be preempted, lowest priority first.

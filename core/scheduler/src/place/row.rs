@@ -5,9 +5,9 @@ use smallvec::SmallVec;
 
 use super::cohorts::{Cohorts, Common};
 use super::group_pass::{Exclusive, GroupPass};
-use super::picks::device_terms;
 use super::ranking::RowScore;
 use super::request::Request;
+use super::roster::Prediction;
 use super::tally::Verdict;
 use crate::assign::Picked;
 use crate::candidate_set::{amounts, index};
@@ -22,6 +22,7 @@ use crate::usage::Amounts;
 pub(crate) struct After {
     pub(crate) used: Amounts,
     pub(crate) picked: Picked,
+    pub(crate) devices: DeviceTerms,
 }
 
 /// The score that was computed last: rows that are alike often follow each other.
@@ -55,7 +56,7 @@ impl GroupPass {
         };
         match after {
             Ok(after) => {
-                let inputs = self.inputs(cluster, row, after.used, device_terms(&after.picked));
+                let inputs = self.inputs(cluster, row, after.used, after.devices);
                 (Verdict::Open, Some(self.row_score(cluster, row, self.score_inputs(inputs))))
             }
             Err(reason) => (Verdict::Exhausted(self.tally.reason(&reason.to_string())), None),
@@ -71,35 +72,35 @@ impl GroupPass {
         })
     }
 
-    /// Returns the result of [`Self::look`] for a row where only plain quantities are in use and the picks are already known.
-    pub(super) fn look_at_unused(
-        &mut self,
-        cluster: &mut Cluster<'_>,
-        row: usize,
+    /// The score of every node of a cohort; `number` is its number in the roster.
+    pub(super) fn score_cohort(
+        &self,
+        cohorts: &Cohorts,
+        cohort: usize,
+        number: usize,
         last: &mut Last,
-    ) -> (Verdict, Option<RowScore>) {
-        if let Some(reason) = self.kept_off(cluster, row) {
-            return (Verdict::Filtered(self.tally.reason(&reason.to_string())), None);
-        }
-        match self.after_plain(cluster, row) {
-            Ok(after) => {
-                let inputs = self.inputs(cluster, row, after.used, self.feasible.picks.get(row));
-                (Verdict::Open, Some(self.row_score(cluster, row, self.score_unless_last(inputs, last))))
-            }
-            Err(reason) => (Verdict::Exhausted(self.tally.reason(&reason.to_string())), None),
-        }
+    ) -> Scored {
+        let row = cohorts.members(cohort)[0].row as usize;
+        let common = cohorts.common(cohort);
+        let is_predicted = self.exclusive == Exclusive::Scored || common.hardware.largest_share > 0;
+        let prediction = if is_predicted { self.roster.prediction(number) } else { None };
+        self.score_predicted(&common, row, prediction.unwrap_or_default(), last)
     }
 
-    /// The score of every node of a cohort.
-    pub(super) fn score_cohort(&self, cohorts: &Cohorts, cohort: usize, last: &mut Last) -> Scored {
-        let Common { has, used, .. } = cohorts.common(cohort);
-        let row = cohorts.members(cohort)[0].row as usize;
+    /// Scores a row from the properties of its cohort.
+    pub(super) fn score_predicted(
+        &self,
+        common: &Common,
+        row: usize,
+        prediction: Prediction,
+        last: &mut Last,
+    ) -> Scored {
         let inputs = ScoreInputs {
-            has: amounts(&has),
-            used: amounts(&used).plus(self.plain_amounts()),
+            has: amounts(&common.has),
+            used: amounts(&common.used).plus(self.amounts_with_cores(prediction.cores_mhz)),
             there: 0,
             affinity: self.feasible.affinity.as_ref().map(|scores| scores[row]),
-            devices: self.feasible.picks.get(row),
+            devices: prediction.devices,
         };
         self.score_unless_last(inputs, last)
     }
@@ -138,9 +139,21 @@ impl GroupPass {
         )
     }
 
+    /// The tie-break of a row on which others are preempted. It follows from the job instead of the evaluation, so that
+    /// `job plan` and `whatif` name the same victims as the run after them.
+    pub(super) fn preemption_tie(&self, cluster: &Cluster<'_>, row: usize, used: Amounts) -> u64 {
+        let mixed = cluster.candidate_set().rows[row].mixed;
+        self.ties.for_job(self.job()).of(index(row), mixed, self.stranded(cluster.has(row), used))
+    }
+
     /// Returns the amounts that the group requests where no cores are picked.
     pub(super) fn plain_amounts(&self) -> Amounts {
         self.amounts(self.ask.cpu_mhz)
+    }
+
+    /// Returns the amounts that the group requests, given the MHz of the cores that it gets.
+    pub(super) fn amounts_with_cores(&self, cores_mhz: u64) -> Amounts {
+        self.amounts(self.ask.cpu_mhz.saturating_add(cores_mhz))
     }
 
     fn amounts(&self, cpu_mhz: u64) -> Amounts {
@@ -165,7 +178,12 @@ impl GroupPass {
             return Err(Misfit::MaxAllocs.into());
         }
         amounts_fit(cluster.has(row), used)?;
-        Ok(After { used, picked: Picked::default() })
+        Ok(self.after_picks(cluster, row, used, Picked::default()))
+    }
+
+    fn after_picks(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, picked: Picked) -> After {
+        let devices = DeviceTerms::new(picked.affinity, self.loss_on(cluster, row, used, &picked));
+        After { used, picked, devices }
     }
 
     /// The row after a placement of the allocation of that id.
@@ -193,7 +211,7 @@ impl GroupPass {
         }
         let used = cluster.used(row).plus(self.amounts(self.ask.cpu_with_cores(exclusive)));
         amounts_fit(cluster.has(row), used)?;
-        Ok(After { used, picked })
+        Ok(self.after_picks(cluster, row, used, picked))
     }
 
     /// The row after a placement, as far as its score depends on it.
@@ -208,13 +226,19 @@ impl GroupPass {
     ) -> Result<After, Reason> {
         match self.exclusive {
             Exclusive::Nothing | Exclusive::Ports => self.after_plain(cluster, row),
-            Exclusive::Scored => self.after(cluster, row, id),
+            Exclusive::Scored => match self.roster.prediction_for_row(row) {
+                Some(Prediction { cores_mhz, devices }) => {
+                    let used = cluster.used(row).plus(self.amounts_with_cores(cores_mhz));
+                    Ok(After { used, picked: Picked::default(), devices })
+                }
+                None => self.after(cluster, row, id),
+            },
         }
     }
 
     /// What a row is ranked by if the previous attempt failed on it.
     pub(super) fn penalized_score(&self, cluster: &Cluster<'_>, row: usize, after: &After) -> RowScore {
-        let inputs = self.inputs(cluster, row, after.used, device_terms(&after.picked));
+        let inputs = self.inputs(cluster, row, after.used, after.devices);
         let (sum, terms) = self.scorer().sum(inputs, true);
         RowScore { sum, terms, tie: self.tie(cluster, row, after.used) }
     }
@@ -222,7 +246,7 @@ impl GroupPass {
     /// All terms of a row, that of spreads too.
     pub(crate) fn terms(&self, cluster: &Cluster<'_>, row: usize, after: &After, request: &Request) -> Terms {
         let failed_here = request.penalty.contains(&cluster.id(row));
-        let inputs = self.inputs(cluster, row, after.used, device_terms(&after.picked));
+        let inputs = self.inputs(cluster, row, after.used, after.devices);
         self.scorer().terms(inputs, failed_here, self.spread_term(row))
     }
 

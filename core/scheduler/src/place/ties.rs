@@ -7,7 +7,7 @@
 
 use std::ops::Range;
 
-use model::{EvalId, folded, splitmix};
+use model::{EvalId, Job, folded, splitmix};
 
 use crate::candidate_set::index;
 use crate::rank::Algorithm;
@@ -43,6 +43,13 @@ impl Ties {
         let eval = folded(eval.0);
         let run_order = (rows >= RUNS_FROM && !spreads).then(|| RunOrder::new(splitmix(eval), rows));
         Self { eval, packs: algorithm == Algorithm::Pack, run_order }
+    }
+
+    /// Returns tie-breaks that are the same for every evaluation of a job.
+    pub(super) fn for_job(self, job: &Job) -> Self {
+        let name = job.namespace.bytes().chain([0]).chain(job.id.bytes());
+        let eval = name.fold(0, |hash, byte| splitmix(hash ^ u64::from(byte)));
+        Self { eval, run_order: None, ..self }
     }
 
     /// The tie-break of a row; `mixed` is the hash of its node's id. Larger wins.

@@ -37,6 +37,9 @@ fn tell(world: &World, state: &State, explained: &GroupExplained) -> String {
         let more =
             if node.lacks.len() > 1 { format!(" and {} more", node.lacks.len() - 1) } else { String::new() };
         writeln!(text, "{} {verdict}{more}", node.name).unwrap();
+        if let Some(shortage) = &node.device_shortage {
+            writeln!(text, "  {shortage}").unwrap();
+        }
     }
     if let Some(best) = explained.best {
         let evicted: Vec<&str> = explained.evicted.iter().map(|id| world.allocs[id].as_str()).collect();
@@ -54,6 +57,7 @@ fn tell(world: &World, state: &State, explained: &GroupExplained) -> String {
                 format!("free {by} {} on {}: stop {}", resource.as_str(), name(*node), stopping.join(" "))
             }
             Change::Drop { constraint, nodes } => format!("drop {constraint}: {nodes}"),
+            Change::Device { from, to, nodes } => format!("{to} instead of {from}: {nodes}"),
             Change::Provide { name: thing, node, .. } => format!("provide {thing} on {}", name(*node)),
             Change::Admit { node, nodes } => format!("admit {}: {nodes}", name(*node)),
             Change::Datacenter { name, nodes } => format!("datacenter {name}: {nodes}"),
@@ -215,7 +219,9 @@ fn devices_ports_bandwidth_and_numa_nodes_are_single_changes() {
         "#,
         &expect![[r#"
             a exhausted: devices: no devices match request
+              has "nvidia/gpu/T4" (1 of 4 in use)
             b filtered: missing devices
+              has "nvidia/gpu/T4" (only 2, and the group asks for 4)
             ? lower devices of "t" from 4 to 3: a
             ? free 1 devices on a: stop old/0
         "#]],
@@ -228,6 +234,7 @@ fn devices_ports_bandwidth_and_numa_nodes_are_single_changes() {
         "#,
         &expect![[r#"
             a filtered: missing devices
+              has "nvidia/gpu/T4" (fails the constraint ${device.attr.memory} >= 80 GiB)
             ? drop ${device.attr.memory} >= 80 GiB: 1
         "#]],
     );
@@ -286,6 +293,47 @@ fn a_group_that_may_preempt_is_placed() {
         &expect![[r#"
             a exhausted: memory
             => a evicting low/0
+        "#]],
+    );
+}
+
+#[test]
+fn the_holder_of_a_busy_device_is_named_even_if_it_also_holds_the_cpu() {
+    check(
+        r#"
+        node a device.nvidia/gpu/T4=1
+        node b device.nvidia/gpu/T4=1
+        job old service cpu=4000 {"Task": {"Resources": {"Devices": [{"Name": "gpu", "Count": 1}]}}}
+        job web service {"Task": {"Resources": {"Devices": [{"Name": "gpu", "Count": 1}]}}}
+        alloc web 0 a running device=nvidia/gpu/T4:T4-0
+        alloc old 0 b running device=nvidia/gpu/T4:T4-0
+        eval web job-register
+        "#,
+        &expect![[r#"
+            a exhausted: devices: no devices match request
+              has "nvidia/gpu/T4" (1 of 1 in use)
+            b exhausted: devices: no devices match request and 1 more
+              has "nvidia/gpu/T4" (1 of 1 in use)
+            ? free 1 devices on b: stop old/0
+        "#]],
+    );
+}
+
+#[test]
+fn an_unknown_model_is_answered_with_those_that_are_there() {
+    check(
+        r#"
+        node a
+        node b device.nvidia/gpu/NVIDIA-H200=2 device.acme/fpga/F1=1
+        job web service {"Task": {"Resources": {"Devices": [{"Name": "nvidia/gpu/H200", "Count": 1}]}}}
+        eval web job-register
+        "#,
+        &expect![[r#"
+            a filtered: missing devices
+              has no "nvidia/gpu/H200"
+            b filtered: missing devices
+              has no "nvidia/gpu/H200", only "nvidia/gpu/NVIDIA-H200" and "acme/fpga/F1"
+            ? nvidia/gpu/NVIDIA-H200 instead of nvidia/gpu/H200: 1
         "#]],
     );
 }

@@ -188,6 +188,7 @@ fn exclusive(node: &Node, number: u64, dice: &mut Dice) -> Option<Box<model::Exc
         device_type: group.device_type.clone(),
         name: group.name.clone(),
         ids: group.instances.iter().take(2).map(|instance| instance.id.clone()).collect(),
+        share: None,
     };
     let task = model::AssignedTask {
         task: "t".into(),
@@ -288,6 +289,9 @@ fn make(change: &Change, snapshot: &Snapshot, job: &Job) -> (Snapshot, Arc<Job>)
                 asked.numa = asked.numa.take().filter(|_| **constraint != *Change::NUMA);
             }
         }
+        Change::Device { to, .. } => {
+            job.task_groups[0].tasks[1].resources.as_mut().unwrap().devices[0].name = to.to_string();
+        }
         Change::Free { stopping, .. } => {
             for id in stopping {
                 let mut alloc = Alloc::clone(state.alloc(*id).unwrap());
@@ -356,6 +360,6 @@ fn the_stated_change_really_makes_it_fit() {
     assert!(unplaced * 3 > cases, "only {unplaced} of {cases} worlds are hard");
     assert!(changes > unplaced / 2, "only {changes} changes for {unplaced} worlds");
     if cases >= CASES {
-        assert_eq!(kinds.len(), 7, "{kinds:?}");
+        assert_eq!(kinds.len(), 8, "{kinds:?}");
     }
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::view::{AllocView, IntroductionView, NodeStub, NodeView};
+use crate::view::{AllocView, DeviceGroupView, IntroductionView, NodeStub, NodeView};
 use crate::{ApiError, Client, Reply, Request};
 
 /// The settings of a node's drain.
@@ -75,6 +75,11 @@ impl NodesApi<'_> {
     /// Lists the allocations of a node.
     pub async fn allocations(&self, id: &str) -> Result<Reply<Vec<AllocView>>, ApiError> {
         list(self.client, format!("/v1/node/{}/allocations", segment(id)), Query::default()).await
+    }
+
+    /// Lists the devices of a node with their use.
+    pub async fn devices(&self, id: &str) -> Result<Reply<Vec<DeviceGroupView>>, ApiError> {
+        list(self.client, format!("/v1/node/{}/devices", segment(id)), Query::default()).await
     }
 
     /// Empties a node, or with no drain lets it be; `mark_eligible` lets it take allocations again then.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{JobView, Metric, view};
+use super::{AssignedDeviceView, JobView, Metric, view};
 
 view! {
     /// An allocation in a list.
@@ -153,6 +153,8 @@ view! {
         cpu: CpuView,
         /// Memory.
         memory: MemoryView,
+        /// Devices.
+        devices: Vec<AssignedDeviceView>,
         /// Networks.
         networks: Vec<NetworkView>,
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Metric, view};
+use super::{DeviceAskView, DeviceUseView, Metric, view};
 
 view! {
     /// The explanation of a job, an allocation or an evaluation.
@@ -39,6 +39,11 @@ view! {
         queued: u64,
         /// The resources that one allocation requests.
         ask: AskView,
+        /// The GPUs of the nodes that were checked.
+        #[serde(rename = "GPUs")]
+        gpus: DeviceUseView,
+        /// Other nodes with the score of the chosen one.
+        tied_nodes: u64,
         /// Counts over the nodes.
         metric: Metric,
         /// The node that would be used; empty when there is none.
@@ -50,6 +55,8 @@ view! {
         preempted: Vec<String>,
         /// The changes that would help, smallest first.
         changes: Vec<ChangeView>,
+        /// The dependencies that hold it back.
+        dependencies: Vec<super::UnmetDependency>,
         /// The nodes, best first.
         nodes: Vec<NodeExplainedView>,
         /// The total number of nodes.
@@ -69,11 +76,13 @@ view! {
         /// MiB.
         #[serde(rename = "DiskMB")]
         disk_mb: u64,
+        /// Devices.
+        devices: Vec<DeviceAskView>,
     }
 
     /// One change that would help.
     ChangeView {
-        /// `lower`, `free`, `drop`, `provide`, `admit`, `datacenter` or `pool`.
+        /// `lower`, `free`, `drop`, `device`, `provide`, `admit`, `datacenter` or `pool`.
         kind: String,
         /// The resource that is requested or freed.
         resource: String,
@@ -95,8 +104,10 @@ view! {
         constraint: String,
         /// `driver` or `volume`.
         what: String,
-        /// Name of a driver, volume, datacenter or pool.
+        /// Name of a device, driver, volume, datacenter or pool.
         name: String,
+        /// The device that is requested now.
+        instead_of: String,
         /// The node.
         #[serde(rename = "NodeID")]
         node_id: String,
@@ -145,6 +156,11 @@ view! {
         scores: BTreeMap<String, f64>,
         /// Its utilisation.
         fill: FillView,
+        /// Its GPUs as they are now.
+        #[serde(rename = "GPUs")]
+        gpus: DeviceUseView,
+        /// The devices that the placement would leave unusable for the cluster's tasks, where that is scored.
+        device_loss: Option<f64>,
     }
 
     /// One thing that a node lacks.
@@ -165,6 +181,8 @@ view! {
         held_by: String,
         /// The feature that the node lacks.
         without: String,
+        /// The state of the node's devices, as a phrase that follows its name.
+        detail: String,
     }
 
     /// The utilisation of a node without the allocation.
@@ -180,6 +198,8 @@ view! {
         network: AmountView,
         /// Instances.
         devices: AmountView,
+        /// The fraction of its devices that would be in use, shares included.
+        device_fill: Option<f64>,
         /// Ports in use.
         ports: u64,
         /// Allocations.

@@ -13,6 +13,7 @@ mod cluster;
 mod csi;
 mod declare;
 mod deployment;
+mod devices;
 mod eval;
 mod explain;
 mod files;
@@ -51,6 +52,7 @@ pub use csi::{
 };
 pub(crate) use declare::{or_default, view};
 pub use deployment::{DeploymentChange, DeploymentGroup, DeploymentView};
+pub use devices::{AssignedDeviceView, DeviceAskView, DeviceGroupView, DeviceInstanceView, DeviceUseView};
 pub use eval::{EvalView, PlanAnnotations, RelatedEval, TaskGroupUpdate};
 pub use explain::{
     AmountView, AskView, ChangeView, ExplainView, FillView, GroupExplainedView, LackView, NodeExplainedView,
@@ -72,7 +74,7 @@ pub use node::{
 };
 pub use omitted::{ALLOC_FIELDS, EVAL_FIELDS};
 pub use plan::{DiffField, DiffKind, DiffObject, GroupDiff, JobDiff, PlanResponse, TaskDiff};
-pub use queue::QueuedJob;
+pub use queue::{QueuedJob, UnmetDependency};
 pub use quota::{
     QuotaDeviceView, QuotaLimitView, QuotaResourcesView, QuotaStorageView, QuotaUsageView, QuotaView,
 };

@@ -128,6 +128,8 @@ view! {
         memory: NodeMemory,
         /// Disk.
         disk: NodeDisk,
+        /// Device groups.
+        devices: Vec<serde_json::Value>,
     }
 
     /// The resources reserved for the host.

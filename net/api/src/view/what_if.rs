@@ -1,6 +1,6 @@
 //! Views of simulated changes.
 
-use super::{AmountView, GroupExplainedView, view};
+use super::{AmountView, DeviceUseView, GroupExplainedView, view};
 
 view! {
     /// The predicted outcome of a change.
@@ -44,6 +44,9 @@ view! {
         memory: AmountView,
         /// MiB.
         disk: AmountView,
+        /// GPUs.
+        #[serde(rename = "GPUs")]
+        gpus: DeviceUseView,
     }
 
     /// An allocation that would be somewhere else.
@@ -62,6 +65,8 @@ view! {
         alloc_id: String,
         /// Whether it gives way to one of higher priority.
         preempted: bool,
+        /// Whether a real run may choose another, equally good node.
+        tied: bool,
         /// The node that it leaves.
         from: Option<NamedNode>,
         /// The node that it goes to.
@@ -92,5 +97,13 @@ view! {
         queued_before: u64,
         /// The explanation.
         why: Option<GroupExplainedView>,
+    }
+}
+
+impl UnplacedView {
+    /// Returns the first dependency that the group would wait for, if it does not wait for capacity.
+    #[must_use]
+    pub fn dependency(&self) -> Option<&super::UnmetDependency> {
+        self.why.as_ref()?.dependencies.first()
     }
 }

@@ -1,5 +1,6 @@
 //! Explained placements in words: what is asked for, why nothing takes it, and what would help.
 
+use super::devices::{SHARE_UNIT, device_reason, share};
 use super::{mebibytes, over_quota};
 use crate::view::{ChangeView, GroupExplainedView, LackView, Metric, StoppedView};
 
@@ -12,9 +13,15 @@ pub fn runs_everywhere(kind: &str, group: &GroupExplainedView) -> bool {
     matches!(kind, "system" | "sysbatch") && group.live > 0
 }
 
-/// Says that no node takes it, with the counts.
+/// Says that no node takes it, with the counts, or what else holds it back.
 #[must_use]
 pub fn nowhere(kind: &str, group: &GroupExplainedView) -> String {
+    if !group.dependencies.is_empty() {
+        let sentences: Vec<&str> =
+            group.dependencies.iter().map(|dependency| dependency.description.as_str()).collect();
+        return sentences.join(". ");
+    }
+
     let metric = &group.metric;
     if let Some(quota) = over_quota(metric) {
         return format!("It waits: {quota}");
@@ -53,6 +60,7 @@ pub fn ask(group: &GroupExplainedView) -> String {
     }
     parts.push(format!("{} memory", mebibytes(ask.memory_mb)));
     parts.push(format!("{} disk", mebibytes(ask.disk_mb)));
+    parts.extend(ask.devices.iter().map(|device| format!("{} {}", device.amount, device.name)));
     parts.join(", ")
 }
 
@@ -64,9 +72,21 @@ pub fn nodes_text(nodes: u64) -> String {
 
 /// Returns a number with its unit, which the API gives in the plural.
 pub(super) fn amount(number: u64, unit: &str) -> String {
+    if unit == SHARE_UNIT {
+        return format!("{} of a device", share(number));
+    }
     match unit.strip_suffix('s') {
         Some(singular) if number == 1 && !unit.contains('/') => format!("1 {singular}"),
         _ => format!("{number} {unit}"),
+    }
+}
+
+/// Returns a phrase such as `3 instead of 4 cores`.
+pub(super) fn instead_of(to: u64, from: u64, unit: &str) -> String {
+    if unit == SHARE_UNIT {
+        format!("a share of {} instead of {}", share(to), share(from))
+    } else {
+        format!("{to} instead of {from} {unit}")
     }
 }
 
@@ -78,8 +98,8 @@ pub fn change_text(change: &ChangeView, id: Id) -> String {
         "lower" => {
             let whose =
                 if change.task.is_empty() { String::new() } else { format!(" in task {:?}", change.task) };
-            let (to, from, unit, what) = (change.to, change.from, &change.unit, resource(change));
-            format!("ask for {to} instead of {from} {unit}{what}{whose}: it would then fit on {node}")
+            let (less, what) = (instead_of(change.to, change.from, &change.unit), resource(change));
+            format!("ask for {less}{what}{whose}: it would then fit on {node}")
         }
         "free" if change.port > 0 => {
             format!("free port {} on {node}{}", change.port, stopping(&change.stopping, id))
@@ -94,6 +114,10 @@ pub fn change_text(change: &ChangeView, id: Id) -> String {
                 "remove the constraint {:?}: it excludes {nodes} that would fit",
                 change.constraint.trim_end()
             )
+        }
+        "device" => {
+            let nodes = nodes_text(change.nodes);
+            format!("ask for the device {name:?} instead of {:?}: {nodes} would fit", change.instead_of)
         }
         "provide" if change.what == "driver" => {
             format!("give {node} the driver {name:?}: see `nomadctl help drivers`")
@@ -138,6 +162,9 @@ fn stopping(allocs: &[StoppedView], id: Id) -> String {
 #[must_use]
 pub fn lack(lack: &LackView) -> String {
     let reason = lack.reason.trim_end();
+    if let Some(reason) = device_reason(reason).filter(|_| !lack.detail.is_empty()) {
+        return format!("{reason}: it {}", lack.detail);
+    }
     if lack.short > 0 {
         return format!("{reason}: {} short of {}", amount(lack.short, &lack.unit), lack.asked);
     }

@@ -4,7 +4,8 @@
 //! and the smallest change that would let it take the allocation.
 //! Limits: counts are those of the evaluation; of the nodes only the closest is known here.
 
-use super::explain::amount;
+use super::devices::device_reason;
+use super::explain::{amount, instead_of};
 use super::{nodes_checked, nodes_text};
 use crate::view::{AskedResources, Metric, NearMiss};
 
@@ -40,7 +41,9 @@ pub fn main_reason(metric: &Metric) -> Option<String> {
         };
         return Some(format!("Driver {} is unavailable on {nodes}: {why}", miss.without));
     }
-    let sentence = if miss.exhausted && miss.short > 0 {
+    let sentence = if let Some(sentence) = device_sentence(reason, &nodes) {
+        sentence
+    } else if miss.exhausted && miss.short > 0 {
         format!("Not enough {} on {nodes}", dimension_name(reason))
     } else if miss.has.is_some() || miss.unset {
         format!("The constraint {reason} rules out {nodes}")
@@ -72,7 +75,9 @@ fn counted_reasons(metric: &Metric) -> Vec<String> {
 #[must_use]
 pub fn near_reason(miss: &NearMiss) -> String {
     let (reason, nodes, name) = (&miss.reason, nodes_text(miss.nodes), &miss.node_name);
-    let mut text = if miss.exhausted && matches!(reason.as_str(), "cpu" | "cores" | "memory" | "disk") {
+    let mut text = if let Some(sentence) = device_sentence(reason, &nodes) {
+        sentence
+    } else if miss.exhausted && matches!(reason.as_str(), "cpu" | "cores" | "memory" | "disk") {
         format!("Not enough {} on {nodes}", dimension_name(reason))
     } else if miss.exhausted {
         format!("No capacity on {nodes} ({reason})")
@@ -86,7 +91,7 @@ pub fn near_reason(miss: &NearMiss) -> String {
         (0, _) => text.push_str("; this is not the only obstacle"),
         (1, Some(change)) => text.push_str(&format!("; {change} would make it fit")),
         (_, Some(change)) => text.push_str(&format!("; {change} would make it fit there")),
-        (_, None) if !miss.exhausted => {
+        (_, None) if !miss.exhausted && device_reason(reason).is_none() => {
             text.push_str(&format!("; without it {} would fit", nodes_text(miss.only_reason)));
         }
         (_, None) => {}
@@ -94,8 +99,17 @@ pub fn near_reason(miss: &NearMiss) -> String {
     text
 }
 
+/// Begins the sentence for a reason that is about devices.
+fn device_sentence(reason: &str, nodes: &str) -> Option<String> {
+    let (initial, rest) = device_reason(reason)?.split_at(1);
+    Some(format!("{}{rest} on {nodes}", initial.to_uppercase()))
+}
+
 /// Returns what the closest node lacks, if more can be said than the reason says.
 fn lack(miss: &NearMiss) -> Option<String> {
+    if device_reason(&miss.reason).is_some() && !miss.detail.is_empty() {
+        return Some(miss.detail.clone());
+    }
     if miss.short > 0 {
         return Some(format!("is {} short", amount(miss.short, &miss.unit)));
     }
@@ -115,12 +129,12 @@ fn lack(miss: &NearMiss) -> Option<String> {
 fn change(miss: &NearMiss) -> Option<String> {
     let lowered =
         miss.asked.checked_sub(miss.short).filter(|_| miss.short > 0 && miss.unit != "allocations")?;
-    let (asked, unit) = (miss.asked, &miss.unit);
-    Some(if lowered > 0 {
-        format!("asking for {lowered} instead of {asked} {unit}")
-    } else {
-        format!("freeing {} on it", amount(miss.short, unit))
-    })
+    if lowered > 0 {
+        return Some(format!("asking for {}", instead_of(lowered, miss.asked, &miss.unit)));
+    }
+
+    // A shortfall of devices is that of one request, and the group may have more.
+    device_reason(&miss.reason).is_none().then(|| format!("freeing {} on it", amount(miss.short, &miss.unit)))
 }
 
 fn headline(group: &str, metric: &Metric) -> String {
@@ -265,6 +279,18 @@ mod tests {
         let volume = r#"{"Reason":"missing CSI volume notes","Nodes":3}"#;
         assert_eq!(main(volume).unwrap(), "It is ruled out on all 3 nodes: missing CSI volume notes");
         assert_eq!(main(""), None);
+    }
+
+    #[test]
+    fn busy_devices_are_not_called_a_mismatch() {
+        let text = why(r#"{"NodesEvaluated":2,"NearestMiss":[
+            {"Reason":"devices: no devices match request","Exhausted":true,"Nodes":2,"OnlyReason":1,"NodeName":"a",
+             "Short":250000,"Asked":750000,"Unit":"millionths of a device","Detail":"has T4 (0.5 of 1 in use)"}]}"#);
+        assert_eq!(
+            text.lines().last().unwrap(),
+            "  Not enough free devices on 2 nodes; the closest is a, which has T4 (0.5 of 1 in use); \
+             asking for a share of 0.5 instead of 0.75 would make it fit"
+        );
     }
 
     #[test]

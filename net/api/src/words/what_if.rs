@@ -2,11 +2,16 @@
 
 use crate::view::WhatIfView;
 
+/// The meaning of the mark on tied placements.
+pub const TIE_NOTE: &str = "Tie: other nodes are equally good, and a real run may choose them instead";
+
 /// Says how many allocations would move, start, end or find no room, one line each.
 #[must_use]
 pub fn what_if_summary(view: &WhatIfView) -> String {
-    let waiting: u64 = view.unplaced.iter().map(|group| group.queued - group.queued_before).sum();
-    let unchanged = view.unplaced.iter().filter(|group| group.queued == group.queued_before);
+    let (held, unplaced): (Vec<_>, Vec<_>) =
+        view.unplaced.iter().partition(|group| group.dependency().is_some());
+    let waiting: u64 = unplaced.iter().map(|group| group.queued - group.queued_before).sum();
+    let unchanged = unplaced.iter().filter(|group| group.queued == group.queued_before);
     let counts = [
         (view.moved, "would move to another node"),
         (view.replaced, "would be replaced where it is"),
@@ -14,6 +19,7 @@ pub fn what_if_summary(view: &WhatIfView) -> String {
         (view.stopped, "would end"),
         (waiting, "would find no capacity"),
         (unchanged.map(|group| group.queued).sum(), "would still wait for capacity"),
+        (held.iter().map(|group| group.queued).sum(), "would wait for a dependency"),
     ];
     let lines: Vec<String> = counts
         .into_iter()

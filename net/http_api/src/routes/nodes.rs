@@ -45,6 +45,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         get("/v1/nodes", Filter::Entries, handler(list::<C>)),
         get("/v1/node/:id", Filter::None, handler(one::<C>)),
         get("/v1/node/:id/allocations", Filter::Entries, handler(allocations::<C>)),
+        get("/v1/node/:id/devices", Filter::None, handler(devices::<C>)),
         write("/v1/node/:id/drain", handler(drain::<C>)),
         write("/v1/node/:id/eligibility", handler(eligibility::<C>)),
         write("/v1/node/:id/evaluate", handler(evaluate::<C>)),
@@ -119,6 +120,20 @@ async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         .collect();
     let seen = call.authorized.filter(seen, |_| On::Cluster).map(|alloc| views::alloc(&alloc, false));
     Ok(Reply::list(&seen)?.with_meta(call.read_meta(found.index)))
+}
+
+/// `GET /v1/node/:id/devices`: used, free and stranded devices. Nomad does not have it.
+async fn devices<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    // Whether a device is stranded depends on the jobs of the whole cluster.
+    const TABLES: &[Table] = &[Table::Nodes, Table::Allocs, Table::Jobs];
+
+    let id: NodeId = reading::id(call.param("id"), "node")?;
+    object(&call, TABLES, |state| {
+        let index = state.indexes.newest(TABLES).max(1);
+        let node = found(&call, state.node(id), index, "node not found")?;
+        Ok(Read { index, value: views::node_devices(state, node) })
+    })
+    .await
 }
 
 /// `PUT /v1/node/:id/drain`

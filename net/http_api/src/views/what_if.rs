@@ -6,6 +6,7 @@ use control::what_if::{Move, Unplaced, Utilisation, WhatIf};
 use model::NodeId;
 use serde_json::{Value, json};
 
+use super::devices::device_use;
 use super::explain::{MaySee, Shown, group_explained};
 use super::list;
 
@@ -47,7 +48,7 @@ fn moved(what: &WhatIf, one: &Move) -> Value {
     json!({
         "JobID": &*one.job.id, "Namespace": &*one.job.namespace, "TaskGroup": &*one.group, "Index": one.index,
         "AllocID": one.alloc.map_or_else(String::new, |id| id.to_string()), "Preempted": one.preempted,
-        "From": node(one.from), "To": node(one.to),
+        "From": node(one.from), "To": node(one.to), "Tied": one.tied,
     })
 }
 
@@ -65,5 +66,6 @@ fn utilisation(full: &Utilisation) -> Value {
     json!({
         "Nodes": full.nodes, "NodesReady": full.ready, "NodesUsed": full.used, "Allocs": full.allocs,
         "CPU": of(full.cpu_mhz), "Memory": of(full.memory_mb), "Disk": of(full.disk_mb),
+        "GPUs": device_use(full.gpus),
     })
 }

@@ -131,6 +131,15 @@ fn facts(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
             @for port in &alloc.assigned.ports {
                 dt { "Port " (port.label) } dd .id { (port.host_ip) ":" (port.value) @if port.to != 0 { " → " (port.to) } }
             }
+            @for task in alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks) {
+                @for device in &task.devices {
+                    dt { "Devices of " (task.task) }
+                    dd {
+                        @if let Some(share) = device.share { (share.to_string()) " of " }
+                        (device.name) @for id in &device.ids { " " span .id { (id) } }
+                    }
+                }
+            }
             @for one in state.services_of_alloc(alloc.id) {
                 dt { "Service" } dd { (services::link(&alloc.job.namespace, &one.instance.name)) }
             }

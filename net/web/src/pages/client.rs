@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 use model::{ClientStatus, Name, Nanos, Node, NodeId, NodeStatus};
+use scheduler::DeviceSurvey;
 use serde_json::json;
 use state::State;
 
 use super::clients::Totals;
-use super::{Missing, logs};
+use super::{Missing, gpus, logs};
 use crate::frame::{Section, page};
 use crate::look::{
     Action, Mark, Of, alloc_table, breadcrumb, clock, encode, field, heading, many, newest_first, of_node,
@@ -54,9 +55,10 @@ fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<N
     );
     let hidden = state.allocs_on_node(node.id).count() - allocs.len();
     let totals = Totals::of(state, [node]);
+    let survey = DeviceSurvey::new(state);
     html! {
         div #figures .figures {
-            (totals.figures())
+            (totals.figures()) (gpus::card(survey.gpus(node)))
             @if node.status == NodeStatus::Ready {
                 (usage_charts(&format!("/v1/client/stats?node_id={}", node.id), totals.cpu.capacity, totals.memory.capacity))
             }
@@ -67,6 +69,7 @@ fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<N
                 (totals.disk.free()) " MiB disk."
             }
         }
+        (gpus::device_table(&survey, node))
         h2 { "Allocations" }
         (alloc_table(reader, question, Of::Node, &allocs))
         @if hidden > 0 { p .muted { (hidden) " more are in namespaces that your token cannot read." } }

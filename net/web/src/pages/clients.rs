@@ -6,10 +6,12 @@ use std::sync::Arc;
 use api::words::mebibytes;
 use maud::{Markup, html};
 use model::Node;
+use scheduler::DeviceSurvey;
 use state::State;
 use state::columns::Room;
 
 use super::client::{drain, eligibility};
+use super::gpus;
 use crate::frame::{Section, page};
 use crate::look::{List, Mark, bar, figure, fill, heading, natural, node_link, of_node, percent};
 use crate::{Page, Question, Reader, Record, Right};
@@ -95,8 +97,9 @@ pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page 
         meta.is_none_or(|(key, value)| node.meta.get(key).map_or("", |has| has) == value)
             && (volume.is_empty() || node.host_volumes.contains_key(volume))
     });
-    let mut rows: Vec<_> = nodes.map(|node| (node, Totals::of(state, [node]))).collect();
-    rows.sort_by(|(one, _), (other, _)| by_status_and_name(one, other));
+    let survey = DeviceSurvey::new(state);
+    let mut rows: Vec<_> = nodes.map(|node| (node, Totals::of(state, [node]), survey.gpus(node))).collect();
+    rows.sort_by(|left, right| by_status_and_name(left.0, right.0));
     let list = List::new(question, "clients", &rows, |row| row.0.id.to_string())
         .records(reader, |row| Record::Node(row.0))
         .status(|row| of_node(row.0))
@@ -122,6 +125,13 @@ pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page 
         .minor()
         .ranked("CPU", |row| row.1.cpu.percent(), |row| row.1.cpu.bar())
         .ranked("Memory", |row| row.1.memory.percent(), |row| row.1.memory.bar())
+        .ranked(
+            "GPUs",
+            |row| gpus::percent(row.2),
+            |row| fill(row.2.used.millionths(), row.2.total.millionths()),
+        )
+        .minor()
+        .only_if(rows.iter().any(|row| row.2.total > model::Share::ZERO))
         .selectable(bulk_actions(reader), |row| {
             [row.0.id.to_string(), String::new(), row.0.name.to_string()]
         });

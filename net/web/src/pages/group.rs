@@ -66,5 +66,10 @@ pub(super) fn lifecycle(task: &Task) -> String {
 pub(super) fn reserved(group: &TaskGroup) -> String {
     let ask = GroupAsk::of(group);
     let cpu = if ask.cores > 0 { format!("{} cores", ask.cores) } else { format!("{} MHz", ask.cpu_mhz) };
-    format!("{cpu}, {} MiB memory, {} MiB disk", ask.memory_mb, ask.disk_mb)
+    let mut devices = String::new();
+    for device in group.tasks.iter().flat_map(|task| &task.resources).flat_map(|resources| &resources.devices)
+    {
+        devices.push_str(&format!(", {} {}", device.total(), device.name));
+    }
+    format!("{cpu}, {} MiB memory, {} MiB disk{devices}", ask.memory_mb, ask.disk_mb)
 }

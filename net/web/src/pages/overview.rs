@@ -3,10 +3,12 @@
 //! Limits: [`MAX_PROBLEMS`] jobs and as many clients are named.
 
 use maud::{Markup, html};
+use model::Share;
+use scheduler::{DeviceSurvey, DeviceUse};
 use state::State;
 
 use super::clients::{Totals, by_status_and_name};
-use super::{activity, jobs};
+use super::{activity, gpus, jobs};
 use crate::frame::{Section, page};
 use crate::job_index::{Pick, Row};
 use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};
@@ -23,6 +25,7 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
     let sees_nodes = reader.may(Right::ReadNodes);
     let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();
     nodes.sort_by(|one, other| by_status_and_name(one, other));
+    let gpus = if sees_nodes { ready_gpus(state) } else { DeviceUse::default() };
     let main = html! {
         (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
         // A snapshot does not know of elections: the style sheet shows this while the header says "no leader".
@@ -30,7 +33,10 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
             (shape(Mark::Bad)) "The cluster has no leader: tasks keep running, but nothing can be changed. "
             a href="/ui/servers" { "Show the servers" }
         }
-        div .figures.excerpt { (job_figure(&jobs)) @if sees_nodes { (client_figures(state)) } }
+        div .figures.excerpt { (job_figure(&jobs)) @if sees_nodes { (client_figures(state)) (gpus::card(gpus)) } }
+        @if gpus.stranded > Share::ZERO {
+            p .muted { (gpus::stranded_note()) " " a href="/ui/topology?colour=gpu" { "Show the GPUs on the map" } }
+        }
         @if jobs.is_empty() { (jobs::first_steps()) }
         @else if troubled.is_empty() && nodes.is_empty() { p #all-clear .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
         @if !troubled.is_empty() {
@@ -72,4 +78,9 @@ fn client_figures(state: &State) -> Markup {
     let marks: Vec<Mark> = state.nodes().map(|node| of_node(node).0).collect();
     let ready = Totals::of(state, state.nodes().filter(|node| of_node(node).0 == Mark::Ok));
     html! { (tally("Clients", &marks, "unavailable")) (ready.figures()) }
+}
+
+fn ready_gpus(state: &State) -> DeviceUse {
+    let survey = DeviceSurvey::new(state);
+    state.nodes().filter(|node| of_node(node).0 == Mark::Ok).map(|node| survey.gpus(node)).sum()
 }

@@ -33,7 +33,10 @@ pub(super) fn says_why(explained: &ExplainView) -> bool {
 /// Renders the summary of waiting groups: the reason and the smallest changes.
 pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
     let key = &job_key(explained);
-    let waiting = explained.groups.iter().filter(|group| group.queued > 0 && group.node_id.is_empty());
+    let waiting = explained
+        .groups
+        .iter()
+        .filter(|group| group.queued > 0 && group.node_id.is_empty() && group.dependencies.is_empty());
     html! {
         @for group in waiting {
             section .card.wait aria-label=(format!("Why group {} waits", group.group)) {
@@ -77,6 +80,7 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
                 @if !group.preempted.is_empty() {
                     p { "It would preempt " (group.preempted.len()) " allocations of lower priority there." }
                 }
+                @if let Some(usage) = words::device_use(&group.gpus) { p { "GPUs of the clients checked: " (usage) "." } }
                 (sieve(group))
                 (changes(reader, &job_key(explained), group))
                 (grid(reader, group))
@@ -126,10 +130,15 @@ fn sieve(group: &GroupExplainedView) -> Markup {
     let rules = rules(&metric.constraint_filtered)
         .into_iter()
         .map(|(rule, nodes)| (format!("left after {rule}"), nodes));
-    let room = metric
-        .dimension_exhausted
-        .iter()
-        .map(|(dimension, nodes)| (format!("left after {dimension}"), *nodes));
+    let room = metric.dimension_exhausted.iter().map(|(dimension, nodes)| {
+        (
+            format!(
+                "left after {}",
+                words::device_reason(dimension).map_or(dimension.as_str(), |_| "free devices")
+            ),
+            *nodes,
+        )
+    });
     let steps = rules.chain(room).scan(metric.nodes_evaluated, |left, (text, nodes)| {
         *left = left.saturating_sub(nodes);
         Some((*left, text))
@@ -190,7 +199,7 @@ fn grid(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
         div .columns { @for (reason, nodes) in &by_reason {
             @let mark = if reason.is_some() { Mark::Bad } else { Mark::Ok };
             div .map {
-                h3 { (reason.unwrap_or("Fits")) ": " (many(nodes.len() as u64, "client")) }
+                h3 { (reason.map_or("Fits", |reason| words::device_reason(reason).unwrap_or(reason))) ": " (many(nodes.len() as u64, "client")) }
                 @for one in nodes {
                     @let href = sees_nodes.then(|| format!("/ui/clients/{}", encode(&one.node_id)));
                     a .cell.l0 href=[href] title=(one.node_name) aria-label=(one.node_name) tabindex="-1" { (shape(mark)) }
@@ -204,14 +213,19 @@ fn grid(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
 /// The nodes, those that would take it first, with how full they would be or what they lack.
 fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
     let shown = group.nodes.len().min(ROWS) as u64;
+    let has_gpus = group.gpus.total > 0.0;
     html! {
         @if shown > 0 {
             div .scroll { table {
                 thead {
-                    tr { th { "Client" } th { "Fits" } th { "CPU" } th { "Memory" } th { "Disk" } th .number { "Of this group" } }
+                    tr {
+                        th { "Client" } th { "Fits" } th { "CPU" } th { "Memory" } th { "Disk" }
+                        @if has_gpus { th { "GPUs" } } th .number { "Of this group" }
+                    }
                 }
-                tbody { @for one in group.nodes.iter().take(ROWS) { (row(reader, one)) } }
+                tbody { @for one in group.nodes.iter().take(ROWS) { (row(reader, one, has_gpus)) } }
             } }
+            @if group.nodes.iter().any(|node| node.device_loss.is_some()) { p .muted { (with_clients(words::DEVICE_LOSS_NOTE)) "." } }
             @if shown < group.nodes_total {
                 p .muted { "The " (shown) " closest of " (group.nodes_total) " clients are listed." }
             }
@@ -219,7 +233,7 @@ fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
     }
 }
 
-fn row(reader: &Reader<'_>, one: &NodeExplainedView) -> Markup {
+fn row(reader: &Reader<'_>, one: &NodeExplainedView, has_gpus: bool) -> Markup {
     let takes = one.verdict == "scored";
     let mut lacks: Vec<String> = one.lacks.iter().map(words::lack).collect();
     if lacks.is_empty() && !takes {
@@ -232,8 +246,10 @@ fn row(reader: &Reader<'_>, one: &NodeExplainedView) -> Markup {
             td .main {
                 @if takes { (shape(Mark::Ok)) "yes" @if one.chosen { ", the best" } }
                 @else { (shape(Mark::Bad)) (lacks.join("; ")) }
+                @if let Some(loss) = words::device_loss(one) { "; it " (loss) }
             }
             td { (amount(&one.fill.cpu)) } td { (amount(&one.fill.memory)) } td { (amount(&one.fill.disk)) }
+            @if has_gpus { td { (words::device_use(&one.gpus).unwrap_or_else(|| "–".to_owned())) } }
             td .number { (one.group_allocs) }
         }
     }

@@ -36,7 +36,10 @@ pub(super) fn apply(original: &Job, question: &Question) -> Option<Job> {
             let is_named = |one: &Constraint| {
                 one.to_string() == to || format!("{} {}", one.operand, one.ltarget).trim() == to
             };
-            let of_tasks = group.tasks.iter_mut().map(|task| &mut task.constraints);
+            let of_tasks = group.tasks.iter_mut().flat_map(|task| {
+                let devices = task.resources.iter_mut().flat_map(|resources| &mut resources.devices);
+                devices.map(|device| &mut device.constraints).chain([&mut task.constraints])
+            });
             for constraints in of_tasks.chain([&mut group.constraints, &mut job.constraints]) {
                 constraints.retain(|one| !is_named(one));
             }

@@ -7,11 +7,14 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use api::words::device_reason;
 use maud::{Markup, html};
-use model::{JobKey, Node, NodeId};
+use model::{JobKey, Node, NodeId, Share};
+use scheduler::{DeviceSurvey, DeviceUse};
 use state::State;
 
 use super::clients::Totals;
+use super::gpus;
 use crate::frame::{Section, page};
 use crate::look::{Mark, encode, field, heading, many, natural, of_node, shape, table};
 use crate::{Page, Question, Reader, Right};
@@ -23,6 +26,9 @@ const NAMED: usize = 48;
 /// The letters that distinguish reasons in addition to their colour.
 const LETTERS: [&str; 8] = ["A", "B", "C", "D", "E", "F", "G", "H"];
 const LEVELS: [&str; 6] = ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"];
+/// Positions in [`level_shades`] after the levels.
+const STRANDED_SHADE: usize = LEVELS.len();
+const NO_GPUS_SHADE: usize = LEVELS.len() + 1;
 
 /// The reasons why clients would not take one more allocation of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +53,7 @@ struct NodeCell<'a> {
     /// Its entry of the legend.
     shade: usize,
     allocs: u64,
+    gpus: DeviceUse,
     /// Whether it runs the job that is looked for.
     has: bool,
 }
@@ -72,17 +79,26 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
     let with_job = running(state, reader, job);
     let common = reasons.map(most_common).unwrap_or_default();
     let shades = if reasons.is_some() { reason_shades(&common) } else { level_shades() };
+    let (colour, survey) = (question.text("colour"), DeviceSurvey::new(state));
     let mut groups: BTreeMap<&str, Vec<NodeCell<'_>>> = BTreeMap::new();
     for node in state.nodes() {
         let totals = Totals::of(state, [node]);
-        let full = match question.text("colour") {
+        let gpus = survey.gpus(node);
+        let full = match colour {
             "cpu" => totals.cpu.percent(),
             "memory" => totals.memory.percent(),
             "disk" => totals.disk.percent(),
-            _ => totals.cpu.percent().max(totals.memory.percent()),
+            "gpu" => gpus::percent(gpus),
+            _ => totals.cpu.percent().max(totals.memory.percent()).max(gpus::percent(gpus)),
         };
-        let shade = reasons.map_or(level(full), |reasons| reason_shade(reasons.nodes.get(&node.id), &common));
-        let place = NodeCell { node, full, shade, allocs: totals.allocs, has: with_job.contains(&node.id) };
+        let shade = match (reasons, colour) {
+            (Some(reasons), _) => reason_shade(reasons.nodes.get(&node.id), &common),
+            (None, "" | "gpu") if gpus.stranded > Share::ZERO => STRANDED_SHADE,
+            (None, "gpu") if gpus.total == Share::ZERO => NO_GPUS_SHADE,
+            (None, _) => level(full),
+        };
+        let place =
+            NodeCell { node, full, shade, allocs: totals.allocs, gpus, has: with_job.contains(&node.id) };
         groups.entry(group_of(node, by)).or_default().push(place);
     }
     let mut groups = Vec::from_iter(groups);
@@ -95,25 +111,44 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         @if !with_job.is_empty() { p { (job) " runs on " (many(with_job.len() as u64, "client")) ", framed below." } }
         @else if !job.is_empty() { p { (job) " does not run on any client." } }
         @if let Some(reasons) = reasons { p { "Would a client take one more allocation of group " (reasons.group) "?" } }
-        @else if question.text("colour") == "reason" { p { "Enter the id of a job to see why it does not fit." } }
+        @else if colour == "reason" { p { "Enter the id of a job to see why it does not fit." } }
         (legend(&shades, &groups, each))
         @if total == 0 { p .none { "No client has joined." } }
         div .columns { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, &shades, each, total <= NAMED)) } }
         @if groups.len() > GROUPS { p .muted { "Only the first " (GROUPS) " of " (groups.len()) " groups are shown." } }
-        (table(&["Group", "#Clients", "#Unavailable", "#Allocations", "#CPU", "#Memory"], html! {
-            @for (name, places) in groups.iter().take(GROUPS) {
+        (totals_table(state, by, &groups[..groups.len().min(GROUPS)]))
+    };
+    page(state, reader, Section::Map, "Map", &main)
+}
+
+/// The figures of each group. As in the overview, GPUs count only on clients that take allocations.
+fn totals_table(state: &State, by: &str, groups: &[(&str, Vec<NodeCell<'_>>)]) -> Markup {
+    let is_ready = |place: &NodeCell<'_>| of_node(place.node).0 == Mark::Ok;
+    let all_gpus: DeviceUse = groups.iter().flat_map(|(_, places)| places).map(|place| place.gpus).sum();
+    let has_gpus = all_gpus.total > Share::ZERO;
+
+    let mut heads = vec!["Group", "#Clients", "#Unavailable", "#Allocations", "#CPU", "#Memory"];
+    if has_gpus {
+        heads.extend(["#GPUs used", "#Free", "#Stranded"]);
+    }
+
+    html! {
+        (table(&heads, html! {
+            @for (name, places) in groups {
                 @let totals = Totals::of(state, places.iter().map(|place| place.node));
+                @let gpus = places.iter().filter(|place| is_ready(place)).map(|place| place.gpus).sum::<DeviceUse>();
                 tr {
                     td { a href=(list_address(by, name)) { (or_none(name)) } }
                     td .number { (places.len()) }
-                    td .number { (places.iter().filter(|place| of_node(place.node).0 != Mark::Ok).count()) }
+                    td .number { (places.iter().filter(|place| !is_ready(place)).count()) }
                     td .number { (totals.allocs) }
                     td .number { (totals.cpu.percent()) " %" } td .number { (totals.memory.percent()) " %" }
+                    @if has_gpus { @for amount in [gpus.used, gpus.free, gpus.stranded] { td .number { (amount.to_string()) } } }
                 }
             }
         }))
-    };
-    page(state, reader, Section::Map, "Map", &main)
+        @if all_gpus.stranded > Share::ZERO { p .muted { (gpus::stranded_note()) } }
+    }
 }
 
 fn controls(state: &State, question: &Question) -> Markup {
@@ -124,10 +159,11 @@ fn controls(state: &State, question: &Question) -> Markup {
     let groupings =
         groupings.into_iter().chain(keys.iter().map(|(value, text)| (value.as_str(), text.as_str())));
     let colours = [
-        ("", "CPU or memory"),
+        ("", "CPU, memory or GPUs"),
         ("cpu", "CPU"),
         ("memory", "Memory"),
         ("disk", "Disk"),
+        ("gpu", "GPUs"),
         ("reason", "Why the job does not fit"),
     ];
     html! {
@@ -192,7 +228,9 @@ fn most_common(reasons: &Reasons) -> Vec<&str> {
 
 fn level_shades() -> Vec<Shade> {
     let levels = LEVELS.into_iter().enumerate();
-    levels.map(|(at, words)| Shade { class: format!("l{at}"), sign: "", words: words.to_owned() }).collect()
+    let levels = levels.map(|(at, words)| (format!("l{at}"), "", words));
+    let of_gpus = [("r2".to_owned(), "S", "stranded GPUs"), ("absent".to_owned(), "", "no GPUs")];
+    levels.chain(of_gpus).map(|(class, sign, words)| Shade { class, sign, words: words.to_owned() }).collect()
 }
 
 fn reason_shades(common: &[&str]) -> Vec<Shade> {
@@ -203,7 +241,7 @@ fn reason_shades(common: &[&str]) -> Vec<Shade> {
     };
     let mut shades = vec![shade("fits", "", "fits")];
     for (at, reason) in common.iter().enumerate() {
-        shades.push(shade(&format!("r{}", at % 3), LETTERS[at], reason));
+        shades.push(shade(&format!("r{}", at % 3), LETTERS[at], device_reason(reason).unwrap_or(reason)));
     }
     shades.push(shade("l0", "?", "another reason"));
     shades.push(shade("l0", "–", "not ready, or not in its pool and datacenters"));
@@ -287,7 +325,9 @@ fn cell(place: &NodeCell<'_>, shade: &Shade, named: bool) -> Markup {
     let ((mark, word), (class, sign)) = (of_node(place.node), look(place, shade));
     let allocs = many(place.allocs, "allocation");
     let reason = if shade.sign.is_empty() { String::new() } else { format!("; {}", shade.words) };
-    let title = format!("{}: {word}, {} % full, {allocs}{reason}", place.node.name, place.full);
+    let gpus = gpus::in_words(place.gpus).map(|usage| format!("GPUs: {usage}"));
+    let mut title = format!("{}: {word}, {} % full, {allocs}{reason}", place.node.name, place.full);
+    title.extend(gpus.iter().map(|gpus| format!(". {gpus}")));
     // A link without text is named by its title.
     let label = (named || !sign.is_empty()).then_some(&title);
     html! {
@@ -295,6 +335,7 @@ fn cell(place: &NodeCell<'_>, shade: &Shade, named: bool) -> Markup {
             @if named {
                 b { (place.node.name) }
                 span { @if mark != Mark::Ok { (sign) " " (word) ", " } (place.full) " %, " (allocs) (reason) }
+                @if let Some(gpus) = &gpus { span { (gpus) } }
             } @else { (sign) }
         }
     }

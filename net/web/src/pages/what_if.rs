@@ -97,6 +97,7 @@ pub fn what_if(
                 div .excerpt { (outcome(view)) }
                 (drain_button(reader, drained))
                 @if !view.moves.is_empty() { h2 { "Allocations" } (moves(question, &view.moves)) }
+                @if view.moves.iter().any(|placement| placement.tied) { p .muted { (with_clients(words::TIE_NOTE)) "." } }
             }
         }
     };
@@ -120,7 +121,7 @@ fn drain_button(reader: &Reader<'_>, nodes: &[NodeId]) -> Markup {
 }
 
 fn outcome(view: &WhatIfView) -> Markup {
-    let fits = view.unplaced.is_empty();
+    let fits = view.unplaced.iter().all(|group| group.dependency().is_some());
     let mark = if fits { Mark::Ok } else { Mark::Wait };
     let row = |name: &str, before: &AmountView, after: &AmountView| {
         html! { tr { td { (name) } td { (fill(before.used, before.has)) } td { (fill(after.used, after.has)) } } }
@@ -135,6 +136,10 @@ fn outcome(view: &WhatIfView) -> Markup {
         }
         (table(&["Reserved", "Before", "After"], html! {
             (row("CPU", &before.cpu, &after.cpu)) (row("Memory", &before.memory, &after.memory)) (row("Disk", &before.disk, &after.disk))
+            @if before.gpus.total + after.gpus.total > 0.0 { tr {
+                td { "GPUs" }
+                @for gpus in [&before.gpus, &after.gpus] { td { (words::device_use(gpus).unwrap_or_else(|| "–".to_owned())) } }
+            } }
             tr { td { "Ready clients" } td { (before.nodes_ready) } td { (after.nodes_ready) } }
         }))
     }
@@ -145,7 +150,9 @@ fn unplaced(group: &UnplacedView) -> Markup {
         p {
             (job_link(&JobKey::new(group.namespace.as_str(), group.job_id.as_str()), &group.job_id)) " › " (group.task_group) ": "
             (group.queued) " would wait"
-            @if let Some(reason) = group.why.as_ref().and_then(|why| words::main_reason(&why.metric)) {
+            @if let Some(dependency) = group.dependency() {
+                span .why { (dependency.description) }
+            } @else if let Some(reason) = group.why.as_ref().and_then(|why| words::main_reason(&why.metric)) {
                 span .why { (with_clients(&reason)) }
             }
         }
@@ -169,6 +176,10 @@ fn moves(question: &Question, moves: &[MoveView]) -> Markup {
             |one| html! { (one.task_group) "[" (one.index) "]" @if one.preempted { ", preempted" } },
         )
         .text("From", |one| name(one.from.as_ref()))
-        .text("To", |one| name(one.to.as_ref()))
+        .column(
+            "To",
+            |placement| name(placement.to.as_ref()),
+            |placement| html! { (name(placement.to.as_ref())) @if placement.tied { " (tie)" } },
+        )
         .render()
 }

@@ -51,7 +51,8 @@ const ANY: &[Capability] = &[Capability::AnyToken];
 
 const WORK: &[Table] =
     &[Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments, Table::Evals, Table::Nodes];
-const FLEET: &[Table] = &[Table::Nodes, Table::Allocs];
+/// Jobs decide which free GPUs are stranded.
+const FLEET: &[Table] = &[Table::Nodes, Table::Allocs, Table::Jobs];
 const ACCESS: &[Table] = &[Table::AclTokens, Table::AclRoles, Table::AclPolicies, Table::AclAuthMethods];
 const ALL: &[Table] = &Table::ALL;
 
@@ -86,7 +87,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         page("/v1/ui/clients", NODES, Cluster, FLEET, List(web::clients)),
         page("/v1/ui/client/:id", NODES, Cluster, FLEET, Source::Client),
         page("/v1/ui/servers", NODES, Cluster, &[], Source::Servers),
-        page("/v1/ui/topology", NODES, Cluster, &[Table::Nodes, Table::Allocs, Table::Jobs], Source::Map),
+        page("/v1/ui/topology", NODES, Cluster, FLEET, Source::Map),
         page("/v1/ui/whatif", &[Capability::OperatorRead], Cluster, WORK, Source::WhatIf),
         page("/v1/ui/quotas", &[Capability::QuotaRead], Cluster, ALL, List(web::quotas)),
         page(

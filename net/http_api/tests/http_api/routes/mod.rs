@@ -11,6 +11,7 @@ mod diagnostics;
 mod errors;
 mod explain;
 mod fake;
+mod gpus;
 mod identities;
 mod large_jobs;
 mod matrix;
