@@ -38,11 +38,22 @@ pub struct Context<'a> {
 impl Context<'_> {
     /// Makes the client of a command.
     pub fn client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
-        let config = self.client_config(global)?;
-        if global.open_ui {
-            *self.wanted_ui.lock() = Some(config.address.to_string());
+        let client = self.client_without_signals(global)?;
+        if let Some(closer) = client.quic_closer() {
+            crate::signals::close_on_signal(closer).map_err(CommandError::caused_by)?;
         }
-        GlobalArgs::connect(ClientConfig { leaderless: Some(Arc::clone(self.leaderless)), ..config })
+        Ok(client)
+    }
+
+    /// Makes the client of a command that handles Ctrl-C itself.
+    pub fn client_without_signals(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
+        let config = self.client_config(global)?;
+        let client =
+            GlobalArgs::connect(ClientConfig { leaderless: Some(Arc::clone(self.leaderless)), ..config })?;
+        if global.open_ui {
+            *self.wanted_ui.lock() = Some(self.http_address(&client).to_string());
+        }
+        Ok(client)
     }
 
     /// Makes the client of a command whose answers may take long.
@@ -54,7 +65,7 @@ impl Context<'_> {
 
     /// Puts the settings of a client together, and warns if its certificate ends soon.
     fn client_config(&self, global: &GlobalArgs) -> Result<ClientConfig, CommandError> {
-        let config = global.client_config(self.env)?;
+        let config = global.client_config_with(self.env, |warning| self.ui.warn(warning))?;
         let expiry = shown_certificate(&config).and_then(Expiry::of_command_line);
         if let Some(warning) = expiry.and_then(|expiry| expiry.warning(SystemTime::now().into())) {
             self.ui.warn(&format!("Warning: {warning}"));
@@ -66,7 +77,7 @@ impl Context<'_> {
     #[must_use]
     pub fn colour(&self, global: &GlobalArgs) -> bool {
         let set = |name: &str| self.env.get(name).is_some();
-        if global.no_color || set("NOMAD_CLI_NO_COLOR") || set("NO_COLOR") {
+        if self.ui.is_json() || global.no_color || set("NOMAD_CLI_NO_COLOR") || set("NO_COLOR") {
             return false;
         }
         global.force_color || set("NOMAD_CLI_FORCE_COLOR") || self.ui.is_terminal()
@@ -94,11 +105,15 @@ impl Context<'_> {
 
     /// Points to a page of the web interface when `NOMAD_CLI_SHOW_HINTS` asks for it; `-ui` opens it as well.
     pub fn web_hint(&self, client: &Client, what: &str, path: &str) {
-        let page = format!("{}/ui/{path}", client.config().address);
-        let is_wanted = self.take_wanted_ui().is_some();
-        if is_wanted || self.env.switch("NOMAD_CLI_SHOW_HINTS") == Some(true) {
-            self.ui.warn(&format!("\n\n==> View {what} in the Web UI: {page}"));
+        let address = self.take_wanted_ui();
+        let is_wanted = address.is_some();
+        if !is_wanted && self.env.switch("NOMAD_CLI_SHOW_HINTS") != Some(true) {
+            return;
         }
+
+        let address = address.unwrap_or_else(|| self.http_address(client).to_string());
+        let page = format!("{address}/ui/{path}");
+        self.ui.warn(&format!("\n\n==> View {what} in the Web UI: {page}"));
         if is_wanted {
             self.open_in_browser(&page);
         }

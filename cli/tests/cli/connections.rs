@@ -1,9 +1,16 @@
-//! Proxies and CAs from the environment, for commands and for the process that fetches artifacts.
+//! Proxies and CAs from the environment, for commands and for the process that fetches artifacts; the end of a QUIC connection.
+
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::Command;
+use std::time::{Duration, SystemTime};
 
 use artifact::{Artifact, Getter, Limits, Target};
 use connector::CaLocations;
 use connector::fixture::{Certificates, Mock, Security, response};
 use frontend::Environment;
+use rustix::process::{Pid, Signal, kill_process};
+use wire::ca::{CaRequest, ClusterCa, LeafRequest};
+use wire::{Accepted, Credentials, Endpoint, EndpointConfig, Region, Role};
 
 use crate::agent::Agent;
 use crate::run_with;
@@ -73,7 +80,7 @@ async fn an_artifact_is_verified_with_a_ca_outside_of_its_sandbox() {
             staging: dir.path().join("staging/web"),
             destination: "local".into(),
         };
-        artifact::fetch(&getter, artifact, target, None).await
+        artifact::fetch(&getter, artifact, target, None, |_| ()).await
     };
 
     let error = fetch(CaLocations::default()).await.unwrap_err().to_string();
@@ -81,4 +88,38 @@ async fn an_artifact_is_verified_with_a_ca_outside_of_its_sandbox() {
 
     fetch(CaLocations { file: Some(certificates.path("ca.pem").into()), dirs: Vec::new() }).await.unwrap();
     assert_eq!(std::fs::read_to_string(root.join("local/file")).unwrap(), "content");
+}
+
+#[tokio::test]
+async fn a_command_that_is_terminated_closes_its_quic_connection() {
+    let (now, region) = (SystemTime::now(), Region::new("global").unwrap());
+    let ca = ClusterCa::create(&CaRequest::default(), now).unwrap();
+    let server = Credentials::issue(&ca, &LeafRequest::new(Role::Server, region.clone()), now).unwrap();
+    let (endpoint, mut listener) =
+        Endpoint::bind(EndpointConfig::new(([127, 0, 0, 1], 0).into()), &server).unwrap();
+
+    let dir = tempfile::tempdir().unwrap();
+    let cli = ca.issue(&LeafRequest::new(Role::Cli, region), now).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_nomadctl"));
+    command
+        .arg("monitor")
+        .env_clear()
+        .env("NOMAD_ADDR", format!("quic://{}", endpoint.local_addr().unwrap()));
+    for (name, pem) in [
+        ("NOMAD_CACERT", ca.cert_pem()),
+        ("NOMAD_CLIENT_CERT", &cli.cert_pem[..]),
+        ("NOMAD_CLIENT_KEY", &cli.key_pem[..]),
+    ] {
+        std::fs::write(dir.path().join(name), pem).unwrap();
+        command.env(name, dir.path().join(name));
+    }
+
+    let mut child = command.spawn().unwrap();
+    let accepted = tokio::time::timeout(Duration::from_secs(60), listener.next()).await;
+    kill_process(Pid::from_child(&child), Signal::TERM).unwrap();
+    assert_eq!(child.wait().unwrap().signal(), Some(Signal::TERM.as_raw()));
+
+    let Ok(Some(Accepted::Http(connection))) = accepted else { panic!("{accepted:?}") };
+    let reason = connection.closed().await;
+    assert!(reason.contains("by peer"), "{reason}");
 }

@@ -19,7 +19,7 @@ use tokio_tungstenite::tungstenite::handshake::client::generate_key;
 
 use crate::call::{ExecReceiver, ExecSender, Query, session};
 use crate::reply::RawReply;
-use crate::transport::{Address, SendError, TlsFiles, Transport};
+use crate::transport::{Address, QuicCloser, SendError, TlsFiles, Transport};
 use crate::{ApiError, LeaderlessReads, Reply};
 
 /// Largest answer that is collected, in bytes.
@@ -70,7 +70,7 @@ impl ClientConfig {
     }
 }
 
-/// A client of one agent. Clones share its connections.
+/// A client of one agent. Clones share its connections; over QUIC, streams end with the last clone.
 #[derive(Clone)]
 pub struct Client {
     config: Arc<ClientConfig>,
@@ -153,6 +153,12 @@ impl Client {
     #[must_use]
     pub fn config(&self) -> &ClientConfig {
         &self.config
+    }
+
+    /// Returns a handle for closing the connection, if the address is `quic://`.
+    #[must_use]
+    pub fn quic_closer(&self) -> Option<QuicCloser> {
+        self.transport.quic_closer()
     }
 
     /// Returns the same client for another region or namespace; `None` keeps what there is.

@@ -20,7 +20,7 @@ pub mod words;
 
 pub use call::{
     ExecError, ExecInput, ExecOutput, ExecReceiver, ExecSender, FrameReader, FrameText, JobQuery, LogOrigin,
-    LogQuery, LogStream, Query, StreamFrame, segment,
+    LogPosition, LogQuery, LogStream, Query, StreamFrame, segment,
 };
 pub use client::{Body, Client, ClientConfig, Request, Response};
 pub use connector::Connector;
@@ -35,4 +35,4 @@ pub use error::{ApiError, ConnectFailure};
 pub use http::Method;
 pub use leaderless::{LeaderlessReads, NEVER_MS};
 pub use reply::{Meta, Reply};
-pub use transport::{Address, AddressError, TlsFiles, TlsSetupError};
+pub use transport::{Address, AddressError, QuicCloser, TlsFiles, TlsSetupError};

@@ -93,7 +93,13 @@ async fn an_answer_that_is_no_json_is_refused_by_name() {
 #[tokio::test]
 async fn a_log_is_read_frame_by_frame() {
     let (addr, log) = serve(200, r#"{"Data":"aGk="}{}{"FileEvent":"file truncated"}"#).await;
-    let wanted = LogQuery { task: "t".to_owned(), kind: "stdout", origin: LogOrigin::End(10), follow: true };
+    let wanted = LogQuery {
+        task: "t".to_owned(),
+        kind: "stdout",
+        origin: LogOrigin::End(10),
+        resume: None,
+        follow: true,
+    };
     let mut stream = client(&format!("http://{addr}")).client().logs("a1", &wanted).await.unwrap();
     let mut said = Vec::new();
     while let Some(frame) = stream.next().await.unwrap() {
@@ -176,8 +182,10 @@ async fn quic_needs_certificates_and_then_serves_the_same_api() {
     let config = EndpointConfig::new("127.0.0.1:0".parse().unwrap());
     let (endpoint, mut listener) = Endpoint::bind(config, &server).unwrap();
     let addr = endpoint.local_addr().unwrap();
+    let (accepted, mut connections) = tokio::sync::mpsc::channel(1);
     tokio::spawn(async move {
         while let Some(wire::Accepted::Http(connection)) = listener.next().await {
+            accepted.send(connection.clone()).await.unwrap();
             let router = axum::Router::new()
                 .route("/v1/status/leader", axum::routing::get(|| async { "\"127.0.0.1:4647\"" }));
             tokio::spawn(wire::http::accept_loop(connection, router));
@@ -201,6 +209,10 @@ async fn quic_needs_certificates_and_then_serves_the_same_api() {
     config.tls.client_key = file("cli-key.pem", &cli.key_pem);
     let client = Client::new(config).unwrap();
     assert_eq!(client.status().leader(None).await.unwrap().value, "127.0.0.1:4647");
+
+    drop(client);
+    let reason = connections.recv().await.unwrap().closed().await;
+    assert!(reason.contains("the command has ended"), "the agent is not left to time out: {reason}");
 }
 
 /// Serves `[]` with TLS, with a certificate for `server.global.nomad` and 127.0.0.1.

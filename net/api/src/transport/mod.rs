@@ -5,8 +5,10 @@
 mod address;
 mod pool;
 mod quic;
+mod quic_thread;
 mod tls;
 
 pub use address::{Address, AddressError};
 pub(crate) use pool::{SendError, Transport};
+pub use quic::QuicCloser;
 pub use tls::{TlsFiles, TlsSetupError};

@@ -12,7 +12,7 @@ use http_body_util::Full;
 use hyper::body::Incoming;
 use parking_lot::Mutex;
 
-use super::quic::Quic;
+use super::quic::{Quic, QuicCloser};
 use super::{Address, TlsFiles, TlsSetupError};
 use crate::ConnectFailure;
 
@@ -73,6 +73,10 @@ impl Transport {
 
     pub(crate) fn address(&self) -> &Address {
         &self.address
+    }
+
+    pub(crate) fn quic_closer(&self) -> Option<QuicCloser> {
+        self.quic.as_ref().map(Quic::closer)
     }
 
     /// Sends a request and returns the head of the answer.

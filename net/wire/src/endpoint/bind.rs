@@ -38,6 +38,9 @@ pub struct EndpointConfig {
     pub keep_alive: Duration,
     /// Silence after which a connection is given up at the latest.
     pub idle_timeout: Duration,
+    /// Whether connections dialled from here last through the whole `idle_timeout`. A laptop waits for its network to come
+    /// back, whereas an agent must quickly move on to another peer.
+    pub roams: bool,
     /// Whether hosts without a certificate may ask for one. Without it, whoever has none does not get through the handshake.
     pub admits: bool,
     /// Lets the network be made bad while the endpoint runs; for development clusters.
@@ -55,7 +58,8 @@ impl EndpointConfig {
             limits: Limits { per_address: 0, total: 1 << 17, ..Limits::default() },
             max_streams: 1024,
             keep_alive: Duration::from_secs(10),
-            idle_timeout: Duration::from_secs(30),
+            idle_timeout: transport::MAX_SILENCE,
+            roams: false,
             admits: false,
             faults: None,
         }
@@ -161,6 +165,12 @@ impl Endpoint {
         }
         *self.secrets.write() = secrets;
         Ok(())
+    }
+
+    /// Moves a dial-only endpoint and its connections to a new port.
+    pub(super) fn rebind(&self) -> std::io::Result<()> {
+        let socket = QuicRuntime.wrap_udp_socket(socket::bind(SocketAddr::new(self.config.addr.ip(), 0))?)?;
+        self.quic.rebind_abstract(Arc::new(FilteredSocket::new(socket, self.config.faults.clone(), None)))
     }
 
     /// Returns the bound address.

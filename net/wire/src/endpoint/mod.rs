@@ -14,6 +14,7 @@ mod hello;
 mod newcomer;
 mod queue;
 mod reset;
+mod roam;
 mod runtime;
 mod socket;
 mod transport;

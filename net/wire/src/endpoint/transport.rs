@@ -32,6 +32,11 @@ const PACKET_STEP: u16 = 127;
 const CRYPTO_BUFFER: usize = 16 << 10;
 /// Time between two pings of a client.
 pub(crate) const CLIENT_PING: Duration = Duration::from_millis(1_600);
+/// The longest silence that a connection survives. QUIC doubles its pause after each lost packet, so an outage of one minute
+/// can keep a sender quiet for two.
+pub(super) const MAX_SILENCE: Duration = Duration::from_secs(150);
+/// Time between two pings of a roaming endpoint; each tells the peer its present address.
+const ROAMING_PING: Duration = Duration::from_secs(1);
 
 /// Returns the settings of the accepting side.
 pub(super) fn server_config(config: &EndpointConfig, crypto: Arc<QuicServerConfig>) -> quinn::ServerConfig {
@@ -49,7 +54,7 @@ pub(super) fn client_config(
     alpn: Alpn,
     crypto: Arc<QuicClientConfig>,
 ) -> quinn::ClientConfig {
-    let (keep_alive, idle) = timers(alpn);
+    let (keep_alive, idle) = if config.roams { (ROAMING_PING, MAX_SILENCE) } else { timers(alpn) };
     let mut transport = transport(config, idle.min(config.idle_timeout));
     transport.keep_alive_interval(Some(keep_alive.min(config.keep_alive)));
     if alpn == Alpn::Client {

@@ -12,3 +12,4 @@ mod pool;
 mod refusals;
 mod renewals;
 mod restart;
+mod roaming;
