@@ -9,6 +9,7 @@ mod agent_info;
 mod alloc;
 mod answer;
 mod check;
+mod context;
 mod deployment;
 mod eval;
 mod example;
@@ -48,8 +49,9 @@ use self::alloc::{AllocCommand, ExecArgs, FsArgs, LogsArgs};
 use self::deployment::DeploymentCommand;
 use self::eval::EvalCommand;
 use self::explain::ExplainCommand;
-pub use self::job::RunArgs;
-use self::job::{ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, StartArgs, StopArgs, ValidateArgs};
+use self::job::{
+    ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, RunArgs, StartArgs, StopArgs, ValidateArgs,
+};
 use self::namespace::NamespaceCommand;
 use self::node::NodeCommand;
 use self::operator::{DebugArgs, OperatorCommand};
@@ -86,6 +88,9 @@ subcommands! {
         AgentInfo(agent_info::AgentInfoArgs),
         #[command(hide = true)]
         Check(check::CheckArgs),
+        /// Save the settings of clusters by name, and switch between them
+        #[command(subcommand)]
+        Context(context::ContextCommand),
         /// Work with deployments
         #[command(subcommand)]
         Deployment(DeploymentCommand),

@@ -4,6 +4,7 @@
 //! Limits: names and values that are no UTF-8 are left out.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 /// The variables of a process.
 #[derive(Clone, Debug, Default)]
@@ -47,6 +48,19 @@ impl Environment {
     #[must_use]
     pub fn connector(&self) -> api::Connector {
         api::Connector::from_variables(|name| self.get(name).map(str::to_owned))
+    }
+
+    /// Returns the directory in which programs keep the user's settings.
+    #[must_use]
+    pub fn config_home(&self) -> Option<PathBuf> {
+        let in_home = || Some(PathBuf::from(self.get("HOME")?).join(".config"));
+        self.get("XDG_CONFIG_HOME").map(PathBuf::from).or_else(in_home)
+    }
+
+    /// Returns the directory of the user's settings for this program.
+    #[must_use]
+    pub fn config_dir(&self) -> Option<PathBuf> {
+        Some(self.config_home()?.join(crate::PROGRAM))
     }
 
     /// Returns all variables.

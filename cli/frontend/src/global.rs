@@ -1,13 +1,14 @@
 //! Flags that every command with an agent at the other end takes.
 //!
 //! Purpose: address, region, namespace, token and TLS files from flags, then from the environment, then from the
-//! configuration directory.
+//! selected context, then from the configuration directory.
 //! Limits: nothing is connected here; the files are read when the client is made.
 
 use std::path::PathBuf;
 
 use api::{Address, Client, ClientConfig, TlsFiles};
 
+use crate::contexts::{self, SavedContext};
 use crate::{CommandError, Environment};
 
 /// The default address of an agent.
@@ -19,6 +20,10 @@ pub struct GlobalArgs {
     /// Address of the agent: http://, https://, unix:// or quic://. Overrides NOMAD_ADDR. Default: http://127.0.0.1:4646
     #[arg(long, value_name = "addr")]
     pub address: Option<String>,
+
+    /// Saved context to take these settings from. Overrides NOMAD_CONTEXT. Default: the current one
+    #[arg(long, value_name = "context")]
+    pub context: Option<String>,
 
     /// Region to send the request to. Overrides NOMAD_REGION. Default: the agent's region
     #[arg(long, value_name = "region")]
@@ -75,7 +80,7 @@ impl GlobalArgs {
     /// Makes a client with these settings.
     pub fn connect(config: ClientConfig) -> Result<Client, CommandError> {
         Client::new(config).map_err(|error| {
-            CommandError::failed(format!("Error initializing client: {error}"))
+            CommandError::from_api(format!("Error initializing client: {error}"), &error)
                 .hint(
                     "Certificates come from flags, NOMAD_* variables, or ca.pem, cli.pem and cli-key.pem in",
                 )
@@ -83,59 +88,72 @@ impl GlobalArgs {
         })
     }
 
-    /// Puts flags, environment and configuration directory together.
+    /// Puts flags, environment, context and configuration directory together.
     pub fn client_config(&self, env: &Environment) -> Result<ClientConfig, CommandError> {
+        self.client_config_with(env, |_| ())
+    }
+
+    /// The same, with warnings about a context that is not used as the user may expect.
+    pub(crate) fn client_config_with(
+        &self,
+        env: &Environment,
+        warn: impl Fn(&str),
+    ) -> Result<ClientConfig, CommandError> {
         let pick = |flag: &Option<String>, name: &str| {
             flag.clone().filter(|value| !value.is_empty()).or_else(|| env.get(name).map(str::to_owned))
         };
-        let address = pick(&self.address, "NOMAD_ADDR").unwrap_or_else(|| DEFAULT_ADDRESS.to_owned());
-        let address = Address::parse(&address)
-            .map_err(|error| CommandError::failed(format!("Error initializing client: {error}")))?;
-        let mut config = ClientConfig::new(address);
-        config.region = pick(&self.region, "NOMAD_REGION");
-        config.namespace = pick(&self.namespace, "NOMAD_NAMESPACE");
-        config.token = pick(&self.token, "NOMAD_TOKEN");
+        let parse = |address: &str| {
+            Address::parse(address)
+                .map_err(|error| CommandError::usage(format!("Error initializing client: {error}")))
+        };
+
+        let address = pick(&self.address, "NOMAD_ADDR").as_deref().map(parse).transpose()?;
+        let saved = contexts::select(self.context.as_deref(), address.as_ref(), env, warn)?;
+        let saved = saved.unwrap_or_else(|| SavedContext {
+            address: DEFAULT_ADDRESS.to_owned(),
+            ..SavedContext::default()
+        });
+
+        let mut config = ClientConfig::new(address.map_or_else(|| parse(&saved.address), Ok)?);
+        config.tls = self.tls(env, &saved);
+        config.region = pick(&self.region, "NOMAD_REGION").or(saved.region);
+        config.namespace = pick(&self.namespace, "NOMAD_NAMESPACE").or(saved.namespace);
+        config.token = pick(&self.token, "NOMAD_TOKEN").or(saved.token);
         config.basic_auth = env.get("NOMAD_HTTP_AUTH").map(str::to_owned);
-        config.tls = self.tls(env);
         config.connector = env.connector();
         Ok(config)
     }
 
-    fn tls(&self, env: &Environment) -> TlsFiles {
-        let directory = configuration_directory(env);
-        let in_directory = |name: &str| {
-            let path = directory.as_ref()?.join(name);
-            path.is_file().then_some(path)
-        };
+    fn tls(&self, env: &Environment, saved: &SavedContext) -> TlsFiles {
+        let in_directory = |name: &str| Some(env.config_dir()?.join(name)).filter(|path| path.is_file());
         let given =
             |flag: &Option<PathBuf>, name: &str| flag.clone().or_else(|| env.get(name).map(PathBuf::from));
-        let ca_path = given(&self.ca_path, "NOMAD_CAPATH");
-        let ca_cert = given(&self.ca_cert, "NOMAD_CACERT")
-            .or_else(|| if ca_path.is_none() { in_directory("ca.pem") } else { None });
-        let cert = given(&self.client_cert, "NOMAD_CLIENT_CERT");
-        let key = given(&self.client_key, "NOMAD_CLIENT_KEY");
-        // A pair is taken from one place.
-        let (client_cert, client_key) = match (cert, key) {
-            (None, None) => (in_directory("cli.pem"), in_directory("cli-key.pem")),
-            pair => pair,
-        };
+
+        let [ca_cert, ca_path] = first_pair([
+            [given(&self.ca_cert, "NOMAD_CACERT"), given(&self.ca_path, "NOMAD_CAPATH")],
+            [saved.ca_cert.clone(), saved.ca_path.clone()],
+            [in_directory("ca.pem"), None],
+        ]);
+        let [client_cert, client_key] = first_pair([
+            [given(&self.client_cert, "NOMAD_CLIENT_CERT"), given(&self.client_key, "NOMAD_CLIENT_KEY")],
+            [saved.client_cert.clone(), saved.client_key.clone()],
+            [in_directory("cli.pem"), in_directory("cli-key.pem")],
+        ]);
+        let server_name = self.tls_server_name.as_deref().or(env.get("NOMAD_TLS_SERVER_NAME"));
+
         TlsFiles {
             ca_cert,
             ca_path,
             client_cert,
             client_key,
-            server_name: self
-                .tls_server_name
-                .clone()
-                .or_else(|| env.get("NOMAD_TLS_SERVER_NAME").map(str::to_owned)),
-            skip_verify: self.tls_skip_verify || env.switch("NOMAD_SKIP_VERIFY").unwrap_or(false),
+            server_name: server_name.or(saved.tls_server_name.as_deref()).map(str::to_owned),
+            skip_verify: self.tls_skip_verify
+                || env.switch("NOMAD_SKIP_VERIFY").unwrap_or(saved.tls_skip_verify),
         }
     }
 }
 
-/// Returns the directory of a person's own settings.
-fn configuration_directory(env: &Environment) -> Option<PathBuf> {
-    let base = env.get("XDG_CONFIG_HOME").map(PathBuf::from);
-    let home = || env.get("HOME").map(|home| PathBuf::from(home).join(".config"));
-    Some(base.or_else(home)?.join(crate::PROGRAM))
+/// Takes two settings that belong together from the first source that has either.
+fn first_pair(sources: [[Option<PathBuf>; 2]; 3]) -> [Option<PathBuf>; 2] {
+    sources.into_iter().find(|pair| pair.iter().any(Option::is_some)).unwrap_or_default()
 }

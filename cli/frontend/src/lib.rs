@@ -4,23 +4,31 @@
 #![forbid(unsafe_code)]
 
 mod context;
+pub mod contexts;
 mod environment;
 mod error;
+mod error_kind;
 pub mod follow;
 pub mod format;
 mod global;
+mod http_address;
 pub mod job_file;
+pub mod logs;
 pub mod session;
+mod signals;
 mod span;
 pub mod subcommands;
 mod ui;
 
 pub use context::{Context, shown_certificate};
 pub use environment::Environment;
-pub use error::{CommandError, CommandResult, ErrorKind, Exit};
+pub use error::{CommandError, CommandResult, Exit};
+pub use error_kind::ErrorKind;
 pub use global::GlobalArgs;
 pub use span::span;
-pub use ui::{Captured, Ui};
+pub use ui::{Captured, OutputMode, Ui};
 
 /// Name of the program in help and hints.
 pub const PROGRAM: &str = "nomadctl";
+/// Marks a command that has no JSON output, such as one that runs another program: `#[group(id = WITHOUT_JSON)]`.
+pub const WITHOUT_JSON: &str = "without_json";

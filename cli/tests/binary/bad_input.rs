@@ -106,6 +106,7 @@ fn certificates_and_directories() {
         &file("global-cli-nomad-key.pem"),
     ]));
     says(&finished, 1, &["certificate"]);
+    the_right_certificate_works_and_browsers_get_the_http_address(&hosts);
 
     let mut second = Running::start(hosts.dir(), &["agent", "-config", &hosts.second_on_same_directory()]);
     assert_eq!(second.wait(Duration::from_secs(20)), 1);
@@ -116,4 +117,24 @@ fn certificates_and_directories() {
     assert_eq!(moved.wait(Duration::from_secs(20)), 1);
     assert!(moved.output().contains("region"), "{}", moved.output());
     hosts.stop();
+}
+
+fn the_right_certificate_works_and_browsers_get_the_http_address(hosts: &Hosts) {
+    let succeed = |line: &str| {
+        run(Command::new(binary())
+            .args(line.split(' '))
+            .current_dir(hosts.dir())
+            .env("XDG_CONFIG_HOME", hosts.dir())
+            .env_remove("NOMAD_ADDR"))
+        .expect(0)
+    };
+    let files =
+        "-ca-cert nomad-agent-ca.pem -client-cert global-cli-nomad.pem -client-key global-cli-nomad-key.pem";
+    succeed(&format!("context add far -address {} {files}", hosts.quic(0)));
+
+    assert_eq!(succeed("ui -context far"), format!("URL for web UI: {}\n", hosts.http(0)));
+    assert_eq!(
+        succeed("operator api -context far -dryrun /v1/jobs"),
+        format!("curl -X GET {}/v1/jobs\n", hosts.http(0))
+    );
 }

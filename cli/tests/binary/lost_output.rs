@@ -10,6 +10,7 @@ pub(crate) fn is_an_error_unless_the_reader_left() {
     let agent = Agent::start(&[("GET /v1/jobs", 200, "[]")]);
     let run = |args: &str, stdout: Stdio| {
         let mut command = Command::new(binary());
+        crate::process::without_user_contexts(&mut command);
         let output =
             command.args(args.split(' ')).env("NOMAD_ADDR", &agent.address).stdout(stdout).output().unwrap();
         (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())

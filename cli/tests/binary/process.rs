@@ -46,11 +46,20 @@ pub(crate) fn nomadctl(address: &str, args: &[&str]) -> Finished {
 
 /// Runs a program to its end.
 pub(crate) fn run(command: &mut Command) -> Finished {
-    let output = command.stdin(Stdio::null()).output().unwrap();
+    let output = without_user_contexts(command).stdin(Stdio::null()).output().unwrap();
     Finished {
         code: output.status.code().unwrap_or(-1),
         stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
         stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+    }
+}
+
+/// Keeps a test away from the clusters of whoever runs it. A test of contexts sets a configuration directory of its own.
+pub(crate) fn without_user_contexts(command: &mut Command) -> &mut Command {
+    if command.get_envs().any(|(name, _)| name == "XDG_CONFIG_HOME") {
+        command.env_remove("NOMAD_CONTEXT")
+    } else {
+        command.env("NOMAD_CONTEXT", frontend::contexts::NONE)
     }
 }
 
@@ -79,7 +88,7 @@ impl Running {
 
     fn spawn(command: &mut Command) -> Self {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().unwrap();
+        let mut child = without_user_contexts(command).spawn().unwrap();
         let (sender, lines) = channel();
         let stdout = child.stdout.take().unwrap();
         let stderr = child.stderr.take().unwrap();

@@ -131,7 +131,7 @@ fn unread_input(world: &World) {
         let mut command = Command::new(binary());
         command.args(["alloc", "exec", "-address", &world.cluster.address, "-task", "main", world.running()]);
         command.args(["/bin/sh", "-c", "echo out; exit 7"]).stdin(File::open("/dev/zero").unwrap());
-        let done = command.output().unwrap();
+        let done = crate::process::without_user_contexts(&mut command).output().unwrap();
         assert_eq!((done.status.code(), &done.stdout[..]), (Some(7), &b"out\n"[..]), "{done:?}");
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use agent_config::{AgentConfig, addresses};
 use api::{Address, ClientConfig, Query, TlsFiles, TlsSetupError};
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, contexts};
 use futures::future::join_all;
 use wire::{with_causes, with_port};
 
@@ -55,10 +55,11 @@ impl DiagnoseArgs {
             None => origin_of_command_line(&api.tls),
         };
 
-        let servers = self.servers(config.as_ref(), api).await;
+        let agent = self.agent_flags(config.as_ref()).client_config(context.env)?;
+        let servers = self.servers(config.as_ref(), agent).await;
         let servers: BTreeSet<String> = servers.iter().map(|server| with_port(server)).collect();
         if servers.is_empty() {
-            return Err(CommandError::failed("Found no servers to test")
+            return Err(CommandError::usage("Found no servers to test")
                 .hint("Name them as arguments, or give the agent's configuration with -config."));
         }
 
@@ -66,11 +67,10 @@ impl DiagnoseArgs {
         let reports: Vec<Report> = reports.into_iter().flatten().collect();
         let failed = reports.iter().filter(|report| report.has_failed()).count();
 
-        let text = self.output.render(&reports.iter().map(Report::to_json).collect())?.unwrap_or_else(|| {
+        self.output.print(context.ui, &reports.iter().map(Report::to_json).collect(), || {
             let details: String = reports.iter().map(Report::to_text).collect();
             format!("{details}{} of {} passed", reports.len() - failed, reports.len())
-        });
-        context.ui.print(&text);
+        })?;
         Ok(if failed == 0 { Exit::OK } else { Exit::FAILED })
     }
 
@@ -84,15 +84,22 @@ impl DiagnoseArgs {
         Ok((!config.files.is_empty()).then_some(config))
     }
 
-    async fn servers(&self, config: Option<&AgentConfig>, mut api: ClientConfig) -> Vec<String> {
+    /// Returns the flags for reaching this host's agent, unless the user has named another.
+    fn agent_flags(&self, config: Option<&AgentConfig>) -> GlobalArgs {
+        let mut flags = self.global.clone();
+        if flags.address.is_none() && flags.context.as_deref().is_none_or(|name| name == contexts::NONE) {
+            let socket = config.and_then(|config| config.data_dir.as_ref()).map(|dir| dir.join("http.sock"));
+            flags.address = socket.map(|path| Address::Unix { path }.to_string());
+        }
+        flags
+    }
+
+    async fn servers(&self, config: Option<&AgentConfig>, api: ClientConfig) -> Vec<String> {
         if !self.servers.is_empty() {
             return self.servers.clone();
         }
         let Some(config) = config else { return known_to_agent(api).await };
 
-        if let Some(data_dir) = config.data_dir.as_ref().filter(|_| self.global.address.is_none()) {
-            api.address = Address::Unix { path: data_dir.join("http.sock") };
-        }
         let mut servers = [config.to_join(), config.client.all_servers(), known_to_agent(api).await].concat();
         if servers.is_empty() && config.server.enabled {
             let bound = addresses::bind(config, "rpc", config.ports.rpc);
