@@ -68,8 +68,18 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
     Ok(Parsed::Words(out))
 }
 
-/// Moves the flags of a command to the front, wherever they stand; `--` ends them. For commands of our own: those that
-/// scripts know from elsewhere keep their rule.
+/// Tells whether flags may follow a command's arguments. Commands that scripts know from Nomad keep its rule.
+pub(crate) fn are_allowed_anywhere(path: &[&str]) -> bool {
+    matches!(path, ["context" | "dev" | "explain" | "whatif", ..])
+}
+
+/// Tells whether the word after a flag is its value.
+pub(crate) fn takes_value(arg: &Arg) -> bool {
+    !matches!(arg.get_action(), ArgAction::SetTrue)
+        && arg.get_value_parser().type_id() != TypeId::of::<bool>()
+}
+
+/// Moves the flags of a command to the front, wherever they stand; `--` ends them.
 pub(crate) fn flags_first(command: &Command, words: &[String]) -> Vec<String> {
     let (mut flags, mut arguments) = (Vec::new(), Vec::new());
     let mut rest = words.iter();
@@ -83,11 +93,7 @@ pub(crate) fn flags_first(command: &Command, words: &[String]) -> Vec<String> {
             continue;
         };
         flags.push(word.clone());
-        let takes_value = find(command, body).is_some_and(|arg| {
-            !matches!(arg.get_action(), ArgAction::SetTrue)
-                && arg.get_value_parser().type_id() != TypeId::of::<bool>()
-        });
-        if takes_value {
+        if find(command, body).is_some_and(takes_value) {
             flags.extend(rest.next().cloned());
         }
     }
@@ -139,12 +145,12 @@ impl Flags {
 }
 
 /// Returns what follows the one or two dashes of a flag; `-` and `--` are none.
-fn flag_body(word: &str) -> Option<&str> {
+pub(crate) fn flag_body(word: &str) -> Option<&str> {
     let body = word.strip_prefix("--").or_else(|| word.strip_prefix('-'))?;
     (!body.is_empty()).then_some(body)
 }
 
-fn find<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
+pub(crate) fn find<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
     command.get_arguments().find(|arg| {
         arg.get_long() == Some(name) || arg.get_all_aliases().is_some_and(|aliases| aliases.contains(&name))
     })

@@ -24,7 +24,7 @@ pub(crate) fn top(root: &Command) -> String {
         command_list(&commands)
     };
     format!(
-        "Usage: {program} [-version] [-help] <command> [args]\n\nCommon commands:\n{}\n\nOther commands:\n{}\n\n{}",
+        "Usage: {program} [-version] [-help] [-autocomplete-(un)install] <command> [args]\n\nCommon commands:\n{}\n\nOther commands:\n{}\n\n{}",
         listed(true),
         listed(false),
         manual::list(),

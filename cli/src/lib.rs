@@ -6,14 +6,17 @@
 
 mod allocator;
 mod command_tree;
+mod completion;
 mod go_flags;
 mod help;
+mod json_flags;
 mod local;
 mod manual;
 mod run;
 mod runtime;
 
 pub use allocator::Allocator;
+pub use command_tree::command_paths;
 pub use run::{Invocation, NOMAD, run};
 
 /// Version of the program, without a `v`.

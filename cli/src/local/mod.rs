@@ -4,7 +4,7 @@
 
 mod agent;
 mod config;
-mod dev;
+pub(crate) mod dev;
 mod version;
 
 use clap::{Parser, Subcommand};
@@ -33,6 +33,7 @@ subcommands! {
         /// Work with configuration files of agents
         #[command(subcommand)]
         Config(config::ConfigCommand),
+        Completion(crate::completion::CompletionArgs),
         Version(version::VersionArgs),
         #[command(flatten)]
         Other(Box<commands::Command>),

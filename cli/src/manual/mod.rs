@@ -8,4 +8,4 @@ mod show;
 mod topics;
 
 pub(crate) use show::show;
-pub(crate) use topics::{list, topic, unknown};
+pub(crate) use topics::{TOPICS, list, topic, unknown};

@@ -14,11 +14,16 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 16] = [
+pub(crate) const TOPICS: [Topic; 21] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
         text: include_str!("../../docs/getting-started.md"),
+    },
+    Topic {
+        name: "development",
+        about: "An app of several parts on a laptop: logs, watching files, keeping data",
+        text: include_str!("../../docs/development.md"),
     },
     Topic {
         name: "job-files",
@@ -29,6 +34,21 @@ pub(crate) const TOPICS: [Topic; 16] = [
         name: "batch",
         about: "Waiting for results, the queue, concurrency limits, and stopping many jobs",
         text: include_str!("../../docs/batch.md"),
+    },
+    Topic {
+        name: "dependencies",
+        about: "Start order and pipelines with depends_on",
+        text: include_str!("../../docs/dependencies.md"),
+    },
+    Topic {
+        name: "scripting",
+        about: "JSON from every command, kinds of errors, and exit codes",
+        text: include_str!("../../docs/scripting.md"),
+    },
+    Topic {
+        name: "gpus",
+        about: "Asking for cards and shares of them, packing, and simulating a fleet",
+        text: include_str!("../../docs/gpus.md"),
     },
     Topic {
         name: "drivers",
@@ -64,6 +84,16 @@ pub(crate) const TOPICS: [Topic; 16] = [
         name: "web",
         about: "The same in a browser: jobs, logs, clients, and what needs attention",
         text: include_str!("../../docs/web.md"),
+    },
+    Topic {
+        name: "remote",
+        about: "Clusters by name, and sessions over QUIC that survive a bad network",
+        text: include_str!("../../docs/remote.md"),
+    },
+    Topic {
+        name: "shells",
+        about: "Tab completion in bash, zsh and fish",
+        text: include_str!("../../docs/shells.md"),
     },
     Topic {
         name: "configuration",

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 use super::help::Page;
-use super::{complete, man};
+use super::{Program, man};
 use crate::run::root;
 
 /// A file of a package.
@@ -42,7 +42,7 @@ pub(super) fn notices(crates: String, toolchain: &[(&str, PathBuf)]) -> Result<V
 }
 
 /// Everything, ordered by place.
-pub(super) fn all(binary: &Path, pages: &[Page], notices: &[Packed]) -> Result<Vec<Packed>> {
+pub(super) fn all(binary: &Path, pages: &[Page], generated: &[Packed]) -> Result<Vec<Packed>> {
     let source = |name: &str| read(&root().join(name));
     let mut files = vec![
         Packed { mode: 0o755, ..file("usr/bin/nomadctl", read(binary)?) },
@@ -54,16 +54,27 @@ pub(super) fn all(binary: &Path, pages: &[Page], notices: &[Packed]) -> Result<V
         file("usr/share/nomadctl/nomadctl.hcl", source("xtask/dist/nomadctl.hcl")?),
         file("usr/share/doc/nomadctl/README.md", source("README.md")?),
         file("usr/share/doc/nomadctl/copyright", source("LICENSE")?),
-        file("usr/share/bash-completion/completions/nomadctl", complete::bash(pages).into_bytes()),
-        file("usr/share/zsh/vendor-completions/_nomadctl", complete::zsh(pages).into_bytes()),
-        file("usr/share/fish/vendor_completions.d/nomadctl.fish", complete::fish(pages).into_bytes()),
     ];
     let page =
         |page: &Page| file(&format!("usr/share/man/man1/{}", man::name(page)), man::write(page).into_bytes());
     files.extend(pages.iter().map(page));
-    files.extend_from_slice(notices);
+    files.extend_from_slice(generated);
     files.sort_by(|a, b| a.path.cmp(&b.path));
     Ok(files)
+}
+
+/// The program's completion scripts, for the command name `name`.
+pub(super) fn completions(program: &Program, name: &str) -> Result<Vec<Packed>> {
+    let script = |shell: &str, path: String| {
+        let text = program.run(&["completion", shell])?;
+        anyhow::Ok(file(&path, text.replace("nomadctl", name).into_bytes()))
+    };
+
+    Ok(vec![
+        script("bash", format!("usr/share/bash-completion/completions/{name}"))?,
+        script("zsh", format!("usr/share/zsh/vendor-completions/_{name}"))?,
+        script("fish", format!("usr/share/fish/vendor_completions.d/{name}.fish"))?,
+    ])
 }
 
 fn file(path: &str, bytes: Vec<u8>) -> Packed {

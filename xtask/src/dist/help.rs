@@ -1,4 +1,4 @@
-//! The program's help as data: every command with its flags and the commands below it.
+//! The program's help as data: every command with its text and the commands below it.
 
 use anyhow::Result;
 
@@ -13,10 +13,8 @@ pub(super) struct Page {
     pub(super) words: Vec<String>,
     /// The whole text.
     pub(super) text: String,
-    /// Its flags, such as `-address`.
-    pub(super) flags: Vec<String>,
-    /// The commands below it, with what they do.
-    pub(super) commands: Vec<(String, String)>,
+    /// The commands below it.
+    pub(super) commands: Vec<String>,
 }
 
 /// Reads the help of every command.
@@ -28,7 +26,7 @@ pub(super) fn pages(program: &Program) -> Result<Vec<Page>> {
         asked.push("-help");
         let page = read(words.clone(), program.run(&asked)?);
         if words.len() < MAX_DEPTH {
-            let below = page.commands.iter().map(|(name, _)| [words.clone(), vec![name.clone()]].concat());
+            let below = page.commands.iter().map(|name| [words.clone(), vec![name.clone()]].concat());
             wanted.extend(below);
         }
         pages.push(page);
@@ -38,23 +36,16 @@ pub(super) fn pages(program: &Program) -> Result<Vec<Page>> {
 }
 
 fn read(words: Vec<String>, text: String) -> Page {
-    let mut flags = Vec::new();
     let mut commands = Vec::new();
     let mut in_commands = false;
     for line in text.lines() {
         if !line.starts_with(' ') {
             in_commands = line.to_lowercase().ends_with("commands:");
         } else if in_commands {
-            let mut parts = line.trim().splitn(2, "  ");
-            if let (Some(name), Some(about)) = (parts.next(), parts.next()) {
-                commands.push((name.to_owned(), about.trim().to_owned()));
-            }
-        } else if let Some(flag) = line.strip_prefix("  -") {
-            let end = flag.find(['=', ' ', ',']).unwrap_or(flag.len());
-            flags.push(format!("-{}", &flag[..end]));
+            commands.extend(line.trim().split_once("  ").map(|(name, _)| name.to_owned()));
         }
     }
-    Page { words, text, flags, commands }
+    Page { words, text, commands }
 }
 
 #[cfg(test)]
@@ -65,7 +56,6 @@ mod tests {
     fn help_becomes_data() {
         let text = "Usage: nomadctl job <command>\n\nCommands:\n    plan    Show what would change\n\nOptions:\n  -json\n    Print JSON\n  -address=<addr>\n";
         let page = read(vec!["job".to_owned()], text.to_owned());
-        assert_eq!(page.commands, [("plan".to_owned(), "Show what would change".to_owned())]);
-        assert_eq!(page.flags, ["-json", "-address"]);
+        assert_eq!(page.commands, ["plan"]);
     }
 }

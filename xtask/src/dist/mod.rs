@@ -1,11 +1,10 @@
 //! Release packages: a tarball and two Debian packages, the same bytes for the same commit and Rust toolchain.
 //!
 //! The tarball and the package of the program hold it with a systemd unit, an example configuration, licence notices, man pages
-//! and completions for three shells. The last two are made from the program's own help, so that they never say something else.
+//! and completions for three shells. The last two come from the program itself, so that they never say something else.
 //! The second package has nothing but the command name `nomad`, see [`nomad`].
 
 mod archive;
-mod complete;
 mod debian;
 mod elf;
 mod files;
@@ -98,7 +97,9 @@ fn stdout(command: &mut Command) -> Result<String> {
 fn packages(program: &Program, notices: &[Packed], time: u64) -> Result<[(String, Vec<u8>); 3]> {
     let version = version(program)?;
     let pages = help::pages(program)?;
-    let files = files::all(&program.path, &pages, notices)?;
+    let generated = [notices.to_vec(), files::completions(program, "nomadctl")?].concat();
+    let files = files::all(&program.path, &pages, &generated)?;
+    let nomad_files = nomad::files(&pages, files::completions(program, "nomad")?);
 
     let Target { arch, debian_arch } = program.target;
     let inside = format!("nomadctl-{version}/");
@@ -110,7 +111,7 @@ fn packages(program: &Program, notices: &[Packed], time: u64) -> Result<[(String
         ),
         (
             format!("{}_{version}_all.deb", nomad::PACKAGE),
-            debian::nomad_package(&nomad::files(&pages), &version, &nomad::version(program)?, time)?,
+            debian::nomad_package(&nomad_files, &version, &nomad::version(program)?, time)?,
         ),
     ])
 }
@@ -145,6 +146,7 @@ version) echo "nomadctl v1.2.3" ;;
 "version -nomad") echo "Nomad v2.0.5" ;;
 -help) printf 'Usage: nomadctl <command>\n\nOther commands:\n    fmt    Lay files out\n' ;;
 "fmt -help") printf "Usage: nomadctl fmt [options]\n\n  Lay files out\n\nFmt Options:\n  -check\n    Don't write\n" ;;
+completion*) echo "nomadctl in $2" ;;
 *) exit 1 ;;
 esac
 "#;
@@ -204,13 +206,8 @@ esac
             file("usr/lib/systemd/system/nomadctl.service").contains("\nExecStart=/usr/bin/nomadctl agent ")
         );
         assert!(file("usr/share/man/man1/nomadctl-fmt.1").contains("\nnomadctl\\-fmt \\- Lay files out\n"));
-        let bash = file("usr/share/bash-completion/completions/nomadctl");
-        assert!(
-            bash.contains("\"\") words=\"fmt\" ;;") && bash.contains("\"fmt\") words=\"-check\" ;;"),
-            "{bash}"
-        );
-        assert!(
-            file("usr/share/fish/vendor_completions.d/nomadctl.fish").contains(" -a fmt -d 'Lay files out'")
-        );
+        assert_eq!(file("usr/share/bash-completion/completions/nomadctl"), "nomadctl in bash\n");
+        assert_eq!(file("usr/share/fish/vendor_completions.d/nomadctl.fish"), "nomadctl in fish\n");
+        assert_eq!(files::completions(&program, "nomad").unwrap()[1].bytes, b"nomad in zsh\n");
     }
 }

@@ -11,24 +11,11 @@ use super::{Program, man};
 /// Name of the package.
 pub(super) const PACKAGE: &str = "nomadctl-nomad";
 
-const BASH: &str = "usr/share/bash-completion/completions";
-
 /// Returns the files of the package, ordered by path.
-pub(super) fn files(pages: &[Page]) -> Vec<Packed> {
-    let text = |path: &str, text: String| Packed { path: path.to_owned(), mode: 0o644, bytes: text.into() };
+pub(super) fn files(pages: &[Page], completions: Vec<Packed>) -> Vec<Packed> {
     let link = |path: String, to: String| Packed { path, mode: LINK, bytes: to.into() };
-    let complete = format!(". /{BASH}/nomadctl\ncomplete -F _nomadctl nomad\n");
     let mut files = vec![
         link("usr/bin/nomad".to_owned(), "nomadctl".to_owned()),
-        text(&format!("{BASH}/nomad"), format!("# Completion of nomad: that of nomadctl.\n{complete}")),
-        text(
-            "usr/share/zsh/vendor-completions/_nomad",
-            format!("#compdef nomad\nautoload -U +X bashcompinit && bashcompinit\n{complete}"),
-        ),
-        text(
-            "usr/share/fish/vendor_completions.d/nomad.fish",
-            "# Completion of nomad: that of nomadctl.\ncomplete -c nomad -w nomadctl\n".to_owned(),
-        ),
         link(format!("usr/share/doc/{PACKAGE}"), "nomadctl".to_owned()),
     ];
     let page = |page: &Page| {
@@ -36,6 +23,7 @@ pub(super) fn files(pages: &[Page]) -> Vec<Packed> {
         link(format!("usr/share/man/man1/{}", name.replacen("nomadctl", "nomad", 1)), name)
     };
     files.extend(pages.iter().map(page));
+    files.extend(completions);
     files.sort_by(|a, b| a.path.cmp(&b.path));
     files
 }
@@ -56,10 +44,9 @@ mod tests {
         let page = Page {
             words: vec!["job".to_owned(), "plan".to_owned()],
             text: String::new(),
-            flags: Vec::new(),
             commands: Vec::new(),
         };
-        let files = files(&[page]);
+        let files = files(&[page], Vec::new());
         let links = files.iter().filter(|file| file.mode == LINK);
         let links: Vec<String> =
             links.map(|file| format!("{} -> {}", file.path, String::from_utf8_lossy(&file.bytes))).collect();
