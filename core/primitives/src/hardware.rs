@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::Name;
+use crate::{Name, Share};
 
 /// A CPU core.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +34,21 @@ pub struct NodeDevice {
     pub attributes: BTreeMap<Name, TypedValue>,
     /// The instances.
     pub instances: Vec<DeviceInstance>,
+}
+
+impl NodeDevice {
+    /// Whether its instances are parts of NVIDIA cards that are divided in hardware (MIG).
+    #[must_use]
+    pub fn is_mig(&self) -> bool {
+        &*self.vendor == "nvidia"
+            && self.instances.first().is_some_and(|instance| instance.id.starts_with("MIG-"))
+    }
+
+    /// Whether tasks of `driver` can use it. A task in a chroot needs device files, which MIG parts do not have.
+    #[must_use]
+    pub fn is_usable_by(&self, driver: &str) -> bool {
+        !(matches!(driver, "exec" | "java") && self.is_mig())
+    }
 }
 
 /// One device.
@@ -73,4 +88,15 @@ pub struct AssignedDevice {
     pub name: Name,
     /// Ids of the instances.
     pub ids: Vec<Name>,
+    /// The part of the instance that the task holds, if it asked for a share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub share: Option<Share>,
+}
+
+impl AssignedDevice {
+    /// Returns how much of each instance the task holds.
+    #[must_use]
+    pub fn per_instance(&self) -> Share {
+        self.share.unwrap_or(Share::WHOLE)
+    }
 }

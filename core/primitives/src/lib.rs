@@ -14,6 +14,7 @@ mod duration;
 mod hardware;
 mod id;
 mod secret;
+mod share;
 mod time;
 
 pub use blob::Blob;
@@ -24,6 +25,7 @@ pub use id::{
     AllocId, DeploymentId, EvalId, LockId, NodeId, ParseIdError, RootKeyId, SecretId, folded, splitmix,
 };
 pub use secret::Secret;
+pub use share::Share;
 pub use time::{Nanos, Timestamp};
 
 /// A shared, immutable piece of text: job ids, group names, node names.

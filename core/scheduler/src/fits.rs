@@ -28,7 +28,7 @@ pub enum Misfit {
         /// The port.
         port: u16,
     },
-    /// A device is used twice.
+    /// More than the whole of a device is in use.
     Devices,
     /// An allocation wants a host volume for itself that another one uses.
     Volumes,
@@ -69,7 +69,7 @@ pub fn fits(node: &Node, used: &NodeUse) -> Result<(), Misfit> {
     if let Some((alloc, port)) = port_collision(node, used) {
         return Err(Misfit::Port { alloc, port });
     }
-    if used.devices.windows(2).any(|pair| pair[0].0 == pair[1].0) {
+    if used.over_commits_device() {
         return Err(Misfit::Devices);
     }
     if used.shares_exclusive_volume() {

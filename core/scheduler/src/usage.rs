@@ -2,7 +2,7 @@
 //!
 //! A stand-in for the node columns of the state: one module, so that they can replace it.
 
-use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, TaskGroup};
+use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, Share, TaskGroup};
 use smallvec::SmallVec;
 
 /// The resources that one allocation holds, or would hold.
@@ -108,6 +108,14 @@ pub(crate) struct UsedPort {
     pub(crate) alloc: AllocId,
 }
 
+/// A device, or a share of one, that is in use.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct UsedDevice {
+    pub(crate) id: Name,
+    pub(crate) alloc: AllocId,
+    pub(crate) share: Share,
+}
+
 /// A host volume that is in use.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct UsedVolume {
@@ -128,8 +136,8 @@ pub struct NodeUse {
     pub(crate) cores: Vec<(u16, AllocId)>,
     /// Ports in use, in order of their numbers.
     pub(crate) ports: Vec<UsedPort>,
-    /// Ids of devices in use with their holders, in order; one used twice is here twice.
-    pub(crate) devices: Vec<(Name, AllocId)>,
+    /// Devices in use, in order of their ids, once for each task that holds a part.
+    pub(crate) devices: Vec<UsedDevice>,
     /// Host volumes in use, once for each allocation that has them.
     pub(crate) volumes: Vec<UsedVolume>,
 }
@@ -149,9 +157,12 @@ impl NodeUse {
                 let at = self.cores.partition_point(|other| other.0 <= core);
                 self.cores.insert(at, (core, claim.id));
             }
-            for id in task.devices.iter().flat_map(|device| &device.ids) {
-                let at = self.devices.partition_point(|other| other.0 <= *id);
-                self.devices.insert(at, (id.clone(), claim.id));
+            for device in &task.devices {
+                let share = device.per_instance();
+                for id in &device.ids {
+                    let at = self.devices.partition_point(|other| other.id <= *id);
+                    self.devices.insert(at, UsedDevice { id: id.clone(), alloc: claim.id, share });
+                }
             }
         }
         let asked = claim.group.into_iter().flat_map(|group| group.volumes.values());
@@ -169,7 +180,7 @@ impl NodeUse {
         self.ports.retain(|used| used.alloc != claim.id);
         self.volumes.retain(|used| used.alloc != claim.id);
         self.cores.retain(|(_, holder)| *holder != claim.id);
-        self.devices.retain(|(_, holder)| *holder != claim.id);
+        self.devices.retain(|used| used.alloc != claim.id);
     }
 
     /// Drops the claims of a stopping allocation to whatever has already been given to a successor.
@@ -189,11 +200,7 @@ impl NodeUse {
             |old| old.1 == stopping,
             |old, new| old.0 == new.0 && is_successor(new.1),
         );
-        remove_superseded(
-            &mut self.devices,
-            |old| old.1 == stopping,
-            |old, new| old.0 == new.0 && is_successor(new.1),
-        );
+        self.hand_over_devices(stopping, &is_committed);
         remove_superseded(
             &mut self.volumes,
             |old| old.alloc == stopping,
@@ -201,6 +208,20 @@ impl NodeUse {
                 old.source == new.source && (old.exclusive || new.exclusive) && is_successor(new.alloc)
             },
         );
+    }
+
+    /// Shrinks the shares of a stopping allocation to what the other committed holders leave of each device.
+    fn hand_over_devices(&mut self, stopping: AllocId, is_committed: impl Fn(AllocId) -> bool) {
+        for holders in self.devices.chunk_by_mut(|left, right| left.id == right.id) {
+            let others = holders.iter().filter(|used| used.alloc != stopping && is_committed(used.alloc));
+            let mut left = Share::WHOLE.saturating_sub(others.map(|used| used.share).sum());
+
+            for used in holders.iter_mut().filter(|used| used.alloc == stopping) {
+                used.share = used.share.min(left);
+                left = left.saturating_sub(used.share);
+            }
+        }
+        self.devices.retain(|used| used.share > Share::ZERO);
     }
 
     /// Whether a core is free.
@@ -237,9 +258,21 @@ impl NodeUse {
         })
     }
 
-    /// Whether a device is free.
-    pub(crate) fn device_free(&self, id: &str) -> bool {
-        self.devices.binary_search_by(|(used, _)| (**used).cmp(id)).is_err()
+    /// Returns the claims to a device.
+    pub(crate) fn device_holders(&self, id: &str) -> &[UsedDevice] {
+        let rest = &self.devices[self.devices.partition_point(|used| *used.id < *id)..];
+        &rest[..rest.partition_point(|used| *used.id == *id)]
+    }
+
+    /// Returns the part of a device that nobody holds.
+    pub(crate) fn device_left(&self, id: &str) -> Share {
+        Share::WHOLE.saturating_sub(self.device_holders(id).iter().map(|used| used.share).sum())
+    }
+
+    /// Whether the shares of some device add up to more than the whole.
+    pub(crate) fn over_commits_device(&self) -> bool {
+        let mut devices = self.devices.chunk_by(|left, right| left.id == right.id);
+        devices.any(|holders| holders.iter().map(|used| used.share).sum::<Share>() > Share::WHOLE)
     }
 }
 

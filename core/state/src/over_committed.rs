@@ -3,7 +3,7 @@
 //! What counts is what servers want to go on: an allocation that is to stop still holds its room until its
 //! client is done with it, but the plan that stops it may give that room away. Limits: only ready nodes.
 
-use model::{Alloc, Node, NodeId};
+use model::{Alloc, Node, NodeId, Share};
 
 use crate::State;
 use crate::columns::{ExclusiveResources, HeldPort, Room};
@@ -46,7 +46,7 @@ impl State {
 fn is_shared(held: &ExclusiveResources, may_share: impl Fn(&HeldPort) -> bool) -> bool {
     held.ports.iter().any(|port| port.count > 1 && !may_share(port))
         || held.cores.iter().any(|core| core.1 > 1)
-        || held.devices.iter().any(|device| device.count > 1)
+        || held.devices.iter().any(|device| device.used > Share::WHOLE)
 }
 
 /// Whether an allocation lets others use a port of its own.

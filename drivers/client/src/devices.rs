@@ -34,18 +34,23 @@ pub(crate) struct Devices {
     known: Mutex<Vec<Gpu>>,
     /// The node has what it announces, and none of it has files.
     simulated: bool,
+    withheld: bool,
 }
 
 impl Devices {
     /// Looks for nothing yet.
     pub(crate) fn new(settings: &DeviceSettings, simulated: bool) -> Self {
         let off = || GpuSettings { enabled: false, ..GpuSettings::default() };
-        let [nvidia, amd] =
-            if simulated { [off(), off()] } else { [settings.nvidia.clone(), settings.amd.clone()] };
+        let [nvidia, amd] = if simulated || settings.withheld {
+            [off(), off()]
+        } else {
+            [settings.nvidia.clone(), settings.amd.clone()]
+        };
         Self {
             gpus: Arc::new(Gpus::new(nvidia, amd, Sources::default())),
             known: Mutex::default(),
             simulated,
+            withheld: settings.withheld,
         }
     }
 
@@ -60,7 +65,7 @@ impl Devices {
         *known = merged(std::mem::take(&mut *known), found);
         let mut devices = groups(&known);
         let key = |group: &NodeDevice| [&group.vendor, &group.device_type, &group.name].map(Name::clone);
-        for group in plugins.map(Plugins::devices).unwrap_or_default() {
+        for group in plugins.filter(|_| !self.withheld).map(Plugins::devices).unwrap_or_default() {
             // A group that is announced twice would be given away twice.
             if !devices.iter().any(|other| key(other) == key(&group)) {
                 devices.push(group);
@@ -175,22 +180,36 @@ fn is_gpu(known: &[Gpu], device: &AssignedDevice) -> bool {
         && known.iter().any(|gpu| gpu.vendor.name() == &*device.vendor && gpu.model == *device.name)
 }
 
-/// Returns the variables by which the libraries of a task's GPUs, and runtimes of containers, know which are its own.
+/// The variable by which CUDA selects cards.
+pub(crate) const CUDA_DEVICES: &str = "CUDA_VISIBLE_DEVICES";
+
+/// Returns the variables that tell a task, its GPU libraries and its container runtime which devices it holds.
+///
+/// Cards are named by UUID. Their indexes would be wrong in a container or chroot, where the visible cards count from 0.
 pub(crate) fn variables(assigned: &Assigned, task: &str) -> BTreeMap<String, String> {
-    let mut variables: BTreeMap<String, String> = BTreeMap::new();
-    for device in of_task(assigned, task).filter(|device| &*device.device_type == "gpu") {
-        let name = match &*device.vendor {
-            "nvidia" => "NVIDIA_VISIBLE_DEVICES",
-            // Its library knows GPUs by such ids only; without one, the device files alone have to do.
-            "amd" if device.ids.iter().all(|id| id.starts_with("GPU-")) => "ROCR_VISIBLE_DEVICES",
-            _ => continue,
-        };
-        let ids = variables.entry(name.to_owned()).or_default();
-        for id in &device.ids {
-            *ids = if ids.is_empty() { id.to_string() } else { format!("{ids},{id}") };
+    let mut lists: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for device in of_task(assigned, task) {
+        let ids = || device.ids.iter().map(ToString::to_string);
+        for &name in visibility_variables(device) {
+            lists.entry(name).or_default().extend(ids());
+        }
+
+        if let Some(share) = device.share {
+            lists.entry("NOMAD_DEVICE_ID").or_default().extend(ids());
+            lists.entry("NOMAD_DEVICE_SHARE").or_default().push(share.to_string());
         }
     }
-    variables
+    lists.into_iter().map(|(name, values)| (name.to_owned(), values.join(","))).collect()
+}
+
+/// Returns the names of the variables by which the software of a device's vendor selects cards.
+fn visibility_variables(device: &AssignedDevice) -> &'static [&'static str] {
+    match (&*device.vendor, &*device.device_type) {
+        ("nvidia", "gpu") => &["NVIDIA_VISIBLE_DEVICES", CUDA_DEVICES],
+        // Its library knows GPUs by such ids only; without one, the device files alone have to do.
+        ("amd", "gpu") if device.ids.iter().all(|id| id.starts_with("GPU-")) => &["ROCR_VISIBLE_DEVICES"],
+        _ => &[],
+    }
 }
 
 fn of_task<'a>(assigned: &'a Assigned, task: &str) -> impl Iterator<Item = &'a AssignedDevice> {
@@ -232,6 +251,7 @@ mod tests {
             device_type: Name::from("gpu"),
             name: Name::from("H200"),
             ids: ids.iter().map(|id| Name::from(*id)).collect(),
+            share: None,
         };
         let own =
             AssignedTask { task: Name::from(task), cores: Vec::new(), cpu_shares: 0, devices: vec![device] };
@@ -247,10 +267,24 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         let nvidia = assigned("train", "nvidia", &["GPU-1", "GPU-2"]);
-        assert_eq!(shown(&nvidia, "train"), ["NVIDIA_VISIBLE_DEVICES=GPU-1,GPU-2"]);
+        assert_eq!(
+            shown(&nvidia, "train"),
+            ["CUDA_VISIBLE_DEVICES=GPU-1,GPU-2", "NVIDIA_VISIBLE_DEVICES=GPU-1,GPU-2"]
+        );
         assert!(shown(&nvidia, "log").is_empty());
         assert_eq!(shown(&assigned("a", "amd", &["GPU-8cf4"]), "a"), ["ROCR_VISIBLE_DEVICES=GPU-8cf4"]);
         assert!(shown(&assigned("a", "amd", &["0000:0c:00.0"]), "a").is_empty());
+    }
+
+    #[test]
+    fn a_task_learns_its_share_and_the_card_that_it_is_on() {
+        let mut assigned = assigned("serve", "nvidia", &["GPU-2"]);
+        assigned.exclusive.as_mut().unwrap().tasks[0].devices[0].share =
+            Some(model::Share::from_fraction(0.25));
+
+        let env = variables(&assigned, "serve");
+        let values = [CUDA_DEVICES, "NOMAD_DEVICE_ID", "NOMAD_DEVICE_SHARE"].map(|name| env[name].as_str());
+        assert_eq!(values, ["GPU-2", "GPU-2", "0.25"]);
     }
 
     #[test]

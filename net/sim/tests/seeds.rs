@@ -50,8 +50,8 @@ fn plans_that_nobody_verifies_are_found() {
     // This bug has other symptoms too, which an earlier seed may show.
     let plant = Plant::TrustingApplier;
     let is_over_committed =
-        |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains("is over-committed");
-    let seed = (100..=179).find(is_over_committed).expect("a node is over-committed within eighty seeds");
+        |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains("has shares of");
+    let seed = (100..=179).find(is_over_committed).expect("a card is over-committed within eighty seeds");
 
     let clean = without_plant(seed, plant);
     assert!(clean.passed(), "without the bug the same seed passes: {clean}");
@@ -85,6 +85,18 @@ fn clients_that_come_back_and_report_nothing_are_found() {
 fn leaders_that_judge_without_a_majority_are_found() {
     let text = found(Plant::AssumedMajority).violations.join("\n");
     assert!(text.contains("its grace lasts until"), "{text}");
+}
+
+#[test]
+fn groups_that_start_before_their_condition_are_found() {
+    let text = found(Plant::EarlyReleases).violations.join("\n");
+    assert!(text.contains("started before"), "{text}");
+}
+
+#[test]
+fn groups_that_wait_after_their_condition_are_found() {
+    let text = found(Plant::LostReleases).violations.join("\n");
+    assert!(text.contains("still waits"), "{text}");
 }
 
 #[test]

@@ -59,7 +59,10 @@ pub fn quota(
             has_devices = true;
             let count = used.map_or("?".to_owned(), |used| {
                 let same = used.devices.iter().find(|one| one.name == device.name);
-                same.map_or(0, |one| one.count).to_string()
+                match same.and_then(|usage| usage.share) {
+                    Some(share) => share.to_string(),
+                    None => same.map_or(0, |usage| usage.count).to_string(),
+                }
             });
             devices.row([region, &device.name, &format!("{count} / {}", device.count)]);
         }

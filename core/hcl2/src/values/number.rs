@@ -129,7 +129,8 @@ impl Number {
     }
 
     /// Returns the nearest 64-bit float.
-    pub(crate) fn to_f64(&self) -> f64 {
+    #[must_use]
+    pub fn to_f64(&self) -> f64 {
         self.to_string().parse().unwrap_or(f64::NAN)
     }
 

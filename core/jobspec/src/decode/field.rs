@@ -63,6 +63,19 @@ impl Reader<'_> {
         None
     }
 
+    /// Returns a number that need not be whole.
+    pub(super) fn fraction(&mut self, name: &'static str) -> Option<f64> {
+        let (Value::Number(number), place) = self.value(name, &Kind::Number)? else { return None };
+
+        // JSON would turn an infinity into `null`, as if the attribute were not set.
+        let fraction = Some(number.to_f64()).filter(|fraction| fraction.is_finite());
+        if fraction.is_none() {
+            let problem = "Unsuitable value: value is out of range";
+            self.unsuitable(place, "Unsuitable value type", problem, &Kind::Number);
+        }
+        fraction
+    }
+
     pub(super) fn texts(&mut self, name: &'static str) -> Option<Vec<String>> {
         let (Value::Sequence(_, items), place) = self.value(name, &Kind::list(Kind::String))? else {
             return None;

@@ -27,6 +27,7 @@ fn device(reader: &mut Reader<'_>, name: &str) -> DeviceAskDraft {
     DeviceAskDraft {
         name: Some(name.to_owned()),
         count: reader.number("count"),
+        share: reader.fraction("share"),
         constraints: reader.list("constraint", constraint),
         affinities: reader.list("affinity", affinity),
     }

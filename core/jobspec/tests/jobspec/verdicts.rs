@@ -247,6 +247,10 @@ fn rules_of_a_task_are_checked() {
         "kill_timeout = \"20m\"",
         "resources {\n cpu = 0\n memory = 5\n secrets = 10\n}",
         "resources {\n cores = 2\n memory_max = -1\n disk = 5\n iops = 3\n}",
+        "resources {\n device \"gpu\" {\n share = 1/3\n }\n}",
+        "resources {\n device \"gpu\" {\n share = 0\n }\n}",
+        "resources {\n device \"gpu\" {\n share = 1.01\n }\n}",
+        "resources {\n device \"gpu\" {\n share = 0.5\n count = 2\n }\n}",
         "resources {\n device \"a//b\" {\n }\n}",
         "resources {\n numa {\n affinity = \"require\"\n }\n}",
         "resources {\n cores = 2\n numa {\n affinity = \"near\"\n devices = [\"gpu\"]\n }\n}",
@@ -280,6 +284,13 @@ fn rules_of_a_task_are_checked() {
         warning: group "g" task "t": iops is deprecated; it is ignored
         warning: group "g" task "t": disk in resources is deprecated; it is ignored, write size in the group's ephemeral_disk block
         warning: Memory oversubscription is not enabled; Task "g.t" memory_max value will be ignored. Update the Scheduler Configuration to allow oversubscription.
+        resources {  device "gpu" {  share = 1/3  } }
+        resources {  device "gpu" {  share = 0  } }
+        error: share must be greater than 0 and at most 1; got 0
+        resources {  device "gpu" {  share = 1.01  } }
+        error: share must be greater than 0 and at most 1; got 1.01
+        resources {  device "gpu" {  share = 0.5  count = 2  } }
+        error: a share is part of one device, so count must be 1; got 2
         resources {  device "a//b" {  } }
         error: device name must be given as one of the following: type, vendor/type, or vendor/type/name
         resources {  numa {  affinity = "require"  } }

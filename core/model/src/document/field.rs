@@ -45,7 +45,7 @@ pub enum Kind {
 pub enum Leaf {
     /// A string.
     Text,
-    /// A whole number.
+    /// A number.
     Number,
     /// A boolean.
     Flag,

@@ -107,6 +107,9 @@ number!(u32);
 number!(u8);
 number!(i8);
 
+scalar!(f64, Number, |number: &f64| Value::from(*number), |value: &Value, path: &mut JsonPath| value
+    .as_f64()
+    .ok_or_else(|| path.wrong_type("a number", value)));
 scalar!(bool, Flag, |flag: &bool| Value::Bool(*flag), |value: &Value, path: &mut JsonPath| value
     .as_bool()
     .ok_or_else(|| path.wrong_type("a boolean", value)));

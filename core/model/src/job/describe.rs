@@ -80,6 +80,14 @@ impl Job {
         usize::try_from(self.parameterized.as_ref()?.max_concurrent?).ok().filter(|limit| *limit > 0)
     }
 
+    /// Whether any of its tasks asks for a share of a device.
+    #[must_use]
+    pub fn has_device_shares(&self) -> bool {
+        let tasks = self.task_groups.iter().flat_map(|group| &group.tasks);
+        let mut devices = tasks.flat_map(|task| &task.resources).flat_map(|resources| &resources.devices);
+        devices.any(|device| device.share.is_some())
+    }
+
     /// Whether it is a template for dispatches (and not one of its children).
     #[must_use]
     pub fn is_parameterized(&self) -> bool {

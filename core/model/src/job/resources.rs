@@ -1,7 +1,7 @@
 //! Resources that a task asks for.
 
 use crate::document;
-use crate::{Affinity, Constraint, NetworkAsk};
+use crate::{Affinity, Constraint, NetworkAsk, Share};
 
 document! {
     /// The resources that a task requests from its node.
@@ -36,10 +36,26 @@ document! {
         name: String = "Name" val show,
         /// The number of devices.
         count: u64 = "Count" ptr show,
+        /// The fraction of one device that the task needs; other tasks may use the rest.
+        share: Option<f64> = "Share" omit omit,
         /// Rules that a device must meet.
         constraints: Vec<Constraint> = "Constraints" ptr show,
         /// Preferences among devices.
         affinities: Vec<Affinity> = "Affinities" ptr show,
+    }
+}
+
+impl DeviceAsk {
+    /// Returns how much of each instance it asks for.
+    #[must_use]
+    pub fn per_instance(&self) -> Share {
+        self.share.map_or(Share::WHOLE, Share::from_fraction)
+    }
+
+    /// Returns how much it asks for over all instances.
+    #[must_use]
+    pub fn total(&self) -> Share {
+        self.per_instance().times(self.count)
     }
 }
 

@@ -8,6 +8,13 @@ use super::NodeResources;
 use crate::word::words;
 use crate::{CsiNodePlugin, HostVolume, Name, Nanos, NodeId, Reserved, SecretId, Timestamp};
 
+/// The attribute of nodes whose client can run tasks on a share of a device.
+///
+/// Unlike a new field, an attribute survives a registration through an older server.
+pub const DEVICE_SHARES_ATTRIBUTE: &str = "nomad.device_shares";
+/// The attribute of nodes that run on the same host as all others that have it: the clients of a dev cluster.
+const SHARED_HOST_ATTRIBUTE: &str = "nomad.shared_host";
+
 words! {
     /// The status of a node, as the servers see it.
     NodeStatus {
@@ -137,6 +144,17 @@ impl Node {
         self.status == NodeStatus::Ready && self.drain.is_none() && self.eligible
     }
 
+    /// Whether its client can run tasks on a share of a device.
+    #[must_use]
+    pub fn supports_shares(&self) -> bool {
+        self.attributes.contains_key(DEVICE_SHARES_ATTRIBUTE)
+    }
+
+    /// Records that its client can run tasks on a share of a device.
+    pub fn announce_shares(&mut self) {
+        self.attributes.insert(DEVICE_SHARES_ATTRIBUTE.into(), "true".into());
+    }
+
     /// Takes over the fields that only servers set from the record that they have of this node.
     pub fn keep_server_fields(&mut self, known: &Self) {
         self.status = known.status;
@@ -157,6 +175,17 @@ impl Node {
     pub fn share_texts_with(&mut self, other: &Self) {
         share_texts(&mut self.attributes, &other.attributes);
         share_texts(&mut self.meta, &other.meta);
+    }
+
+    /// Whether it shares its host, and so its ports, with other nodes.
+    #[must_use]
+    pub fn is_on_shared_host(&self) -> bool {
+        self.attributes.contains_key(SHARED_HOST_ATTRIBUTE)
+    }
+
+    /// Records that it shares its host with other nodes.
+    pub fn announce_shared_host(&mut self) {
+        self.attributes.insert(SHARED_HOST_ATTRIBUTE.into(), "true".into());
     }
 
     /// Adds an event and forgets the oldest beyond [`Self::MAX_EVENTS`].

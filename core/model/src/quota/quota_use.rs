@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Name, Task, TaskGroup};
+use crate::{Name, Share, Task, TaskGroup};
 
 /// The memory counted for a task without a memory limit, in MiB: more than any quota allows.
 const UNBOUNDED_MB: u64 = 1 << 40;
@@ -25,7 +25,7 @@ pub struct QuotaUse {
     /// Memory in MiB that tasks may reach.
     pub memory_max_mb: u64,
     /// Devices, by the name that is asked for.
-    pub devices: BTreeMap<Name, u64>,
+    pub devices: BTreeMap<Name, Share>,
 }
 
 impl QuotaUse {
@@ -54,7 +54,7 @@ impl QuotaUse {
         };
         for device in resources.devices.iter().filter(|device| device.count > 0) {
             *self.devices.entry(Name::from(device.name.as_str())).or_default() +=
-                device.count.min(u32::MAX.into());
+                device.per_instance().times(device.count.min(u32::MAX.into()));
         }
     }
 
@@ -65,7 +65,7 @@ impl QuotaUse {
         self.memory_mb += other.memory_mb;
         self.memory_max_mb += other.memory_max_mb;
         for (name, count) in &other.devices {
-            *self.devices.entry(Name::clone(name)).or_default() += count;
+            *self.devices.entry(Name::clone(name)).or_default() += *count;
         }
     }
 
@@ -76,8 +76,8 @@ impl QuotaUse {
         self.memory_mb = self.memory_mb.saturating_sub(other.memory_mb);
         self.memory_max_mb = self.memory_max_mb.saturating_sub(other.memory_max_mb);
         for (name, count) in &other.devices {
-            let left = self.devices.get(name).map_or(0, |known| known.saturating_sub(*count));
-            if left == 0 {
+            let left = self.devices.get(name).map_or(Share::ZERO, |known| known.saturating_sub(*count));
+            if left == Share::ZERO {
                 self.devices.remove(name);
             } else {
                 self.devices.insert(Name::clone(name), left);
@@ -85,10 +85,10 @@ impl QuotaUse {
         }
     }
 
-    /// Returns the number of used devices that could match `name`.
+    /// Returns the amount of used devices that could match `name`.
     #[must_use]
-    pub fn devices_like(&self, name: &str) -> u64 {
-        self.devices.iter().filter(|(asked, _)| may_be_same(asked, name)).map(|(_, count)| count).sum()
+    pub fn devices_like(&self, name: &str) -> Share {
+        self.devices.iter().filter(|(asked, _)| may_be_same(asked, name)).map(|(_, count)| *count).sum()
     }
 }
 
@@ -147,7 +147,7 @@ mod tests {
         let mut used = QuotaUse::of(&group);
         let counts =
             ["gpu", "nvidia/gpu", "nvidia/gpu/a100", "amd/gpu", "fpga"].map(|name| used.devices_like(name));
-        assert_eq!(counts, [4, 4, 2, 2, 0]);
+        assert_eq!(counts, [4, 4, 2, 2, 0].map(Share::devices));
         used.remove(&QuotaUse::of(&group));
         assert_eq!(used, QuotaUse::default());
     }

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{DeviceAsk, Name, NetworkAsk, Numa, QuotaUse, document};
+use crate::{DeviceAsk, Name, NetworkAsk, Numa, QuotaUse, Share, document};
 
 /// Bytes of the unit in which storage is limited.
 const MIB: u64 = 1 << 20;
@@ -162,6 +162,7 @@ impl QuotaLimit {
             (!limit.networks.is_empty(), "networks"),
             (limit.numa.is_some(), "NUMA nodes"),
             (limit.secrets_mb != 0, "secrets"),
+            (limit.devices.iter().any(|device| device.share.is_some()), "devices by share, only by count"),
         ];
         let region = || self.region.clone();
         if let Some((_, what)) = not_counted.into_iter().find(|one| one.0) {
@@ -207,20 +208,21 @@ impl Quota {
             ("memory", limit.memory_mb, used.memory_mb, ask.memory_mb),
             ("memory max", limit.memory_max_mb, used.memory_max_mb, ask.memory_max_mb),
         ];
-        let numbers = numbers
-            .into_iter()
-            .filter(|number| number.1 != 0)
-            .map(|(what, limit, used, ask)| (Name::from(what), u64::try_from(limit).unwrap_or(0), used, ask));
-        let devices = limit.devices.iter().map(|device| {
-            let name = Name::from(format!("device {}", device.name));
-            (name, device.count, used.devices_like(&device.name), ask.devices_like(&device.name))
+        let numbers =
+            numbers.into_iter().filter(|number| number.1 != 0).filter_map(|(what, limit, used, ask)| {
+                let (needed, limit) = (used + ask, u64::try_from(limit).unwrap_or(0));
+                (ask > 0 && needed > limit)
+                    .then(|| format!("{what} exhausted ({needed} needed > {limit} limit)"))
+            });
+
+        let devices = limit.devices.iter().filter_map(|DeviceAsk { name, count, .. }| {
+            let ask = ask.devices_like(name);
+            let needed = used.devices_like(name) + ask;
+            (ask > Share::ZERO && needed > Share::devices(*count))
+                .then(|| format!("device {name} exhausted ({needed} needed > {count} limit)"))
         });
-        let short = numbers.chain(devices).filter(|(_, limit, used, ask)| *ask > 0 && used + ask > *limit);
-        short
-            .map(|(what, limit, used, ask)| {
-                Name::from(format!("{what} exhausted ({} needed > {limit} limit)", used + ask))
-            })
-            .collect()
+
+        numbers.chain(devices).map(Name::from).collect()
     }
 
     /// The bytes that variables may take together; none if there is no limit.
@@ -290,7 +292,7 @@ mod tests {
         } }]));
         let quota = Quota { spec: spec.expect("accepted"), region: "global".into() };
         let mut ask = QuotaUse { cpu_mhz: 1, cores: 9, memory_mb: 600, ..QuotaUse::default() };
-        ask.devices.insert("nvidia/gpu/h100".into(), 1);
+        ask.devices.insert("nvidia/gpu/h100".into(), Share::WHOLE);
         let used = QuotaUse { memory_mb: 500, ..QuotaUse::default() };
         let expected = [
             "cpu exhausted (1 needed > 0 limit)",

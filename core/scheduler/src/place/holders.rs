@@ -7,13 +7,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, Node, NodeDevice, TaskGroup};
+use model::{Alloc, AllocId, DeviceAsk, Node, Share, TaskGroup};
 
-use crate::assign_task::{Unmet, unmet_devices, usable};
-use crate::usage::{Amounts, Claim, NodeUse};
+use crate::assign_task::{InstanceRoom, eligible, unmet_devices};
+use crate::usage::{Amounts, Claim, NodeUse, UsedDevice};
 
 /// Takes the holders of devices away until every request can be met; none when that is not possible.
-pub(super) fn free_devices(
+pub(crate) fn free_devices(
     node: &Node,
     used: &mut NodeUse,
     group: &TaskGroup,
@@ -24,61 +24,94 @@ pub(super) fn free_devices(
     while let Some(unmet) = unmet_devices(node, used, group) {
         let open: Vec<&Arc<Alloc>> =
             candidates.iter().filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id)).collect();
-        let groups = usable(node, used, &unmet.before, &[], unmet.ask);
-        let options =
-            groups.iter().filter_map(|(device, free)| holders(device, free.len() as u64, &unmet, &open));
-        let chosen = options.min_by_key(|holders| cost(holders)).filter(|holders| !holders.is_empty())?;
+        let groups = eligible(node, used, &unmet.before, &unmet.same_task, unmet.ask, unmet.driver);
+        let options = groups.iter().filter_map(|(_, instances)| holders(instances, unmet.ask, used, &open));
+        let chosen = options.min_by_key(|holders| cost(holders))?;
         chosen.iter().for_each(|alloc| used.remove(&Claim::of(alloc)));
         victims.extend(chosen);
     }
     Some(victims)
 }
 
-/// The holders of one device group that have to go, the least important first and no more than needed.
-fn holders(
-    device: &NodeDevice,
-    free: u64,
-    unmet: &Unmet<'_>,
-    open: &[&Arc<Alloc>],
-) -> Option<Vec<Arc<Alloc>>> {
-    let mut holding: Vec<(u64, &Arc<Alloc>)> =
-        open.iter().map(|alloc| (held(alloc, device), *alloc)).filter(|holder| holder.0 > 0).collect();
-    holding.sort_by_key(|(held, alloc)| (alloc.job.priority, Reverse(*held), alloc.id));
-    let needed = unmet.ask.count.saturating_sub(free);
-    let mut freed = 0;
-    let mut taken: Vec<(u64, &Arc<Alloc>)> = Vec::new();
-    for holder in holding {
-        if freed >= needed {
-            break;
-        }
-        freed += holder.0;
-        taken.push(holder);
-    }
-    if freed < needed {
-        return None;
-    }
-    // The largest are enough more often.
-    taken.sort_by_key(|(held, alloc)| (Reverse(*held), alloc.job.priority, alloc.id));
-    let mut left = needed;
-    let mut kept = Vec::new();
-    for (held, alloc) in taken {
-        if left > 0 {
-            left = left.saturating_sub(held);
-            kept.push(Arc::clone(alloc));
-        }
-    }
-    Some(kept)
+/// Allocations that make room on some instances if all of them go.
+struct Eviction<'a> {
+    allocs: Vec<&'a Arc<Alloc>>,
+    instances: u64,
 }
 
-/// Instances of a device group that an allocation holds.
-fn held(alloc: &Alloc, device: &NodeDevice) -> u64 {
-    let tasks = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
-    let groups = tasks.flat_map(|task| &task.devices).filter(|assigned| {
-        assigned.vendor == device.vendor
-            && assigned.device_type == device.device_type
-            && assigned.name == device.name
+impl Eviction<'_> {
+    fn ids(&self) -> impl Iterator<Item = AllocId> {
+        self.allocs.iter().map(|alloc| alloc.id)
+    }
+
+    fn priority(&self) -> Option<i64> {
+        self.allocs.iter().map(|alloc| alloc.job.priority).max()
+    }
+}
+
+/// The holders of one device group that have to go, the least important first and no more than needed.
+fn holders(
+    instances: &[InstanceRoom<'_>],
+    ask: &DeviceAsk,
+    used: &NodeUse,
+    open: &[&Arc<Alloc>],
+) -> Option<Vec<Arc<Alloc>>> {
+    let mut needed = ask.count;
+    let mut evictions: Vec<Eviction<'_>> = Vec::new();
+    for instance in instances {
+        let shortfall = ask.per_instance().saturating_sub(instance.left);
+        if shortfall == Share::ZERO {
+            needed = needed.saturating_sub(1);
+        } else if let Some(eviction) = evict_from(used.device_holders(instance.id), shortfall, open) {
+            match evictions.iter_mut().find(|known| known.ids().eq(eviction.ids())) {
+                Some(known) => known.instances += 1,
+                None => evictions.push(eviction),
+            }
+        }
+    }
+
+    evictions.sort_by_key(|eviction| {
+        (eviction.priority(), Reverse(eviction.instances), eviction.allocs.len(), eviction.ids().next())
     });
-    groups.map(|assigned| assigned.ids.len() as u64).sum()
+    let evictions = cover(evictions, needed, |eviction| eviction.instances)?;
+
+    let mut seen = BTreeSet::new();
+    let victims = evictions.into_iter().flat_map(|eviction| eviction.allocs);
+    Some(victims.filter(|alloc| seen.insert(alloc.id)).cloned().collect())
+}
+
+/// Chooses holders of one instance whose shares make up for `shortfall`.
+fn evict_from<'a>(claims: &[UsedDevice], shortfall: Share, open: &[&'a Arc<Alloc>]) -> Option<Eviction<'a>> {
+    let held = |alloc: &Alloc| -> Share {
+        claims.iter().filter(|claim| claim.alloc == alloc.id).map(|claim| claim.share).sum()
+    };
+
+    let mut allocs: Vec<_> = open.iter().copied().filter(|alloc| held(alloc) > Share::ZERO).collect();
+    // Within a priority: the smallest share that is enough by itself, or else the largest.
+    allocs.sort_by_cached_key(|alloc| {
+        let share = held(alloc);
+        (alloc.job.priority, shortfall.saturating_sub(share), share, alloc.id)
+    });
+
+    let allocs = cover(allocs, shortfall.millionths(), |alloc| held(alloc).millionths())?;
+    Some(Eviction { allocs, instances: 1 })
+}
+
+/// Takes items in order until their sizes reach `needed`, then drops the small ones that larger ones made unnecessary.
+fn cover<T>(mut items: Vec<T>, needed: u64, size: impl Fn(&T) -> u64) -> Option<Vec<T>> {
+    let prefix = |items: &[T]| {
+        let mut total = 0;
+        let last = items.iter().position(|item| {
+            total += size(item);
+            total >= needed
+        });
+        last.map(|last| last + 1)
+    };
+
+    items.truncate(prefix(&items)?);
+    items.sort_by_key(|item| Reverse(size(item)));
+    items.truncate(prefix(&items)?);
+    Some(items)
 }
 
 /// The sum of the different priorities.

@@ -17,6 +17,7 @@ use crate::cluster::{asks_exclusive, asks_own_volume};
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
+use crate::shared_ports::SharedPorts;
 use crate::usage::Claim;
 
 /// Placements whose nodes are prefetched at once.
@@ -80,7 +81,7 @@ struct Round {
     rulings: Vec<Ruling>,
     /// The placements that were rejected.
     dropped: BTreeSet<AllocId>,
-    /// Allocations whose replacement was rejected, and that neither are over nor move for another reason.
+    /// Allocations whose replacement or preemptor was rejected, and that neither are over nor move for another reason.
     going_on: BTreeSet<AllocId>,
 }
 
@@ -106,7 +107,10 @@ impl Round {
             }
         }
         let replaced = plan.stops.iter().filter(|stop| is_for_replacement(stop)).map(|stop| stop.id);
-        let going_on = replaced.filter(|id| orphaned.contains(id) && state.alloc(*id).is_some()).collect();
+        let replaced = replaced.filter(|id| orphaned.contains(id) && state.alloc(*id).is_some());
+        // Other placements may have counted on the rest of a victim's room.
+        let spared = plan.preemptions.iter().filter(|victim| dropped.contains(&victim.by));
+        let going_on = replaced.chain(spared.map(|victim| victim.id)).collect();
         Self { rulings, dropped, going_on }
     }
 
@@ -202,6 +206,8 @@ struct Verifier<'a> {
     quota: QuotaLedger<'a>,
     /// The claims on the volumes of storage plugins, including those of earlier plans.
     csi: CsiTable,
+    /// Collected for the first static port on a shared host.
+    shared_ports: Option<SharedPorts>,
 }
 
 impl<'a> Verifier<'a> {
@@ -233,7 +239,18 @@ impl<'a> Verifier<'a> {
                 csi.take(placement.id, *node, job, group, placement.index);
             }
         }
-        Self { state, plan, planned: None, leaving, incoming, used: BTreeMap::new(), own_volumes, quota, csi }
+        Self {
+            state,
+            plan,
+            planned: None,
+            leaving,
+            incoming,
+            used: BTreeMap::new(),
+            own_volumes,
+            quota,
+            csi,
+            shared_ports: None,
+        }
     }
 
     /// Whether all `count` placements are certain to be accepted where they are. What fits on a node together fits in any
@@ -309,7 +326,10 @@ impl<'a> Verifier<'a> {
         }
         let filter = GroupFilter::new(job, task_group).holding(self.state, job, task_group);
         let state = self.state;
-        for &runner_up in &placement.runners_up {
+        // If another plan took the card, the same node may have a second one.
+        let mut tasks = assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
+        let same_node = tasks.any(|task| !task.devices.is_empty()).then_some(placement.node);
+        for runner_up in same_node.into_iter().chain(placement.runners_up.iter().copied()) {
             let Some(node) = state.node(runner_up) else { continue };
             if !node.is_ready()
                 || !in_scope(job, node)
@@ -373,17 +393,40 @@ impl<'a> Verifier<'a> {
         if !node.is_ready() || mounts.reason(&self.csi, node).is_some() {
             return false;
         }
+
+        // The nodes of a host have disjoint ranges of dynamic ports.
+        let has_static_port = |claim: Claim<'_>| claim.assigned.ports.iter().any(|port| port.reserved);
+        let shares_ports = claims.clone().any(has_static_port) && node.is_on_shared_host();
+        if shares_ports && claims.clone().any(|claim| self.shared_ports().collides(id, &claim)) {
+            return false;
+        }
+
         let used = self.node_use(id);
         for claim in claims.clone() {
             used.known.add(&claim);
         }
         if used.fits(state, node) {
+            if shares_ports {
+                claims.for_each(|claim| self.shared_ports().add(id, &claim));
+            }
             return true;
         }
         for claim in claims {
             used.known.remove(&claim);
         }
         false
+    }
+
+    /// Returns the ports that will be in use on the shared host.
+    fn shared_ports(&mut self) -> &mut SharedPorts {
+        self.shared_ports.get_or_insert_with(|| {
+            let mut ports = SharedPorts::new(self.state, &SharedPorts::find_nodes(self.state));
+            self.leaving.values().flatten().for_each(|alloc| ports.remove(alloc.id));
+            for incoming in self.incoming.values().flatten() {
+                ports.add(incoming.placement.node, &incoming.claim());
+            }
+            ports
+        })
     }
 
     /// Returns the future usage of a node: the allocations that stay, and those that earlier plans add.

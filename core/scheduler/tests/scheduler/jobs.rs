@@ -98,6 +98,7 @@ fn device(json: &Value) -> AssignedDevice {
         device_type: name(&json["Type"]),
         name: name(&json["Name"]),
         ids: list(&json["DeviceIDs"]).iter().map(name).collect(),
+        share: None,
     }
 }
 

@@ -338,6 +338,7 @@ fn assigned(words: &Words<'_>) -> Assigned {
             device_type,
             name,
             ids: ids.split(',').map(Name::from).collect(),
+            share: words.get("share").map(|share| model::Share::from_fraction(share.parse().unwrap())),
         }]
     });
     if !cores.is_empty() || !devices.is_empty() {

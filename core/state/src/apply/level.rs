@@ -10,6 +10,8 @@
 //! The level of an entry is its first byte, and that of a state the first byte behind a snapshot's magic number, so that
 //! older servers refuse both by number.
 
+use model::Job;
+
 use super::{
     AclCommand, Command, CsiCommand, JobRegistration, KeyringCommand, QuotaCommand, VariableCommand,
     VolumeCommand,
@@ -40,8 +42,10 @@ impl Command {
             Self::Csi(command) => command.level(),
             Self::RegisterJob(registration) => registration.level(),
             Self::RegisterJobs(all) => all.iter().map(JobRegistration::level).max().unwrap_or(0),
-            Self::AdoptJob(_) => 1,
-            Self::SetTrackedVersions(_) => 2,
+            Self::AdoptJob(adoption) => {
+                adoption.versions.iter().map(|version| job_level(&version.job)).fold(1, u8::max)
+            }
+            Self::SetTrackedVersions(_) | Self::ResolveDependencies(_) => 2,
             Self::InitCluster { .. }
             | Self::SkipLaunch { .. }
             | Self::ScaleJob { .. }
@@ -80,7 +84,16 @@ impl Command {
 
 impl JobRegistration {
     fn level(&self) -> u8 {
-        u8::from(self.job.max_concurrent().is_some())
+        job_level(&self.job)
+    }
+}
+
+/// Returns the level that a server needs to store a job without losing any of it.
+fn job_level(job: &Job) -> u8 {
+    if job.has_device_shares() || job.has_dependencies() {
+        2
+    } else {
+        u8::from(job.max_concurrent().is_some())
     }
 }
 

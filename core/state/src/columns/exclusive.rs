@@ -1,7 +1,7 @@
 //! Exclusive resources that allocations of one node hold: ports, cores, devices, and host volumes that they have for
 //! themselves. Counted, since static ports may be shared when a job asks to ignore collisions.
 
-use model::{Alloc, Name, VolumeRequest};
+use model::{Alloc, AssignedDevice, Name, Share, VolumeRequest};
 
 /// Ports, cores, devices and volumes in use on one node. Lists are sorted by their key.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -14,8 +14,10 @@ pub struct ExclusiveResources {
     pub devices: Vec<HeldDevice>,
     /// Host volumes that an allocation has for itself, with how many allocations say so.
     pub volumes: Vec<(Name, u32)>,
-    /// The number of ports, cores and devices held by more than one allocation.
+    /// The number of ports and cores held more than once, and of devices held beyond the whole.
     contested: u32,
+    /// The number of allocations that let others use one of their ports.
+    port_sharers: u32,
 }
 
 /// A port in use.
@@ -40,8 +42,8 @@ pub struct HeldDevice {
     pub name: Name,
     /// Instance.
     pub id: Name,
-    /// The number of allocations that hold it: one, unless the node was over-committed by hand.
-    pub count: u32,
+    /// The sum of its holders' shares. It exceeds the whole while a stopping allocation overlaps with its successor.
+    pub used: Share,
 }
 
 impl ExclusiveResources {
@@ -51,10 +53,22 @@ impl ExclusiveResources {
         self.ports.is_empty() && self.cores.is_empty() && self.devices.is_empty() && self.volumes.is_empty()
     }
 
-    /// Whether a port, core or device is held by more than one allocation.
+    /// Whether a port or core is held more than once, or a device beyond the whole.
     #[must_use]
     pub const fn is_contested(&self) -> bool {
         self.contested > 0
+    }
+
+    /// Whether an allocation lets others use one of its ports.
+    #[must_use]
+    pub const fn has_shared_ports(&self) -> bool {
+        self.port_sharers > 0
+    }
+
+    /// Returns the allocated part of a device instance.
+    #[must_use]
+    pub fn device_used(&self, id: &str) -> Share {
+        self.devices.iter().filter(|device| *device.id == *id).map(|device| device.used).sum()
     }
 
     /// Whether an allocation holds anything of this kind.
@@ -66,6 +80,9 @@ impl ExclusiveResources {
 
     /// Counts what an allocation holds, or takes it away again.
     pub(crate) fn count(&mut self, alloc: &Alloc, holds: bool) {
+        if shares_ports(alloc) {
+            self.port_sharers = self.port_sharers.saturating_add_signed(if holds { 1 } else { -1 });
+        }
         for port in &alloc.assigned.ports {
             let at = self
                 .ports
@@ -88,26 +105,39 @@ impl ExclusiveResources {
             }
             for group in &task.devices {
                 for id in &group.ids {
-                    let at = self.devices.binary_search_by(|held| {
-                        (&held.vendor, &held.device_type, &held.name, &held.id).cmp(&(
-                            &group.vendor,
-                            &group.device_type,
-                            &group.name,
-                            id,
-                        ))
-                    });
-                    let fresh = || HeldDevice {
-                        vendor: Name::clone(&group.vendor),
-                        device_type: Name::clone(&group.device_type),
-                        name: Name::clone(&group.name),
-                        id: Name::clone(id),
-                        count: 0,
-                    };
-                    let now = step(&mut self.devices, at, holds, fresh, |held| &mut held.count);
-                    self.follow(now, holds);
+                    self.count_device(group, id, holds);
                 }
             }
         }
+    }
+
+    fn count_device(&mut self, group: &AssignedDevice, id: &Name, holds: bool) {
+        let key = (&group.vendor, &group.device_type, &group.name, id);
+        let found = self
+            .devices
+            .binary_search_by(|held| (&held.vendor, &held.device_type, &held.name, &held.id).cmp(&key));
+        let at = found.unwrap_or_else(|at| {
+            let unused = HeldDevice {
+                vendor: Name::clone(&group.vendor),
+                device_type: Name::clone(&group.device_type),
+                name: Name::clone(&group.name),
+                id: Name::clone(id),
+                used: Share::ZERO,
+            };
+            self.devices.insert(at, unused);
+            at
+        });
+
+        let (before, share) = (self.devices[at].used, group.per_instance());
+        let after = if holds { before + share } else { before.saturating_sub(share) };
+        if after == Share::ZERO {
+            self.devices.remove(at);
+        } else {
+            self.devices[at].used = after;
+        }
+
+        self.contested += u32::from(after > Share::WHOLE);
+        self.contested -= u32::from(before > Share::WHOLE);
     }
 
     /// Notes how often something is held now.
@@ -118,6 +148,12 @@ impl ExclusiveResources {
             _ => {}
         }
     }
+}
+
+fn shares_ports(alloc: &Alloc) -> bool {
+    let networks = || alloc.task_group().into_iter().flat_map(|group| &group.networks);
+    alloc.assigned.ports.iter().any(|port| port.reserved)
+        && networks().flat_map(|network| &network.reserved_ports).any(|port| port.ignore_collision)
 }
 
 /// Volumes of its host that an allocation has for itself.

@@ -27,6 +27,7 @@ fn logs_and_snapshots_of_every_release_can_be_read() {
         .of::<Deployment>()
         .of::<PassMetrics>()
         .in_order::<AllocRow>()
+        .with_trailing_field("AssignedDevice", "share: number?")
         .of::<ServicesRow>()
         .of::<AclRow>()
         .of::<Variable>()

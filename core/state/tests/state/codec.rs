@@ -1,7 +1,7 @@
 //! Entries as bytes.
 
 use model::{NodeScore, ScorePart, Timestamp};
-use state::apply::{Piece, PlanCommit, PlanGroup};
+use state::apply::{JobRegistration, Piece, PlanCommit, PlanGroup, RegisteredBy};
 use state::codec::{DecodeError, EncodeError, MAX_ENTRY_BYTES, WHOLE_BYTES, decode, encode, level_of};
 use state::{Command, Entry};
 use testkit::{eval, job, node, node_id};
@@ -143,4 +143,30 @@ fn a_state_remembers_the_highest_level_that_was_used() {
     let mut bytes = Vec::new();
     used.write_snapshot(&mut bytes).unwrap();
     assert_eq!((used.level, state::State::read_snapshot(&mut bytes.as_slice()).unwrap().level), (1, 1));
+}
+
+#[test]
+fn only_a_job_with_a_share_of_a_device_needs_level_two() {
+    let level = |share| {
+        let registration = JobRegistration {
+            job: testkit::asking_gpu(job("web"), share),
+            submission: None,
+            enforce_index: None,
+            eval: None,
+            by: RegisteredBy::Caller,
+        };
+        Command::RegisterJob(Box::new(registration)).level()
+    };
+    assert_eq!([None, Some(0.25), Some(1.0)].map(level), [0, 2, 2]);
+}
+
+#[test]
+fn a_whole_device_is_stored_as_earlier_releases_store_it() {
+    let mut released = Vec::new();
+    msgpack::write_compact(&mut released, &("nvidia", "gpu", "H200", ["GPU-0"])).unwrap();
+    let device: model::AssignedDevice = msgpack::from_slice(&released).unwrap();
+
+    let mut written = Vec::new();
+    msgpack::write_compact(&mut written, &device).unwrap();
+    assert_eq!((device.share, written), (None, released));
 }

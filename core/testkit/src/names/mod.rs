@@ -5,7 +5,7 @@
 //! No sample has to be written, and a new type cannot be forgotten where it is part of a known one.
 //!
 //! A list of names begins a section with `# release`; a section is never changed once its release is out. What is
-//! marked `in order` is stored without names: it cannot even get a further field.
+//! marked `in order` is stored without names: it gets a further field only by [`Names::with_trailing_field`].
 //!
 //! Limits: types are read at most [`MAX_READS`] times; recursion ends at the first repetition.
 
@@ -28,6 +28,7 @@ type Read = fn(&mut Recorder) -> Result<(), String>;
 #[derive(Default)]
 pub struct Names {
     types: Vec<(Read, Form)>,
+    trailing_fields: Vec<(&'static str, &'static str)>,
 }
 
 impl Names {
@@ -50,6 +51,22 @@ impl Names {
     pub fn by_number<T: DeserializeOwned>(mut self) -> Self {
         self.types.push((read_all::<T>, Form::ByNumber));
         self
+    }
+
+    /// Allows a new last field, such as `size: number?`, in a type that is written without names.
+    ///
+    /// Older releases cannot read past it, so it must be left out until a feature level has shut them out.
+    #[must_use]
+    pub fn with_trailing_field(mut self, type_name: &'static str, field: &'static str) -> Self {
+        self.trailing_fields.push((type_name, field));
+        self
+    }
+
+    /// Returns a line as it was before its type got a trailing field.
+    fn without_trailing_field(&self, line: &str) -> Option<String> {
+        let (type_name, _) = line.split_once(" in order: ")?;
+        let (before, last) = line.rsplit_once(", ")?;
+        self.trailing_fields.contains(&(type_name, last)).then(|| before.to_owned())
     }
 
     /// The names as they are now, one a line.
@@ -77,7 +94,10 @@ impl Names {
 
     /// Returns what a list of names does not have yet, or what is wrong with it.
     fn compare(&self, list: &str) -> Result<BTreeSet<String>, String> {
-        let now = self.lines();
+        let mut now = self.lines();
+        let shorter: Vec<String> = now.iter().filter_map(|line| self.without_trailing_field(line)).collect();
+        now.extend(shorter);
+
         let mut written = BTreeSet::new();
         for section in list.split("# ").filter(|section| !section.trim().is_empty()) {
             let (release, names) = section.split_once('\n').unwrap_or((section, ""));

@@ -14,7 +14,7 @@ use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 use super::AllocContext;
 use super::interpolate::{NO_SECRETS, Scope, clean};
 use super::ports::{known_ports, own_ports};
-use crate::devices::variables;
+use crate::devices::{CUDA_DEVICES, variables};
 
 type Env = BTreeMap<String, String>;
 
@@ -84,13 +84,17 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
         inherited.extend(env);
         env = inherited;
     }
-    let devices = variables(&inputs.alloc.assigned, &inputs.task.name);
+    let mut devices = variables(&inputs.alloc.assigned, &inputs.task.name);
     env.extend(devices.clone());
     let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
     let scope = Scope::new(inputs.node, inputs.region, &env, &secrets);
     let own = scope.block(inputs.task.env.iter());
     env.extend(own);
-    // A job does not choose devices that others hold.
+
+    // A job does not choose devices that others hold. An isolated task sees only its own, and may choose among them.
+    if inputs.isolation != FsIsolation::None {
+        devices.remove(CUDA_DEVICES);
+    }
     env.extend(devices);
     env
 }

@@ -90,6 +90,7 @@ pub(crate) async fn devices_come_and_go_and_are_reserved(node: &Node) {
         device_type: group.device_type,
         name: group.name,
         ids: vec!["a".into()],
+        share: None,
     };
     let reserved = plugins.reserve(&wanted).await.expect("reserved");
     assert_eq!((&*reserved.env["DONGLES"], &reserved.mounts[0].source), ("a", &bus.join("a")));

@@ -50,6 +50,8 @@ view! {
         name: String,
         /// The number of devices.
         count: u64,
+        /// The exact number in use, if shares make it a fraction; `count` is then rounded up.
+        share: Option<f64>,
     }
 
     /// Storage outside of allocations.

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use model::{DeviceAsk, Name, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaSpecDraft, QuotaStorage};
+use model::{
+    DeviceAsk, Name, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaSpecDraft, QuotaStorage, Share,
+};
 use serde_json::{Map, Value, json};
 use state::apply::QuotaCommand;
 use state::{Command, State, Table};
@@ -141,8 +143,11 @@ fn usage_of(state: &State, quota: &Quota) -> Value {
         let taken = state.quota_use(name);
         let signed = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
         let devices = limit.region_limit.devices.iter().map(|device| {
-            let count = taken.devices_like(&device.name);
-            DeviceAsk { name: device.name.clone(), count, ..DeviceAsk::default() }
+            let amount = taken.devices_like(&device.name);
+            // Nomad's clients read `Count` as an integer, so the exact amount has a field of its own.
+            let count = amount.ceil();
+            let share = (amount != Share::devices(count)).then(|| amount.as_f64());
+            DeviceAsk { name: device.name.clone(), count, share, ..DeviceAsk::default() }
         });
         let variables_mb = signed(state.quota_variables(name).div_ceil(MIB));
         let host_volumes_mb = signed(state.quota_volumes(name).div_ceil(MIB));

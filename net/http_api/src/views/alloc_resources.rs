@@ -61,10 +61,14 @@ fn memory_max_of(alloc: &Alloc, asked: &model::Resources) -> i64 {
 }
 
 fn device(device: &model::AssignedDevice) -> Value {
-    json!({
+    let mut view = json!({
         "DeviceIDs": device.ids.iter().map(|id| &**id).collect::<Vec<&str>>(), "Name": &*device.name,
         "Type": &*device.device_type, "Vendor": &*device.vendor,
-    })
+    });
+    if let Some(share) = device.share {
+        view["Share"] = share.as_f64().into();
+    }
+    view
 }
 
 fn port(port: &AssignedPort) -> Value {

@@ -4,9 +4,9 @@
 //! Limits: sizes are such that all services and batch jobs together fit on the nodes with room to spare for every system
 //! job on each of them, so that everything must run in the end.
 
-use model::{Disconnect, Job, JobKey, JobKind, Migrate, Nanos, Parameterized};
+use model::{Dependency, Disconnect, Job, JobKey, JobKind, Migrate, Nanos, Parameterized, TaskGroup};
 
-/// The one group of every job.
+/// The first group of every job; only pipelines have more.
 pub(super) const GROUP: &str = "web";
 /// Most instances of one job.
 pub(super) const MAX_COUNT: u64 = 5;
@@ -24,6 +24,12 @@ const A_YEAR: Nanos = Nanos::from_mins(365 * 24 * 60);
 const LOST_AFTER: Nanos = Nanos::from_secs(20);
 /// Services whose new versions begin with a canary: few enough to find room beside everything else.
 const WITH_CANARY: [&str; 2] = ["service-0-0", "service-2-1"];
+/// Jobs that ask for a GPU.
+const WITH_GPU: [&str; 5] = ["service-0-0", "service-1-0", "service-1-1", "service-2-1", "batch-1-2"];
+/// The share of a card that each version of those asks for; the last one takes it whole.
+const SHARES: [Option<f64>; 3] = [Some(0.3), Some(0.6), None];
+/// Cards of each node: one for every instance that its CPU has room for. Workers still race for the fullest one.
+pub(super) const CARDS: u32 = 8;
 
 /// Returns the key of job `number` of `owner`.
 pub(super) fn key(owner: u64, number: u64) -> JobKey {
@@ -46,6 +52,9 @@ pub(super) fn job(key: &JobKey, request: u64, count: i64, version: u64) -> Job {
         testkit::job(&key.id)
     };
     job.parameterized = is_dispatched(key).then(Parameterized::default);
+    if WITH_GPU.contains(&&*key.id) {
+        job = testkit::asking_gpu(job, SHARES[version as usize % SHARES.len()]);
+    }
     let counts = has_count(key);
     job.name = format!("{} {request}", key.id);
     for group in &mut job.task_groups {
@@ -84,7 +93,37 @@ pub(super) fn job(key: &JobKey, request: u64, count: i64, version: u64) -> Job {
             resources.memory_mb += i64::try_from(version).expect("a small number");
         }
     }
+    // Versions without a dependency come in between, so that others wait while an earlier one runs.
+    if version > 0 {
+        job.depends_on.extend(dependency(&key.id));
+    }
+    if is_dispatched(key) && version > 0 {
+        add_steps(&mut job);
+    }
     job
+}
+
+/// Returns the job that a job waits for, if any.
+fn dependency(job: &str) -> Option<Dependency> {
+    let (target, condition) = match job {
+        "service-1-1" => ("service-1-0", "healthy"),
+        "batch-1-2" => ("service-1-1", "started"),
+        "service-2-1" => ("batch-2-2", "succeeded"),
+        "system-2-3" => ("service-0-0", "healthy"),
+        _ => return None,
+    };
+    Some(Dependency { job: target.to_owned(), group: String::new(), condition: condition.to_owned() })
+}
+
+/// Makes a job a pipeline of three equal groups.
+fn add_steps(job: &mut Job) {
+    for (name, after) in [("second", GROUP), ("third", "second")] {
+        let dependency =
+            Dependency { job: String::new(), group: after.to_owned(), condition: "succeeded".to_owned() };
+        let step =
+            TaskGroup { name: name.to_owned(), depends_on: vec![dependency], ..job.task_groups[0].clone() };
+        job.task_groups.push(step);
+    }
 }
 
 /// Returns what a job does about clients that went away: most do nothing special, the others all differ.

@@ -2,10 +2,11 @@
 //!
 //! | rule | when |
 //! |---|---|
-//! | [`node_room`] no node is given more than it has | after every entry, where it changed something, on every server |
+//! | [`node_room`] no node and no GPU is given more than it has | after every entry, where it changed something, on every server |
 //! | [`one_each`] nothing is placed twice | after every entry, where it changed something, on every server |
 //! | [`equal_states`] an entry does the same on all servers | after every entry |
 //! | [`equal_states`] servers at one index have one state | after every 256th entry, and when healed |
+//! | [`start_order`] nothing starts before its dependencies are met | after every entry, on every server |
 //! | [`once`] what a client sent once is done once | after every entry |
 //! | [`streams_whole`] event streams leave nothing out | after every event that somebody reads |
 //! | [`session`] a server never shows an older state than before | after every read without a barrier |
@@ -15,6 +16,7 @@
 //! | [`accounted`] every index and summary agrees with its table | after every 256th entry, and when healed |
 //! | [`jobs_kept`] no acknowledged job is lost | when healed |
 //! | [`evals_end`] every evaluation ends, or waits for room | when healed |
+//! | [`start_order`] nothing waits once its dependencies are met | when healed |
 //! | [`nodes_back`] every node is ready and takes allocations | when healed |
 //! | [`changes_told`] blocking queries miss nothing | when healed |
 //! | [`one_process`] every allocation that should run has its process, and nothing else runs | when healed |
@@ -36,5 +38,6 @@ pub(crate) mod one_each;
 pub(crate) mod one_process;
 pub(crate) mod real_time;
 pub(crate) mod session;
+pub(crate) mod start_order;
 pub(crate) mod streams_whole;
 pub(crate) mod wanted_go_on;

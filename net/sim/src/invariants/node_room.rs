@@ -1,11 +1,12 @@
-//! No node is given more than it has, whoever led while plans were committed.
+//! No node and no GPU is given more than it has, whoever led while plans were committed.
 //!
 //! Limits: counts what is wanted on a node. What it was told to stop may still be stopping there while the successor that
 //! the same plan placed waits for it, so [`State::over_committed`], which counts that too, is no rule for every moment.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Node, NodeId};
+use model::{Name, Node, NodeId};
 use scheduler::{Claim, NodeUse, fits};
 use state::State;
 
@@ -14,6 +15,14 @@ pub(crate) fn violations<'a>(state: &State, nodes: impl Iterator<Item = &'a Arc<
     nodes
         .filter(|node| node.is_ready())
         .filter_map(|node| {
+            if let Some((card, sum)) = overfull_card(state, node.id) {
+                return Some(format!(
+                    "card {card} of node {} has shares of {sum}: {}",
+                    node.id,
+                    load(state, node.id)
+                ));
+            }
+
             let mut used = NodeUse::default();
             for alloc in state.allocs_on_node(node.id).filter(|alloc| !alloc.is_terminal()) {
                 used.add(&Claim::of(alloc));
@@ -22,6 +31,25 @@ pub(crate) fn violations<'a>(state: &State, nodes: impl Iterator<Item = &'a Arc<
             Some(format!("node {} is over-committed, {misfit:?}: {}", node.id, load(state, node.id)))
         })
         .collect()
+}
+
+/// Finds a card whose holders ask for more than all of it. It reads their jobs, so as not to trust the scheduler's accounting.
+fn overfull_card(state: &State, node: NodeId) -> Option<(&Name, f64)> {
+    const ROUNDING: f64 = 1e-9;
+
+    let mut cards = BTreeMap::new();
+    for alloc in state.allocs_on_node(node).filter(|alloc| !alloc.is_terminal()) {
+        let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+        let asks = tasks.flat_map(|task| &task.resources).flat_map(|resources| &resources.devices);
+        let assigned = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
+
+        for (ask, device) in asks.zip(assigned.flat_map(|task| &task.devices)) {
+            for id in &device.ids {
+                *cards.entry(id).or_insert(0.0) += ask.share.unwrap_or(1.0);
+            }
+        }
+    }
+    cards.into_iter().find(|(_, sum)| *sum > 1.0 + ROUNDING)
 }
 
 /// Returns what counts on a node, oldest last change first.

@@ -120,6 +120,13 @@ fn check_device(device: &DeviceAsk) -> Problems {
         "device name must be given as one of the following: type, vendor/type, or vendor/type/name".to_owned()
     });
     check_amount("Count", device.count, MAX_UNITS, &mut problems);
+    if let Some(share) = device.share {
+        let is_in_range = share > 0.0 && share <= 1.0;
+        problems.add_if(!is_in_range, || format!("share must be greater than 0 and at most 1; got {share}"));
+        problems.add_if(device.count != 1, || {
+            format!("a share is part of one device, so count must be 1; got {}", device.count)
+        });
+    }
     constraint::check_all(&device.constraints, Level::Device, &mut problems);
     constraint::check_affinities(&device.affinities, &mut problems);
     problems
