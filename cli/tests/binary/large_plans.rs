@@ -61,7 +61,13 @@ fn start_nodes(hosts: &Hosts, runtime: &tokio::runtime::Runtime, count: u32) -> 
         .map(|name| std::fs::read_to_string(hosts.dir().join(format!("{name}.pem"))).unwrap());
     let credentials = wire::Credentials::from_pem(&ca, &cert, &key).unwrap();
     let servers = (0..3).map(|server| hosts.quic(server).replace("quic://", "")).collect();
-    let options = FleetOptions { first: 0, count, region: wire::Region::new("global").unwrap(), servers };
+    let options = FleetOptions {
+        first: 0,
+        count,
+        machines: Vec::new(),
+        region: wire::Region::new("global").unwrap(),
+        servers,
+    };
     let fleet = runtime.block_on(Fleet::start_idle(options, &credentials)).unwrap();
     await_nodes(hosts, count);
     fleet

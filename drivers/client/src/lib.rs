@@ -8,7 +8,7 @@
 //! Modules import only from earlier lines of this list, and from their left:
 //!
 //! 1. `alloc_dir`, `background`, `clock`, `config`, `identity`, `outage`, `progress`, `setup_error`
-//! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`
+//! 2. `message`, `notes`, `downloads`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
 //! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `network`
 //! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
@@ -30,6 +30,7 @@ mod config;
 mod credentials;
 mod csi;
 mod devices;
+mod downloads;
 mod drivers;
 mod engine;
 mod external;
@@ -71,8 +72,8 @@ pub use client::{Client, LocalAlloc, ShutdownMode};
 pub use config::driver_table::{DRIVERS, DriverRow, Offered};
 pub use config::{
     AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DriverSettings, FINGERPRINTS,
-    NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings,
-    Withheld, parse_network,
+    NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus, SimMachine, SimNode,
+    TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;

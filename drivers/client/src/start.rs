@@ -79,7 +79,7 @@ impl Client {
 
 async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
     let mut drivers = Drivers::new(&config);
-    let (opened, mut node) = match config.sim {
+    let (opened, mut node) = match &config.sim {
         Some(sim) => {
             let identity = Identity::simulated(&config.region, sim.index);
             let node = node::sim::node(&config, sim, &identity, drivers.fingerprint().await);
@@ -106,6 +106,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         Networks::describe(&config.network, &config.fingerprints, &mut node).await;
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }
+    node.announce_shares();
     let shared = Arc::new(Shared::new(Parts {
         config,
         drivers,

@@ -42,6 +42,7 @@ fn serve() -> Result<(), String> {
     let options = FleetOptions {
         first: number(first)?,
         count: number(count)?,
+        machines: Vec::new(),
         region: Region::new("global").map_err(|error| error.to_string())?,
         servers: servers.split(',').map(str::to_owned).collect(),
     };

@@ -203,6 +203,7 @@ impl Cluster {
         let options = FleetOptions {
             first: 0,
             count: u32::try_from(simulated).unwrap(),
+            machines: Vec::new(),
             region: Region::new("global").unwrap(),
             // They are told of the servers a few at a time.
             servers: Vec::new(),

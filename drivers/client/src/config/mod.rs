@@ -8,6 +8,7 @@ mod fingerprints;
 mod network;
 mod node;
 mod resources;
+mod shared_host;
 mod sim;
 mod volumes;
 
@@ -22,7 +23,8 @@ use model::ClientGcOptions;
 pub use network::NetworkSettings;
 pub use node::NodeSettings;
 pub use resources::{AddressFamily, DeviceSettings, ResourceSettings, parse_network};
-pub use sim::SimNode;
+pub use shared_host::SharedHost;
+pub use sim::{SimGpus, SimMachine, SimNode};
 pub use volumes::VolumeSettings;
 
 /// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
@@ -77,6 +79,10 @@ pub struct Config {
     pub sweep_on_start: bool,
     /// Removes everything when the client leaves.
     pub ephemeral: bool,
+    /// Repeats the check of a starting task as soon as its port opens, instead of after the interval.
+    pub eager_checks: bool,
+    /// Set if other clients run in this process.
+    pub shared_host: Option<SharedHost>,
     /// Makes it a simulated node: no files, no processes, no fingerprint.
     pub sim: Option<SimNode>,
 }
@@ -111,6 +117,8 @@ impl Config {
             withheld: Withheld::default(),
             sweep_on_start: false,
             ephemeral: false,
+            eager_checks: false,
+            shared_host: None,
             sim: None,
         }
     }

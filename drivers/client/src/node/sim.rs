@@ -4,48 +4,46 @@ use std::collections::BTreeMap;
 
 use model::{
     Core, CsiNodePlugin, DeviceInstance, DriverInfo, Name, Node, NodeDevice, NodeNetwork, NodeResources,
-    PortRange, TypedValue,
+    PortRange,
 };
 
 use super::host::names;
 use crate::identity::Identity;
-use crate::{Config, SimNode};
+use crate::{Config, SimGpus, SimNode};
 
 const KERNELS: [&str; 3] = ["5.15.0", "6.1.0", "6.8.0"];
-const CORE_MHZ: u32 = 2_000;
-const DISK_MB: u64 = 200 * 1_024;
 
 /// Builds the record of a simulated node.
 pub(crate) fn node(
     config: &Config,
-    sim: SimNode,
+    sim: &SimNode,
     identity: &Identity,
     drivers: BTreeMap<Name, DriverInfo>,
 ) -> Node {
     let mut node = Node::new(identity.id, identity.secret, sim.name());
-    node.datacenter = Name::from(sim.datacenter());
-    node.class = Name::from(format!("class-{}", sim.index % 3));
+    node.datacenter = Name::from(sim.machine.datacenter.as_str());
+    node.class = Name::from(sim.machine.class.as_str());
     node.pool = Name::from(config.node.pool.as_str());
     node.http_addr = Name::from(config.node.http_addr.as_str());
     node.meta = names(&config.node.meta);
-    node.meta.insert(Name::from("rack"), Name::from(format!("r{}", sim.index % 75)));
+    node.meta.extend(names(&sim.machine.meta));
     node.attributes = attributes(sim);
     for driver in drivers.iter().filter(|(_, info)| info.detected).map(|(driver, _)| driver) {
         node.attributes.insert(Name::from(format!("driver.{driver}")), Name::from("1"));
     }
     node.drivers = drivers;
     node.resources = resources(sim);
-    if has_extras(sim) {
+    if sim.machine.has_storage_plugin {
         node.csi_plugins.insert(Name::from("sim"), storage_plugin(&node));
     }
     node
 }
 
-fn attributes(sim: SimNode) -> BTreeMap<Name, Name> {
-    let cores = sim.cores();
-    let compute = u32::from(cores) * CORE_MHZ;
-    let memory = sim.memory_mb() << 20;
-    let disk = DISK_MB << 20;
+fn attributes(sim: &SimNode) -> BTreeMap<Name, Name> {
+    let cores = sim.machine.cores();
+    let compute = sim.machine.cpu_mhz;
+    let memory = sim.machine.memory_mb << 20;
+    let disk = sim.machine.disk_mb << 20;
     let mut put = BTreeMap::new();
     for (key, value) in [
         ("kernel.name", "linux".to_owned()),
@@ -54,7 +52,7 @@ fn attributes(sim: SimNode) -> BTreeMap<Name, Name> {
         ("cpu.arch", "amd64".to_owned()),
         ("cpu.numcores", cores.to_string()),
         ("cpu.reservablecores", cores.to_string()),
-        ("cpu.frequency", CORE_MHZ.to_string()),
+        ("cpu.frequency", sim.machine.core_mhz().to_string()),
         ("cpu.totalcompute", compute.to_string()),
         ("cpu.usablecompute", compute.to_string()),
         ("memory.totalbytes", memory.to_string()),
@@ -76,37 +74,32 @@ fn attributes(sim: SimNode) -> BTreeMap<Name, Name> {
 }
 
 /// Returns an address of the range that is kept for benchmarks.
-fn address(sim: SimNode) -> String {
+fn address(sim: &SimNode) -> String {
     let [_, high, middle, low] = sim.index.to_be_bytes();
     format!("198.{}.{middle}.{low}", 18 + high % 2)
 }
 
-fn resources(sim: SimNode) -> NodeResources {
-    let cores = sim.cores();
+fn resources(sim: &SimNode) -> NodeResources {
+    let (cores, mhz) = (sim.machine.cores(), sim.machine.core_mhz());
     let ip = address(sim);
     NodeResources {
-        cpu_mhz: u32::from(cores) * CORE_MHZ,
-        cores: (0..cores).map(|id| Core { id, numa: 0, socket: 0, mhz: CORE_MHZ, disabled: false }).collect(),
-        memory_mb: sim.memory_mb(),
-        disk_mb: DISK_MB,
+        cpu_mhz: sim.machine.cpu_mhz,
+        cores: (0..cores).map(|id| Core { id, numa: 0, socket: 0, mhz, disabled: false }).collect(),
+        memory_mb: sim.machine.memory_mb,
+        disk_mb: sim.machine.disk_mb,
         networks: vec![NodeNetwork {
             mode: Name::from("host"),
             device: Name::from("eth0"),
             cidr: Name::from(format!("{ip}/32")),
             ip: Name::from(ip),
-            mbits: 10_000,
+            mbits: sim.machine.mbits,
             alias: Name::from("default"),
         }],
         host_networks: Vec::new(),
         dynamic_ports: PortRange::default(),
-        devices: if has_extras(sim) { vec![gpus(sim)] } else { Vec::new() },
+        devices: sim.machine.gpus.iter().map(|cards| gpus(sim, cards)).collect(),
         max_allocs: 0,
     }
-}
-
-/// Every eighth node has GPUs and a storage plugin.
-const fn has_extras(sim: SimNode) -> bool {
-    sim.index.is_multiple_of(8)
 }
 
 /// The plugin knows in which rack its node is, and mounts eight volumes there.
@@ -126,12 +119,7 @@ fn storage_plugin(node: &Node) -> CsiNodePlugin {
     }
 }
 
-fn gpus(sim: SimNode) -> NodeDevice {
-    let attributes = [
-        ("memory", TypedValue::Int(141, Name::from("GiB"))),
-        ("cuda_cores", TypedValue::Int(16_896, Name::from(""))),
-        ("power", TypedValue::Int(700, Name::from("W"))),
-    ];
+fn gpus(sim: &SimNode, cards: &SimGpus) -> NodeDevice {
     let instance = |number: u32| DeviceInstance {
         id: Name::from(format!("GPU-{:08x}-{number}", sim.index)),
         healthy: true,
@@ -141,8 +129,8 @@ fn gpus(sim: SimNode) -> NodeDevice {
     NodeDevice {
         vendor: Name::from("nvidia"),
         device_type: Name::from("gpu"),
-        name: Name::from("H200"),
-        attributes: attributes.into_iter().map(|(key, value)| (Name::from(key), value)).collect(),
-        instances: (0..2).map(instance).collect(),
+        name: Name::clone(&cards.model),
+        attributes: cards.attributes.clone(),
+        instances: (0..cards.count).map(instance).collect(),
     }
 }

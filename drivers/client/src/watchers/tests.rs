@@ -121,7 +121,7 @@ fn node() -> (Mock, Arc<Shared>) {
         response(200, &format!(r#"{{"data":[{}0]}}"#, "[],".repeat(items)))
     });
 
-    let mut config = Config::simulated(SimNode { index: 0 });
+    let mut config = Config::simulated(SimNode::standard(0));
     let (address, timeout) = (server.address.clone(), Some(Duration::from_mins(1)));
     config.vault = Some(VaultSettings { address: format!("http://{address}"), ..VaultSettings::default() });
     config.consul = Some(ConsulSettings { address, timeout, ..ConsulSettings::default() });

@@ -13,7 +13,7 @@ pub(crate) const TESTS: &[(&str, fn())] =
     &[("simulated_nodes_differ_as_the_design_says", nodes), ("many_simulated_nodes_run_mock_tasks", tasks)];
 
 async fn start(index: u32, servers: &Arc<Servers>) -> Client {
-    let config = Config::simulated(SimNode { index });
+    let config = Config::simulated(SimNode::standard(index));
     Client::start(config, Arc::clone(servers) as Arc<dyn client::ServerLink>).await.expect("client")
 }
 

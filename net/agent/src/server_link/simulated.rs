@@ -9,7 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{
-    BoxFuture, Client, Config, LinkError, Registered, Registration, ServerLink, ShutdownMode, SimNode,
+    BoxFuture, Client, Config, LinkError, Registered, Registration, ServerLink, ShutdownMode, SimMachine,
+    SimNode,
 };
 use futures::FutureExt as _;
 use model::link::AllocPush;
@@ -43,6 +44,9 @@ pub enum FleetError {
         /// The cause.
         source: Box<wire::endpoint::BindError>,
     },
+    /// The system gives no threads.
+    #[error("cannot start the threads of the simulated nodes")]
+    Threads(#[source] std::io::Error),
     /// A client could not start.
     #[error("cannot start the client")]
     Client(#[source] client::StartError),
@@ -54,10 +58,12 @@ pub enum FleetError {
 /// The nodes to simulate and their location.
 #[derive(Debug, Clone)]
 pub struct FleetOptions {
-    /// Number of the first node; everything about a node follows from its number.
+    /// Number of the first node.
     pub first: u32,
     /// The number of nodes.
     pub count: u32,
+    /// The machines of the first nodes, one each. The other nodes are standard ones.
+    pub machines: Vec<Arc<SimMachine>>,
     /// Their region.
     pub region: Region,
     /// Addresses of the servers, `host:port`.
@@ -127,7 +133,11 @@ impl Fleet {
             servers.rotate_left((number as usize).checked_rem(options.servers.len()).unwrap_or(0));
             let link = QuicLink::new(endpoint.clone(), options.region.clone(), servers);
             let link = Arc::new(link.refusing(NO_FILES).taking_turns(Arc::clone(&handshakes)));
-            let node = SimNode { index: options.first.saturating_add(number) };
+            let index = options.first.saturating_add(number);
+            let node = match options.machines.get(number as usize) {
+                Some(machine) => SimNode { index, machine: Arc::clone(machine) },
+                None => SimNode::standard(index),
+            };
             let (name, config) = (node.name(), Config::simulated(node));
             let held = held(Arc::clone(&link));
             starting.spawn(async move {
