@@ -85,6 +85,7 @@ pub struct EvalBroker {
     tracked: BTreeMap<EvalId, Tracked>,
     jobs: BTreeMap<JobKey, JobSlot>,
     ready: BTreeMap<JobKind, BTreeSet<Turn>>,
+    outstanding: usize,
     claims: Claims,
     delayed: BTreeSet<(Timestamp, EvalId)>,
     deadlines: BTreeSet<(Timestamp, EvalId)>,
@@ -104,6 +105,7 @@ impl EvalBroker {
             tracked: BTreeMap::new(),
             jobs: BTreeMap::new(),
             ready: BTreeMap::new(),
+            outstanding: 0,
             claims: Claims::default(),
             delayed: BTreeSet::new(),
             deadlines: BTreeSet::new(),
@@ -163,6 +165,7 @@ impl EvalBroker {
         let eval = Arc::clone(&tracked.eval);
         self.forget_ready(eval.kind, &key);
         self.deadlines.insert((deadline, eval.id));
+        self.outstanding += 1;
         let wait_index = eval.modify_index;
         Some(Delivery { eval, token, wait_index })
     }
@@ -349,11 +352,8 @@ impl EvalBroker {
 
     /// Evaluations that are with workers.
     #[must_use]
-    pub fn outstanding_count(&self) -> usize {
-        self.tracked
-            .values()
-            .filter(|tracked| matches!(tracked.place, QueueState::Outstanding { .. }))
-            .count()
+    pub const fn outstanding_count(&self) -> usize {
+        self.outstanding
     }
 
     /// Evaluations tracked, wherever they are.
@@ -410,6 +410,7 @@ impl EvalBroker {
         self.claims.remove(&tracked.turn);
         if let QueueState::Outstanding { deadline, .. } = tracked.place {
             self.deadlines.remove(&(deadline, id));
+            self.outstanding -= 1;
         }
         Some(tracked)
     }

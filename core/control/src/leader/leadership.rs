@@ -9,8 +9,10 @@ use state::{Command, Snapshot, Table};
 use super::majority::Majority;
 use super::proposals::{Proposals, Purpose};
 use super::retries::Retries;
+use super::update_pause::UpdatePause;
 use super::updates::Report;
 use crate::blocked_evals::{Blocked, BlockedEvals};
+use crate::dependencies::DependencyWatcher;
 use crate::deployment::DeploymentWatcher;
 use crate::drainer::Drainer;
 use crate::eval_broker::EvalBroker;
@@ -54,6 +56,7 @@ pub(crate) struct Leader {
     pub(super) majority: Majority,
     pub(super) heartbeats: Heartbeats,
     pub(super) watcher: DeploymentWatcher,
+    pub(super) dependencies: DependencyWatcher,
     pub(super) drainer: Drainer,
     pub(super) launcher: Launcher,
     pub(super) locks: Locks,
@@ -74,6 +77,7 @@ pub(crate) struct Leader {
     pub(super) updates: VecDeque<Report>,
     pub(super) updates_queued: usize,
     pub(super) updates_open: bool,
+    pub(super) update_pause: UpdatePause,
 }
 
 impl Leader {
@@ -84,6 +88,7 @@ impl Leader {
         Self {
             committed_index: snapshot.index,
             since: snapshot.index,
+            dependencies: DependencyWatcher::new(&snapshot),
             snapshot,
             seed,
             ids: EvalIds::new(seed),
@@ -114,6 +119,7 @@ impl Leader {
             updates: VecDeque::new(),
             updates_queued: 0,
             updates_open: false,
+            update_pause: UpdatePause::default(),
         }
     }
 
@@ -153,6 +159,7 @@ impl Leader {
             self.look_at_deployment(now, deployment.id, actions);
         }
         self.look_at_drains(now, actions);
+        self.check_dependencies(now, actions);
         for job in snapshot.jobs().filter(|job| job.is_periodic()) {
             self.launcher.note(&snapshot, &job.key());
         }
@@ -209,9 +216,19 @@ impl Leader {
             Event::ForceGc => self.collect_garbage(now, &GcOptions::force(), actions),
             Event::Tick => self.run_timers(now, actions),
         }
+        self.check_dependencies(now, actions);
         self.wake_due(now);
         self.serve_waiters(now, actions);
         self.advance_plans(now, actions);
+        if self.update_pause.deadline().is_some() {
+            self.flush_updates(now, actions);
+        }
+    }
+
+    fn check_dependencies(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        if let Some(command) = self.dependencies.check(&self.snapshot, now, &mut self.ids) {
+            self.propose(now, Purpose::Dependencies, command, actions);
+        }
     }
 
     fn take_call(&mut self, now: Timestamp, id: CallId, call: LeaderCall, actions: &mut Vec<Action>) {
@@ -240,8 +257,10 @@ impl Leader {
             self.majority.next_check(now, verdicts.into_iter().flatten().min()),
             self.drainer.next_deadline(now),
             self.launcher.next_deadline(),
+            self.dependencies.next_deadline(now),
             self.retries.next_deadline(),
             self.applier.next_deadline(),
+            self.update_pause.deadline(),
             Some(self.next_gc),
         ]
         .into_iter()

@@ -12,6 +12,7 @@ mod purged;
 mod retries;
 mod system_jobs;
 mod timers;
+mod update_pause;
 mod updates;
 
 pub(crate) use leadership::Leader;

@@ -46,6 +46,12 @@ impl Leader {
         if self.updates_open {
             return;
         }
+
+        let is_contended = self.updates_queued > BATCH && self.broker.outstanding_count() > 0;
+        if self.update_pause.holds_back(now, is_contended) {
+            return;
+        }
+
         let mut batch = Vec::new();
         let mut calls = Vec::new();
         while batch.len() < BATCH {

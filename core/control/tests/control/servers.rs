@@ -337,6 +337,31 @@ fn a_report_waits_until_the_leader_knows_its_allocation_too() {
 }
 
 #[test]
+fn a_backlog_of_reports_lets_an_evaluation_pass_but_not_for_long() {
+    let mut cluster = Cluster::new(1);
+    add_node(&mut cluster, 1);
+    register(&mut cluster, counted("web", 1), 1);
+    let alloc = cluster.state.allocs().next().expect("an allocation").id;
+    let report = |cluster: &mut Cluster, count: usize| {
+        let (id, updates) = (cluster.call(), vec![testkit::update(alloc, ClientStatus::Running); count]);
+        cluster
+            .send(Event::Call { id, call: LeaderCall::UpdateAllocs { node: node_id(1), seen: 0, updates } });
+        id.0
+    };
+
+    let while_idle = report(&mut cluster, 1_000);
+    assert_eq!(cluster.answers.get(&while_idle), Some(&true));
+
+    cluster.lazy = true;
+    register(&mut cluster, counted("api", 1), 2);
+    let (few, backlog) = (report(&mut cluster, 10), report(&mut cluster, 1_000));
+    assert_eq!((cluster.answers.get(&few), cluster.answers.get(&backlog)), (Some(&true), None));
+
+    cluster.pass(Nanos::from_millis(100));
+    assert_eq!(cluster.answers.get(&backlog), Some(&true));
+}
+
+#[test]
 fn forgetting_leaves_nothing_of_a_stopped_job() {
     let mut cluster = Cluster::new(1);
     register(&mut cluster, counted("web", 0), 1);
