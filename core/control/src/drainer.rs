@@ -187,7 +187,9 @@ fn stays(alloc: &Alloc) -> bool {
 fn may_leave(state: &State, alloc: &Alloc, moves: &mut Moves) -> bool {
     let key = alloc.job_key();
     let budget = moves.budget.entry((key.clone(), alloc.group.clone())).or_insert_with(|| {
-        let group = state.job(&key).and_then(|job| job.group(&alloc.group));
+        // The count of a version that waits for dependencies is not in force yet.
+        let job = state.serving_version(&key, &alloc.group).or_else(|| state.job(&key));
+        let group = job.and_then(|job| job.group(&alloc.group));
         let parallel = group.and_then(|group| group.migrate.as_ref()).map_or(1, |rule| rule.max_parallel);
         let count = group.map_or(0, |group| group.count);
         let healthy = moves.healthy.entry(key.clone()).or_insert_with(|| healthy_by_group(state, &key));

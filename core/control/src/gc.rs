@@ -15,7 +15,7 @@ pub const BATCH: usize = 2_048;
 #[must_use]
 pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Command> {
     let mut batch = GcBatch::default();
-    let jobs = dead_jobs(state, now, options);
+    let jobs = without_dependencies(state, &dead_jobs(state, now, options));
     let mut evals = BTreeSet::new();
     let mut allocs = BTreeSet::new();
     for eval in state.evals().filter(|eval| old_eval(state, eval, now, options, &jobs)) {
@@ -89,6 +89,14 @@ fn dead_jobs(state: &State, now: Timestamp, options: &GcOptions) -> BTreeSet<Job
         .collect()
 }
 
+/// Leaves out the jobs that a remaining job names in `depends_on`: its next version or child will ask for their result.
+fn without_dependencies(state: &State, dead: &BTreeSet<JobKey>) -> BTreeSet<JobKey> {
+    dead.iter()
+        .filter(|key| state.dependents(key).all(|dependent| dead.contains(dependent)))
+        .cloned()
+        .collect()
+}
+
 /// A terminal, old evaluation whose ended allocations may be forgotten.
 fn old_eval(
     state: &State,
@@ -104,7 +112,9 @@ fn old_eval(
     // may be evaluated again.
     let remembers = eval.kind.is_batch()
         && !jobs.contains(&eval.job)
-        && state.job(&eval.job).is_some_and(|job| !job.stopped());
+        && state
+            .job(&eval.job)
+            .is_some_and(|job| !job.stopped() || state.dependents(&eval.job).next().is_some());
     !remembers
 }
 

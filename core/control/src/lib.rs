@@ -16,6 +16,7 @@ pub mod blocked_evals;
 pub mod claims;
 pub mod csi;
 pub mod delivery;
+mod dependencies;
 pub mod deployment;
 pub mod drainer;
 pub mod eval_broker;

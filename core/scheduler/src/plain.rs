@@ -47,7 +47,7 @@ mod tests {
         let fields = [Job::fields(), TaskGroup::fields(), Task::fields(), Resources::fields()];
         assert_eq!(
             fields.map(|fields| fields.len()),
-            [38, 23, 31, 10],
+            [39, 24, 31, 10],
             "if the scheduler checks the new field node by node, `is_plain` must look at it; then count it here"
         );
     }

@@ -50,12 +50,29 @@ pub fn schedule(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Resu
         let (name, count) = (Name::from(group.name.as_str()), group.count);
         return Err(ScheduleError::TooMany { job: eval.job.clone(), group: name, count, limit: MAX_COUNT });
     }
-    Ok(match eval.kind {
+    let mut outcome = match eval.kind {
         JobKind::Service => kind::service(snapshot, eval, options),
         JobKind::Batch => kind::batch(snapshot, eval, options),
         JobKind::System => kind::system(snapshot, eval, options),
         JobKind::Sysbatch => kind::sysbatch(snapshot, eval, options),
-    })
+    };
+    note_held_groups(snapshot, &mut outcome.eval);
+    Ok(outcome)
+}
+
+/// Counts waiting groups as queued, and tells whoever follows the evaluation why they were not placed.
+fn note_held_groups(snapshot: &Snapshot, eval: &mut Eval) {
+    let Some(held) = snapshot.held_groups(&eval.job) else { return };
+    let Some(job) = snapshot.job(&eval.job) else { return };
+
+    for name in held.waiting.iter().filter(|name| job.kind().is_batch() || !held.serving.contains_key(*name))
+    {
+        let count = job.group(name).and_then(|group| u32::try_from(group.count).ok());
+        eval.queued.insert(Name::clone(name), count.unwrap_or(0));
+    }
+    if eval.status == EvalStatus::Complete {
+        eval.status_description = job.status_description.as_str().into();
+    }
 }
 
 fn refuse(snapshot: &Snapshot, eval: &Eval, trigger: EvalTrigger) -> Outcome {

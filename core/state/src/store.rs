@@ -13,7 +13,7 @@ use crate::Table;
 use crate::alloc_index::AllocIndex;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
-use crate::tables::{AclTables, CsiTable, JobLinks, JobRecord, JobSummary, NameKey, Versions};
+use crate::tables::{AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, Versions};
 use crate::texts::Texts;
 
 /// Every table of one region at one index.
@@ -56,6 +56,8 @@ pub struct State {
     /// Every version that is kept, the current one included.
     pub(crate) job_versions: OrdMap<JobKey, Versions<Job>>,
     pub(crate) job_children: OrdMap<JobKey, OrdSet<JobKey>>,
+    /// Pairs of a job that a `depends_on` block names and the job that has the block.
+    pub(crate) job_dependents: OrdSet<(JobKey, JobKey)>,
     pub(crate) job_records: OrdMap<JobKey, Arc<JobRecord>>,
     /// Children by parent and idempotency token.
     pub(crate) dispatch_tokens: OrdMap<JobKey, OrdMap<Name, JobKey>>,
@@ -78,6 +80,7 @@ pub struct State {
     pub(crate) variables: OrdMap<VariableKey, Arc<Variable>>,
     pub(crate) root_keys: OrdMap<RootKeyId, Arc<RootKey>>,
     pub(crate) columns: NodeColumns,
+    pub(crate) device_demand: Arc<DeviceDemand>,
     /// Pieces of a saved state on their way.
     pub(crate) restoring: Option<Arc<Restoring>>,
     /// Texts that records share; no part of the state's meaning.
@@ -170,6 +173,7 @@ impl State {
             system_jobs: OrdSet::new(),
             job_versions: OrdMap::new(),
             job_children: OrdMap::new(),
+            job_dependents: OrdSet::new(),
             job_records: OrdMap::new(),
             dispatch_tokens: OrdMap::new(),
             job_summaries: OrdMap::new(),
@@ -190,6 +194,7 @@ impl State {
             variables: OrdMap::new(),
             root_keys: OrdMap::new(),
             columns: NodeColumns::default(),
+            device_demand: Arc::default(),
             restoring: None,
             texts: Texts::default(),
         }

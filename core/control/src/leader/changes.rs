@@ -63,6 +63,7 @@ impl Leader {
         let fresh = applied.iter().filter(|applied| applied.index > since);
         for change in fresh.flat_map(|applied| &applied.changes) {
             self.note(&mut touched, change);
+            self.dependencies.note(&snapshot, change);
         }
         if touched.config {
             self.pause_or_resume_broker();
@@ -200,6 +201,15 @@ impl Leader {
             && let Some(node) = self.snapshot.node(alloc.node).filter(|node| node.is_ready())
         {
             touched.room.insert(Room { node: node.id, class: node.computed_class });
+        }
+
+        // A port that is released on a shared host becomes free on all its nodes.
+        if alloc.client_terminal()
+            && !alloc.assigned.ports.is_empty()
+            && self.snapshot.node(alloc.node).is_some_and(|node| node.is_on_shared_host())
+        {
+            let nodes = self.snapshot.nodes().filter(|node| node.is_on_shared_host() && node.is_ready());
+            touched.room.extend(nodes.map(|node| Room { node: node.id, class: node.computed_class }));
         }
     }
 

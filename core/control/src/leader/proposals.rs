@@ -21,6 +21,8 @@ pub(super) enum Purpose {
     Deployment(DeploymentId),
     /// Moves allocations off draining nodes.
     Drain,
+    /// Releases or fails groups that wait for dependencies.
+    Dependencies,
     /// Launches a periodic job.
     Launch(JobKey),
     /// Stores reports of clients.
@@ -111,6 +113,7 @@ impl Leader {
             Some(
                 purpose @ (Purpose::NodeStatus(..)
                 | Purpose::Deployment(_)
+                | Purpose::Dependencies
                 | Purpose::Drain
                 | Purpose::Launch(_)
                 | Purpose::Command(_)),
@@ -153,6 +156,7 @@ impl Leader {
                 }
                 purpose @ (Purpose::Plans
                 | Purpose::NodeStatus(..)
+                | Purpose::Dependencies
                 | Purpose::Drain
                 | Purpose::Launch(_)
                 | Purpose::Updates(_)
@@ -189,6 +193,7 @@ impl Leader {
                 self.deployments_open.remove(&deployment);
                 self.look_at_deployment(now, deployment, actions);
             }
+            Purpose::Dependencies => self.dependencies.settle(),
             Purpose::Drain => {
                 self.drain_open = false;
                 self.look_at_drains(now, actions);

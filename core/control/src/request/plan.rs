@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{AllocMetric, Eval, EvalId, EvalTrigger, Name, PlanAnnotations, Timestamp};
-use state::apply::RegisteredBy;
+use model::{AllocMetric, Eval, EvalId, EvalTrigger, Job, JobKey, Name, Outcome, PlanAnnotations, Timestamp};
+use scheduler::{DependencyChecker, UnmetDependency};
+use state::apply::{DependencyResolution, RegisteredBy};
 use state::{Command, Entry, Snapshot, State};
 
 use super::job::{new_eval, priority_of};
 use super::{AdmittedJob, RequestError};
+use crate::dependencies::resolve;
 
 /// The result of a dry run.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -19,6 +21,8 @@ pub struct PlanReport {
     pub failed: BTreeMap<Name, AllocMetric>,
     /// Evaluations that would follow: later ones, and one that waits for room.
     pub created: Vec<Eval>,
+    /// The dependencies that groups would wait for, or fail by.
+    pub dependencies: Vec<UnmetDependency>,
 }
 
 /// Runs the production scheduler on a copy of the state in which `job` is registered. Nothing else changes.
@@ -34,18 +38,39 @@ pub fn plan_job(
     let key = job.key();
     let id = EvalId::derive(&[seed]);
     let mut eval = new_eval(now, id, key.clone(), job.kind(), priority_of(&job), EvalTrigger::JobRegister);
-    let copy = planned_state(state, now, job)?;
-    if let Some(job) = copy.job(&key) {
+    let registered = with_job(state, now, job)?;
+    if let Some(job) = registered.job(&key) {
         eval.job_modify_index = job.job_modify_index;
     }
-    let options = scheduler::Options { now, annotate: true, ..scheduler::Options::default() };
-    let outcome = scheduler::schedule(&copy, &eval, &options)
-        .map_err(|error| RequestError::InvalidJob(error.to_string()))?;
-    Ok(PlanReport {
+
+    let resolved = with_dependencies_resolved(&registered, now, &key)?;
+    let outcome = dry_run(&resolved, now, &eval)?;
+    let mut report = PlanReport {
         annotations: outcome.plan.annotations,
         failed: outcome.eval.failed,
         created: outcome.created.into_iter().map(of_dry_run).collect(),
-    })
+        dependencies: DependencyChecker::new(&resolved).unmet_of_job(&key),
+    };
+
+    // Held groups are shown with what they will do once released. How much room they will find then is not known.
+    if let Some(held) = registered.held_groups(&key).filter(|_| resolved.held_groups(&key).is_some()) {
+        let release = DependencyResolution {
+            since_index: held.since_index,
+            released: held.waiting.iter().cloned().collect(),
+            failed: Vec::new(),
+            eval: eval.clone(),
+        };
+        let released = with_command(&registered, now, Command::ResolveDependencies(vec![release]))?;
+        let mut later = dry_run(&released, now, &eval)?;
+        later
+            .eval
+            .failed
+            .retain(|_, metric| metric.pass.nodes_exhausted == 0 && metric.pass.quota_exhausted.is_empty());
+
+        report.annotations = later.plan.annotations;
+        report.failed.extend(later.eval.failed);
+    }
+    Ok(report)
 }
 
 /// A copy of the state in which `job` is registered and nothing of it is placed yet.
@@ -53,14 +78,44 @@ pub fn plan_job(
 /// # Errors
 /// The state refuses the job.
 pub fn planned_state(state: &State, now: Timestamp, job: AdmittedJob) -> Result<Snapshot, RequestError> {
-    let registration = job.into_registration(RegisteredBy::Caller, None);
+    let key = job.key();
+    with_dependencies_resolved(&with_job(state, now, job)?, now, &key)
+}
+
+fn with_job(state: &State, now: Timestamp, job: AdmittedJob) -> Result<Snapshot, RequestError> {
+    let mut registration = job.into_registration(RegisteredBy::Caller, None);
+    if registration.job.is_parent() && registration.job.has_dependencies() {
+        // The plan is that of one child, and only children wait.
+        registration.job = Job { periodic: None, parameterized: None, ..registration.job };
+    }
+    with_command(state, now, Command::RegisterJob(Box::new(registration)))
+}
+
+/// Applies what the leader would decide about the job's dependencies right away.
+fn with_dependencies_resolved(
+    state: &Snapshot,
+    now: Timestamp,
+    key: &JobKey,
+) -> Result<Snapshot, RequestError> {
+    let Some(mut resolution) = resolve(state, now, &mut DependencyChecker::new(state), key) else {
+        return Ok(Arc::clone(state));
+    };
+    resolution.eval.id = EvalId::derive(&[state.index.into()]);
+    with_command(state, now, Command::ResolveDependencies(vec![resolution]))
+}
+
+fn with_command(state: &State, now: Timestamp, command: Command) -> Result<Snapshot, RequestError> {
     let mut copy = state.clone();
-    let entry = Entry { now, command: Command::RegisterJob(Box::new(registration)) };
     let index = copy.index.saturating_sub(copy.base) + 1;
-    if let Err(error) = copy.apply(index, &entry).reply {
+    if let Err(error) = copy.apply(index, &Entry { now, command }).reply {
         return Err(RequestError::InvalidJob(error.to_string()));
     }
     Ok(Arc::new(copy))
+}
+
+fn dry_run(state: &Snapshot, now: Timestamp, eval: &Eval) -> Result<Outcome, RequestError> {
+    let options = scheduler::Options { now, annotate: true, ..scheduler::Options::default() };
+    scheduler::schedule(state, eval, &options).map_err(|error| RequestError::InvalidJob(error.to_string()))
 }
 
 /// An evaluation as a dry run shows it: the index of the copy that it was made on says nothing.

@@ -84,7 +84,7 @@ fn at_the_deadline_all_leave() {
 }
 
 /// Drains the first node, or ends its drain.
-fn drain(cluster: &mut Cluster, deadline: Option<Nanos>) {
+pub(crate) fn drain(cluster: &mut Cluster, deadline: Option<Nanos>) {
     let spec = deadline.map(|deadline| (deadline, false));
     let drain =
         DrainNode { id: node_id(1), spec, mark_eligible: true, by_itself: false, note: DrainNote::default() };
@@ -104,7 +104,7 @@ fn obey(cluster: &mut Cluster) {
     }
 }
 
-fn pass(cluster: &mut Cluster, seconds: i64) {
+pub(crate) fn pass(cluster: &mut Cluster, seconds: i64) {
     for _ in 0..seconds / 2 {
         cluster.pass(Nanos::from_secs(2));
         cluster.send(Event::Pings(vec![node_id(1), node_id(2)]));

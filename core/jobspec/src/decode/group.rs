@@ -5,6 +5,7 @@
 use model::TaskGroupDraft;
 
 use super::constraint::{affinity, constraint, spread};
+use super::dependency::dependency;
 use super::identity::{consul, secret, vault};
 use super::network::network;
 use super::policy::{disconnect, migrate, reschedule, restart, scaling, update};
@@ -22,6 +23,7 @@ pub(super) fn group(reader: &mut Reader<'_>, name: &str) -> TaskGroupDraft {
         count: reader.number("count"),
         constraints: reader.list("constraint", constraint),
         affinities: reader.list("affinity", affinity),
+        depends_on: reader.list("depends_on", dependency),
         tasks: reader.labelled("task", task),
         spreads: reader.list("spread", spread),
         volumes: volumes.map(|volumes| {

@@ -8,6 +8,7 @@ use model::{
 };
 
 use super::constraint::{affinity, constraint, spread};
+use super::dependency::dependency;
 use super::group::group;
 use super::identity::{secret, vault};
 use super::policy::{migrate, parameterized, periodic, reschedule, update};
@@ -30,6 +31,7 @@ pub(crate) fn job(reader: &mut Reader<'_>, label: &str) -> JobDraft {
         node_pool: reader.text("node_pool"),
         constraints: reader.list("constraint", constraint),
         affinities: reader.list("affinity", affinity),
+        depends_on: reader.list("depends_on", dependency),
         spreads: reader.list("spread", spread),
         update: reader.single("update", update),
         reschedule: reader.single("reschedule", reschedule),

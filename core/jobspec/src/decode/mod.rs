@@ -6,6 +6,7 @@
 
 mod connect;
 mod constraint;
+mod dependency;
 mod dynamic;
 mod field;
 mod file;

@@ -78,6 +78,7 @@ pub(super) static JOB: Shape = Shape {
         strings("Datacenters"),
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
         child("Affinities", "Affinity", Matching::Equal, &LEAF),
+        child("DependsOn", "DependsOn", Matching::Equal, &LEAF),
         child("Periodic", "Periodic", Matching::One, &PERIODIC),
         child("ParameterizedJob", "ParameterizedJob", Matching::One, &PARAMETERIZED),
         child("Multiregion", "Multiregion", Matching::One, &MULTIREGION),
@@ -101,6 +102,7 @@ pub(super) static GROUP: Shape = Shape {
     children: &[
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
         child("Affinities", "Affinity", Matching::Equal, &LEAF),
+        child("DependsOn", "DependsOn", Matching::Equal, &LEAF),
         child("RestartPolicy", "RestartPolicy", Matching::One, &LEAF),
         child("Migrate", "Migrate", Matching::One, &LEAF),
         child("ReschedulePolicy", "ReschedulePolicy", Matching::One, &LEAF),

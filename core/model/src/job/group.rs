@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::document;
 use crate::document::{Any, GoMap};
 use crate::{
-    Affinity, Constraint, ConsulBlock, Disconnect, EphemeralDisk, Migrate, Nanos, NetworkAsk, Reschedule,
-    Restart, Service, Spread, Task, Update, VolumeRequest,
+    Affinity, Constraint, ConsulBlock, Dependency, Disconnect, EphemeralDisk, Migrate, Nanos, NetworkAsk,
+    Reschedule, Restart, Service, Spread, Task, Update, VolumeRequest,
 };
 
 document! {
@@ -20,6 +20,8 @@ document! {
         constraints: Vec<Constraint> = "Constraints" ptr show,
         /// Preferences among nodes.
         affinities: Vec<Affinity> = "Affinities" ptr show,
+        /// Jobs and groups that it waits for.
+        depends_on: Vec<Dependency> = "DependsOn" omit omit,
         /// The tasks.
         tasks: Vec<Task> = "Tasks" ptr show,
         /// The rules for spreading allocations over nodes.

@@ -3,6 +3,8 @@
 mod canonicalise;
 mod connect;
 mod constraint;
+mod dependency;
+mod dependency_cycle;
 mod describe;
 mod disk;
 mod gap_warnings;
@@ -24,6 +26,8 @@ mod validate;
 
 pub use connect::*;
 pub use constraint::*;
+pub use dependency::*;
+pub use dependency_cycle::DependencyCycleError;
 pub use describe::JobStatus;
 pub use disk::*;
 pub use gateway::*;

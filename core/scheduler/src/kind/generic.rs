@@ -15,8 +15,8 @@ use crate::options::Options;
 use crate::place::{Placed, Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, PendingPlacement, Scope, Stop, Taint, UnclaimedDisks, next_tracker,
-    reconcile_group, settle, taint,
+    Deployments, Followups, GroupOutcome, PendingPlacement, Scope, Stop, Taint, UnclaimedDisks, is_joining,
+    next_tracker, reconcile_group, reconcile_held, settle, taint,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -42,6 +42,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         eval,
         now: options.now,
         batch,
+        held: false,
         deployment: deployments.current.clone(),
         old_deployment: deployments.old.clone(),
     };
@@ -99,10 +100,19 @@ fn reconcile(
         scope.job.task_groups.iter().map(|group| Name::from(group.name.as_str())).collect();
     let known: BTreeSet<Name> = names.iter().cloned().collect();
     names.extend(by_group.keys().filter(|name| !known.contains(*name)).cloned());
+    let held = scope.snapshot.held_groups(&scope.eval.job);
+    let before_deployment = Scope { deployment: None, ..scope.clone() };
     let mut outcomes = Vec::with_capacity(names.len());
     for (at, name) in names.into_iter().enumerate() {
         let group = scope.job.task_groups.get(at);
         let allocs = by_group.remove(&name).unwrap_or_default();
+        if held.is_some_and(|held| held.contains(&name)) {
+            outcomes.push(reconcile_held(scope, name, allocs, followups));
+            continue;
+        }
+
+        let joins = scope.deployment.as_ref().is_some_and(|current| is_joining(current, scope.job, &name));
+        let scope = if joins { &before_deployment } else { scope };
         let disks = UnclaimedDisks::find(scope, group, &allocs);
         let mut outcome = reconcile_group(scope, name, group, allocs, followups, &mut |alloc, group| {
             stay.can_stay(alloc, group)

@@ -6,6 +6,7 @@ mod service;
 mod stay;
 mod sysbatch;
 mod system;
+mod system_blocked;
 mod system_diff;
 mod system_health;
 mod system_plan;

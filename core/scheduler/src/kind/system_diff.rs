@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, EphemeralDisk, Job, Name, NodeId, TaskGroup, Timestamp};
+use model::{
+    Alloc, ClientStatus, DesiredStatus, EphemeralDisk, Job, JobKey, Name, NodeId, TaskGroup, Timestamp,
+};
 use state::State;
 
 use crate::feasible::{GroupFilter, in_scope};
@@ -44,11 +46,55 @@ pub(super) struct SystemScope<'a> {
     pub(super) job: &'a Job,
     pub(super) now: Timestamp,
     pub(super) sysbatch: bool,
+    /// The job is an earlier version that held groups go on running, so no allocation is updated.
+    pub(super) held: bool,
 }
 
 impl SystemScope<'_> {
     /// Compares what there is with what is wanted on the `usable` nodes.
-    pub(super) fn diff(&self, allocs: Vec<Arc<Alloc>>, usable: &[NodeId]) -> SystemDiff {
+    pub(super) fn diff(&self, key: &JobKey, allocs: Vec<Arc<Alloc>>, usable: &[NodeId]) -> SystemDiff {
+        let groups = self.job.task_groups.iter();
+        let Some(held) = self.snapshot.held_groups(key) else {
+            return self.diff_groups(groups, allocs, usable);
+        };
+
+        let (held_allocs, allocs): (Vec<_>, Vec<_>) =
+            allocs.into_iter().partition(|alloc| held.contains(&alloc.group));
+        let mut diff = self.diff_groups(groups.filter(|group| !held.contains(&group.name)), allocs, usable);
+
+        let mut by_group: BTreeMap<Name, Vec<Arc<Alloc>>> = BTreeMap::new();
+        for alloc in held_allocs {
+            by_group.entry(alloc.group.clone()).or_default().push(alloc);
+        }
+        for name in held.serving.keys() {
+            let Some(job) = self.snapshot.serving_version(key, name) else { continue };
+            let earlier = SystemScope { job, held: true, ..*self };
+            // A superseded sysbatch version finishes what it has begun, and begins nothing.
+            let nodes: Vec<NodeId> =
+                usable.iter().copied().filter(|node| !self.sysbatch && earlier.is_usable(*node)).collect();
+            let serving = earlier.diff_groups(
+                job.group(name).into_iter(),
+                by_group.remove(name).unwrap_or_default(),
+                &nodes,
+            );
+            diff.known.extend(serving.known);
+            diff.missing.extend(serving.missing);
+        }
+
+        let unwanted = by_group.into_values().flatten().filter(|alloc| !alloc.is_terminal());
+        diff.known.extend(unwanted.map(|alloc| match taint(self.snapshot, &alloc) {
+            Taint::Gone | Taint::Down => (alloc, SystemClass::Lost),
+            Taint::Fine | Taint::Awaited | Taint::Disconnected => (alloc, SystemClass::Stop),
+        }));
+        diff
+    }
+
+    fn diff_groups<'g>(
+        &self,
+        groups: impl Iterator<Item = &'g TaskGroup>,
+        allocs: Vec<Arc<Alloc>>,
+        usable: &[NodeId],
+    ) -> SystemDiff {
         let mut diff = SystemDiff::default();
         let mut filters = Filters::new();
         let mut taken: BTreeSet<Slot> = BTreeSet::new();
@@ -80,7 +126,6 @@ impl SystemScope<'_> {
             }
             diff.known.push((alloc, class));
         }
-        let groups = self.job.task_groups.iter();
         let groups: Vec<(Name, i64)> =
             groups.map(|group| (group.name.as_str().into(), group.count)).collect();
         for node in usable {
@@ -130,7 +175,9 @@ impl SystemScope<'_> {
     }
 
     fn has_changed(&self, alloc: &Alloc) -> bool {
-        alloc.job.job_modify_index != self.job.job_modify_index || alloc.job.version != self.job.version
+        !self.held
+            && (alloc.job.job_modify_index != self.job.job_modify_index
+                || alloc.job.version != self.job.version)
     }
 
     fn is_usable(&self, node: NodeId) -> bool {

@@ -5,23 +5,22 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocState, ClientStatus, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, Eval,
-    EvalId, EvalStatus, EvalTrigger, InPlaceUpdate, Job, Name, NodeId, NodeSet, Outcome, PlacementRare,
-    StopReason, Timestamp, Update,
+    InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
 };
 use state::Snapshot;
 
 use super::generic::{self, FOLLOWUP_SALT};
 use super::stay::Stay;
+use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
 use super::system_health::{count_healthy, count_unproven};
 use crate::cluster::Cluster;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
-use crate::plan_builder::{Extras, PlanBuilder, eligibility};
-use crate::reconcile::{Deployments, Followups, Stop, Taint, describe, lost_after, needs_replacement, taint};
-
-/// Nodes without room that have a blocked evaluation each, as in Nomad.
-const MOST_ALONE: usize = 64;
+use crate::plan_builder::{Extras, PlanBuilder};
+use crate::reconcile::{
+    Deployments, Followups, Stop, Taint, describe, is_joining, join, lost_after, needs_replacement, taint,
+};
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
@@ -30,11 +29,11 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     };
     let mut builder = PlanBuilder::new(snapshot, eval, Some(&job));
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
-    let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch };
+    let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch, held: false };
     let cluster = Cluster::new(snapshot, &job);
     let allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
     builder.lose_stopping(&allocs, |alloc| matches!(taint(snapshot, alloc), Taint::Gone | Taint::Down));
-    let diff = scope.diff(allocs, &cluster.candidate_set().ids);
+    let diff = scope.diff(&eval.job, allocs, &cluster.candidate_set().ids);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
@@ -55,7 +54,8 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let mut updates = writer.settle_known(diff.known);
     if !sysbatch {
         // A version that replaces nothing is rolled out as well, or it could not be reverted.
-        for ((_, group, _), _) in &diff.missing {
+        let waiting = snapshot.held_groups(&eval.job).into_iter().flat_map(|held| &held.waiting);
+        for group in diff.missing.iter().map(|((_, group, _), _)| group).chain(waiting) {
             updates.entry(Name::clone(group)).or_default();
         }
     }
@@ -234,7 +234,7 @@ impl SystemWriter<'_, '_> {
         };
         let max_parallel = usize::try_from(update.max_parallel).unwrap_or(0);
         let new = self.builder.plan.deployment.as_ref();
-        let Some(deployment) = self.deployments.current.as_deref().or(new) else {
+        let Some(deployment) = new.or(self.deployments.current.as_deref()) else {
             return (max_parallel, false);
         };
         if matches!(deployment.status, DeploymentStatus::Paused | DeploymentStatus::Failed) {
@@ -252,19 +252,35 @@ impl SystemWriter<'_, '_> {
     /// Uses the deployment that runs, or opens one when a version rolls out.
     fn open_deployment(&mut self, sorted: &[GroupUpdates]) {
         self.builder.plan.deployment_updates = std::mem::take(&mut self.deployments.updates);
-        if let Some(current) = &self.deployments.current {
+        if let Some(current) = self.deployments.current.clone() {
             if current.status.is_active() {
                 self.deployment = current.id;
             }
+            let job = self.job;
+            let joining =
+                self.deployment_groups(sorted.iter().filter(|(name, ..)| is_joining(&current, job, name)));
+            self.builder.plan.deployment = join(&current, joining);
+
             // A group is also listed when a node lacks it, even a node that its constraints exclude.
             let quiet =
                 sorted.iter().all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
-            self.complete_deployment(quiet);
+            self.complete_deployment(quiet && !self.snapshot.awaits_dependencies(&current.job));
             return;
         }
         if self.has_rolled_out() || self.began_without_deployment() {
             return;
         }
+        let groups = self.deployment_groups(sorted.iter());
+        if !groups.is_empty() {
+            self.begin(groups);
+        }
+    }
+
+    /// Returns the targets of the groups that take part in a deployment.
+    fn deployment_groups<'g>(
+        &mut self,
+        sorted: impl Iterator<Item = &'g GroupUpdates>,
+    ) -> BTreeMap<Name, DeploymentGroup> {
         let mut groups = BTreeMap::new();
         for (name, replaced, in_place) in sorted {
             let Some(update) = self.update_of(name).cloned() else { continue };
@@ -287,9 +303,7 @@ impl SystemWriter<'_, '_> {
                 },
             );
         }
-        if !groups.is_empty() {
-            self.begin(groups);
-        }
+        groups
     }
 
     /// Whether the deployment of this version is done: a node that was away meanwhile gets the version at once.
@@ -387,16 +401,20 @@ impl SystemWriter<'_, '_> {
     /// Places one name on its node. A node that filters remove is no failure.
     fn place_one(&mut self, slot: &Slot, previous: Option<&Arc<Alloc>>, canary: bool) -> bool {
         let (node, group, index) = slot;
-        let Some(at) = self.job.group_position(group) else {
+        let (job, deployment) = match self.snapshot.serving_version(&self.builder.plan.job, group) {
+            Some(earlier) => (earlier, DeploymentId::NONE),
+            None => (self.job, self.deployment),
+        };
+        let Some(at) = job.group_position(group) else {
             return false;
         };
         let mut request = Request { index: *index, ..Request::default() };
-        match self.placer.place_on(self.job, at, &mut request, *node) {
+        match self.placer.place_on(job, at, &mut request, *node) {
             Ok(placed) => {
                 let previous = previous.map_or(model::AllocId::NONE, |alloc| alloc.id);
                 let rare = PlacementRare { previous, ..PlacementRare::default() };
                 let extras = Extras { index: *index, canary, rare };
-                self.builder.place(self.job, group, self.deployment, placed, extras);
+                self.builder.place(job, group, deployment, placed, extras);
                 true
             }
             Err(Rejection::Filtered) => false,
@@ -420,58 +438,4 @@ impl SystemWriter<'_, '_> {
             }
         }
     }
-}
-
-/// Hands the plan over. A node without room gets a blocked evaluation of its own; many nodes share one.
-fn finish(
-    mut builder: PlanBuilder<'_>,
-    mut followups: Followups<'_>,
-    placer: &Placer<'_>,
-    blocked: &[NodeId],
-    options: &Options<'_>,
-) -> Outcome {
-    let (classes, escaped) = eligibility(placer.feasibility());
-    let (quota, awaits_csi) = (builder.awaited_quota(), builder.awaits_csi());
-    let snapshot_index = builder.plan.snapshot_index;
-    let block = |eval: &mut Eval, (node, nodes): (NodeId, NodeSet)| {
-        eval.status = EvalStatus::Blocked;
-        (eval.node, eval.nodes) = (node, nodes);
-        eval.class_eligibility.clone_from(&classes);
-        eval.escaped = escaped;
-        eval.quota = Name::clone(&quota);
-        eval.awaits_csi = awaits_csi;
-        eval.snapshot_index = snapshot_index;
-    };
-    let mut awaited = awaited(blocked);
-    // An evaluation that waited for the same goes on waiting for it.
-    let own = awaited.iter().position(|(node, _)| builder.waited_for(*node)).map(|at| awaited.remove(at));
-    let failed = std::mem::take(&mut builder.failed);
-    let mut shared = EvalId::NONE;
-    for awaited in awaited {
-        let description = "created to place remaining allocations";
-        let eval = followups.create(EvalTrigger::QueuedAllocs, description, Timestamp::NEVER);
-        block(eval, awaited);
-        if !eval.nodes.is_empty() {
-            eval.failed.clone_from(&failed);
-            shared = eval.id;
-        }
-    }
-    let waiting_for = builder.description();
-    let mut outcome = builder.finish(followups, std::iter::empty(), options.annotate);
-    outcome.eval.failed = failed;
-    outcome.eval.blocked = shared;
-    if let Some(own) = own {
-        outcome.eval.status_description = waiting_for;
-        block(&mut outcome.eval, own);
-    }
-    outcome
-}
-
-/// Returns the nodes that each blocked evaluation waits for: one node, or any of many.
-fn awaited(blocked: &[NodeId]) -> Vec<(NodeId, NodeSet)> {
-    let nodes: NodeSet = blocked.iter().copied().collect();
-    if nodes.len() > MOST_ALONE {
-        return vec![(NodeId::NONE, nodes)];
-    }
-    nodes.as_slice().iter().map(|node| (*node, NodeSet::default())).collect()
 }

@@ -40,6 +40,11 @@ pub(crate) fn next_move(alloc: &Alloc, failed: Timestamp) -> NextMove {
     NextMove { at: failed + next_delay(policy, alloc), eligible }
 }
 
+/// Whether a failed allocation has an attempt left, or was given one by an operator.
+pub(crate) fn will_be_rescheduled(alloc: &Alloc) -> bool {
+    alloc.transition().force_reschedule == Some(true) || next_move(alloc, ended_at(alloc)).eligible
+}
+
 /// The delay before the next move.
 fn next_delay(policy: &Reschedule, alloc: &Alloc) -> Nanos {
     let events = events(alloc);

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Deployment, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, Job, Name, Timestamp};
+use model::{
+    Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, Job, Name, Timestamp,
+};
 use state::State;
 
 use super::outcome::GroupOutcome;
@@ -49,7 +51,7 @@ fn update(id: DeploymentId, status: DeploymentStatus, description: &str) -> Depl
     DeploymentUpdate { id, status, description: Name::from(description) }
 }
 
-/// Creates the deployment that groups want, or ends the one in which all groups are complete.
+/// Creates or extends the deployment that groups want, or ends the one in which all groups are complete.
 pub(crate) fn settle(
     deployments: &mut Deployments,
     eval: &Eval,
@@ -57,17 +59,17 @@ pub(crate) fn settle(
     outcomes: &mut [GroupOutcome],
     now: Timestamp,
 ) -> Option<Deployment> {
+    let groups =
+        outcomes.iter_mut().filter_map(|outcome| Some((outcome.group.clone(), outcome.deployment.take()?)));
+    let groups = groups.collect::<BTreeMap<_, _>>();
     if let Some(current) = &deployments.current {
         let complete = !outcomes.is_empty() && outcomes.iter().all(|outcome| outcome.complete);
         if complete && current.status.is_active() {
             let done = update(current.id, DeploymentStatus::Successful, "Deployment completed successfully");
             deployments.updates.push(done);
         }
-        return None;
+        return join(current, groups);
     }
-    let groups =
-        outcomes.iter_mut().filter_map(|outcome| Some((outcome.group.clone(), outcome.deployment.take()?)));
-    let groups = groups.collect::<BTreeMap<_, _>>();
     if groups.is_empty() {
         return None;
     }
@@ -88,6 +90,25 @@ pub(crate) fn settle(
         create_index: 0,
         modify_index: 0,
     };
+    deployment.description = Name::from(describe(&deployment));
+    Some(deployment)
+}
+
+/// Whether a dependent group has yet to begin its part of a running deployment.
+pub(crate) fn is_joining(deployment: &Deployment, job: &Job, group: &str) -> bool {
+    deployment.status == DeploymentStatus::Running
+        && deployment.groups.get(group).is_some_and(|state| state.placed == 0)
+        && job.is_dependent(group)
+}
+
+/// Returns the deployment with the targets of joining groups, if that changes it. Their canaries are known only once they are released.
+pub(crate) fn join(current: &Deployment, groups: BTreeMap<Name, DeploymentGroup>) -> Option<Deployment> {
+    if groups.iter().all(|(name, group)| current.groups.get(name) == Some(group)) {
+        return None;
+    }
+
+    let mut deployment = current.clone();
+    deployment.groups.extend(groups);
     deployment.description = Name::from(describe(&deployment));
     Some(deployment)
 }

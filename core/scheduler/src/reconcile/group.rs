@@ -157,7 +157,7 @@ fn stop_all(scope: &Scope<'_>, outcome: &mut GroupOutcome, allocs: Vec<Arc<Alloc
 }
 
 /// The group's state in the current deployment, or in the one that may begin.
-fn deployment_state(scope: &Scope<'_>, group: &TaskGroup) -> DeploymentGroup {
+pub(super) fn deployment_state(scope: &Scope<'_>, group: &TaskGroup) -> DeploymentGroup {
     let current = scope.deployment.as_ref().and_then(|deployment| deployment.groups.get(group.name.as_str()));
     if let Some(state) = current {
         return state.clone();
@@ -309,7 +309,7 @@ fn sort_updates(
         let same = alloc.job.job_modify_index == scope.job.job_modify_index
             && alloc.job.create_index == scope.job.create_index
             && alloc.job.version == scope.job.version;
-        let done = same || (scope.batch && alloc.ran_successfully());
+        let done = same || scope.held || (scope.batch && alloc.ran_successfully());
         if !done && (needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)) {
             updates.destructive.push(Arc::clone(alloc));
         } else if doubles.contains(&alloc.id) {

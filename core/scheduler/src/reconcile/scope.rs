@@ -13,6 +13,8 @@ pub(crate) struct Scope<'a> {
     pub(crate) eval: &'a Eval,
     pub(crate) now: Timestamp,
     pub(crate) batch: bool,
+    /// A newer version waits for dependencies, so every allocation keeps the version that it has.
+    pub(crate) held: bool,
     /// Deployment of the job's current version.
     pub(crate) deployment: Option<Arc<Deployment>>,
     /// Deployment of an earlier version, or one that is over.

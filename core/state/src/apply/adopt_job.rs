@@ -93,6 +93,10 @@ impl Txn<'_> {
             let version = known.unwrap_or_else(|| self.store_version(key, job.clone()).version);
             let mut plan = Plan::new(&adoption.eval, self.index());
             plan.placements = allocs.iter().map(|alloc| alloc.placed(version)).collect();
+            if self.state.job(key).is_some_and(|current| current.version == version) {
+                let running: Vec<Name> = allocs.iter().map(|alloc| Name::clone(&alloc.group)).collect();
+                self.release_groups(key, &running);
+            }
             self.place(&plan);
         }
         if let Some(job) = self.state.job(key) {

@@ -102,6 +102,7 @@ impl Txn<'_> {
             | Command::Gc(_)
             | Command::SkipLaunch { .. }
             | Command::SetTrackedVersions(_)
+            | Command::ResolveDependencies(_)
             | Command::ReconcileSummaries => {
                 self.carry_out_surely(command);
                 Ok(())
@@ -123,6 +124,9 @@ impl Txn<'_> {
             Command::SkipLaunch { key, slot } => self.skip_launch(key, *slot),
             Command::ReconcileSummaries => self.reconcile_summaries(),
             Command::SetTrackedVersions(count) => self.state.tracked_versions = *count,
+            Command::ResolveDependencies(resolutions) => {
+                resolutions.iter().for_each(|resolution| self.resolve_dependencies(resolution));
+            }
             Command::RegisterJob(_)
             | Command::AdoptJob(_)
             | Command::Quota(_)

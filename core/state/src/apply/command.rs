@@ -8,7 +8,8 @@ use model::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AclCommand, CsiCommand, JobAdoption, KeyringCommand, Piece, QuotaCommand, VariableCommand, VolumeCommand,
+    AclCommand, CsiCommand, DependencyResolution, JobAdoption, KeyringCommand, Piece, QuotaCommand,
+    VariableCommand, VolumeCommand,
 };
 use crate::State;
 use crate::tables::ScalingEvent;
@@ -344,6 +345,8 @@ pub enum Command {
     AdoptJob(Box<JobAdoption>),
     /// Sets the number of recent versions kept of each job. A job is pruned when it gets its next version.
     SetTrackedVersions(usize),
+    /// Releases or fails groups that wait for dependencies.
+    ResolveDependencies(Vec<DependencyResolution>),
 }
 
 /// A job to register.

@@ -37,6 +37,8 @@ impl Txn<'_> {
             let key = self.state.key_of(job);
             if self.state.job(&key).is_some_and(|current| current.version == failing && !current.stop) {
                 self.store_version(&key, job.clone());
+                // A rollback must not wait for the dependency whose failure may have caused it.
+                self.release_all_groups(&key);
             }
         }
         if let Some(eval) = eval {

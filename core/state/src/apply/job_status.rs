@@ -14,13 +14,24 @@ use crate::txn::Txn;
 
 impl State {
     /// The status that follows from what there is: parents run until they are stopped; other jobs run while an
-    /// allocation is live, wait while an evaluation is open, and are dead else. A job of which nothing was
+    /// allocation is live, wait while an evaluation or a dependency is open, and are dead else. A job of which nothing was
     /// evaluated yet is pending unless something of it was `forgotten`.
     pub(crate) fn derived_status(&self, key: &JobKey, job: &Job, forgotten: bool) -> JobStatus {
         if job.is_parent() {
             return if job.stop { JobStatus::Dead } else { JobStatus::Running };
         }
-        let Some(links) = self.job_links.get(key) else {
+
+        let links = self.job_links.get(key);
+        if links.is_none_or(|links| links.live == 0) && job.has_dependencies() && !job.stop {
+            let goes_on = self.awaits_dependencies(key) || links.is_some_and(|links| links.open_evals > 0);
+            // Between two steps, a dispatched pipeline keeps its slot of `max_concurrent`.
+            let keeps_slot = job.dispatched && job.status == JobStatus::Running.as_str() && job.is_pipeline();
+            if goes_on {
+                return if keeps_slot { JobStatus::Running } else { JobStatus::Pending };
+            }
+        }
+
+        let Some(links) = links else {
             let fresh = !forgotten && !job.stop && job.status == JobStatus::Pending.as_str();
             return if fresh { JobStatus::Pending } else { JobStatus::Dead };
         };

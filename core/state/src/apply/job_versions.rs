@@ -33,7 +33,7 @@ impl Txn<'_> {
     }
 
     /// Forgets the oldest versions beyond the tracked ones. The newest stable one, tagged ones and those that
-    /// allocations or active deployments refer to stay.
+    /// allocations, held groups or active deployments refer to stay.
     pub(super) fn prune_versions(&mut self, key: &JobKey) {
         let versions: Vec<&Arc<Job>> = self.state.job_versions(key).collect();
         let tracked = self.state.tracked_versions.max(1);
@@ -42,6 +42,7 @@ impl Txn<'_> {
         }
         let mut used: BTreeSet<u64> = BTreeSet::new();
         used.extend(self.state.allocs_of_job(key).map(|alloc| alloc.job.version));
+        used.extend(self.state.held_groups(key).into_iter().flat_map(|held| held.serving.values()));
         let active = self.state.deployments_of_job(key).filter(|deployment| deployment.status.is_active());
         used.extend(active.map(|deployment| deployment.job_version));
         used.extend(versions.iter().rev().find(|job| job.stable).map(|job| job.version));

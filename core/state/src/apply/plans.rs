@@ -121,6 +121,12 @@ impl Txn<'_> {
 
     /// Stores the deployment that a plan begins; earlier ones of the job are over.
     fn open_deployment(&mut self, plan: &Plan, deployment: &Deployment) {
+        if self.state.deployment(deployment.id).is_some()
+            && self.state.job(&plan.job).is_some_and(|job| job.has_dependencies())
+        {
+            return self.join_deployment(deployment);
+        }
+
         let (index, now) = (self.index(), self.now());
         let earlier: Vec<_> = self
             .state
@@ -147,6 +153,22 @@ impl Txn<'_> {
             }
         }
         self.deployments.insert(deployment.id, deployment);
+    }
+
+    /// Takes over the targets of groups that waited for dependencies when their deployment began.
+    fn join_deployment(&mut self, planned: &Deployment) {
+        let Some(stored) = self.deployment_mut(planned.id).filter(|stored| stored.status.is_active()) else {
+            return;
+        };
+
+        for (name, group) in &planned.groups {
+            if stored.groups.get(name).is_none_or(|known| known.placed == 0) {
+                stored.groups.insert(Name::clone(name), group.clone());
+            }
+        }
+        if stored.requires_promotion() {
+            stored.description = Name::clone(&planned.description);
+        }
     }
 }
 

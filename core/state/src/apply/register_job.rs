@@ -25,7 +25,9 @@ impl Txn<'_> {
             self.enforce_index(&key, wanted)?;
         }
         self.state.check_parent(registration)?;
+        self.state.check_dependency_cycles(job)?;
         let stored = self.store_version(&key, job.clone());
+        self.retry_failed_groups(&key);
         self.record_origin(registration);
         if let Some(submission) = &registration.submission {
             self.store_submission(&key, submission, &stored);
@@ -78,6 +80,7 @@ impl Txn<'_> {
         self.count_child(key, &job, None, Some(&job.status));
         self.state.put_job(Arc::clone(&job));
         self.changes.push(Change::Job(key.clone()));
+        self.hold_new_version(key, &job, before.as_deref());
         self.prune_versions(key);
         job
     }

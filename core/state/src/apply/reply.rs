@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, DeploymentId, EvalId, JobKey, Name, NodeId, RootKeyId, ServiceRegistration, Variable,
-    VariableKey,
+    Alloc, AllocId, DependencyCycleError, DeploymentId, EvalId, JobKey, Name, NodeId, RootKeyId,
+    ServiceRegistration, Variable, VariableKey,
 };
 
 use super::{AclChange, Cause, Table};
@@ -62,6 +62,9 @@ pub enum ApplyError {
         /// A description of the mismatch.
         problem: String,
     },
+    /// The job would wait for itself.
+    #[error(transparent)]
+    DependencyCycle(#[from] DependencyCycleError),
     /// A job does not exist.
     #[error("job {0} not found")]
     JobNotFound(JobKey),

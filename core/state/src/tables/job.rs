@@ -74,13 +74,17 @@ impl State {
         } else {
             self.system_jobs.remove(&key);
         }
-        self.jobs.insert(key, job);
+        let replaced = self.jobs.insert(key.clone(), Arc::clone(&job));
+        self.index_dependencies(&key, replaced.as_deref(), Some(&job));
+        self.follow_demand(replaced.as_deref(), Some(&job));
         self.indexes.set(Table::Jobs, self.index);
     }
 
     /// Forgets a job with its versions, submissions and summary.
     pub(crate) fn remove_job(&mut self, key: &JobKey) -> Option<Arc<Job>> {
         let removed = self.jobs.remove(key)?;
+        self.index_dependencies(key, Some(&removed), None);
+        self.follow_demand(Some(&removed), None);
         self.system_jobs.remove(key);
         self.job_versions.remove(key);
         self.submissions.remove(key);
@@ -133,7 +137,8 @@ impl State {
         if let Some(current) = self.jobs.get_mut(key)
             && current.version == job.version
         {
-            *current = Arc::clone(&job);
+            let replaced = std::mem::replace(current, Arc::clone(&job));
+            self.follow_demand(Some(&replaced), Some(&job));
         }
         if let Some(versions) = self.job_versions.get_mut(key) {
             versions.insert(job.version, job);

@@ -1,4 +1,4 @@
-//! Records of a job beside its specification: launches and scaling events.
+//! Records of a job beside its specification: launches, scaling events and held groups.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use model::document::Any;
 use model::{EvalId, JobKey, Name, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::HeldGroups;
 use crate::{State, Table};
 
 /// Scaling events that are kept of a group; the oldest go first.
@@ -22,6 +23,9 @@ pub struct JobRecord {
     pub scaling: BTreeMap<Name, Vec<ScalingEvent>>,
     /// Index that last added a scaling event.
     pub scaling_index: u64,
+    /// The groups that `depends_on` holds back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub held: Option<HeldGroups>,
 }
 
 /// A change of a group's count, or a remark of an autoscaler about it.

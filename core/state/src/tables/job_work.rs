@@ -10,7 +10,7 @@ use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 use model::{Alloc, Deployment, EvalStatus, Job, JobKey};
 
-use super::{JobLinks, JobSummary};
+use super::{HeldGroups, JobLinks, JobSummary};
 use crate::State;
 
 /// A job with what belongs to it.
@@ -39,6 +39,12 @@ impl<'a> JobWork<'a> {
     pub fn latest_deployment(self) -> Option<&'a Arc<Deployment>> {
         let deployments = self.links?.deployments.iter().filter_map(|id| self.state.deployments.get(&id));
         deployments.max_by_key(|deployment| (deployment.create_index, deployment.id))
+    }
+
+    /// Its groups that `depends_on` holds back.
+    #[must_use]
+    pub fn held_groups(self) -> Option<&'a HeldGroups> {
+        if self.job.has_dependencies() { self.state.held_groups(&self.job.key()) } else { None }
     }
 
     /// Whether one of its evaluations waits for room.

@@ -61,11 +61,12 @@ const ALWAYS: [(&str, &str, &str); 18] = [
 ];
 
 /// Lists of blocks.
-const BLOCKS: [&str; 24] = [
+const BLOCKS: [&str; 25] = [
     "TaskGroups",
     "Tasks",
     "Constraints",
     "Affinities",
+    "DependsOn",
     "Spreads",
     "SpreadTarget",
     "Networks",

@@ -6,7 +6,7 @@ use model::{Eval, Job};
 use state::State;
 use state::apply::{JobRegistration, RegisteredBy};
 
-use super::{Submitter, namespace_rules, server_fields};
+use super::{Submitter, dependencies, namespace_rules, server_fields};
 use crate::csi::check_canaries;
 use crate::request::RequestError;
 
@@ -40,6 +40,8 @@ pub enum Operation<'a> {
     Launch,
     /// A failed deployment restores the last stable version.
     AutoRevert,
+    /// A cluster that is suspended stops and starts a stored job.
+    Redeploy,
 }
 
 /// A job that has passed [`admit`].
@@ -107,9 +109,11 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
             check_destination(state, &mut job, region)?
         }
         // These repeat a specification that was admitted before. A rule made since then must not stop what runs.
-        Operation::Scale { .. } | Operation::Dispatch { .. } | Operation::Launch | Operation::AutoRevert => {
-            Vec::new()
-        }
+        Operation::Scale { .. }
+        | Operation::Dispatch { .. }
+        | Operation::Launch
+        | Operation::AutoRevert
+        | Operation::Redeploy => Vec::new(),
     };
     Ok(AdmittedJob { job, warnings })
 }
@@ -122,7 +126,7 @@ impl Operation<'_> {
                 !submitter.permit.is_management()
             }
             Self::Scale { management } | Self::Dispatch { management } => !management,
-            Self::Plan(_) | Self::Simulate { .. } | Self::Launch | Self::AutoRevert => false,
+            Self::Plan(_) | Self::Simulate { .. } | Self::Launch | Self::AutoRevert | Self::Redeploy => false,
         }
     }
 }
@@ -152,7 +156,7 @@ fn auto_revert_target<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
     state.job_versions(&job.key()).rfind(|version| version.stable).map(|version| &**version)
 }
 
-/// Checks the job's region, namespace and node pool, and returns warnings about them.
+/// Checks the job's region, namespace, node pool and dependencies, and returns warnings about them.
 fn check_destination(state: &State, job: &mut Job, region: &str) -> Result<Vec<String>, RequestError> {
     if job.id.is_empty() {
         return Err(RequestError::NoJobId);
@@ -171,5 +175,6 @@ fn check_destination(state: &State, job: &mut Job, region: &str) -> Result<Vec<S
     if state.node_pool(&job.node_pool).is_none() {
         return Err(RequestError::NoNodePool { job: job.id.clone(), pool: job.node_pool.clone() });
     }
+    dependencies::check(state, job)?;
     namespace_rules::check(namespace, job)
 }

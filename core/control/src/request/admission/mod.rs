@@ -5,6 +5,7 @@
 //! Limits: whether the caller may use an endpoint in a namespace is checked by its route. Quotas are enforced by the scheduler.
 
 mod admit;
+mod dependencies;
 mod namespace_defaults;
 mod namespace_rules;
 mod server_fields;

@@ -18,6 +18,10 @@ const MAX_RULES: usize = 10_000;
 const MAX_PATTERNS: usize = 200;
 /// Longest side of a rule, in bytes: it names the reason in every metric that counts it.
 const MAX_RULE_BYTES: usize = 16 << 10;
+/// Most `depends_on` blocks; one of the job counts once for each group.
+const MAX_DEPENDENCIES: usize = 20_000;
+/// Longest text of a `depends_on` block, in bytes: it is repeated for each group that waits.
+const MAX_DEPENDENCY_BYTES: usize = 512;
 /// Most targets of a spread.
 const MAX_TARGETS: usize = 1_000;
 /// Largest amount of a resource, in its own unit: sums over a job, and megabytes as bytes, still fit into 64 bits.
@@ -39,6 +43,10 @@ pub(super) fn check(job: &Job, problems: &mut Problems) {
     };
     at_most(job.task_groups.len(), MAX_GROUPS, "task groups");
     at_most(job.task_groups.iter().map(|group| group.tasks.len()).sum(), MAX_TASKS, "tasks");
+    let dependencies = job.task_groups.iter().map(|group| job.depends_on.len() + group.depends_on.len());
+    at_most(dependencies.sum(), MAX_DEPENDENCIES, "dependencies over all its groups");
+    let names = job.dependencies().map(|dependency| dependency.job.len() + dependency.group.len());
+    at_most(names.max().unwrap_or(0), MAX_DEPENDENCY_BYTES, "bytes of names in one depends_on block");
     let spreads = || spreads(job);
     at_most(
         constraints(job).count() + affinities(job).count() + spreads().count(),

@@ -6,6 +6,7 @@
 mod admission;
 mod bounds;
 mod constraint;
+mod dependency;
 mod files;
 mod group;
 mod identity;

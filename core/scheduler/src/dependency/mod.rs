@@ -1,0 +1,8 @@
+//! Conditions of `depends_on` blocks, judged on a snapshot.
+//!
+//! The leader releases groups by these verdicts, and commands and pages show the same ones.
+
+mod checker;
+mod progress;
+
+pub use checker::{DependencyChecker, UnmetDependency};

@@ -1,0 +1,144 @@
+//! Progress of a job's current version, counted by group.
+//!
+//! Limits: one pass over the job's allocations.
+
+use std::collections::BTreeMap;
+
+use model::{
+    Alloc, AllocId, ClientStatus, DependencyCondition, DesiredStatus, Job, JobKind, Name, RunState,
+    TaskEventKind, TaskState,
+};
+use state::State;
+
+use crate::reconcile::will_be_rescheduled;
+
+/// The allocations of a group by the conditions that they meet.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct GroupProgress {
+    /// Those that have succeeded, are live, or are about to be replaced.
+    pub(super) viable: u64,
+    started: u64,
+    healthy: u64,
+    succeeded: u64,
+    /// One that ended without success and will not be replaced.
+    pub(super) failure: Option<AllocFailure>,
+}
+
+/// The final end of an allocation that did not succeed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(super) enum AllocFailure {
+    #[error("allocation {} failed", .0.short())]
+    Failed(AllocId),
+    #[error("allocation {} exceeded its max_run_duration", .0.short())]
+    TimedOut(AllocId),
+    #[error("allocation {} was stopped before it finished", .0.short())]
+    Interrupted(AllocId),
+}
+
+impl GroupProgress {
+    /// Counts the allocations of every group that has any.
+    pub(super) fn of_job(state: &State, job: &Job) -> BTreeMap<Name, Self> {
+        let (key, kind) = (job.key(), job.kind());
+        // Stopping a job makes a new version, but does not undo finished work.
+        let version =
+            state.job_versions(&key).rfind(|version| !version.stop).map_or(job.version, |last| last.version);
+
+        let mut groups = BTreeMap::<Name, Self>::new();
+        for alloc in state.allocs_of_job(&key) {
+            let progress = groups.entry(Name::clone(&alloc.group)).or_default();
+            let is_current = alloc.job.create_index == job.create_index && alloc.job.version == version;
+            if is_current && !alloc.is_canary() {
+                progress.add(state, kind, alloc);
+            } else if kind.is_system() && !alloc.is_terminal() && alloc.client != ClientStatus::Unknown {
+                // Its node has yet to get the version.
+                progress.viable += 1;
+            }
+        }
+        groups
+    }
+
+    /// Returns the number of allocations that meet a condition.
+    pub(super) const fn meeting(&self, condition: DependencyCondition) -> u64 {
+        match condition {
+            DependencyCondition::Started => self.started,
+            DependencyCondition::Healthy => self.healthy,
+            DependencyCondition::Succeeded => self.succeeded,
+        }
+    }
+
+    fn add(&mut self, state: &State, kind: JobKind, alloc: &Alloc) {
+        if alloc.desired != DesiredStatus::Run {
+            // Batch work that a drain's deadline ends is not placed again.
+            if kind.is_batch() && alloc.transition().migrate_disable_placement == Some(true) {
+                self.failure = Some(AllocFailure::Interrupted(alloc.id));
+            }
+            return;
+        }
+
+        match alloc.client {
+            ClientStatus::Pending => self.viable += 1,
+            ClientStatus::Running => {
+                self.viable += 1;
+                if main_tasks_started(alloc) {
+                    self.started += 1;
+                    self.healthy += u64::from(is_healthy(kind, alloc));
+                }
+            }
+            ClientStatus::Complete if kind.is_batch() => self.add_complete(alloc),
+            ClientStatus::Failed if alloc.next.is_none() => self.add_failed(state, kind, alloc),
+            ClientStatus::Unknown => self.viable += u64::from(kind != JobKind::System),
+            ClientStatus::Complete | ClientStatus::Failed | ClientStatus::Lost => {}
+        }
+    }
+
+    /// Clients also report `complete` for work that they cut short.
+    fn add_complete(&mut self, alloc: &Alloc) {
+        if *alloc.client_description == *TaskEventKind::EXPIRED {
+            self.failure = Some(AllocFailure::TimedOut(alloc.id));
+        } else if main_tasks(alloc).any(was_interrupted) {
+            self.failure = Some(AllocFailure::Interrupted(alloc.id));
+        } else {
+            self.viable += 1;
+            self.started += 1;
+            self.healthy += 1;
+            self.succeeded += 1;
+        }
+    }
+
+    fn add_failed(&mut self, state: &State, kind: JobKind, alloc: &Alloc) {
+        if kind == JobKind::System {
+            self.viable += u64::from(state.node(alloc.node).is_some_and(|node| node.is_ready()));
+        } else if kind != JobKind::Sysbatch && will_be_rescheduled(alloc) {
+            self.viable += 1;
+        } else {
+            self.failure = Some(AllocFailure::Failed(alloc.id));
+        }
+    }
+}
+
+fn main_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
+    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+    tasks.filter(|task| task.lifecycle.is_none()).filter_map(|task| alloc.tasks.get(&task.name))
+}
+
+/// An allocation is already `running` while only its prestart tasks run.
+fn main_tasks_started(alloc: &Alloc) -> bool {
+    main_tasks(alloc).all(|task| task.state == RunState::Running || task.successful())
+}
+
+/// Clients judge the health of services, and that of system jobs during a deployment. Others are healthy once they run.
+fn is_healthy(kind: JobKind, alloc: &Alloc) -> bool {
+    let is_judged = kind == JobKind::Service || !alloc.deployment.is_none();
+    alloc.health.and_then(|health| health.healthy).unwrap_or(!is_judged)
+}
+
+/// Whether the last run of a task was killed, other than because its leader was done.
+fn was_interrupted(task: &TaskState) -> bool {
+    use TaskEventKind::{Killing, LeaderDead, Restarting, Started, Terminated};
+
+    let start = task.events.iter().rposition(|event| matches!(event.kind, Started | Restarting { .. }));
+    let last_run = || task.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind);
+    let ending = last_run().find(|event| matches!(event, Killing { .. } | Terminated { .. }));
+
+    matches!(ending, Some(Killing { .. })) && !last_run().any(|event| *event == LeaderDead)
+}
