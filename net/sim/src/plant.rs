@@ -55,11 +55,15 @@ pub enum Plant {
     EarlyPushes,
     /// A leader takes its majority for granted.
     AssumedMajority,
+    /// All waiting groups of a job are released with the first one.
+    EarlyReleases,
+    /// The release of waiting groups is dropped, and the leader is not told.
+    LostReleases,
 }
 
 impl Plant {
     /// Every planted bug by its name.
-    pub const ALL: [(&'static str, Self); 23] = [
+    pub const ALL: [(&'static str, Self); 25] = [
         ("leader-restore", Self::LeaderRestore),
         ("lying-disks", Self::LyingDisks),
         ("unsynced-names", Self::UnsyncedNames),
@@ -83,6 +87,8 @@ impl Plant {
         ("reported-once", Self::ReportedOnce),
         ("early-pushes", Self::EarlyPushes),
         ("assumed-majority", Self::AssumedMajority),
+        ("early-releases", Self::EarlyReleases),
+        ("lost-releases", Self::LostReleases),
     ];
 
     /// Whether the bug is one of consensus, which the simplest machine finds soonest.

@@ -12,12 +12,13 @@ use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
 use model::{JobKey, Nanos, NodeId};
 use parking_lot::{Mutex, MutexGuard};
 use raft::{Encoded, Frozen, Machine, Reply};
-use state::{Applied, Change, Entry, Snapshot, State, Working, codec};
+use state::{Applied, Change, Command, Entry, Snapshot, State, Working, codec};
 
 use super::clients::Clients;
 use super::shell::Input;
 use super::watching::Watching;
 use crate::Plant;
+use crate::invariants::start_order::StartOrder;
 
 /// One of so many entries is skipped where that is planted.
 const SKIPPED: u64 = 50;
@@ -61,6 +62,8 @@ pub struct ControlPlane {
     pub(super) watching: Watching,
     /// Nodes that are connected to it.
     pub(super) clients: Clients,
+    /// The dependencies that it has never seen met.
+    pub(super) start_order: Mutex<StartOrder>,
     plant: Plant,
     /// The offset of the server's clock.
     skew: Nanos,
@@ -87,6 +90,7 @@ impl ControlPlane {
             receiver: Mutex::new(Some(receiver)),
             watching: Watching::default(),
             clients: Clients::default(),
+            start_order: Mutex::default(),
             plant,
             skew,
             before: Mutex::default(),
@@ -139,6 +143,21 @@ impl ControlPlane {
         self.newest_event.load(Ordering::Relaxed)
     }
 
+    /// Where it is planted, releases all waiting groups of a job together with the first.
+    fn with_wrong_releases(&self, entry: Arc<Entry>) -> Arc<Entry> {
+        let (Plant::EarlyReleases, Command::ResolveDependencies(resolutions)) = (self.plant, &entry.command)
+        else {
+            return entry;
+        };
+
+        let mut resolutions = resolutions.clone();
+        for resolution in &mut resolutions {
+            let held = self.look(|state| state.held_groups(&resolution.eval.job).cloned());
+            resolution.released.extend(held.into_iter().flat_map(|held| held.waiting));
+        }
+        Arc::new(Entry { now: entry.now, command: Command::ResolveDependencies(resolutions) })
+    }
+
     fn apply_entry(&self, index: u64, entry: &Entry, level: u8) -> Arc<Applied> {
         let applied = self.working.lock().apply(index, entry, level);
         let (touched, changed) = (Touched::of(&applied), !applied.changes.is_empty());
@@ -170,6 +189,7 @@ impl Machine for ControlPlane {
         } else {
             entry
         };
+        let entry = self.with_wrong_releases(entry);
         let level = codec::level_of(&command.bytes);
         if foreign && self.plant == Plant::AppliedTwice {
             self.apply_entry(index, &entry, level);
@@ -200,6 +220,7 @@ impl Machine for ControlPlane {
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
         self.working.lock().replace(state);
+        *self.start_order.lock() = StartOrder::default();
         Ok(())
     }
 }

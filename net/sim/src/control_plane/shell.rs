@@ -285,7 +285,14 @@ impl Shell {
     }
 
     /// Proposes a run beside the loop, in its order and after all runs before.
-    fn propose(&mut self, run: Vec<Proposal>) {
+    fn propose(&mut self, mut run: Vec<Proposal>) {
+        if self.planted(Plant::LostReleases) {
+            run.retain(|proposal| !matches!(proposal.entry.command, Command::ResolveDependencies(_)));
+            if run.is_empty() {
+                return;
+            }
+        }
+
         let stage = &self.boot.site.stage;
         for proposal in &run {
             if let Some(text) = self.graces.violation(stage.now(), &proposal.entry.command, &stage.outages())

@@ -21,6 +21,7 @@ use super::shell::Shell;
 use super::worker;
 use crate::invariants::{
     accounted, changes_told, evals_end, jobs_kept, jobs_run, node_room, nodes_back, one_each, one_process,
+    start_order,
 };
 use crate::subject::{Boot, Site, Subject};
 use crate::world::Stage;
@@ -100,6 +101,9 @@ impl Subject for ControlPlane {
         let mut found = Vec::new();
         let touched = self.take_touched();
         self.look(|state| {
+            if !touched.jobs.is_empty() {
+                found.extend(self.start_order.lock().violations(state, &touched.jobs));
+            }
             if thorough {
                 found.extend(node_room::violations(state, state.nodes()));
                 found.extend(one_each::violations(state, state.jobs()));
@@ -147,6 +151,7 @@ impl Subject for ControlPlane {
         let state = self.snapshot();
         let mut found = jobs_kept::violations(&state, ledger);
         found.extend(evals_end::unfinished(&state));
+        found.extend(start_order::unfinished(&state));
         found.extend(nodes_back::unfinished(&state, NODES));
         found.extend(jobs_run::unfinished(&state));
         found.extend(changes_told::unfinished(&state, self.newest_event(), ledger));

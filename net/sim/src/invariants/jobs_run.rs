@@ -1,5 +1,6 @@
 //! Every job has as many instances as it wants, of its present version, running on nodes that are there; a batch job
 //! has run all of its instances to their end, and a system job has one on every node.
+//! A service or system job that waits for a dependency has all instances of the version before.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,12 +15,16 @@ pub(crate) fn unfinished(state: &State) -> Vec<String> {
 
 fn shortage(state: &State, job: &Job) -> Option<String> {
     let key = job.key();
+    if state.held_groups(&key).is_some() {
+        return shortage_while_held(state, job);
+    }
+
     let wanted = wanted(state, job);
     let allocs: Vec<_> = state.allocs_of_job(&key).collect();
     let live = allocs.iter().filter(|alloc| !alloc.is_terminal()).count();
     if job.kind().is_batch() {
-        let done: BTreeSet<u32> =
-            allocs.iter().filter(|alloc| is_done(alloc)).map(|alloc| alloc.index).collect();
+        let done: BTreeSet<(&str, u32)> =
+            allocs.iter().filter(|alloc| is_done(alloc)).map(|alloc| (&*alloc.group, alloc.index)).collect();
         // Which of the lost instances a smaller job goes on with is open, so their numbers count and not their names.
         return (live > 0 || done.len() < wanted).then(|| {
             let (done, all) = (done.len(), described(&allocs));
@@ -32,6 +37,19 @@ fn shortage(state: &State, job: &Job) -> Option<String> {
         format!(
             "job {key} wants {wanted} instances, has {live}, of which {good} run version {version}: {all}; {next}"
         )
+    })
+}
+
+fn shortage_while_held(state: &State, job: &Job) -> Option<String> {
+    let key = job.key();
+    let serving =
+        state.serving_version(&key, &job.task_groups.first()?.name).filter(|_| !job.kind().is_batch());
+    let wanted = serving.map_or(0, |earlier| wanted(state, earlier));
+
+    let live: Vec<_> = state.allocs_of_job(&key).filter(|alloc| !alloc.is_terminal()).collect();
+    let all_run = live.iter().all(|alloc| alloc.client == ClientStatus::Running);
+    (live.len() != wanted || !all_run).then(|| {
+        format!("held job {key} wants {wanted} instances, has: {}; {}", described(&live), pending(state, job))
     })
 }
 
