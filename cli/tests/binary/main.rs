@@ -28,14 +28,17 @@ mod crash;
 mod crowds;
 mod csi;
 mod dev;
+mod dev_loop;
 mod drains;
 mod drills;
+mod followed_logs;
 mod formats;
 mod full_disk;
 mod http;
 mod identities;
 mod interventions;
 mod introductions;
+mod json_walk;
 mod large_jobs;
 mod large_plans;
 mod launches;
@@ -45,6 +48,7 @@ mod moving;
 mod network_paths;
 mod open;
 mod peers;
+mod pipelines;
 mod plugins;
 mod process;
 mod python_nomad;
@@ -105,7 +109,10 @@ const GROUPS: &[Group] = &[
     (&[Root], &[("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room)]),
     (
         &[NETWORKS, PYTHON, Program("iptables")],
-        &[("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen)],
+        &[
+            ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
+            ("dev_bridges_reach_each_other_and_nobody_else_does", bridges::dev_bridges_are_private),
+        ],
     ),
     (
         &[CSI, DOCKER, POSTGRES, Program("mkfs.ext4")],
@@ -156,14 +163,18 @@ const DRILL_GROUPS: &[Group] = &[
 ];
 
 const TESTS: &[Test] = &[
+    ("followed_logs_resume_without_gap_or_repeat", followed_logs::resume_without_gap_or_repeat),
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
     ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),
+    ("a_dev_cluster_follows_edits_of_jobs_and_code", dev_loop::follows_edits),
+    ("a_detached_dev_cluster_resumes_interrupted_work_with_its_data", dev_loop::detaches_and_resumes),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
     ("a_sticky_disk_survives_a_restart_of_a_kept_dev_cluster", sticky::survives_a_restart_of_a_kept_cluster),
     ("a_sticky_disk_survives_updates_in_quick_succession", sticky::survives_quick_updates),
     ("a_task_that_lists_its_own_service_restarts_once", peers::restarts_once_and_sees_itself),
     ("a_drain_moves_two_allocations_at_a_time", drains::two_leave_at_a_time),
     ("a_drain_moves_everything_at_its_deadline", drains::all_leave_at_the_deadline),
+    ("every_command_gives_json_and_notices_lost_output", json_walk::every_command_gives_json),
     ("lost_output_is_an_error", lost_output::is_an_error_unless_the_reader_left),
     ("budgets_bound_recursion_in_job_files", budgets::hcl::recursion),
     ("budgets_bound_repetition_in_job_files", budgets::hcl::repetition),
@@ -176,6 +187,7 @@ const TESTS: &[Test] = &[
     ("who_waits_for_a_job_learns_how_it_ended", batch::ends_are_told),
     ("scripts_get_the_results_of_batch_jobs", batch::scripts_get_results),
     ("a_queue_of_dispatched_jobs_is_shown_and_stopped", batch::queue_is_shown_and_stopped),
+    ("a_pipeline_runs_in_order_on_one_gpu_and_ends_at_a_failure", pipelines::steps_share_one_gpu),
     ("large_plans_survive_their_leader", large_plans::survive_their_leader),
     ("a_simulated_node_is_lost_on_demand", dev::simulated_node_is_lost),
     ("clients_leave_a_leader_that_is_cut_off", dev::clients_leave_a_cut_off_leader),

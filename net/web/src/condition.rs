@@ -6,6 +6,7 @@ use model::{
     Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobStatus, Nanos, RunState, Service,
     TaskEventKind, TaskState, Timestamp,
 };
+use scheduler::DependencyChecker;
 use state::State;
 use state::tables::JobWork;
 
@@ -78,13 +79,19 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
         let is_over = job.kind().is_batch() && job.status == JobStatus::Dead.as_str();
         return (Mark::Bad, if is_over { "failed" } else { "failing" });
     }
+    let held = work.held_groups();
+    if held.is_some_and(|held| !held.failed.is_empty()) {
+        return (Mark::Bad, "dependency failed");
+    }
     let lacks = counts.queued > 0 || counts.running + counts.starting < counts.wanted;
     if lacks && work.is_blocked() {
         return (Mark::Wait, "waiting for capacity");
     }
+    let runs_version = || work.allocs().any(|alloc| !alloc.is_terminal() && alloc.job.version == job.version);
     match work.latest_deployment() {
-        Some(one) if one.status.is_active() => return (Mark::Busy, "deploying"),
-        Some(one) if has_failed_for(one, job) => return (Mark::Bad, DEPLOYMENT_FAILED),
+        Some(deployment) if has_failed_for(deployment, job) => return (Mark::Bad, DEPLOYMENT_FAILED),
+        _ if held.is_some() && !runs_version() => return (Mark::Wait, "waiting for a dependency"),
+        Some(deployment) if deployment.status.is_active() => return (Mark::Busy, "deploying"),
         Some(_) | None => {}
     }
     if work.allocs().any(|alloc| is_unhealthy(alloc)) {
@@ -99,7 +106,10 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     if counts.unknown > 0 {
         return (Mark::Lost, "disconnected");
     }
-    if counts.starting + counts.queued > 0 || job.status == JobStatus::Pending.as_str() {
+    if counts.starting > 0
+        || (counts.queued > 0 && held.is_none())
+        || job.status == JobStatus::Pending.as_str()
+    {
         return (Mark::Busy, "starting");
     }
     (Mark::Ok, "running")
@@ -154,6 +164,7 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
     let key = job.key();
     let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc).or_else(|| missed_checks(alloc)));
     let and_held = || held().map(|text| format!("; {text}")).unwrap_or_default();
+    let dependency = || DependencyChecker::new(state).unmet_of_job(&key).first().map(ToString::to_string);
     match mark {
         Mark::Bad => {
             let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(job, alloc, now));
@@ -162,8 +173,9 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
                 Some(format!("version {}: {}{}", failed.job_version, failed.description, and_held()))
             };
-            failing.find_map(|alloc| trouble(alloc)).or_else(deployment).or_else(held)
+            failing.find_map(|alloc| trouble(alloc)).or_else(deployment).or_else(held).or_else(dependency)
         }
+        Mark::Wait if state.awaits_dependencies(&key) && !state.work_of(job).is_blocked() => dependency(),
         Mark::Wait => why::of_job(state, &key),
         Mark::Busy => {
             let Some(deployment) = state.latest_deployment(&key).filter(|one| one.status.is_active()) else {

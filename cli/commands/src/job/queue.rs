@@ -5,12 +5,13 @@ use api::{Client, Query};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Clock, OutputArgs, Table, go_duration};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 /// List queued jobs in order
 ///
 /// Each node pool, quota and concurrency limit has its own queue: highest priority first, then oldest first. A job
-/// further back starts earlier if those ahead of it do not fit.
+/// further back starts earlier if those ahead of it do not fit. Jobs that wait for a dependency are listed last, without
+/// a position.
 #[derive(clap::Args, Debug)]
 pub(crate) struct QueueArgs {
     #[command(flatten)]
@@ -29,9 +30,7 @@ impl QueueArgs {
         let client = context.client(&self.global)?;
         let asked = client.explain().queue(Query { prefix: self.prefix.clone(), ..Query::default() }).await;
         let reply = asked.map_err(|error| CommandError::request("querying the queue", &error))?;
-        let text = self.output.render(&reply.raw)?.unwrap_or_else(|| table(&reply.value, context.clock));
-        context.ui.print(&text);
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || table(&reply.value, context.clock))
     }
 }
 
@@ -41,7 +40,8 @@ fn table(jobs: &[QueuedJob], clock: &Clock) -> String {
     }
     let mut table = Table::new(&["Position", "ID", "Namespace", "Priority", "Waiting", "For"]);
     for job in jobs {
-        let (position, priority) = (job.position.to_string(), job.priority.to_string());
+        let position = if job.position == 0 { "-".to_owned() } else { job.position.to_string() };
+        let priority = job.priority.to_string();
         table.row([
             position.as_str(),
             &job.job_id,
@@ -62,7 +62,7 @@ fn waited(job: &QueuedJob, clock: &Clock) -> String {
 /// Says where a job is in its queue; `None` if it does not wait or the agent cannot tell, as older ones cannot.
 pub(crate) async fn queue_position(client: &Client, clock: &Clock, id: &str) -> Option<String> {
     let queue = client.explain().queue(Query::prefix(id)).await.ok()?.value;
-    let job = queue.iter().find(|job| job.job_id == id)?;
+    let job = queue.iter().find(|job| job.job_id == id && job.position > 0)?;
     let QueuedJob { position, length, waits_for, .. } = job;
     Some(format!(
         "Number {position} of {length} in the queue for {waits_for}; has waited {}",

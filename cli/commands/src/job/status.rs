@@ -85,10 +85,9 @@ impl StatusArgs {
 
     async fn show(&self, client: &Client, context: &Context<'_>, found: &JobStub) -> CommandResult {
         let job = client.jobs().info(&found.id, Query::default()).await.map_err(querying)?;
-        let (mut page, raw) = self.ask(client, &found.id).await.map_err(querying)?;
-        if let Some(text) = self.output.render(&json!([raw]))? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        let (mut page, raw) = self.ask(client, found).await.map_err(querying)?;
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &json!([raw]));
         }
         page.job = job.value;
         if !self.short {
@@ -116,7 +115,7 @@ impl StatusArgs {
         context: &Context<'_>,
         jobs: &[JobStub],
     ) -> CommandResult {
-        let asked = jobs.iter().map(|job| async move { self.ask(&in_namespace(client, job), &job.id).await });
+        let asked = jobs.iter().map(|job| async move { self.ask(&in_namespace(client, job), job).await });
         let mut answers = futures::stream::iter(asked).buffered(AT_ONCE);
         let (mut kept, mut begun) = (Vec::new(), false);
         while let Some(answer) = answers.next().await
@@ -135,15 +134,16 @@ impl StatusArgs {
                 kept.push(raw);
             }
         }
-        let rest =
-            if begun { "\n]".to_owned() } else { self.output.render(&kept.into())?.unwrap_or_default() };
-        context.ui.print(&rest);
+        if !begun {
+            return self.output.print_data(context.ui, &kept.into());
+        }
+        context.ui.print_data("\n]");
         Ok(Exit::OK)
     }
 
     /// Asks for what a job runs; returns that part of its page, and the JSON for machines.
-    async fn ask(&self, client: &Client, id: &str) -> Result<(JobPage, Value), ApiError> {
-        let jobs = client.jobs();
+    async fn ask(&self, client: &Client, job: &JobStub) -> Result<(JobPage, Value), ApiError> {
+        let (jobs, id) = (client.jobs(), job.id.as_str());
         let mut page =
             JobPage { short: self.short, show_evals: self.evals || self.verbose, ..JobPage::default() };
         if self.short && !self.output.is_machine() {
@@ -154,12 +154,18 @@ impl StatusArgs {
         let allocs = document::ALLOC_STUB.of(jobs.allocations(id, of).await?);
         let evals = document::EVAL.of(jobs.evaluations(id).await?);
         let deployment = document::DEPLOYMENT.of(jobs.latest_deployment(id).await?);
-        let raw = json!({
+        let mut raw = json!({
             "Summary": summary.raw,
             "Allocations": allocs.raw,
             "LatestDeployment": deployment.raw,
             "Evaluations": evals.raw,
         });
+        if !job.status_description.is_empty()
+            && let Ok(dependencies) = jobs.unmet_dependencies(id).await
+        {
+            raw["Dependencies"] = dependencies.raw;
+            page.dependencies = dependencies.value;
+        }
         page.summary = summary.value;
         page.allocs = allocs.value;
         page.evals = evals.value;

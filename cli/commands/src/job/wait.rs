@@ -1,16 +1,16 @@
 //! `-wait` of `job run` and `job dispatch`: waiting for a batch job and reporting how it ended.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use api::view::{AllocStub, JobView};
 use api::{ApiError, Client, JobQuery, Query};
 use frontend::Context;
-use frontend::follow::{EvalMonitor, Verdict, patiently};
+use frontend::follow::{EvalMonitor, TaskReporter, Verdict, dependency_lines, patiently, unmet_dependencies};
 use frontend::format::Length;
+use frontend::logs::{Log, ReadMode, Target};
 use frontend::{CommandError, CommandResult, Exit};
 
 use super::ended::{Ended, cause, last_attempts, task_exit};
-use crate::alloc::{Target, print_log};
 use crate::show;
 
 /// Time between two looks at the job.
@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// Flags for waiting until a job has finished.
 #[derive(clap::Args, Debug, Default)]
 pub(super) struct WaitArgs {
-    /// Wait until the batch job has finished: exit code 2 if an allocation failed, 1 if one was stopped or never placed
+    /// Wait until the batch job has finished: exit code 2 if an allocation or a dependency failed, 1 if one was stopped or never placed
     #[arg(long)]
     wait: bool,
 
@@ -55,9 +55,22 @@ impl WaitArgs {
         let mut job = read(client, id).await?;
         // A new version of a batch job runs everything again, so what older versions did says nothing about it.
         let oldest = if job.job_type == "batch" && job.parent_id.is_empty() { job.version } else { 0 };
+
+        let mut reporter = TaskReporter::new(Length::Short);
+        if self.logs {
+            reporter = reporter.without_stderr();
+        }
+        let mut reported_at = Instant::now();
+        if job.status != "dead" {
+            report_dependencies(client, context, &job).await;
+        }
         while job.status != "dead" && !context.ui.is_closed() {
             tokio::time::sleep(PAUSE).await;
             job = read(client, id).await?;
+            if !json && reported_at.elapsed() >= TaskReporter::POLL_INTERVAL {
+                report_tasks(client, context, &mut reporter, &poll_allocs(client, &job).await).await;
+                reported_at = Instant::now();
+            }
         }
         let summary =
             patiently(|| async move { client.jobs().summary(id).await }).await.map_err(waiting)?.value;
@@ -67,6 +80,9 @@ impl WaitArgs {
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if !json {
+            let failed: Vec<AllocStub> =
+                last.iter().filter(|alloc| alloc.client_status == "failed").copied().cloned().collect();
+            report_tasks(client, context, &mut reporter, &failed).await;
             context.ui.print(&show::summary_table(&summary));
         }
         if self.logs {
@@ -78,17 +94,51 @@ impl WaitArgs {
                 .warn(&format!("Job {id:?} was not started again: this is the result of its earlier run"));
         }
         let ended = Ended::of(&job, &allocs);
-        let Some(shortfall) = ended.shortfall() else { return Ok(Exit::OK) };
+        // A job that is over has a description only if a dependency failed.
+        let failed_dependency = (job.status == "dead" && !job.status_description.is_empty())
+            .then(|| job.status_description.clone());
+        let Some(shortfall) = failed_dependency.clone().or_else(|| ended.shortfall()) else {
+            return Ok(Exit::OK);
+        };
         let how = if job.stop { "was stopped" } else { "did not succeed" };
         let exit = task_exit(&last);
         let why = exit.as_ref().map(ToString::to_string);
         let why = why.or_else(|| cause(&last)).map(|why| format!("; {why}")).unwrap_or_default();
-        context.ui.warn(&format!("Job {id:?} {how}: {shortfall}{why}"));
+        context.ui.error(&CommandError::failed(format!("Job {id:?} {how}: {shortfall}{why}")));
         Ok(match exit {
             Some(exit) if self.exit_code => Exit(exit.code.into()),
-            _ if ended.has_failures() => Exit::UNPLACED,
+            _ if ended.has_failures() || failed_dependency.is_some() => Exit::UNPLACED,
             _ => Exit::FAILED,
         })
+    }
+}
+
+/// Lists the allocations of a job's current version; none if there are too many, or if the request fails.
+async fn poll_allocs(client: &Client, job: &JobView) -> Vec<AllocStub> {
+    if job.task_groups.iter().map(|group| group.count).sum::<i64>() > TaskReporter::MAX_POLLED {
+        return Vec::new();
+    }
+
+    let reply = client.jobs().allocations(&job.id, JobQuery::Current).await;
+    reply.into_iter().flat_map(|reply| reply.value).filter(|alloc| alloc.job_version == job.version).collect()
+}
+
+async fn report_tasks(
+    client: &Client,
+    context: &Context<'_>,
+    reporter: &mut TaskReporter,
+    allocs: &[AllocStub],
+) {
+    for news in reporter.report(client, allocs).await {
+        context.ui.warn(&news.to_string());
+    }
+}
+
+async fn report_dependencies(client: &Client, context: &Context<'_>, job: &JobView) {
+    if !job.status_description.is_empty() {
+        for line in dependency_lines(&unmet_dependencies(client, &job.id).await) {
+            context.ui.warn(&line);
+        }
     }
 }
 
@@ -117,7 +167,7 @@ async fn await_evaluation(client: &Client, context: &Context<'_>, id: &str) -> u
 async fn read(client: &Client, id: &str) -> Result<JobView, CommandError> {
     match patiently(|| async move { client.jobs().info(id, Query::default()).await }).await {
         Err(error) if error.status() == Some(404) => {
-            Err(CommandError::failed(format!("Job {id:?} was purged: how it ended is not known")))
+            Err(CommandError::not_found(format!("Job {id:?} was purged: how it ended is not known")))
         }
         job => Ok(job.map_err(waiting)?.value),
     }
@@ -134,7 +184,9 @@ async fn print_logs(client: &Client, context: &Context<'_>, allocs: &[&AllocStub
                     ends_line = bytes.last().map_or(ends_line, |last| *last == b'\n');
                     target.write(context.ui, bytes);
                 };
-                let printed = print_log(client, context, (&alloc.id, task, kind), write).await;
+                let printed = Log { client, alloc: &alloc.id, task, kind }
+                    .read(context.ui, None, ReadMode::Once, write)
+                    .await;
                 // On stderr, so that stdout stays what the task wrote.
                 if !ends_line {
                     context.ui.raw_err(b"\n");

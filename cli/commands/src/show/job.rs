@@ -1,7 +1,7 @@
 //! `job status` of one job.
 
-use api::view::{AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView};
-use frontend::follow::{deployment_block, is_lost};
+use api::view::{AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, UnmetDependency};
+use frontend::follow::{dependency_lines, deployment_block, is_lost};
 use frontend::format::{Clock, KeyValue, Length, Table, metric_lines};
 
 use super::alloc_table;
@@ -27,6 +27,8 @@ pub struct JobPage {
     pub next_launch: Option<String>,
     /// Its position in the queue, if it is waiting.
     pub queue_position: Option<String>,
+    /// The dependencies that hold its groups back.
+    pub dependencies: Vec<UnmetDependency>,
     /// Shows the evaluations.
     pub show_evals: bool,
     /// Shows nothing but the job itself.
@@ -49,6 +51,9 @@ pub fn job_status(page: &JobPage, clock: &Clock, length: Length) -> String {
     sections.push(format!("Summary\n{}", summary_table(&page.summary)));
     if page.show_evals && !page.evals.is_empty() {
         sections.push(format!("Evaluations\n{}", evaluations(&page.evals, length)));
+    }
+    if !page.dependencies.is_empty() {
+        sections.push(format!("Dependencies\n{}", dependency_lines(&page.dependencies).join("\n")));
     }
     sections.extend(lost_work(page));
     sections.extend(preempted(&page.allocs));
@@ -73,6 +78,7 @@ fn head(page: &JobPage, clock: &Clock) -> String {
         .add("Namespace", &job.namespace)
         .add("Node Pool", &job.node_pool)
         .add("Status", status_text(&job.status, job.stop))
+        .add_some("Description", Some(&job.status_description).filter(|text| !text.is_empty()))
         .add("Periodic", job.periodic.is_some())
         .add("Parameterized", is_template(job))
         .add_some("Idempotency Token", (!token.is_empty()).then_some(token))

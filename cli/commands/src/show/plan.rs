@@ -66,9 +66,9 @@ pub fn warnings_block(warnings: &str) -> Option<String> {
 fn dry_run(page: &PlanPage<'_>, clock: &Clock) -> String {
     let plan = page.plan;
     let mut lines = vec!["Scheduler dry-run:".to_owned()];
-    if plan.failed_tg_allocs.is_empty() {
+    if plan.failed_tg_allocs.is_empty() && plan.dependencies.is_empty() {
         lines.push("- All tasks successfully allocated.".to_owned());
-    } else {
+    } else if !plan.failed_tg_allocs.is_empty() {
         lines.push("- WARNING: Failed to place all allocations.".to_owned());
         for (group, metric) in &plan.failed_tg_allocs {
             let failed = metric.coalesced_failures + 1;
@@ -77,6 +77,7 @@ fn dry_run(page: &PlanPage<'_>, clock: &Clock) -> String {
             lines.extend(metric_lines(metric, "    "));
         }
     }
+    lines.extend(plan.dependencies.iter().map(|dependency| format!("- {}.", dependency.description)));
     if let Some(launch) = clock.launch_text(&plan.next_periodic_launch) {
         lines.push(format!("- If submitted now, next periodic launch would be at {launch}."));
     }

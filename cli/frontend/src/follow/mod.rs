@@ -4,17 +4,26 @@
 //! prints.
 //! Limits: ends with the deployment; a placement that failed ends it at once.
 
+mod dependencies;
 mod deployment;
 mod drain;
 mod eval;
 mod lost_work;
 mod monitor;
+mod outcome;
 mod retry;
+mod task_news;
+mod task_reporter;
 mod unhealthy;
 
+pub use dependencies::{dependency_lines, unmet_dependencies};
 pub use deployment::deployment_block;
 pub use drain::DrainMonitor;
 pub use eval::{EvalMonitor, Verdict};
 pub use lost_work::is_lost;
 pub use monitor::{Monitor, monitor_deployment, say};
+pub use outcome::{follow_and_report, follow_into};
+pub(crate) use retry::may_pass;
 pub use retry::patiently;
+pub use task_news::TaskNews;
+pub use task_reporter::TaskReporter;

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use api::view::{DeploymentView, EvalView};
 use api::{ApiError, Client, Query, Reply};
+use serde_json::Value;
 
+use super::dependencies::{dependency_lines, held_back, release_of};
 use super::unhealthy::UnhealthyAllocs;
 use super::{EvalMonitor, Verdict, deployment_block};
 use crate::Context;
@@ -18,7 +20,7 @@ use crate::{CommandError, CommandResult, Exit};
 /// The wait time of a blocking query for an evaluation. Its allocations can change while it does not.
 const EVAL_WAIT: Duration = Duration::from_secs(1);
 /// The wait time of a blocking query for a deployment.
-const DEPLOYMENT_WAIT: Duration = Duration::from_secs(2);
+const DEPLOYMENT_WAIT: Duration = Duration::from_secs(1);
 /// Failed questions in a row that are forgiven.
 const MAX_FAILURES: u32 = 10;
 /// Time between two questions when the first brought nothing new.
@@ -52,7 +54,28 @@ impl<'a> Monitor<'a> {
                 id = eval.next_eval;
                 continue;
             }
+
+            if let Some(unmet) = Box::pin(held_back(self.client, &eval)).await {
+                dependency_lines(&unmet).iter().for_each(|line| self.say(false, line));
+                if unmet.iter().any(|dependency| dependency.failed) {
+                    return Ok(Exit::UNPLACED);
+                }
+                if eval.deployment_id.is_empty()
+                    && let Some(release) = Box::pin(release_of(self.client, &eval)).await
+                {
+                    self.say(true, &format!("Monitoring next evaluation {:?}", self.length.id(&release)));
+                    id = release;
+                    continue;
+                }
+            }
+
             return match verdict {
+                // A newer evaluation has taken over the released groups.
+                Verdict::Failed
+                    if id != eval_id && eval.triggered_by == "queued-allocs" && eval.status == "canceled" =>
+                {
+                    Ok(Exit::OK)
+                }
                 Verdict::Failed => Ok(Exit::FAILED),
                 // A deployment goes on when there is room, such as on a node that an autoscaler adds.
                 _ if !eval.deployment_id.is_empty() => self.deployment(&eval.deployment_id).await,
@@ -87,7 +110,8 @@ impl<'a> Monitor<'a> {
 
     async fn deployment(&self, id: &str) -> CommandResult {
         self.say(true, &format!("Monitoring deployment {:?}", self.length.id(id)));
-        let last = monitor_deployment(self.client, self.context, id, self.length, DEPLOYMENT_WAIT).await?;
+        let last =
+            monitor_deployment(self.client, self.context, id, self.length, DEPLOYMENT_WAIT, |_| {}).await?;
         Ok(if last.status == "successful" { Exit::OK } else { Exit::FAILED })
     }
 
@@ -110,9 +134,10 @@ pub async fn monitor_deployment(
     id: &str,
     length: Length,
     wait: Duration,
+    mut on_reply: impl FnMut(&Value),
 ) -> Result<DeploymentView, CommandError> {
     let mut live = context.ui.live();
-    let mut unhealthy = UnhealthyAllocs::default();
+    let mut unhealthy = UnhealthyAllocs::new(length);
     let mut retries = Retries::default();
     let mut index = 0;
     let mut shown = String::new();
@@ -120,6 +145,7 @@ pub async fn monitor_deployment(
         let query = Query::blocking(index, wait);
         let asked = client.deployments().info(id, query).await;
         let Some(reply) = retries.check(asked, "reading deployment").await? else { continue };
+        on_reply(&reply.raw);
         let reasons = Box::pin(unhealthy.explain_new(client, &reply.value, length)).await;
         if !reasons.is_empty() {
             live.clear();

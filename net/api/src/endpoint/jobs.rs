@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::call::{JobQuery, Query, segment};
 use crate::view::{
     AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, PlanResponse, RegisterResponse,
-    ValidateResponse,
+    UnmetDependency, ValidateResponse,
 };
 use crate::{ApiError, Client, Reply, Request};
 
@@ -166,12 +166,22 @@ impl JobsApi<'_> {
         self.client.json(Request::get(path(id, "/summary"), Query::default())).await
     }
 
+    /// Lists the dependencies that hold back groups of a job.
+    pub async fn unmet_dependencies(&self, id: &str) -> Result<Reply<Vec<UnmetDependency>>, ApiError> {
+        self.client.json(Request::get(path(id, "/unmet-dependencies"), Query::default())).await
+    }
+
     /// Lists a job's allocations.
     pub async fn allocations(&self, id: &str, of: JobQuery) -> Result<Reply<Vec<AllocStub>>, ApiError> {
         let query = match of {
             JobQuery::Current => Query::default(),
             JobQuery::All => Query::default().with("all", "true"),
         };
+        self.list_of(path(id, "/allocations"), query).await
+    }
+
+    /// Lists a job's allocations with a blocking query.
+    pub async fn watch_allocations(&self, id: &str, query: Query) -> Result<Reply<Vec<AllocStub>>, ApiError> {
         self.list_of(path(id, "/allocations"), query).await
     }
 

@@ -30,6 +30,8 @@ view! {
         priority: i64,
         /// `pending`, `running` or `dead`.
         status: String,
+        /// Empty unless a group waits for a dependency or has failed by one.
+        status_description: String,
         /// Time of the last submission.
         submit_time: i64,
     }
@@ -59,6 +61,8 @@ view! {
         node_pool: String,
         /// Status.
         status: String,
+        /// Empty unless a group waits for a dependency or has failed by one.
+        status_description: String,
         /// Whether it was stopped.
         stop: bool,
         /// Schedule.
@@ -212,6 +216,8 @@ view! {
         eval_id: String,
         /// Index of the job.
         job_modify_index: u64,
+        /// Index of the write; above that of the job if it changed nothing.
+        index: u64,
         /// Warnings, one text.
         warnings: String,
     }

@@ -32,6 +32,8 @@ view! {
         failed_tg_allocs: BTreeMap<String, Metric>,
         /// The explanation for every node, by group, if requested.
         explained: Vec<GroupExplainedView>,
+        /// The dependencies that groups would wait for, or fail by.
+        dependencies: Vec<super::UnmetDependency>,
         /// Index of the job that was compared.
         job_modify_index: u64,
         /// Next launch of a periodic job, RFC 3339.

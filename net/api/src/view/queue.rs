@@ -1,4 +1,4 @@
-//! The queue of jobs.
+//! The queue of jobs, and the dependencies that jobs wait for.
 
 use super::view;
 
@@ -16,9 +16,19 @@ view! {
         since: i64,
         /// The reason that it waits, in words.
         waits_for: String,
-        /// Its position among the jobs that wait for the same, from 1.
+        /// Its position among the jobs that wait for the same, from 1; 0 if it waits for a dependency.
         position: u64,
         /// The number of those jobs.
         length: u64,
+    }
+
+    /// A dependency that holds a group back.
+    UnmetDependency {
+        /// The group that is held.
+        task_group: String,
+        /// Whether the group has failed instead of waiting.
+        failed: bool,
+        /// A sentence that names the group, the dependency and its state.
+        description: String,
     }
 }

@@ -22,6 +22,7 @@ fn reads<C: Cluster>() -> Vec<Route<C>> {
         read("/v1/job/*id", Method::Get, handler(job_reads::job::<C>)),
         read("/v1/job/*id/allocations", Method::Get, handler(job_reads::allocations::<C>)),
         read("/v1/job/*id/evaluations", Method::Get, handler(job_reads::evaluations::<C>)),
+        read("/v1/job/*id/unmet-dependencies", Method::Get, handler(job_reads::unmet_dependencies::<C>)),
         read("/v1/job/*id/summary", Method::Any, handler(job_reads::summary::<C>)),
         read("/v1/job/*id/deployment", Method::Get, handler(job_reads::deployment::<C>)),
         read("/v1/job/*id/deployments", Method::Get, handler(job_reads::deployments::<C>)),

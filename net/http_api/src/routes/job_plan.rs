@@ -29,6 +29,8 @@ pub(super) struct PlanAnswer {
     warnings: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     explained: Option<Value>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dependencies: Vec<Value>,
 }
 
 /// `PUT /v1/job/*id/plan`
@@ -84,6 +86,7 @@ pub(super) async fn plan_with<C: Cluster>(
         next_periodic_launch: launch,
         warnings: join_warnings(job.warnings()),
         explained,
+        dependencies: report.dependencies.iter().map(views::unmet_dependency).collect(),
     };
 
     let reply = if with_diff {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use model::Alloc;
+use scheduler::DependencyChecker;
 use serde_json::Value;
 use state::{Snapshot, Table};
 
@@ -34,6 +35,16 @@ pub(super) async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
         let mut placing = views::Placing::new(state);
         let stub = |alloc: &&Arc<Alloc>| placing.shown(alloc, views::alloc_stub(alloc, false, true));
         Ok(allocs.iter().map(stub).collect())
+    })
+    .await
+}
+
+/// `GET /v1/job/*id/unmet-dependencies`. Nomad has no such endpoint.
+pub(super) async fn unmet_dependencies<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    let key = job_key(&call);
+    derived(&call, &[Table::Jobs, Table::Allocs, Table::Deployments], |state| {
+        found(&call, state.job(&key), state.indexes.of(Table::Jobs), "job not found")?;
+        Ok(DependencyChecker::new(state).unmet_of_job(&key).iter().map(views::unmet_dependency).collect())
     })
     .await
 }

@@ -1,6 +1,7 @@
 //! Stubs and summaries of jobs. Jobs themselves are documents.
 
 use model::{Job, JobKey, JobKind, JobStatus};
+use scheduler::UnmetDependency;
 use serde_json::{Map, Value, json};
 use state::State;
 use state::tables::JobSummary;
@@ -52,4 +53,10 @@ pub fn summary(key: &JobKey, summary: &JobSummary) -> Value {
         "CreateIndex": summary.create_index, "JobID": &*key.id, "ModifyIndex": summary.modify_index,
         "Namespace": &*key.namespace, "Summary": groups,
     })
+}
+
+/// Renders a dependency that holds a group back.
+#[must_use]
+pub fn unmet_dependency(dependency: &UnmetDependency) -> Value {
+    json!({ "TaskGroup": &*dependency.group, "Failed": dependency.failed, "Description": dependency.to_string() })
 }

@@ -124,9 +124,10 @@ fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup 
 #[must_use]
 pub fn plan(plan: &PlanResponse) -> String {
     let html = html! {
-        @if plan.failed_tg_allocs.is_empty() {
+        @for dependency in &plan.dependencies { p .card.wait { (shape(Mark::Wait)) (dependency.description) "." } }
+        @if plan.failed_tg_allocs.is_empty() && plan.dependencies.is_empty() {
             p .card.ok { (shape(Mark::Ok)) "All allocations would be placed." }
-        } @else {
+        } @else if !plan.failed_tg_allocs.is_empty() {
             section .card.wait {
                 h2 { (shape(Mark::Wait)) "Not all allocations would be placed" }
                 @for (group, metric) in &plan.failed_tg_allocs {

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use model::{Alloc, DeploymentStatus, EvalStatus, GroupSummary, Job};
 use state::State;
 
-use super::{deployments, group, job_actions, jobs, logs, placement};
+use super::{dependencies, deployments, group, job_actions, jobs, logs, placement};
 use crate::condition::{crashed_task, trouble};
 use crate::look::{
     Mark, Of, alloc_link, alloc_table, bar, encode, external_link, job_path, markdown, newest_first,
@@ -23,7 +23,7 @@ pub(super) fn summary(
 ) -> Markup {
     let key = job.key();
     let allocs = newest_first(state.allocs_of_job(&key));
-    let waits = explained.is_some_and(placement::says_why);
+    let waits = explained.is_some_and(placement::says_why) && state.held_groups(&key).is_none();
     let deployment = state.latest_deployment(&key).filter(|one| {
         let is_open = one.status.is_active() || one.status == DeploymentStatus::Failed;
         is_open && one.job_version == job.version && !(waits && job.version == 0)
@@ -32,6 +32,7 @@ pub(super) fn summary(
         allocs.iter().find(|alloc| of_alloc(alloc).0 == Mark::Bad && alloc.job.version == job.version);
     html! {
         (description(reader, job))
+        (dependencies::card(state, job))
         @if let Some(explained) = explained { (placement::waiting(reader, explained)) }
         @if let Some(deployment) = deployment { (deployments::card(state, reader, deployment, true)) }
         @else if let Some(alloc) = failed { section .card.bad { (failure(state, reader, alloc)) } }
