@@ -15,6 +15,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::Command;
 
 use crate::install::{InstallError, take_over};
+use crate::progress::{Transfer, relay};
 use crate::request::{FetchOutcome, Limits, MAX_LINE, Mode, Request};
 
 /// The settings for fetching artifacts on this host.
@@ -113,6 +114,7 @@ pub async fn fetch(
     artifact: Artifact,
     target: Target,
     owner: Option<Owner>,
+    observer: impl Fn(Transfer),
 ) -> Result<(), ArtifactError> {
     let name = target.destination.file_name().map(|name| name.to_string_lossy().into_owned());
     let request = Request {
@@ -132,7 +134,7 @@ pub async fn fetch(
     let identity = getter.identity;
     let made = staging.clone();
     blocking(move || prepare(&made, identity)).await?.map_err(InstallError::io("the staging directory"))?;
-    let answer = ask(getter, &staging, &request).await.map_err(ArtifactError::Child)?;
+    let answer = ask(getter, &staging, &request, observer).await.map_err(ArtifactError::Child)?;
     if let FetchOutcome::Failed { message, recoverable } = answer {
         blocking(move || std::fs::remove_dir_all(staging))
             .await?
@@ -168,24 +170,36 @@ fn prepare(staging: &Path, identity: Option<(u32, u32)>) -> io::Result<()> {
     Ok(())
 }
 
-async fn ask(getter: &Getter, staging: &Path, request: &Request) -> io::Result<FetchOutcome> {
+async fn ask(
+    getter: &Getter,
+    staging: &Path,
+    request: &Request,
+    observer: impl Fn(Transfer),
+) -> io::Result<FetchOutcome> {
     let mut command = std::process::Command::new(&getter.program);
     command.arg0("nomadctl").arg(crate::SUBCOMMAND).current_dir(staging).process_group(0);
     command.env_clear().env("PATH", "/usr/local/bin:/usr/bin:/bin");
     let passed = getter.environment.iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
     command.envs(passed.collect::<Vec<(&String, OsString)>>());
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = Command::from(command).spawn()?;
     let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
     // Kept until the answer is there: the child ends with it.
     let mut input = child.stdin.take().ok_or_else(gone)?;
     let output = child.stdout.take().ok_or_else(gone)?;
+    let reports = child.stderr.take().ok_or_else(gone)?;
     let mut line = serde_json::to_vec(request)?;
     line.push(b'\n');
     input.write_all(&line).await?;
     let mut answer = String::new();
-    BufReader::new(output.take(MAX_LINE)).read_line(&mut answer).await?;
-    drop(input);
+    let read_answer = async {
+        let result = BufReader::new(output.take(MAX_LINE)).read_line(&mut answer).await;
+        drop(input);
+        result
+    };
+    let (result, ()) = tokio::join!(read_answer, relay(reports, observer));
+    result?;
+
     let status = child.wait().await?;
     if answer.is_empty() {
         return Err(io::Error::other(format!("it ended with {status} and said nothing")));

@@ -25,6 +25,7 @@ mod escapes;
 mod fetch;
 mod getter;
 mod install;
+mod progress;
 mod request;
 mod source;
 mod unpack;
@@ -32,6 +33,7 @@ mod unpack;
 use std::ffi::OsString;
 
 pub use getter::{Artifact, ArtifactError, Getter, Owner, Target, fetch};
+pub use progress::Transfer;
 pub use request::{Limits, Mode};
 
 /// Name of the subcommand, as the first argument of the binary.

@@ -8,8 +8,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest,
-    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, StartError,
+    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 
 use crate::address::Address;
@@ -68,6 +68,7 @@ impl Docker {
         if found.health == Health::Healthy {
             self.seen.store(true, Ordering::Relaxed);
             self.reaper.run_if_due(&self.daemon, &self.tasks).await;
+            self.tasks.images.gc.resume(&self.records);
         }
         found
     }
@@ -91,7 +92,15 @@ impl Driver for Docker {
     }
 
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>> {
-        Box::pin(self.tasks.start(task))
+        self.start_observed(task, &|_| ())
+    }
+
+    fn start_observed<'a>(
+        &'a self,
+        task: TaskConfig,
+        observer: PullObserver<'a>,
+    ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
+        Box::pin(self.tasks.start(task, observer))
     }
 
     fn find(&self, id: &TaskId) -> Option<TaskHandle> {

@@ -1,24 +1,18 @@
-//! Images: there when a task needs one, gone some time after the last task that used it.
-//!
-//! Limits: an agent that is restarted while an unused image waits to be removed does not remove it.
+//! The image of a task: from local storage, a registry or an archive.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
-use driver::{StartError, TaskConfig, TaskId};
+use driver::{PullObserver, StartError, TaskConfig};
 use futures::{StreamExt, stream};
-use parking_lot::Mutex;
 use sandbox::beneath::{Links, Root};
 use tokio::io::AsyncReadExt;
-use tokio::task::{AbortHandle, JoinSet};
 
 use crate::api::Call;
 use crate::auth;
 use crate::config::Config;
-use crate::daemon::{Connection, Daemon, is_missing, reason};
+use crate::daemon::{Connection, is_missing, reason};
+use crate::image_gc::ImageGc;
 use crate::pull::{Pull, Pulls};
 use crate::settings::DockerSettings;
 
@@ -27,28 +21,16 @@ const CHUNK: usize = 256 << 10;
 
 /// The images of one agent's tasks.
 pub(crate) struct Images {
-    daemon: Arc<Daemon>,
-    /// The time for which an unused image is kept; `None` is forever.
-    delay: Option<Duration>,
     pulls: Pulls,
-    used: Arc<Mutex<Used>>,
-    removals: Mutex<JoinSet<()>>,
-}
-
-/// The tasks that use each image, and the pending removals.
-#[derive(Debug, Default)]
-struct Used {
-    tasks: BTreeMap<String, BTreeSet<TaskId>>,
-    leaving: BTreeMap<String, AbortHandle>,
+    pub(crate) gc: ImageGc,
 }
 
 impl Images {
-    pub(crate) fn new(daemon: Arc<Daemon>, delay: Option<Duration>) -> Self {
-        let (pulls, used, removals) = (Pulls::default(), Arc::default(), Mutex::default());
-        Self { daemon, delay, pulls, used, removals }
+    pub(crate) fn new(gc: ImageGc) -> Self {
+        Self { pulls: Pulls::default(), gc }
     }
 
-    /// Returns the id of a task's image, which is there from now on until [`Images::release`].
+    /// Returns the id of a task's image, which is there from now on until [`ImageGc::release`].
     ///
     /// # Errors
     /// [`StartError::Fatal`] for an image that does not exist.
@@ -58,6 +40,7 @@ impl Images {
         settings: &DockerSettings,
         config: &Config,
         task: &TaskConfig,
+        observer: PullObserver<'_>,
     ) -> Result<String, StartError> {
         if let Some(archive) = config.filled("load") {
             load(connection, &task.dirs.local, &archive).await?;
@@ -69,13 +52,13 @@ impl Images {
         let id = match local {
             Some(id) => id,
             None => {
-                self.pull(connection, settings, config, Vec::new()).await?;
+                self.pull(connection, settings, config, Vec::new(), observer).await?;
                 let found = self.find(connection, config).await?;
                 found
                     .ok_or_else(|| StartError::Recoverable(format!("image {} is gone again", config.image)))?
             }
         };
-        self.retain(&id, &task.id);
+        self.gc.retain(&id, Some(&config.image), &task.id);
         Ok(id)
     }
 
@@ -93,6 +76,7 @@ impl Images {
         settings: &DockerSettings,
         config: &Config,
         parameters: Vec<(&'static str, String)>,
+        observer: PullObserver<'_>,
     ) -> Result<(), StartError> {
         let credentials = match auth::credentials(settings, config).await {
             Ok(credentials) => credentials,
@@ -111,49 +95,10 @@ impl Images {
             timeout: config.duration("image_pull_timeout").unwrap_or(settings.pull_timeout),
             activity: settings.pull_activity_timeout,
         };
-        self.pulls.pull(connection, pull).await.map_err(|error| match error.is_final {
+        self.pulls.pull(connection, pull, observer).await.map_err(|error| match error.is_final {
             true => StartError::Fatal(error.to_string()),
             false => StartError::Recoverable(error.to_string()),
         })
-    }
-
-    /// Keeps an image for a task.
-    pub(crate) fn retain(&self, image: &str, task: &TaskId) {
-        let mut used = self.used.lock();
-        used.tasks.entry(image.to_owned()).or_default().insert(task.clone());
-        if let Some(removal) = used.leaving.remove(image) {
-            removal.abort();
-        }
-    }
-
-    /// Lets go of a task's image; the last one to do so has it removed after the delay.
-    pub(crate) fn release(&self, image: &str, task: &TaskId) {
-        let mut used = self.used.lock();
-        let Some(tasks) = used.tasks.get_mut(image) else { return };
-        tasks.remove(task);
-        if !tasks.is_empty() {
-            return;
-        }
-        used.tasks.remove(image);
-        let Some(delay) = self.delay else { return };
-        let removal = remove_later(Arc::clone(&self.daemon), Arc::clone(&self.used), image.to_owned(), delay);
-        let mut removals = self.removals.lock();
-        while removals.try_join_next().is_some() {}
-        used.leaving.insert(image.to_owned(), removals.spawn(removal));
-    }
-}
-
-async fn remove_later(daemon: Arc<Daemon>, used: Arc<Mutex<Used>>, image: String, delay: Duration) {
-    tokio::time::sleep(delay).await;
-    // From here on nobody can call it back: a task that comes now pulls the image again.
-    if used.lock().leaving.remove(&image).is_none() {
-        return;
-    }
-    let Ok(connection) = daemon.connect().await else { return };
-    match connection.api.order("DELETE", &format!("/images/{image}")).await {
-        Ok(()) => tracing::debug!(image, "removed an image that no task uses"),
-        // Somebody else uses it, or it has several names.
-        Err(error) => tracing::debug!(image, reason = reason(&error), "an unused image stays"),
     }
 }
 

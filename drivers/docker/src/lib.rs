@@ -25,7 +25,9 @@ mod fingerprint;
 #[cfg(feature = "fixture")]
 pub mod fixture;
 mod image;
+mod image_gc;
 mod launch;
+mod layers;
 mod leftovers;
 mod limits;
 mod logs;

@@ -3,13 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use driver::{ImagePull, PullObserver};
 use futures::future::{BoxFuture, FutureExt, Shared};
 use parking_lot::Mutex;
 use text::percent_encode;
+use tokio::sync::watch;
 
 use crate::api::Call;
 use crate::auth::Credentials;
 use crate::daemon::{Connection, reason, status};
+use crate::layers::Layers;
 
 /// An error from pulling an image.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,7 +37,11 @@ pub(crate) struct Pull {
     pub(crate) activity: Duration,
 }
 
-type Running = Shared<BoxFuture<'static, Result<(), PullError>>>;
+#[derive(Clone)]
+struct Running {
+    result: Shared<BoxFuture<'static, Result<(), PullError>>>,
+    progress: watch::Receiver<ImagePull>,
+}
 
 /// Pulls under way.
 #[derive(Default)]
@@ -44,26 +51,47 @@ pub(crate) struct Pulls {
 
 impl Pulls {
     /// Fetches an image, or waits for the same pull of another task.
-    pub(crate) async fn pull(&self, connection: &Connection, pull: Pull) -> Result<(), PullError> {
-        let running = {
+    pub(crate) async fn pull(
+        &self,
+        connection: &Connection,
+        pull: Pull,
+        observer: PullObserver<'_>,
+    ) -> Result<(), PullError> {
+        let Running { mut result, mut progress } = {
             let mut running = self.running.lock();
             // Those that have ended, and those that everybody gave up.
-            running
-                .retain(|(_, other)| other.peek().is_none() && other.strong_count().is_some_and(|n| n > 1));
+            running.retain(|(_, other)| {
+                other.result.peek().is_none() && other.result.strong_count().is_some_and(|n| n > 1)
+            });
             match running.iter().find(|(other, _)| *other == pull) {
                 Some((_, other)) => other.clone(),
                 None => {
-                    let new = fetch(connection.clone(), pull.clone()).boxed().shared();
+                    let (sender, progress) = watch::channel(Layers::default().progress(&pull.image));
+                    let new = Running {
+                        result: fetch(connection.clone(), pull.clone(), sender).boxed().shared(),
+                        progress,
+                    };
                     running.push((pull, new.clone()));
                     new
                 }
             }
         };
-        running.await
+
+        loop {
+            observer(progress.borrow_and_update().clone());
+            tokio::select! {
+                result = &mut result => return result,
+                Ok(()) = progress.changed() => {}
+            }
+        }
     }
 }
 
-async fn fetch(connection: Connection, pull: Pull) -> Result<(), PullError> {
+async fn fetch(
+    connection: Connection,
+    pull: Pull,
+    progress: watch::Sender<ImagePull>,
+) -> Result<(), PullError> {
     let Pull { image, credentials, timeout, activity, .. } = pull.clone();
     let failed = |reason: String, is_final| PullError { image: image.clone(), reason, is_final };
     let refused = |error| {
@@ -83,11 +111,12 @@ async fn fetch(connection: Connection, pull: Pull) -> Result<(), PullError> {
         let silent = |_| failed(format!("no progress for {}s", activity.as_secs()), false);
         let opened = tokio::time::timeout(activity, connection.api.open(call)).await;
         let mut news = opened.map_err(silent)?.map_err(refused)?;
+        let mut layers = Layers::default();
         loop {
             let report = tokio::time::timeout(activity, news.report()).await.map_err(silent)?;
-            if report.map_err(refused)?.is_none() {
-                return Ok::<_, PullError>(());
-            }
+            let Some(report) = report.map_err(refused)? else { return Ok::<_, PullError>(()) };
+            layers.update(&report);
+            progress.send_replace(layers.progress(&image));
         }
     };
     match tokio::time::timeout(timeout, all).await {

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{
-    DriverNetwork, ExecRequest, ExecSession, ExitResult, RecoverError, StartError, StopRequest, TaskConfig,
-    TaskError, TaskHandle, TaskId, TaskStats,
+    DriverNetwork, ExecRequest, ExecSession, ExitResult, PullObserver, RecoverError, StartError, StopRequest,
+    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use parking_lot::Mutex;
@@ -23,6 +23,7 @@ use crate::daemon::{Connection, Daemon, Unreachable, is_missing, reason, status}
 use crate::exec::{self, ExecTarget};
 use crate::exit::now_ns;
 use crate::image::Images;
+use crate::image_gc::ImageGc;
 use crate::launch::{Blueprint, Launch};
 use crate::logs::Copier;
 use crate::monitor::MonitoredContainer;
@@ -88,7 +89,7 @@ impl Tasks {
         records: Records,
     ) -> Self {
         let delay = settings.remove_images.then_some(settings.image_delay);
-        let images = Images::new(Arc::clone(&daemon), delay);
+        let images = Images::new(ImageGc::new(Arc::clone(&daemon), delay, records.dir()));
         Self {
             name,
             settings,
@@ -126,13 +127,17 @@ impl Tasks {
     }
 
     /// Makes and starts a container, and stays with it.
-    pub(crate) async fn start(&self, task: TaskConfig) -> Result<TaskHandle, StartError> {
+    pub(crate) async fn start(
+        &self,
+        task: TaskConfig,
+        observer: PullObserver<'_>,
+    ) -> Result<TaskHandle, StartError> {
         let config = Config::decode(&task.config)?;
         let connection = self.connect_for(&task.id).await?;
-        let image = self.images.acquire(&connection, &self.settings, &config, &task).await?;
+        let image = self.images.acquire(&connection, &self.settings, &config, &task, observer).await?;
         let started = self.run(&connection, &config, &task, &image).await;
         if started.is_err() {
-            self.images.release(&image, &task.id);
+            self.images.gc.release(&image, &task.id);
         }
         started
     }
@@ -183,7 +188,7 @@ impl Tasks {
         if let Err(error) = self.collect_logs(&record) {
             tracing::warn!(task = %record.task, %error, "cannot collect logs");
         }
-        self.images.retain(&record.image, &handle.id);
+        self.images.gc.retain(&record.image, None, &handle.id);
         self.track(record);
         if has_ended {
             // After the timeout the exit is reported like any later one.
@@ -282,7 +287,7 @@ impl Tasks {
                 _ => monitor::finish_logs(record.collector.clone()).await,
             }
         }
-        self.images.release(&record.image, id);
+        self.images.gc.release(&record.image, id);
         self.records.remove(id).map_err(|error| failed(id, with_causes(&error)))
     }
 

@@ -70,6 +70,24 @@ impl DriverNetwork {
     }
 }
 
+/// The progress of an image pull.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ImagePull {
+    /// Name of the image.
+    pub image: String,
+    /// Its layers; 0 while they are unknown.
+    pub layers: usize,
+    /// The layers that are ready to use.
+    pub finished_layers: usize,
+    /// Bytes received so far.
+    pub received_bytes: u64,
+    /// Bytes to receive, once the size of every missing layer is known.
+    pub total_bytes: Option<u64>,
+}
+
+/// Is called when a pull begins and whenever it advances.
+pub type PullObserver<'a> = &'a (dyn Fn(ImagePull) + Sync);
+
 /// Says whether the tasks of an allocation, given by its id, are still wanted.
 pub type KeepAlloc = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
@@ -130,6 +148,18 @@ pub trait Driver: Send + Sync {
     /// # Errors
     /// [`StartError::Recoverable`] if a later try may succeed.
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>>;
+
+    /// Like [`Driver::start`], and reports the pull of the task's image. Only drivers with images implement it.
+    ///
+    /// # Errors
+    /// Those of [`Driver::start`].
+    fn start_observed<'a>(
+        &'a self,
+        task: TaskConfig,
+        _observer: PullObserver<'a>,
+    ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
+        self.start(task)
+    }
 
     /// Returns a handle of a task that an earlier agent started, if something of it is still there: for agents that were
     /// killed before they could record one.

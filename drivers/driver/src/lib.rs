@@ -21,7 +21,8 @@ mod task;
 mod task_name;
 
 pub use contract::{
-    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, KeepAlloc, Leftovers, StopRequest,
+    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, ImagePull, KeepAlloc, Leftovers,
+    PullObserver, StopRequest,
 };
 pub use dns::DnsOverrides;
 pub use error::{RecoverError, StartError, TaskError};

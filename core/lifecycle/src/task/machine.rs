@@ -450,6 +450,12 @@ impl TaskMachine {
     }
 
     pub(crate) fn record(&mut self, now: Timestamp, kind: TaskEventKind) {
+        // Only the last few events are kept, so a long download would otherwise push out all others.
+        self.state.events.retain(|event| !is_progress(&event.kind));
         self.state.push_event(TaskEvent { time: now, kind });
     }
+}
+
+fn is_progress(event: &TaskEventKind) -> bool {
+    matches!(event, TaskEventKind::Hook { kind, .. } if **kind == *TaskEventKind::DOWNLOAD_PROGRESS)
 }

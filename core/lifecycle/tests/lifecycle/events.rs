@@ -150,3 +150,17 @@ fn a_client_that_the_servers_had_missed_says_that_it_is_back() {
             Reconnected Client reconnected"#]],
     );
 }
+
+#[test]
+fn the_progress_of_a_download_is_replaced_by_the_next_event() {
+    let job = with_tasks(testkit::job("web"), vec![task("web")]);
+    let downloading = "0s prepared\n 0s web prepared\n 1s web downloads\n 2s web downloads";
+
+    check_events(&job, "web", downloading, expect!["Received\nSetup\nDownload Progress"]);
+    check_events(
+        &job,
+        "web",
+        &format!("{downloading}\n 3s web started"),
+        expect!["Received\nSetup\nStarted"],
+    );
+}

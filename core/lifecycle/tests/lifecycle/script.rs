@@ -269,6 +269,11 @@ fn parse_event(words: &str) -> Event {
         "start failed" => {
             task::Event::StartFailed { message: Name::from("no such image"), recoverable: true }
         }
+        "downloads" => task::Event::Note(TaskEventKind::Hook {
+            kind: Name::from(TaskEventKind::DOWNLOAD_PROGRESS),
+            message: Name::default(),
+            details: BTreeMap::new(),
+        }),
         "misconfigured" => task::Event::InvalidConfig { message: Name::from("no such key") },
         "start refused" => task::Event::StartFailed { message: Name::from("bad config"), recoverable: false },
         other => {

@@ -134,6 +134,8 @@ pub enum TaskEventKind {
 impl TaskEventKind {
     /// The type of a wrong `config` block. It travels as a [`Self::Hook`], which older servers can read.
     pub const FAILED_VALIDATION: &str = "Failed Validation";
+    /// The type of the [`Self::Hook`] that shows the progress of a download. The task's next event replaces it.
+    pub const DOWNLOAD_PROGRESS: &str = "Download Progress";
     /// The reason of a [`Self::Killing`] whose group has run for as long as it may. Every other reason fails the task.
     pub const EXPIRED: &str = "allocation exceeded max_run_duration";
 }

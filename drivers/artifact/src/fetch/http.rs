@@ -16,6 +16,7 @@ use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use super::content_encoding::Decoding;
 use crate::error::FetchError;
+use crate::progress::Meter;
 use crate::request::Request;
 use crate::source::Address;
 use crate::unpack::Counted;
@@ -28,6 +29,7 @@ const MAX_TEXT: u64 = 4 << 20;
 /// Makes requests.
 pub(super) struct Http {
     agent: Agent,
+    meter: Meter,
 }
 
 impl Http {
@@ -46,7 +48,7 @@ impl Http {
             .user_agent("nomadctl")
             .tls_config(tls)
             .build();
-        Self { agent: config.new_agent() }
+        Self { agent: config.new_agent(), meter: Meter::default() }
     }
 
     /// Downloads to a file of at most `limit` bytes.
@@ -118,8 +120,10 @@ impl Http {
         // A job that asks for an encoding wants those bytes.
         let wants_encoded = headers.keys().any(|name| name.eq_ignore_ascii_case("accept-encoding"));
         let decoding = if wants_encoded { Decoding::Never } else { decoding };
+        let length = response.body().content_length();
         decoding
             .content(response)
+            .map(|body| self.meter.measure(body, length))
             .map_err(|error| FetchError::Unavailable(format!("the download broke off: {error}")))
     }
 }

@@ -71,7 +71,7 @@ impl Host {
             staging: self.dir.path().join("staging/web"),
             destination: PathBuf::from(to),
         };
-        fetch(&self.getter, artifact, target, owner).await
+        fetch(&self.getter, artifact, target, owner, |_| ()).await
     }
 }
 

@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
-use artifact::{Artifact, Getter, Mode, Owner, Target};
+use artifact::{Artifact, Getter, Mode, Owner, Target, Transfer};
 use model::{Name, TaskEventKind};
+use parking_lot::Mutex;
 use text::with_causes;
 
 use crate::alloc_dir::inside;
+use crate::downloads::{describe_bytes, with_progress};
+use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, Scene, Scope};
@@ -15,8 +18,9 @@ use crate::task::{AllocContext, Scene, Scope};
 pub(super) async fn fetch(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
-    task: &str,
+    notes: &Notes,
 ) -> Result<(), SetupError> {
+    let task = notes.task();
     let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return Ok(()) };
     let scene = Scene::of(shared, context, task).map_err(|error| SetupError::new(&error, false))?;
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
@@ -45,7 +49,16 @@ pub(super) async fn fetch(
         };
         let target = Target { root: paths.root.clone(), staging: paths.downloads().join(task), destination };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
-        artifact::fetch(&getter, artifact, target, owner)
+
+        let subject = format!("Downloading {}", without_credentials(&wanted.source));
+        let latest = Mutex::new(Transfer::default());
+        let download =
+            artifact::fetch(&getter, artifact, target, owner, |transfer| *latest.lock() = transfer);
+        let describe = || {
+            let Transfer { received, total } = *latest.lock();
+            describe_bytes(&subject, received, total)
+        };
+        with_progress(notes, download, describe)
             .await
             .map_err(|error| failed(&error, error.is_recoverable()))?;
     }
@@ -78,6 +91,11 @@ async fn owner(shared: &Shared, scene: &Scene, user: &str) -> Result<Option<Owne
         shared.block(move || sandbox::user::lookup(&user)).await.ok_or_else(SetupError::shutting_down)?;
     let found = found.map_err(|error| SetupError::new(&error, false))?;
     Ok(Some(Owner { uid: found.uid, gid: found.gid }))
+}
+
+/// The source without its password and its query, which may hold keys.
+fn without_credentials(source: &str) -> String {
+    without_user(source).split('?').next().unwrap_or_default().to_owned()
 }
 
 /// The source without a password that it may hold.

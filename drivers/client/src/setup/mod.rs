@@ -44,7 +44,7 @@ pub(crate) async fn run(
         Step::Tokens => Box::pin(fetch_tokens(shared, context, notes)).await,
         Step::Payload => Box::pin(payload::write(shared, context, task)).await,
         Step::Secrets => or_reuse(Box::pin(fetch_secrets(shared, context, notes))).await,
-        Step::Artifacts => Box::pin(artifacts::fetch(shared, context, task)).await,
+        Step::Artifacts => Box::pin(artifacts::fetch(shared, context, notes)).await,
         Step::Templates => or_reuse(Box::pin(templates::render_first(shared, context, notes))).await,
     };
     match done {

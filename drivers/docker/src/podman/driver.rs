@@ -8,8 +8,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest,
-    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, StartError,
+    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use futures::future::join_all;
@@ -149,10 +149,18 @@ impl Driver for Podman {
     }
 
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>> {
+        self.start_observed(task, &|_| ())
+    }
+
+    fn start_observed<'a>(
+        &'a self,
+        task: TaskConfig,
+        observer: PullObserver<'a>,
+    ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
         Box::pin(async move {
             let config = config::decode(&task.config)?;
             let service = self.service_of(&config)?;
-            start::start(&service.tasks, &self.settings, &config, &task).await
+            start::start(&service.tasks, &self.settings, &config, &task, observer).await
         })
     }
 

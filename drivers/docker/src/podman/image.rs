@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use driver::{StartError, TaskConfig};
+use driver::{PullObserver, StartError, TaskConfig};
 
 use super::Libpod;
 use crate::config::Config;
@@ -23,6 +23,7 @@ pub(super) async fn acquire(
     settings: &DockerSettings,
     config: &Config,
     task: &TaskConfig,
+    observer: PullObserver<'_>,
 ) -> Result<String, StartError> {
     let failed = |error| StartError::Recoverable(reason(&error));
     let written = config.text("image").unwrap_or_default();
@@ -41,7 +42,7 @@ pub(super) async fn acquire(
     }
     let verify = config.block("auth").and_then(|auth| auth.bool("tls_verify"));
     parameters.extend(verify.map(|verify| ("tlsVerify", verify.to_string())));
-    images.pull(connection, settings, config, parameters).await?;
+    images.pull(connection, settings, config, parameters, observer).await?;
     libpod.image_id(&config.image).await.map_err(failed)
 }
 

@@ -3,7 +3,7 @@
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::Path;
 
-use driver::{StartError, TaskConfig, TaskHandle};
+use driver::{PullObserver, StartError, TaskConfig, TaskHandle};
 use executor::{Collector, Pipes};
 use serde_json::json;
 
@@ -20,6 +20,7 @@ pub(super) async fn start(
     podman: &PodmanSettings,
     config: &Config,
     task: &TaskConfig,
+    observer: PullObserver<'_>,
 ) -> Result<TaskHandle, StartError> {
     let settings = &podman.containers;
     let connection = &tasks.connect_for(&task.id).await?;
@@ -27,7 +28,7 @@ pub(super) async fn start(
         .libpod
         .as_ref()
         .ok_or_else(|| StartError::Fatal("the service is not Podman".to_owned()))?;
-    let image = &image::acquire(&tasks.images, connection, libpod, settings, config, task).await?;
+    let image = &image::acquire(&tasks.images, connection, libpod, settings, config, task, observer).await?;
     let parts = Parts { settings, config, task, connection, image, agent: &tasks.agent() };
     let mut spec = spec::spec(&parts, podman, libpod)?;
     let user = admit_user(libpod, task).map_err(|error| {

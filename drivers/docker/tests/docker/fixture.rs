@@ -98,6 +98,7 @@ impl Fixture for Host {
 
     fn leftovers(&self, task: &TaskConfig) -> Vec<String> {
         let records = std::fs::read_dir(self.dir.path().join("state")).into_iter().flatten().flatten();
+        let records = records.filter(|entry| entry.file_name() != "images");
         let mut left: Vec<String> = records.map(|entry| entry.path().display().to_string()).collect();
         left.extend(self.container(task));
         for hierarchy in std::fs::read_dir("/sys/fs/cgroup").expect("cgroups").flatten() {

@@ -177,9 +177,29 @@ fn pulled() {
             assert!(host.images().contains(IMAGE));
             driver.destroy(&task.id).await.expect("destroy");
         }
-        while host.images().contains(IMAGE) {
-            assert!(start.elapsed() < DEADLINE, "the image stays");
-            tokio::time::sleep(Duration::from_millis(20)).await;
+        await_removal(&host).await;
+
+        // One image under two tags, whose agent ends within the delay.
+        let earlier = host.driver_with(json!({ "auth": { "config": file }, "gc": { "image_delay": "1h" } }));
+        for image in [IMAGE, "127.0.0.1:5000/app:main"] {
+            let task = task(&host, json!({ "image": image }));
+            let observed = parking_lot::Mutex::new(String::new());
+            earlier.start_observed(task.clone(), &|pull| *observed.lock() = pull.image).await.expect("start");
+            assert_eq!(observed.into_inner(), image);
+            earlier.destroy(&task.id).await.expect("destroy");
         }
+        drop(earlier);
+
+        let restarted = host.driver_with(json!({ "gc": { "image_delay": "10ms" } }));
+        restarted.fingerprint().await;
+        await_removal(&host).await;
     });
+}
+
+async fn await_removal(host: &Host) {
+    let start = Instant::now();
+    while host.images().contains("127.0.0.1:5000/app") {
+        assert!(start.elapsed() < DEADLINE, "the image stays");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
 }
