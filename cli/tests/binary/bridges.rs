@@ -1,4 +1,4 @@
-//! Bridge networks on a host whose firewall drops what it forwards, as dockerd sets it up.
+//! Bridge networks: on a host whose firewall drops what it forwards, as dockerd sets it up, and in a dev cluster.
 
 use std::path::Path;
 
@@ -88,4 +88,63 @@ plugin "raw_exec" {{ config {{ enabled = true }} }}
     eventually(SETTLE, || (!sh("iptables -S").contains("nomad")).then_some(()));
     agent.signal("TERM");
     agent.wait(SETTLE);
+}
+
+/// A web server on each client.
+const SITE: &str = r#"job "site" {
+  type = "system"
+  group "g" {
+    network {
+      mode = "bridge"
+      port "http" {
+        to = 80
+      }
+    }
+    service {
+      name     = "site"
+      provider = "nomad"
+      port     = "http"
+    }
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/usr/bin/python3"
+        args    = ["-c", <<EOT
+import http.server, socketserver
+socketserver.TCPServer(("", 80), http.server.SimpleHTTPRequestHandler).serve_forever()
+EOT
+        ]
+      }
+    }
+  }
+}
+"#;
+
+/// The advertised address of a group works on the laptop and in other groups, and its port is closed to other hosts.
+pub(crate) fn dev_bridges_are_private() {
+    let (dir, mut wires) = (WorkDir::new("dev-bridges"), Wires::new());
+    wires.host("laptop", 0, 1);
+    wires.host("neighbour", 0, 2);
+    let job = dir.write("site.nomad.hcl", SITE);
+    let mut dev =
+        wires.start("laptop", dir.path(), &["dev", "-servers", "1", "-clients", "2", job.to_str().unwrap()]);
+
+    let nomadctl = |args: &[&str]| wires.run("laptop", &binary(), args, &[]);
+    let [server, caller]: [Value; 2] = eventually(SETTLE, || {
+        serde_json::from_str(&nomadctl(&["service", "info", "-json", "site"]).stdout).ok()
+    });
+    let url = |address: &str| format!("http://{address}:{}/", server["Port"]);
+    let answers = |host, address| {
+        wires.run(host, Path::new("curl"), &["--noproxy", "*", "-m", "1", &url(address)], &[]).code == 0
+    };
+
+    let advertised = server["Address"].as_str().unwrap();
+    eventually(SETTLE, || (answers("laptop", advertised) && answers("laptop", "127.0.0.1")).then_some(()));
+    let caller = caller["AllocID"].as_str().unwrap();
+    let request = ["alloc", "exec", caller, "curl", "--noproxy", "*", "-m", "5", &url(advertised)];
+    eventually(SETTLE, || (nomadctl(&request).code == 0).then_some(()));
+    assert!(!answers("neighbour", "10.77.0.1"));
+
+    dev.signal("INT");
+    dev.wait(SETTLE);
 }

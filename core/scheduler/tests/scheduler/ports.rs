@@ -106,3 +106,47 @@ fn only_placements_whose_port_was_taken_meanwhile_are_rejected() {
     assert!((1..12).contains(&free.len()), "{free:?}");
     assert_eq!(ports(&Outcome { plan: verified.plan, ..late }), free);
 }
+
+/// Three nodes of one host.
+fn shared_host() -> Snapshot {
+    let sibling = |number| {
+        let mut sibling = Node { id: NodeId(number), ..node(0) };
+        sibling.announce_shared_host();
+        sibling
+    };
+    cluster_of((1..=3).map(sibling), "pack")
+}
+
+fn with_static_port(number: u64, count: u32, port: u16) -> Job {
+    let groups = json!([{
+        "Name": "g", "Count": count, "Networks": [{"Mode": "host", "ReservedPorts": [{"Label": "http", "Value": port}]}],
+        "Tasks": [{"Name": "t", "Driver": "exec", "Resources": {"CPU": 10, "MemoryMB": 10}}],
+    }]);
+    let task_groups = job("service", 1, &json!({"TaskGroups": groups})).task_groups;
+    Job { task_groups, ..listening(number, count) }
+}
+
+#[test]
+fn the_nodes_of_one_host_hand_out_a_static_port_once() {
+    let mut snapshot = shared_host();
+    for (number, port, expected) in [(0, 8080, 1), (1, 8080, 0), (2, 8081, 1)] {
+        let job = with_static_port(number, 3, port);
+        snapshot = with_job(&snapshot, &job);
+
+        let outcome = register(&snapshot, &job);
+        assert_eq!(placed(&outcome), expected, "job {number}");
+        assert!(verify(&snapshot, outcome.plan.clone(), &[]).is_complete());
+        snapshot = committed(&snapshot, outcome);
+    }
+}
+
+#[test]
+fn of_two_concurrent_plans_for_a_port_of_one_host_the_second_is_rejected() {
+    let jobs = [0, 1].map(|number| with_static_port(number, 1, 8080));
+    let snapshot = with_job(&with_job(&shared_host(), &jobs[0]), &jobs[1]);
+    let [first, mut second] = jobs.map(|job| register(&snapshot, &job));
+    second.plan.placements[0].placements[0].id = model::AllocId(1);
+
+    assert!(!verify(&snapshot, second.plan.clone(), std::slice::from_ref(&first.plan)).is_complete());
+    assert!(!verify(&committed(&snapshot, first), second.plan, &[]).is_complete());
+}

@@ -18,6 +18,8 @@ pub struct NetworkSettings {
     pub hairpin: bool,
     /// Whether ports of the default host network are open on every address of the host.
     pub wildcard: bool,
+    /// Makes the bridge private: only the host and these interfaces, such as `veth*`, may connect to its allocations.
+    pub private_to: Option<&'static [&'static str]>,
     /// The search path for CNI plugins.
     pub cni_path: Vec<PathBuf>,
     /// The directory of CNI network configurations.
@@ -33,6 +35,7 @@ impl Default for NetworkSettings {
             subnet_v6: None,
             hairpin: false,
             wildcard: true,
+            private_to: None,
             cni_path: ["/opt/cni/bin", "/usr/libexec/cni"].map(PathBuf::from).to_vec(),
             cni_config_dir: PathBuf::from("/opt/cni/config"),
         }
@@ -43,6 +46,14 @@ impl NetworkSettings {
     /// The address of the bridge: the first one that a host can have.
     pub fn gateway(&self) -> Ipv4Addr {
         Ipv4Addr::from(u32::from(self.subnet) + 1)
+    }
+
+    /// Returns the address at which an allocation of a private bridge is advertised instead of loopback, which every
+    /// other allocation would take for its own.
+    pub(crate) fn loopback_substitute(&self, allocation: Ipv4Addr) -> Option<Ipv4Addr> {
+        let (first, last) = self.addresses();
+        let is_on_bridge = (first..=last).contains(&u32::from(allocation));
+        (self.private_to.is_some() && self.wildcard && is_on_bridge).then(|| self.gateway())
     }
 
     /// The address of IPv6 that goes with one of the bridge's network: as far from the first, so that it is free when

@@ -50,6 +50,8 @@ pub struct DeviceSettings {
     pub nvidia: GpuSettings,
     /// GPUs of AMD.
     pub amd: GpuSettings,
+    /// Offers no device, not even those of plugins: another client of this host does.
+    pub withheld: bool,
 }
 
 /// Reads a network such as `10.0.0.0/8`; `None` for text that is none.

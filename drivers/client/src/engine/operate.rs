@@ -7,7 +7,7 @@ use driver::signal::Signal;
 use driver::{Driver, ExitResult, StopRequest, TaskId};
 use lifecycle::alloc::Event;
 use lifecycle::task::{self, Exit, Step};
-use model::{Name, Nanos, TaskEventKind};
+use model::{AssignedPort, Name, Nanos, TaskEventKind, TaskGroup};
 use text::with_causes;
 use tokio::sync::oneshot;
 
@@ -17,7 +17,7 @@ use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::shared::Shared;
 use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
-use crate::{csi, devices, network, permissions, services, setup};
+use crate::{csi, devices, downloads, network, permissions, services, setup};
 
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -36,6 +36,11 @@ pub(super) async fn prepare_alloc(
         return failed(text);
     }
     let Some(paths) = context.paths.clone() else { return Event::Prepared { network: None } };
+    if let Some(host) = &shared.config.shared_host
+        && let Err(error) = host.claim(context.id, &shared.config.region, exclusive_ports(&context, group))
+    {
+        return failed(error.to_string());
+    }
     if let Some(pending) = &handover {
         match pending.begin(shared).await {
             Ok(true) => {}
@@ -58,6 +63,15 @@ pub(super) async fn prepare_alloc(
         Some(Err(error)) => failed(with_causes(&error)),
         None => failed("the client is shutting down".to_owned()),
     }
+}
+
+/// Returns the ports of an allocation, except for those that its group lets others use too.
+fn exclusive_ports(context: &AllocContext, group: &TaskGroup) -> Vec<AssignedPort> {
+    let is_exclusive = |port: &&AssignedPort| {
+        let mut requests = group.networks.iter().flat_map(|network| &network.reserved_ports);
+        !requests.any(|request| request.ignore_collision && *request.label == *port.label)
+    };
+    context.assigned.ports.iter().filter(is_exclusive).cloned().collect()
 }
 
 /// Does a step of a task's setup, until the other side of `interrupted` is dropped.
@@ -116,7 +130,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         forget(shared, context, task).await;
     }
     let starting = shared.db.starting();
-    match driver.start(config).await {
+    match downloads::start_task(&*driver, config, notes).await {
         Ok(handle) => shared.db.put_handle(context.id, task, &handle),
         Err(driver::StartError::Config(errors)) => {
             return task::Event::InvalidConfig {
@@ -215,6 +229,9 @@ async fn destroy_with(driver: &dyn Driver, id: &TaskId) {
 pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     csi::end_alloc(shared, &context).await;
     network::release(shared, context.id).await;
+    if let Some(host) = &shared.config.shared_host {
+        host.release(context.id);
+    }
     let Some(paths) = context.paths.clone() else { return };
     let tasks: Vec<Name> = context
         .task_group()

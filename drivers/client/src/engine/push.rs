@@ -328,11 +328,15 @@ fn place<'a>(
     node: &'a Node,
     canary: bool,
 ) -> ServiceContext<'a> {
+    let network = shared.networks.of(alloc.id).unwrap_or_default();
     ServiceContext {
         alloc,
         node,
         region: &shared.config.region,
-        network: shared.networks.of(alloc.id).and_then(|network| network.status),
+        network: network.status,
+        advertised_host: network
+            .address
+            .and_then(|address| shared.config.network.loopback_substitute(address)),
         addresses: shared.allocs.get(alloc.id).map(|view| view.addresses).unwrap_or_default(),
         canary,
         consul: shared.config.consul.is_some(),

@@ -87,6 +87,9 @@ fn text(settings: &NetworkSettings, ports: Option<&[PortMap]>, resolver: Option<
     if let Some(resolver) = resolver {
         put(&to_resolver(bridge, settings.gateway(), resolver));
     }
+    if let Some(interfaces) = settings.private_to {
+        put(&keep_private(bridge, interfaces, ports));
+    }
     put("  chain postrouting { type nat hook postrouting priority 100; policy accept;");
     put(&format!("    ip saddr {subnet} ip daddr != {subnet} masquerade"));
     // Callers are seen as they are. Only answers to these would not come back this way: those beside the task take the
@@ -95,6 +98,23 @@ fn text(settings: &NetworkSettings, ports: Option<&[PortMap]>, resolver: Option<
         "    ip saddr {{ {subnet}, 127.0.0.0/8 }} oifname \"{bridge}\" ct status dnat masquerade\n  }}\n}}"
     ));
     text
+}
+
+/// Drops connections from other hosts, except to ports that a job has put on a named host network.
+fn keep_private(bridge: &str, interfaces: &[&str], ports: &[PortMap]) -> String {
+    let local = interfaces.iter().map(|interface| format!("    iifname \"{interface}\" accept\n"));
+    let published = ports
+        .iter()
+        .filter(|port| port.host.is_some_and(|host| !host.is_loopback()))
+        .map(|port| format!("    ct status dnat ip daddr {} th dport {} accept\n", port.address, port.to));
+    let exceptions: String = local.chain(published).collect();
+
+    format!(
+        "  chain forward {{ type filter hook forward priority 0; policy accept;
+    ct state established,related accept
+{exceptions}    oifname \"{bridge}\" drop
+  }}"
+    )
 }
 
 /// Leads questions that the bridge gets to a resolver that hears only its own host.

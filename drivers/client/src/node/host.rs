@@ -56,6 +56,9 @@ pub(crate) fn node(
         attributes.remove("nomad.service_discovery");
     }
     node.attributes = names(&attributes);
+    if config.shared_host.is_some() {
+        node.announce_shared_host();
+    }
     node.reserved = config.resources.reserved.clone();
     node.host_volumes = config
         .volumes

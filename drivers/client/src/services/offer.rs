@@ -1,7 +1,7 @@
 //! From the services of a job to what is registered here: names, tags and addresses are final.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use driver::DriverNetwork;
 use lifecycle::offer::{CheckRules, Offer};
@@ -28,6 +28,8 @@ pub(crate) struct ServiceContext<'a> {
     pub(crate) region: &'a str,
     /// Its network, once it has one of its own.
     pub(crate) network: Option<NetworkStatus>,
+    /// The address that is advertised for its ports in the default host network, if not their own.
+    pub(crate) advertised_host: Option<Ipv4Addr>,
     /// Addresses that drivers have given to its tasks.
     pub(crate) addresses: BTreeMap<Name, DriverNetwork>,
     /// Whether it is a canary.
@@ -256,9 +258,16 @@ impl Owned<'_> {
         match (mode, assigned) {
             ("" | "auto", _) if !fixed.is_empty() => Ok((fixed.to_owned(), number()?)),
             ("alloc" | "alloc_ipv6" | "driver", _) => self.inner_address(label, mode, assigned),
-            (_, Some(port)) => Ok((port.host_ip.to_string(), port.value)),
+            (_, Some(port)) => Ok((self.host_address(port), port.value)),
             (_, None) if label.is_empty() => Ok((String::new(), 0)),
             (_, None) => Ok((node_ip().unwrap_or_default(), number()?)),
+        }
+    }
+
+    fn host_address(&self, port: &AssignedPort) -> String {
+        match (self.place.advertised_host, &*port.host_network) {
+            (Some(address), "" | "default") => address.to_string(),
+            _ => port.host_ip.to_string(),
         }
     }
 
