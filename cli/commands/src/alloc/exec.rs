@@ -6,12 +6,13 @@ use frontend::GlobalArgs;
 use frontend::session::{SessionArgs, run_session};
 use frontend::{CommandError, CommandResult};
 
-use super::find::{alloc_or_job, pick_task};
+use super::find::{alloc_with_task, pick_task};
 
 /// Run a command in a running task
 ///
 /// The exit code is that of the command, or 1 if it could not be run.
 #[derive(clap::Args, Debug)]
+#[group(id = frontend::WITHOUT_JSON)]
 pub(crate) struct ExecArgs {
     #[command(flatten)]
     global: GlobalArgs,
@@ -22,7 +23,7 @@ pub(crate) struct ExecArgs {
     #[arg(long, value_name = "task")]
     task: Option<String>,
 
-    /// Treat the argument as a job ID and use the job's newest running allocation
+    /// Treat the argument as a job ID and use the job's newest running allocation that has the task
     #[arg(long)]
     job: bool,
 
@@ -43,7 +44,15 @@ impl ExecArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let terminal = self.session.terminal(context.ui)?;
         let client = context.client(&self.global)?;
-        let alloc = alloc_or_job(&client, context, &self.id, self.job, self.group.as_deref()).await?;
+        let alloc = alloc_with_task(
+            &client,
+            context,
+            &self.id,
+            self.job,
+            self.group.as_deref(),
+            self.task.as_deref(),
+        )
+        .await?;
         let task = pick_task(&alloc, self.task.as_deref()).map_err(CommandError::failed)?;
         let request = ExecRequest { task, command: self.command.clone(), terminal };
         let session = client.client().exec(&alloc.id, &request).await;

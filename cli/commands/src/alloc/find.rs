@@ -2,9 +2,9 @@
 
 use api::view::{AllocStub, AllocView};
 use api::{Client, JobQuery, Reply};
-use frontend::CommandError;
 use frontend::Context;
 use frontend::format::Length;
+use frontend::{CommandError, ErrorKind};
 
 use crate::id_prefix::{IdPrefix, is_hexadecimal};
 use crate::show;
@@ -37,7 +37,7 @@ pub(crate) async fn look_for(
 }
 
 fn no_match(prefix: &str) -> CommandError {
-    let error = CommandError::failed(format!("No allocation(s) with prefix or id {prefix:?} found"));
+    let error = CommandError::not_found(format!("No allocation(s) with prefix or id {prefix:?} found"));
     if is_hexadecimal(prefix) {
         return error;
     }
@@ -54,12 +54,24 @@ pub(super) async fn alloc_or_job(
     job: bool,
     group: Option<&str>,
 ) -> Result<AllocView, CommandError> {
+    alloc_with_task(client, context, name, job, group, None).await
+}
+
+/// Like [`alloc_or_job`], but of a job's allocations it prefers those that have `task`.
+pub(super) async fn alloc_with_task(
+    client: &Client,
+    context: &Context<'_>,
+    name: &str,
+    job: bool,
+    group: Option<&str>,
+    task: Option<&str>,
+) -> Result<AllocView, CommandError> {
     let id = if job {
-        newest_of(client, name, group).await?
+        newest_of(client, name, group, task).await?
     } else {
         match look_for(client, context, name, Length::Short).await? {
             PrefixMatch::One(alloc) => alloc.id,
-            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
+            PrefixMatch::Several(text) => return Err(CommandError::ambiguous(text)),
         }
     };
     let alloc = read(client, &id).await?.value;
@@ -73,21 +85,29 @@ pub(super) async fn read(client: &Client, id: &str) -> Result<Reply<AllocView>, 
     asked.map_err(|error| CommandError::request("querying allocation", &error))
 }
 
-async fn newest_of(client: &Client, job: &str, group: Option<&str>) -> Result<String, CommandError> {
+async fn newest_of(
+    client: &Client,
+    job: &str,
+    group: Option<&str>,
+    task: Option<&str>,
+) -> Result<String, CommandError> {
     let asked = client.jobs().allocations(job, JobQuery::Current).await;
     let reply = asked.map_err(|error| CommandError::request("querying job", &error))?;
-    let rank = |alloc: &&AllocStub| (alloc.client_status == "running", alloc.create_index);
+    let rank = |alloc: &&AllocStub| {
+        let has_task = task.is_some_and(|task| alloc.task_states.contains_key(task));
+        (has_task, alloc.client_status == "running", alloc.create_index)
+    };
     let wanted = |alloc: &&AllocStub| group.is_none_or(|group| alloc.task_group == group);
     let newest = reply.value.iter().filter(wanted).max_by_key(rank).map(|alloc| alloc.id.clone());
     let of_group = group.map(|group| format!(" group {group:?}")).unwrap_or_default();
-    newest.ok_or_else(|| CommandError::failed(format!("No allocations for job {job:?}{of_group} found")))
+    newest.ok_or_else(|| CommandError::not_found(format!("No allocations for job {job:?}{of_group} found")))
 }
 
 /// Refuses an allocation of another group than the wanted one.
 fn check_group(alloc: &AllocView, wanted: Option<&str>) -> Result<(), CommandError> {
     match wanted.filter(|group| *group != alloc.task_group) {
         None => Ok(()),
-        Some(group) => Err(CommandError::failed(format!(
+        Some(group) => Err(CommandError::usage(format!(
             "Allocation {} is of group {:?}, not {group:?}",
             alloc.id, alloc.task_group
         ))),
@@ -96,7 +116,9 @@ fn check_group(alloc: &AllocView, wanted: Option<&str>) -> Result<(), CommandErr
 
 /// Returns the task that a command means: the named one, or the only one.
 pub(super) fn choose_task(alloc: &AllocView, named: Option<&str>) -> Result<String, CommandError> {
-    pick_task(alloc, named).map_err(|text| CommandError::failed(format!("Failed to validate task: {text}")))
+    let kind = if named.is_some() { ErrorKind::NotFound } else { ErrorKind::Ambiguous };
+    pick_task(alloc, named)
+        .map_err(|text| CommandError::new(kind, format!("Failed to validate task: {text}")))
 }
 
 /// Likewise; the error is its text alone.

@@ -4,7 +4,6 @@ mod checks;
 mod exec;
 mod find;
 mod fs;
-mod labelled;
 mod logs;
 mod page;
 mod pause;
@@ -17,9 +16,9 @@ mod tail;
 pub(super) use exec::ExecArgs;
 pub(super) use find::{PrefixMatch, look_for};
 pub(super) use fs::FsArgs;
-pub(super) use logs::{LogsArgs, print_log};
+pub(super) use logs::LogsArgs;
 pub(super) use status::StatusArgs;
-pub(super) use tail::{Target, copy};
+pub(super) use tail::{copy, copy_with};
 
 use frontend::subcommands;
 

@@ -6,6 +6,7 @@ use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json, ordered_json};
 use frontend::job_file::{JobFile, JobFileArgs};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use model::JobDraft;
 use serde_json::{Value, json};
 
 use super::launch::next_launch;
@@ -17,9 +18,10 @@ use crate::show;
 /// The job file is checked locally, and nothing is sent if it has errors. The command then follows the evaluation and
 /// the deployment until everything runs, even if it has to wait for capacity. The exit code is 0 when everything is
 /// placed and healthy, 2 when a job without deployments could not be placed completely, and 1 for all other failures.
-/// An update touches only the parts of the job that changed.
+/// An update touches only the parts of the job that changed. Downloads and failed tasks are reported on stderr,
+/// with the last lines that the task wrote.
 #[derive(clap::Args, Debug)]
-pub struct RunArgs {
+pub(crate) struct RunArgs {
     #[command(flatten)]
     global: GlobalArgs,
     #[command(flatten)]
@@ -74,27 +76,7 @@ pub struct RunArgs {
 }
 
 impl RunArgs {
-    /// Runs a file on the agent at an address, with no other flag.
-    pub fn for_file(path: &str, address: &str) -> RunArgs {
-        RunArgs {
-            global: GlobalArgs { address: Some(address.to_owned()), ..GlobalArgs::default() },
-            file: JobFileArgs { hcl2_strict: true, ..JobFileArgs::default() },
-            check_index: None,
-            detach: false,
-            wait: WaitArgs::default(),
-            json_output: false,
-            eval_priority: None,
-            output: false,
-            policy_override: false,
-            preserve_counts: false,
-            preserve_resources: false,
-            consul_namespace: None,
-            verbose: false,
-            path: path.to_owned(),
-        }
-    }
-
-    pub async fn run(&self, context: &Context<'_>) -> CommandResult {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         let mut file = JobFile::load(&self.path, &self.file, &self.global, context)?;
         if let Some(namespace) = &self.consul_namespace {
@@ -120,6 +102,10 @@ impl RunArgs {
         } else {
             if let Some(warnings) = show::warnings_block(&reply.value.warnings) {
                 context.ui.print(&format!("{warnings}\n"));
+            }
+            warn_of_mistakes(context, &file);
+            if (1..reply.value.index).contains(&reply.value.job_modify_index) && !self.wait.is_wanted() {
+                context.ui.warn(&unchanged_notice(&file));
             }
             self.report(&client, context, &file, &reply.value).await?
         };
@@ -188,5 +174,22 @@ impl RunArgs {
         }
         context.web_hint(client, "this job", &page);
         Monitor::new(client, context, Length::verbose(self.verbose)).follow(&answer.eval_id).await
+    }
+}
+
+/// Warns of mistakes that servers accept and that will fail a task on its client.
+fn warn_of_mistakes(context: &Context<'_>, file: &JobFile) {
+    let Ok(draft) = JobDraft::from_json(&file.job) else { return };
+    for warning in client::lint_job(&draft.into_job("global")) {
+        context.ui.warn(&format!("Warning: {warning}"));
+    }
+}
+
+fn unchanged_notice(file: &JobFile) -> String {
+    let id = file.text("ID").unwrap_or_default();
+    let notice = format!("Job {id:?} is unchanged: no new version was created.");
+    match file.text("Type") {
+        Some("batch" | "sysbatch") => notice,
+        _ => format!("{notice} To restart its tasks, run '{} job restart {id}'.", frontend::PROGRAM),
     }
 }

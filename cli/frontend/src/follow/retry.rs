@@ -26,7 +26,7 @@ where
     }
 }
 
-fn may_pass(error: &ApiError) -> bool {
+pub(crate) fn may_pass(error: &ApiError) -> bool {
     matches!(
         error,
         ApiError::Connect { .. } | ApiError::Broken { .. } | ApiError::Status { status: 429 | 500..=599, .. }

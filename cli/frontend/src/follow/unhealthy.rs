@@ -1,12 +1,13 @@
-//! Reasons why allocations of a deployment are unhealthy. The deployment itself only counts them.
+//! Reasons why allocations of a deployment are not healthy. The deployment itself only counts them.
 //!
 //! Limits: the first [`MAX_EXPLAINED`] allocations, a line each. A request that fails costs a line, never the command.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use api::Client;
 use api::view::{AllocStub, DeploymentView};
 
+use super::TaskReporter;
 use crate::format::Length;
 
 /// Further allocations usually fail for the same reason.
@@ -21,14 +22,24 @@ const VERDICT: &str = "Alloc Unhealthy";
 const AFTERMATH: [&str; 5] = [VERDICT, "Restarting", "Not Restarting", "Started", "Killed"];
 
 /// The unhealthy allocations of one deployment that were explained so far.
-#[derive(Default)]
 pub(super) struct UnhealthyAllocs {
     counted: i64,
     explained: Vec<String>,
+    tasks: TaskReporter,
+    listed_at: Instant,
 }
 
 impl UnhealthyAllocs {
-    /// Returns a line for each allocation that has become unhealthy since the last call.
+    pub(super) fn new(length: Length) -> Self {
+        Self {
+            counted: 0,
+            explained: Vec::new(),
+            tasks: TaskReporter::new(length),
+            listed_at: Instant::now(),
+        }
+    }
+
+    /// Returns the news of tasks, and a line for each allocation that has become unhealthy since the last call.
     pub(super) async fn explain_new(
         &mut self,
         client: &Client,
@@ -37,10 +48,15 @@ impl UnhealthyAllocs {
     ) -> Vec<String> {
         let count = deployment.task_groups.values().map(|group| group.unhealthy_allocs).sum();
         let mut lines = Vec::new();
-        if count <= std::mem::replace(&mut self.counted, count) || self.is_full() {
+        let has_more_unhealthy = count > std::mem::replace(&mut self.counted, count) && !self.is_full();
+        if !has_more_unhealthy && !self.is_poll_due(deployment) {
             return lines;
         }
+
         let Ok(allocs) = client.deployments().allocations(&deployment.id).await else { return lines };
+        lines.extend(self.tasks.report(client, &allocs.value).await.iter().map(ToString::to_string));
+        self.listed_at = Instant::now();
+
         for alloc in &allocs.value {
             let health = alloc.deployment_status.as_ref().and_then(|status| status.healthy);
             if health == Some(false)
@@ -57,6 +73,15 @@ impl UnhealthyAllocs {
             }
         }
         lines
+    }
+
+    /// A task can download or crash for minutes before its deployment changes.
+    fn is_poll_due(&self, deployment: &DeploymentView) -> bool {
+        let groups = || deployment.task_groups.values();
+        deployment.status != "successful"
+            && groups().any(|group| group.healthy_allocs < group.placed_allocs)
+            && groups().map(|group| group.placed_allocs).sum::<i64>() <= TaskReporter::MAX_POLLED
+            && (deployment.is_settled() || self.listed_at.elapsed() >= TaskReporter::POLL_INTERVAL)
     }
 
     fn is_full(&self) -> bool {

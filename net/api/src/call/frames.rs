@@ -7,7 +7,7 @@ use base64::Engine as _;
 use bytes::{Buf, BytesMut};
 use serde::Deserialize;
 
-use crate::{ApiError, Response};
+use crate::{ApiError, LogPosition, Response};
 
 /// Largest frame in bytes of JSON.
 const MAX_FRAME: usize = 1 << 20;
@@ -95,17 +95,31 @@ pub struct LogStream {
     response: Response,
     reader: FrameReader,
     ready: std::collections::VecDeque<StreamFrame>,
+    position: Option<LogPosition>,
 }
 
 impl LogStream {
     pub(crate) fn new(response: Response) -> LogStream {
-        LogStream { response, reader: FrameReader::default(), ready: std::collections::VecDeque::new() }
+        LogStream {
+            response,
+            reader: FrameReader::default(),
+            ready: std::collections::VecDeque::new(),
+            position: None,
+        }
+    }
+
+    /// Returns the position behind the frame that was read last, if that frame names a log file.
+    #[must_use]
+    pub const fn position(&self) -> Option<LogPosition> {
+        self.position
     }
 
     /// Returns what the next frame says; `None` at the end of the stream.
     pub async fn next(&mut self) -> Result<Option<FrameText>, ApiError> {
         loop {
             if let Some(frame) = self.ready.pop_front() {
+                let file = frame.file.rsplit_once('.').and_then(|(_, number)| number.parse().ok());
+                self.position = file.map(|file| LogPosition { file, offset: frame.offset });
                 return frame.text().map(Some).map_err(|reason| self.unreadable(reason));
             }
             let Some(bytes) = self.response.chunk().await? else { return Ok(None) };

@@ -9,5 +9,5 @@ mod query;
 pub(crate) use exec::session;
 pub use exec::{ExecError, ExecInput, ExecOutput, ExecReceiver, ExecSender};
 pub use frames::{FrameReader, FrameText, LogStream, StreamFrame};
-pub use query::{JobQuery, LogOrigin, LogQuery, Query};
+pub use query::{JobQuery, LogOrigin, LogPosition, LogQuery, Query};
 pub use text::percent_encode as segment;

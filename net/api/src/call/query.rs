@@ -90,6 +90,15 @@ pub enum LogOrigin {
     End(u64),
 }
 
+/// A position in a log that stays valid when the log is rotated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LogPosition {
+    /// The number at the end of the file's name.
+    pub file: u64,
+    /// The offset in that file.
+    pub offset: u64,
+}
+
 /// The selection of an allocation's log to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogQuery {
@@ -99,6 +108,8 @@ pub struct LogQuery {
     pub kind: &'static str,
     /// The starting position.
     pub origin: LogOrigin,
+    /// Replaces `origin`, except with agents before 0.3, which ignore it.
+    pub resume: Option<LogPosition>,
     /// Goes on with what is written later, until the task has ended. Agents of Nomad never end.
     pub follow: bool,
 }
@@ -109,12 +120,15 @@ impl LogQuery {
             LogOrigin::Start(offset) => ("start", offset),
             LogOrigin::End(offset) => ("end", offset),
         };
-        let query = Query::default()
+        let mut query = Query::default()
             .with("task", self.task.clone())
             .with("type", self.kind)
             .with("origin", origin)
             .with("offset", offset.to_string())
             .with("follow", self.follow.to_string());
+        if let Some(LogPosition { file, offset }) = self.resume {
+            query = query.with("resume", format!("{file}:{offset}"));
+        }
         if self.follow { query.with("until_end", "true") } else { query }
     }
 }

@@ -10,6 +10,8 @@ pub(crate) enum Position {
     Start(u64),
     /// So many bytes before the end.
     End(u64),
+    /// An offset in one of the rotated files of a log, which stays valid when older files are removed.
+    InFile { number: u64, offset: u64 },
 }
 
 impl Position {
@@ -30,12 +32,26 @@ impl Position {
         }
     }
 
+    /// Like [`Position::of`], but `resume=NUMBER:OFFSET` takes precedence.
+    pub(crate) fn in_log(raw: &Parameters) -> Result<Self, ApiError> {
+        let parse = |(number, offset): (&str, &str)| {
+            Some(Self::InFile { number: number.parse().ok()?, offset: offset.parse().ok()? })
+        };
+        match raw.text("resume") {
+            "" => Self::of(raw),
+            text => text.split_once(':').and_then(parse).ok_or_else(|| {
+                ApiError::bad_request("resume must be the number of a log file and an offset, such as 3:1024")
+            }),
+        }
+    }
+
     /// Finds the place in files of these numbers and sizes: a number, and an offset in that file.
     pub(super) fn within(self, files: &[(u64, u64)]) -> (u64, u64) {
         let total: u64 = files.iter().map(|(_, size)| size).sum();
         let mut left = match self {
             Self::Start(offset) => offset,
             Self::End(offset) => total.saturating_sub(offset),
+            Self::InFile { number, offset } => return (number, offset),
         };
         for (number, size) in files {
             if left < *size {
@@ -61,6 +77,7 @@ mod tests {
             (Position::End(0), (5, 7)),
             (Position::End(8), (3, 9)),
             (Position::End(99), (3, 0)),
+            (Position::InFile { number: 5, offset: 2 }, (5, 2)),
         ] {
             assert_eq!(position.within(&files), place, "{position:?}");
         }

@@ -36,6 +36,7 @@ pub(super) fn switch<C: Cluster>(call: &Call<C>, name: &str, otherwise: bool) ->
 /// `GET /v1/client/fs/logs/:id?task=…&type=…&follow=…&until_end=…&offset=…&origin=…&plain=…`
 ///
 /// `find=TEXT` is ours: it answers with the lines that contain the text.
+/// So is `resume=NUMBER:OFFSET`, which starts at the file and offset that a frame named.
 async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let raw = &call.query.raw;
@@ -56,7 +57,7 @@ async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         return Err(ApiError::bad_request("find cannot be combined with follow"));
     }
     let plain = switch(&call, "plain", false)? || !sought.is_empty();
-    let position = Position::of(&call.query.raw)?;
+    let position = Position::in_log(&call.query.raw)?;
     let reply = match place(&mut call, id).await? {
         CallTarget::Elsewhere(reply) => reply,
         CallTarget::Here(local) => {
