@@ -71,6 +71,8 @@ Usage: cargo xtask <tool>
   bench dev          times and memory of the dev cluster, beside the goals
   bench scheduler [NODES...] [ROWS...]
                      processor time per placement on clusters of up to 100,000 nodes, beside the goals
+  bench trace DIR [SEEDS] [WORKLOAD ...] [pack|nomad]
+                     GPU capacity in use and time per placement on Alibaba's GPU trace, beside the published results
   bench jobspec      time and memory of parsing job files of four sizes, beside the goals
   bench connections [--count N]
                      memory and times of a server with thousands of clients, beside the goals
@@ -115,6 +117,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["bench", "control", rest @ ..] => bench::control(rest)?,
         ["bench", "dev"] => bench::dev()?,
         ["bench", "scheduler", sizes @ ..] => bench::scheduler(sizes)?,
+        ["bench", "trace", dir, options @ ..] => bench::trace(dir, options)?,
         ["bench", "jobspec"] => bench::jobspec()?,
         ["bench", "connections", rest @ ..] => bench::connections(rest)?,
         [tool, ..] => bail!("no tool {tool:?} with these arguments\n\n{HELP}"),

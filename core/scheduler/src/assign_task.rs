@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use model::{
-    AssignedDevice, AssignedTask, Core, DeviceAsk, Name, Node, NodeDevice, Resources, Task, TaskGroup,
+    AssignedDevice, AssignedTask, Core, DeviceAsk, Name, Node, NodeDevice, Resources, Share, Task, TaskGroup,
     TypedValue,
 };
 
@@ -23,6 +23,7 @@ use crate::usage::NodeUse;
 struct Picking<'p> {
     node: &'p Node,
     used: &'p NodeUse,
+    driver: &'p str,
     resources: &'p Resources,
     before: &'p [AssignedTask],
 }
@@ -42,7 +43,7 @@ pub(crate) fn pick_task(
     if resources.devices.is_empty() && resources.cores <= 0 {
         return Ok(None);
     }
-    let picking = Picking { node, used, resources, before };
+    let picking = Picking { node, used, driver: &task.driver, resources, before };
     let (cores, devices) = picking.cores_and_devices(affinity)?;
     Ok(Some(AssignedTask {
         task: task.name.as_str().into(),
@@ -58,6 +59,11 @@ impl<'p> Picking<'p> {
         affinity: &mut DeviceAffinity,
     ) -> Result<(Vec<&'p Core>, Vec<AssignedDevice>), Reason> {
         let (devices, worth) = self.devices(affinity, None)?;
+        if self.resources.cores <= 0 && self.resources.numa.as_ref().is_none_or(|numa| !numa.is_wanted()) {
+            *affinity = worth;
+            return Ok((Vec::new(), devices));
+        }
+
         let mut free = self.free_cores();
         let wanted = usize::try_from(self.resources.cores).unwrap_or(0);
         if free.len() < wanted {
@@ -132,7 +138,7 @@ impl<'p> Picking<'p> {
         worth: &mut DeviceAffinity,
     ) -> Option<AssignedDevice> {
         let mut best: Option<(f64, DeviceAffinity, &NodeDevice, Vec<Name>, u64)> = None;
-        for (device, ids) in usable(self.node, self.used, self.before, same_task, ask) {
+        for (device, ids) in usable(self.node, self.used, self.before, same_task, ask, self.driver) {
             if numa.is_some_and(|numa| !is_near(device, numa)) || (ids.len() as u64) < ask.count {
                 continue;
             }
@@ -155,6 +161,7 @@ impl<'p> Picking<'p> {
             device_type: device.device_type.clone(),
             name: device.name.clone(),
             ids,
+            share: ask.share.map(Share::from_fraction),
         })
     }
 }
@@ -163,8 +170,12 @@ impl<'p> Picking<'p> {
 #[derive(Debug)]
 pub(crate) struct Unmet<'g> {
     pub(crate) ask: &'g DeviceAsk,
-    /// The resources assigned to the requests before it.
+    /// The driver of its task.
+    pub(crate) driver: &'g str,
+    /// The resources assigned to the tasks before its own.
     pub(crate) before: Vec<AssignedTask>,
+    /// The devices assigned to earlier requests of its task.
+    pub(crate) same_task: Vec<AssignedDevice>,
     /// The most instances that are free in one group that it may be met from.
     pub(crate) free: u64,
 }
@@ -181,13 +192,14 @@ pub(crate) fn unmet_devices<'g>(node: &Node, used: &NodeUse, group: &'g TaskGrou
             devices: Vec::new(),
         };
         for ask in &resources.devices {
-            let picking = Picking { node, used, resources, before: &before };
+            let picking = Picking { node, used, driver: &task.driver, resources, before: &before };
             match picking.device(ask, &given.devices, None, &mut DeviceAffinity::default()) {
                 Some(device) => given.devices.push(device),
                 None => {
-                    before.push(given);
-                    let free = usable(node, used, &before, &[], ask).iter().map(|group| group.1.len()).max();
-                    return Some(Unmet { ask, before, free: free.unwrap_or(0) as u64 });
+                    let (driver, same_task) = (task.driver.as_str(), given.devices);
+                    let groups = usable(node, used, &before, &same_task, ask, driver);
+                    let free = groups.iter().map(|group| group.1.len() as u64).max().unwrap_or(0);
+                    return Some(Unmet { ask, driver, before, same_task, free });
                 }
             }
         }
@@ -219,28 +231,59 @@ fn is_near(device: &NodeDevice, numa: u8) -> bool {
     }
 }
 
-/// The device groups that a request may be met from, each with the ids of its instances that are free.
+/// The device groups that a request may be met from, each with the instances that have room for it, fullest first.
 pub(crate) fn usable<'n>(
     node: &'n Node,
     used: &NodeUse,
     before: &[AssignedTask],
     same_task: &[AssignedDevice],
     ask: &DeviceAsk,
+    driver: &str,
 ) -> Vec<(&'n NodeDevice, Vec<Name>)> {
+    let groups = eligible(node, used, before, same_task, ask, driver).into_iter();
+    let with_room = groups.map(|(device, mut instances)| {
+        instances.retain(|instance| instance.left >= ask.per_instance());
+        instances.sort_by_key(|instance| instance.left);
+        (device, instances.into_iter().map(|instance| instance.id.clone()).collect())
+    });
+    with_room.collect()
+}
+
+/// A device instance with the part of it that is still free.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct InstanceRoom<'n> {
+    pub(crate) id: &'n Name,
+    pub(crate) left: Share,
+}
+
+/// The device groups and instances that suit a request, however full they are. A task never gets an instance twice.
+pub(crate) fn eligible<'n>(
+    node: &'n Node,
+    used: &NodeUse,
+    before: &[AssignedTask],
+    same_task: &[AssignedDevice],
+    ask: &DeviceAsk,
+    driver: &str,
+) -> Vec<(&'n NodeDevice, Vec<InstanceRoom<'n>>)> {
     let rules: Vec<DeviceRule> = ask.constraints.iter().map(DeviceRule::of_constraint).collect();
-    let taken = |id: &Name| {
-        before.iter().flat_map(|task| &task.devices).chain(same_task).any(|device| device.ids.contains(id))
+    let room = |id: &'n Name| {
+        let siblings = before.iter().flat_map(|task| &task.devices).filter(|device| device.ids.contains(id));
+        let left = used.device_left(id).saturating_sub(siblings.map(AssignedDevice::per_instance).sum());
+        InstanceRoom { id, left }
     };
-    let groups = node.resources.devices.iter().filter(|device| matches_name(&ask.name, device));
-    let allowed = groups.filter(|device| rules.iter().all(|rule| rule.allows_group(device)));
-    let with_ids = allowed.map(|device| {
-        let usable = device.instances.iter().filter(|instance| {
+
+    let groups = node.resources.devices.iter().filter(|device| {
+        matches_name(&ask.name, device)
+            && device.is_usable_by(driver)
+            && rules.iter().all(|rule| rule.allows_group(device))
+    });
+    let with_instances = groups.map(|device| {
+        let instances = device.instances.iter().filter(|instance| {
             instance.healthy
-                && used.device_free(&instance.id)
-                && !taken(&instance.id)
+                && !same_task.iter().any(|own| own.ids.contains(&instance.id))
                 && rules.iter().all(|rule| rule.allows_instance(&instance.id))
         });
-        (device, usable.map(|instance| instance.id.clone()).collect())
+        (device, instances.map(|instance| room(&instance.id)).collect())
     });
-    with_ids.collect()
+    with_instances.collect()
 }

@@ -6,16 +6,17 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use model::{Alloc, AllocId, Job, Node, NodeId, TaskGroup, VolumeRequest};
+use model::{Alloc, AllocId, Job, Node, NodeId, Share, TaskGroup, VolumeRequest};
 use state::State;
-use state::columns::{CHUNK, Room};
+use state::columns::{CHUNK, FreeDevices, Room};
 use state::tables::CsiTable;
 
-use crate::assign::Picked;
+use crate::assign::{Picked, pick};
 use crate::candidate_set::{CandidateSet, amounts, index};
 use crate::fits::{Misfit, fits};
 use crate::lazy_use::LazyUse;
 use crate::reason::Reason;
+use crate::shared_ports::SharedPorts;
 use crate::sparse::Sparse;
 use crate::usage::{Amounts, Claim, NodeUse};
 
@@ -50,6 +51,8 @@ pub(crate) struct Cluster<'a> {
     most_known: usize,
     /// The current claims on the volumes of storage plugins.
     csi: CsiTable,
+    /// Empty unless the job has a network and candidates share a host.
+    shared_ports: SharedPorts,
 }
 
 /// The usage of a row that was examined in detail, or changed.
@@ -60,6 +63,8 @@ struct Changed<'a> {
     allocs: u32,
     /// Whether it is in `unstamped`.
     unstamped: bool,
+    /// Whether cores or devices changed, which no stamp covers.
+    hardware: bool,
     /// Ports, cores and devices in use; made when first needed.
     detail: Option<Box<LazyUse<'a>>>,
 }
@@ -115,7 +120,11 @@ impl<'a> Cluster<'a> {
             most_held: OnceLock::new(),
             most_known: 0,
             csi: snapshot.csi().clone(),
+            shared_ports: SharedPorts::default(),
         };
+        if job.task_groups.iter().any(|group| group.all_networks().next().is_some()) {
+            cluster.shared_ports = SharedPorts::new(snapshot, &cluster.candidate_set.shared_host);
+        }
         for id in snapshot.columns().contested() {
             if let Some(row) = cluster.row(id) {
                 cluster.note_broken(row);
@@ -218,7 +227,7 @@ impl<'a> Cluster<'a> {
             let changed = &mut self.changed[place];
             let chunk = self.candidate_set.rows[changed.row as usize].slot as usize / CHUNK;
             (self.stamps[chunk], self.restamped[chunk]) = (self.candidate_set.stamps.fresh(), true);
-            changed.unstamped = narrow(changed.used).is_none();
+            changed.unstamped = changed.hardware || narrow(changed.used).is_none();
             changed.unstamped
         });
     }
@@ -227,6 +236,32 @@ impl<'a> Cluster<'a> {
     pub(crate) fn unstamped_rows(&self) -> Vec<usize> {
         let changed = self.unstamped.iter().map(|place| self.changed[*place].row as usize);
         changed.chain(self.broken.keys().copied()).collect()
+    }
+
+    /// Returns the free devices of a row before this plan and those in flight; none if it has no devices.
+    #[inline]
+    pub(crate) fn committed_devices(&self, row: usize) -> Option<&'a FreeDevices> {
+        let row = &self.candidate_set.rows[row];
+        if row.has_devices { self.snapshot.columns().free_devices(row.slot) } else { None }
+    }
+
+    /// Whether this plan or one in flight takes or frees cores or devices of a row.
+    pub(crate) fn has_hardware_changes(&self, row: usize) -> bool {
+        self.change_of(row).is_some_and(|changed| changed.hardware)
+    }
+
+    /// Returns the free part of a device instance of a row.
+    pub(crate) fn device_left(&self, row: usize, id: &str) -> Share {
+        match self.change_of(row).and_then(|changed| changed.detail.as_ref()) {
+            Some(detail) => detail.device_left(id),
+            None => LazyUse::of(self.snapshot, self.id(row), false).device_left(id),
+        }
+    }
+
+    /// Returns a priority that no allocation of a row is below.
+    pub(crate) fn priority_floor(&self, row: usize) -> i16 {
+        let slot = self.candidate_set.rows[row].slot as usize;
+        self.snapshot.columns().chunks()[slot / CHUNK].priority_floor[slot % CHUNK]
     }
 
     /// The rows that changed or were looked at closely, with their ports, cores and devices where those were looked at.
@@ -251,7 +286,14 @@ impl<'a> Cluster<'a> {
     fn place(&mut self, row: usize) -> usize {
         if self.places.get(row) == 0 {
             let (used, allocs) = self.as_in_columns(row);
-            self.changed.push(Changed { row: index(row), used, allocs, unstamped: false, detail: None });
+            self.changed.push(Changed {
+                row: index(row),
+                used,
+                allocs,
+                unstamped: false,
+                hardware: false,
+                detail: None,
+            });
             *self.places.get_mut(row) = index(self.changed.len());
         }
         self.places.get(row) as usize - 1
@@ -269,6 +311,29 @@ impl<'a> Cluster<'a> {
         self.lazy_use(row).1.all(snapshot)
     }
 
+    /// Returns a copy of a row's usage, with the ports that other nodes of its host use.
+    pub(crate) fn host_use(&self, row: usize) -> NodeUse {
+        let known = self.change_of(row).and_then(|changed| changed.detail.as_deref()).cloned();
+        let plain = (self.used(row), self.allocs(row));
+        let mut lazy =
+            known.unwrap_or_else(|| LazyUse::new(self.snapshot, self.id(row), plain, self.own_volumes));
+
+        let mut usage = std::mem::take(lazy.all(self.snapshot));
+        self.shared_ports.add_to_usage(self.id(row), &mut usage);
+        usage
+    }
+
+    /// Returns a copy of a row's usage in which the holders may be missing. That rarely needs an allocation to be read.
+    pub(crate) fn use_without_holders(&mut self, row: usize) -> NodeUse {
+        let snapshot = self.snapshot;
+        self.lazy_use(row).1.without_holders(snapshot).into_owned()
+    }
+
+    /// The rows whose free ports depend on other rows.
+    pub(crate) fn rows_sharing_ports(&self) -> Vec<usize> {
+        self.shared_ports.nodes().iter().filter_map(|&node| self.row(node)).collect()
+    }
+
     fn lazy_use(&mut self, row: usize) -> (&Arc<Node>, &mut LazyUse<'a>) {
         let place = self.place(row);
         let Changed { used, allocs, detail, .. } = &mut self.changed[place];
@@ -282,6 +347,11 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// What is missing.
     pub(crate) fn pick(&mut self, row: usize, group: &TaskGroup, id: AllocId) -> Result<Picked, Reason> {
+        if self.shared_ports.contains(self.id(row)) {
+            let usage = self.host_use(row);
+            return pick(self.node(row), &usage, group, id);
+        }
+
         let snapshot = self.snapshot;
         let (node, used) = self.lazy_use(row);
         used.pick(snapshot, node, group, id)
@@ -294,8 +364,10 @@ impl<'a> Cluster<'a> {
 
     /// Returns an upper bound on the ports in use on any row; none where the plan's ports are not tracked.
     pub(crate) fn most_ports(&self) -> Option<usize> {
-        let count =
-            || self.snapshot.columns().all_held().map(|(_, held)| held.ports.len()).max().unwrap_or(0);
+        let count = || {
+            let chunks = self.snapshot.columns().chunks().iter();
+            chunks.flat_map(|chunk| &chunk.held.ports).copied().fold(0, u32::max) as usize
+        };
         self.detailed.then(|| self.most_held.get_or_init(count) + self.most_known)
     }
 
@@ -308,6 +380,8 @@ impl<'a> Cluster<'a> {
 
     /// Adds what a new allocation holds.
     pub(crate) fn add(&mut self, row: usize, claim: &Claim<'_>) {
+        self.shared_ports.add(self.id(row), claim);
+        self.note_hardware(row, claim);
         self.change(row, |used| used.add(claim));
     }
 
@@ -324,10 +398,20 @@ impl<'a> Cluster<'a> {
     /// Takes away what an allocation held.
     pub(crate) fn remove(&mut self, row: usize, claim: &Claim<'_>) {
         self.broken.remove(&row);
+        self.note_hardware(row, claim);
         if self.detailed || self.change_of(row).is_some_and(|changed| changed.detail.is_some()) {
             self.node_use(row);
         }
         self.change(row, |used| used.remove(claim));
+    }
+
+    /// Begins to track the cores and devices of a row if a claim has any. Free devices affect the score of every group.
+    fn note_hardware(&mut self, row: usize, claim: &Claim<'_>) {
+        if claim.assigned.exclusive.is_some() {
+            self.lazy_use(row);
+            let place = self.place(row);
+            self.changed[place].hardware = true;
+        }
     }
 
     fn change(&mut self, row: usize, change: impl FnOnce(&mut NodeUse)) {
@@ -352,6 +436,7 @@ impl<'a> Cluster<'a> {
 
     /// Takes away an allocation that the plan stops, if its node is a candidate and it still holds room.
     pub(crate) fn free(&mut self, alloc: &Alloc) -> Option<usize> {
+        self.shared_ports.remove(alloc.id);
         let row = self.row(alloc.node)?;
         if !alloc.client_terminal() {
             self.remove(row, &Claim::of(alloc));
@@ -361,10 +446,12 @@ impl<'a> Cluster<'a> {
 
     /// Gives the room back to an allocation whose stop was taken back.
     pub(crate) fn unfree(&mut self, alloc: &Alloc) {
-        if let Some(row) = self.row(alloc.node)
-            && !alloc.client_terminal()
-        {
-            self.add(row, &Claim::of(alloc));
+        if alloc.client_terminal() {
+            return;
+        }
+        match self.row(alloc.node) {
+            Some(row) => self.add(row, &Claim::of(alloc)),
+            None => self.shared_ports.add(alloc.node, &Claim::of(alloc)),
         }
     }
 

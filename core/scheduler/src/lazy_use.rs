@@ -1,9 +1,11 @@
 //! Lazy use of a node: what is in use there, without reading its allocations until it matters who holds what.
 //!
-//! The columns say which ports are held. A dynamic port rarely meets one of them, and then nothing more has to be known.
+//! The columns say which ports, cores and devices are held. That is enough for picking, unless one is shared or changes hands.
 //! Answers are the same as if all had been read.
 
-use model::{AllocId, Node, NodeId, TaskGroup};
+use std::borrow::Cow;
+
+use model::{AllocId, Node, NodeId, Share, TaskGroup};
 use state::State;
 use state::columns::{CHUNK, ExclusiveResources};
 
@@ -11,7 +13,7 @@ use crate::assign::{Picked, pick};
 use crate::candidate_set::amounts;
 use crate::fits::{fits, host_keeps};
 use crate::reason::Reason;
-use crate::usage::{Amounts, Claim, NodeUse};
+use crate::usage::{Amounts, Claim, NodeUse, UsedDevice, UsedPort};
 
 /// The usage of one node, read on demand.
 #[derive(Debug, Clone)]
@@ -110,7 +112,40 @@ impl<'a> LazyUse<'a> {
         {
             return Ok(picked);
         }
-        pick(node, self.all(snapshot), group, id)
+
+        pick(node, &self.without_holders(snapshot), group, id)
+    }
+
+    /// Returns all ports, cores and devices in use. Their holders may be missing.
+    pub(crate) fn without_holders(&mut self, snapshot: &State) -> Cow<'_, NodeUse> {
+        let Some(held) = self.unread.filter(|held| !held.is_contested() && !held.has_shared_ports()) else {
+            return Cow::Borrowed(self.all(snapshot));
+        };
+
+        let (mut usage, alloc) = (self.known.clone(), AllocId::NONE);
+        usage.ports.extend(held.ports.iter().map(|held| UsedPort {
+            port: held.port,
+            ip: held.host_ip.clone(),
+            alloc,
+        }));
+        usage.cores.extend(held.cores.iter().map(|(core, _)| (*core, alloc)));
+        usage.devices.extend(held.devices.iter().map(|held| UsedDevice {
+            id: held.id.clone(),
+            alloc,
+            share: held.used,
+        }));
+
+        usage.ports.sort();
+        usage.cores.sort_unstable();
+        usage.devices.sort_by(|left, right| left.id.cmp(&right.id));
+        Cow::Owned(usage)
+    }
+
+    /// Returns the free part of a device instance.
+    pub(crate) fn device_left(&self, id: &str) -> Share {
+        self.known
+            .device_left(id)
+            .saturating_sub(self.unread.map_or(Share::ZERO, |held| held.device_used(id)))
     }
 
     /// Whether all that is in use fits on the node.

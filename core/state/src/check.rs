@@ -147,6 +147,11 @@ impl State {
         }
         let system = self.jobs.iter().filter(|(_, job)| job.kind().is_system()).map(|(key, _)| key);
         found.require(system.eq(self.system_jobs.iter()), "system jobs", "index differs from the jobs");
+        found.require(
+            *self.device_demand == self.counted_demand(),
+            "device demand",
+            "differs from a recount",
+        );
         for (parent, children) in &self.job_children {
             for child in children {
                 let named = self.job(child).is_some_and(|child| child.parent_id == *parent.id);
@@ -190,6 +195,9 @@ impl State {
             found.require(row(&self.columns) == row(&counted), id, "row differs from a recount");
             let held = self.columns.held(*id) == counted.held(*id);
             found.require(held, id, "ports, cores, devices or volumes in use differ from a recount");
+            let [kept, recounted] =
+                [&self.columns, &counted].map(|columns| columns.free_devices(columns.slot(*id)?));
+            found.require(kept == recounted, id, "free devices differ from a recount");
         }
     }
 

@@ -1,9 +1,9 @@
-//! Benchmark of scheduling decisions, on clusters of 1,000 to 100,000 nodes.
+//! Benchmark of scheduling decisions, on clusters of 1,000 to 100,000 nodes and on a GPU trace.
 //!
-//! Limits: processor time of one thread, without the log and without HTTP; measured by the benchmark of the
-//! `scheduler` crate, which prints the table itself.
+//! Limits: without the log and without HTTP; measured by the benchmarks of the
+//! `scheduler` crate, which print their tables themselves.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
 use crate::run::{cargo, stage};
 
@@ -13,4 +13,13 @@ pub(crate) fn scheduler(wanted: &[&str]) -> Result<()> {
     let mut args = vec!["bench", "--quiet", "--package", "scheduler", "--bench", "placements", "--"];
     args.extend(wanted);
     stage("scheduler", &mut cargo(&args))
+}
+
+/// Replays the GPU trace in `dir`. `options` may name a number of seeds, workloads and a score.
+pub(crate) fn trace(dir: &str, options: &[&str]) -> Result<()> {
+    // Cargo runs a benchmark in the directory of its crate.
+    let dir = std::fs::canonicalize(dir).with_context(|| format!("cannot open the trace directory {dir}"))?;
+
+    let mut command = cargo(&["bench", "--quiet", "--package", "scheduler", "--bench", "trace", "--"]);
+    stage("trace", command.arg(dir).args(options))
 }

@@ -44,14 +44,15 @@ pub(crate) fn node(i: u32) -> Node {
         mbits: 1_000,
         alias: "default".into(),
     });
+    node.announce_shares();
     if i.is_multiple_of(8) {
-        node.resources.devices.push(gpus(i));
+        node.resources.devices.push(gpus(i, "H200", 2));
     }
     node
 }
 
-/// Every eighth node has two GPUs.
-fn gpus(i: u32) -> NodeDevice {
+/// Returns so many cards of one model, with ids that follow from `i`.
+pub(crate) fn gpus(i: u32, model: &str, count: u32) -> NodeDevice {
     let instance = |number: u32| DeviceInstance {
         id: format!("gpu-{i}-{number}").into(),
         healthy: true,
@@ -61,9 +62,9 @@ fn gpus(i: u32) -> NodeDevice {
     NodeDevice {
         vendor: "nvidia".into(),
         device_type: "gpu".into(),
-        name: "H200".into(),
+        name: model.into(),
         attributes: std::collections::BTreeMap::new(),
-        instances: vec![instance(0), instance(1)],
+        instances: (0..count).map(instance).collect(),
     }
 }
 
@@ -91,6 +92,12 @@ pub(crate) fn job(kind: &str, count: u32, extra: &Value) -> Job {
     job.modify_index = 10;
     job.job_modify_index = 10;
     job
+}
+
+/// A job whose only task requests these resources.
+pub(crate) fn job_requesting(kind: &str, count: u32, resources: &Value) -> Job {
+    let task = json!({"Name": "t", "Driver": "exec", "Resources": resources});
+    job(kind, count, &json!({"TaskGroups": [{"Name": "g", "Count": count, "Tasks": [task]}]}))
 }
 
 /// A state of so many simulated nodes, and one job.
@@ -136,4 +143,22 @@ pub(crate) fn register(snapshot: &Snapshot, job: &Job) -> Outcome {
 /// Counts the allocations that a plan places.
 pub(crate) fn placed(outcome: &Outcome) -> usize {
     outcome.plan.placements.iter().map(|run| run.placements.len()).sum()
+}
+
+/// Seeded random numbers that are the same on every host.
+pub(crate) struct Random(u64);
+
+impl Random {
+    pub(crate) const fn new(seed: u64) -> Self {
+        Self(seed)
+    }
+
+    pub(crate) fn below(&mut self, limit: u32) -> u32 {
+        self.0 = model::splitmix(self.0.wrapping_add(1));
+        u32::try_from(self.0 % u64::from(limit)).unwrap()
+    }
+
+    pub(crate) fn choose<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[self.below(u32::try_from(items.len()).unwrap()) as usize]
+    }
 }

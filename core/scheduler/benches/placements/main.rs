@@ -2,7 +2,7 @@
 //!
 //! Prints a table on standard output. Times are CPU time of the deciding thread, the median of several samples,
 //! so that a busy machine changes little; the sizes of a row take turns. Arguments: node counts, without any 1,000,
-//! 5,000, 10,000 and 100,000; and parts of the names of rows, such as `plain` or `alone`, without any all of them.
+//! 5,000, 10,000 and 100,000; and parts of the names of rows, such as `plain`, `alone` or `occupied`, without any all of them.
 
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a bench prints what it measured, or fails")]
 
@@ -10,6 +10,8 @@ mod asks;
 mod cluster;
 mod goals;
 mod measure;
+mod occupied;
+mod stopwatch;
 
 use serde_json::json;
 
@@ -53,7 +55,7 @@ fn main() {
     );
     let mut table = Table { names, goals: Goals::default() };
     table.placements(&sizes);
-    for nodes in sizes {
+    for &nodes in &sizes {
         table.single(nodes);
         if nodes == AT {
             table.groups(nodes);
@@ -61,6 +63,10 @@ fn main() {
         if nodes == PACKED {
             table.packing(nodes);
         }
+    }
+
+    if table.is_wanted("occupied") {
+        sizes.into_iter().filter(|nodes| occupied::SIZES.contains(nodes)).for_each(occupied::print_rows);
     }
 }
 

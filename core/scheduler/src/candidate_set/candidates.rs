@@ -13,6 +13,8 @@ use state::columns::{Memo, NodeRow, Room};
 use super::Recent;
 use super::stamps::Stamps;
 use crate::feasible::{Kind, Rows, in_scope};
+use crate::rank::{DeviceModels, TaskMix};
+use crate::shared_ports::SharedPorts;
 use crate::usage::Amounts;
 
 /// The row of a slot whose node is no candidate.
@@ -43,6 +45,7 @@ pub(crate) struct Row {
     pub(crate) slot: u32,
     /// Allocations that it takes at most; 0 means any number.
     pub(crate) max_allocs: u32,
+    pub(crate) has_devices: bool,
     /// Its node class: a place in the candidate set's `classes`.
     pub(crate) class: u32,
 }
@@ -65,6 +68,10 @@ pub(crate) struct CandidateSet {
     pub(crate) by_slot: Vec<Slot>,
     /// Candidates by datacenter.
     pub(crate) available: BTreeMap<Name, u32>,
+    /// All nodes of the shared host, if a candidate is among them.
+    pub(crate) shared_host: Vec<NodeId>,
+    pub(crate) device_models: Arc<DeviceModels>,
+    mixes: Recent<TaskMix, 2>,
     /// Recent results of filters; `place` chooses their type.
     pub(crate) feasible: Memo,
     /// Tells which chunks of the columns changed from one evaluation to the next.
@@ -126,6 +133,7 @@ impl CandidateSet {
         let mut distinct: Vec<(&Node, u32)> = Vec::new();
         let mut computed_classes: BTreeMap<u64, u32> = BTreeMap::new();
         let mut classes: BTreeMap<Name, u32> = BTreeMap::new();
+        let mut device_models = DeviceModels::default();
         // All three are in the order of ids and hold the same nodes.
         let places = columns.in_order().zip(columns.slots());
         for (node, (read, slot)) in snapshot.nodes().zip(places).filter(|(_, (read, _))| read.ready) {
@@ -145,7 +153,12 @@ impl CandidateSet {
                 index(candidate_set.classes.len() - 1)
             });
             candidate_set.push(node, &read, slot, kind, class);
+            if let Some(devices) = columns.free_devices(slot) {
+                device_models.add(node, devices);
+            }
         }
+        candidate_set.device_models = Arc::new(device_models);
+
         let mut counts = vec![0; candidate_set.kinds.len()];
         candidate_set.kind_of.iter().for_each(|&kind| counts[kind as usize] += 1);
         for (kind, count) in candidate_set.kinds.iter().zip(counts) {
@@ -153,6 +166,10 @@ impl CandidateSet {
                 .available
                 .entry(candidate_set.nodes[kind.first as usize].datacenter.clone())
                 .or_default() += count;
+        }
+        if candidate_set.kinds.iter().any(|kind| candidate_set.nodes[kind.first as usize].is_on_shared_host())
+        {
+            candidate_set.shared_host = SharedPorts::find_nodes(snapshot);
         }
         candidate_set
     }
@@ -166,11 +183,27 @@ impl CandidateSet {
             mixed,
             slot,
             max_allocs: read.max_allocs,
+            has_devices: !node.resources.devices.is_empty(),
             class,
         });
         self.nodes.push(Arc::clone(node));
         self.ids.push(read.id);
         self.kind_of.push(kind);
+    }
+
+    /// Returns the mix of tasks that compete for the candidates' devices; none if they have no devices.
+    pub(crate) fn task_mix(&self, snapshot: &State) -> Option<Arc<TaskMix>> {
+        if self.device_models.all().is_empty() {
+            return None;
+        }
+
+        let demand = snapshot.device_demand();
+        Some(
+            self.mixes.get_or_make(
+                |mix| mix.is_of(demand),
+                || TaskMix::new(demand, &self.device_models, &self.pool),
+            ),
+        )
     }
 
     /// Returns the number of candidates.

@@ -15,11 +15,15 @@ impl<T, const LIMIT: usize> Default for Recent<T, LIMIT> {
 }
 
 impl<T, const LIMIT: usize> Recent<T, LIMIT> {
+    /// Returns the newest value that is wanted.
+    pub(crate) fn find(&self, is_wanted: impl Fn(&T) -> bool) -> Option<Arc<T>> {
+        self.0.lock().iter().rev().find(|value| is_wanted(value)).cloned()
+    }
+
     /// The newest value that is wanted; else the one that `make` makes, which is kept. Two that look at once may
     /// both make it.
     pub(crate) fn get_or_make(&self, is_wanted: impl Fn(&T) -> bool, make: impl FnOnce() -> T) -> Arc<T> {
-        let known = self.0.lock().iter().rev().find(|value| is_wanted(value)).cloned();
-        known.unwrap_or_else(|| {
+        self.find(is_wanted).unwrap_or_else(|| {
             let made = Arc::new(make());
             let mut values = self.0.lock();
             if values.len() >= LIMIT {

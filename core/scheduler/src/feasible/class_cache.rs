@@ -102,10 +102,14 @@ impl GroupFilter {
         self.volumes.per_alloc
     }
 
+    /// Whether nodes of one kind can get different verdicts.
+    pub(crate) fn is_unique(&self) -> bool {
+        self.job_escaped || self.escaped || self.network.is_unique()
+    }
+
     /// Looks at every node; `index` is the number of the allocation to place.
     pub(crate) fn evaluate(&self, rows: Rows<'_>, index: u32) -> Feasibility {
-        let unique = self.job_escaped || self.escaped || self.network.is_unique();
-        if unique {
+        if self.is_unique() {
             return self.settle(rows, rows.each(|node| self.reason(node, index, false)));
         }
         let offered = rows.by_offer(|node| self.drivers.are_offered(node) && self.network.is_offered(node));

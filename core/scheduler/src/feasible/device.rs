@@ -5,7 +5,8 @@
 
 use std::cmp::Ordering;
 
-use model::{Affinity, Constraint, DeviceAsk, Node, NodeDevice, TaskGroup, TypedValue};
+use model::{Affinity, Constraint, DeviceAsk, Node, NodeDevice, Share, TaskGroup, TypedValue};
+use state::tables::DeviceSelector;
 
 use super::constraint::Operand;
 use super::typed;
@@ -18,18 +19,19 @@ pub(crate) struct DeviceCheck(Vec<DeviceRequest>);
 #[derive(Debug, Clone)]
 struct DeviceRequest {
     name: String,
-    count: u64,
+    driver: String,
+    total: Share,
+    is_share: bool,
     rules: Vec<Rule>,
 }
 
 impl DeviceCheck {
     pub(crate) fn of(group: &TaskGroup) -> Self {
-        let asks = group
-            .tasks
-            .iter()
-            .filter_map(|task| task.resources.as_ref())
-            .flat_map(|resources| &resources.devices);
-        Self(asks.map(DeviceRequest::of).collect())
+        let requests = group.tasks.iter().flat_map(|task| {
+            let asks = task.resources.iter().flat_map(|resources| &resources.devices);
+            asks.map(|ask| DeviceRequest::of(ask, &task.driver))
+        });
+        Self(requests.collect())
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -39,18 +41,19 @@ impl DeviceCheck {
     /// The first request that the node's devices cannot meet.
     pub(crate) fn missing(&self, node: &Node) -> Option<&str> {
         let devices = &node.resources.devices;
-        let mut left: Vec<u64> = devices.iter().map(|device| working(device) as u64).collect();
+        let mut left: Vec<Share> =
+            devices.iter().map(|device| Share::devices(working(device) as u64)).collect();
         let unmet = self.0.iter().find(|request| {
-            let mut needed = request.count;
+            let mut needed = request.total;
             for (device, left) in devices.iter().zip(&mut left) {
-                if needed == 0 || !request.matches(device) {
+                if needed == Share::ZERO || !request.matches(node, device) {
                     continue;
                 }
-                let taken = needed.min((*left).min(request.usable(device)));
-                *left -= taken;
-                needed -= taken;
+                let taken = needed.min((*left).min(Share::devices(request.usable(device))));
+                *left = left.saturating_sub(taken);
+                needed = needed.saturating_sub(taken);
             }
-            needed > 0
+            needed > Share::ZERO
         });
         unmet.map(|request| request.name.as_str())
     }
@@ -58,9 +61,9 @@ impl DeviceCheck {
     /// Whether all nodes of its class lack one of them, however many of their devices work.
     pub(crate) fn class_lacks(&self, node: &Node) -> bool {
         let devices = &node.resources.devices;
-        self.0
-            .iter()
-            .any(|request| request.count > 0 && !devices.iter().any(|device| request.matches(device)))
+        self.0.iter().any(|request| {
+            request.total > Share::ZERO && !devices.iter().any(|device| request.matches(node, device))
+        })
     }
 }
 
@@ -69,22 +72,46 @@ fn working(device: &NodeDevice) -> usize {
 }
 
 impl DeviceRequest {
-    fn of(ask: &DeviceAsk) -> Self {
+    fn of(ask: &DeviceAsk, driver: &str) -> Self {
         Self {
             name: ask.name.clone(),
-            count: ask.count,
+            driver: driver.to_owned(),
+            total: ask.total(),
+            is_share: ask.share.is_some(),
             rules: ask.constraints.iter().map(Rule::of_constraint).collect(),
         }
     }
 
-    fn matches(&self, device: &NodeDevice) -> bool {
-        matches_name(&self.name, device) && self.rules.iter().all(|rule| rule.allows_group(device))
+    fn matches(&self, node: &Node, device: &NodeDevice) -> bool {
+        matches_name(&self.name, device)
+            && device.is_usable_by(&self.driver)
+            && (!self.is_share || node.supports_shares())
+            && self.rules.iter().all(|rule| rule.allows_group(device))
     }
 
     fn usable(&self, device: &NodeDevice) -> u64 {
         let healthy = device.instances.iter().filter(|instance| instance.healthy);
         healthy.filter(|instance| self.rules.iter().all(|rule| rule.allows_instance(&instance.id))).count()
             as u64
+    }
+}
+
+/// A parsed selector from the histogram of device requests.
+#[derive(Debug)]
+pub(crate) struct SelectorCheck<'a> {
+    name: &'a str,
+    rules: Vec<Rule>,
+}
+
+impl<'a> SelectorCheck<'a> {
+    pub(crate) fn new(selector: &'a DeviceSelector) -> Self {
+        let rules =
+            selector.constraints.iter().map(|[left, operator, right]| Rule::new(left, operator, right));
+        Self { name: &selector.name, rules: rules.collect() }
+    }
+
+    pub(crate) fn matches(&self, device: &NodeDevice) -> bool {
+        matches_name(self.name, device) && self.rules.iter().all(|rule| rule.allows_group(device))
     }
 }
 
@@ -178,6 +205,11 @@ impl Rule {
 
     fn is_about_ids(&self) -> bool {
         matches!(self.left, Side::Ids)
+    }
+
+    /// Whether the result can differ between groups of the same model.
+    pub(crate) fn mentions_ids(&self) -> bool {
+        self.is_about_ids() || matches!(self.right, Side::Ids)
     }
 
     /// Whether a group may be used; rules about ids are about its instances.

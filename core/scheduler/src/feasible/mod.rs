@@ -23,7 +23,7 @@ pub(crate) use constraint::Check;
 pub use constraint::unmet;
 pub(crate) use csi::Mounts;
 pub(crate) use datacenter::{in_datacenters, in_scope};
-pub(crate) use device::{Rule as DeviceRule, is_named, matches_name};
+pub(crate) use device::{Rule as DeviceRule, SelectorCheck, is_named, matches_name};
 pub(crate) use distinct::{DistinctHosts, DistinctProperty};
 pub(crate) use network::{host_network, names_networks_plainly};
 pub(crate) use rows::{Kind, Rows};

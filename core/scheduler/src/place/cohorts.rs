@@ -1,10 +1,10 @@
 //! Cohorts: the feasible nodes of one chunk that have the same room, the same use, the same affinity and the same
-//! devices to pick. Whatever is asked, they fit alike and score alike, so one is scored for all.
+//! free cores and devices. Whatever is asked, they fit alike and score alike, so one is scored for all.
 //!
 //! They hold no scores and are shared between evaluations. Where the use of a few nodes of a chunk has changed, those
 //! move to other cohorts; where that of many has, the chunk is sorted anew.
 //!
-//! Limits: where no two nodes are alike there are as many cohorts as nodes, and they take 60 bytes each.
+//! Limits: where no two nodes are alike there are as many cohorts as nodes, and they take 76 bytes each.
 
 use std::sync::Arc;
 
@@ -13,8 +13,10 @@ use state::columns::{CHUNK, Room};
 
 use super::GroupFeasibility;
 use super::tally::Verdict;
+use crate::candidate_set::amounts;
 use crate::cluster::Cluster;
 use crate::rank::{Bounds, Columns, LANES};
+use crate::usage::Amounts;
 
 /// Places of the hash table in which the cohorts of a chunk are found.
 const TABLE: usize = 4 * CHUNK;
@@ -38,6 +40,17 @@ pub(super) struct Common {
     pub(super) used: Room,
     /// Whether they have as many allocations as they take.
     pub(super) capped: bool,
+    pub(super) hardware: Hardware,
+}
+
+/// A summary of a node's free cores and devices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Hardware {
+    pub(super) hash: u64,
+    /// The most instances that are entirely free in one device group.
+    pub(super) whole_devices: u32,
+    /// The most that is free on one instance, in millionths.
+    pub(super) largest_share: u32,
 }
 
 /// The properties that distinguish cohorts.
@@ -46,8 +59,6 @@ struct Traits {
     common: Common,
     /// Bit pattern of the affinity's term.
     affinity: u64,
-    /// The number of what would be picked.
-    picks: u32,
 }
 
 /// The cohorts of one chunk.
@@ -55,6 +66,7 @@ struct Traits {
 pub(super) struct Cohorts {
     /// The last one is filled up with places that take nothing.
     columns: Vec<Columns>,
+    hardware: Vec<Hardware>,
     /// The start offset of each cohort's members, followed by the end of the last cohort.
     starts: Vec<u16>,
     members: Vec<Member>,
@@ -98,23 +110,43 @@ impl Common {
         let columns = &cluster.snapshot().columns().chunks()[chunk];
         let (used, allocs) = cluster.as_stamped(chunk * CHUNK + place, row);
         let max = columns.max_allocs[place];
-        Self { has: columns.capacity.at(place), used, capped: max > 0 && allocs >= max }
+        let held = &columns.held;
+        let hardware = Hardware {
+            hash: held.devices[place] ^ held.cores[place],
+            whole_devices: held.whole_devices[place],
+            largest_share: held.largest_share[place],
+        };
+        Self { has: columns.capacity.at(place), used, capped: max > 0 && allocs >= max, hardware }
+    }
+
+    /// Returns the properties of any candidate, feasible or not.
+    #[inline]
+    pub(super) fn of_slot(cluster: &Cluster<'_>, slot: usize, row: usize) -> Self {
+        Self::of(cluster, slot / CHUNK, slot % CHUNK, row)
+    }
+
+    /// Returns the allocation slots, CPU, memory, disk and bandwidth that are missing for a request.
+    #[inline]
+    pub(super) fn missing(&self, request: Amounts) -> [u64; 5] {
+        let missing = amounts(&self.used).plus(request).minus(amounts(&self.has));
+        [self.capped.into(), missing.cpu_mhz, missing.memory_mb, missing.disk_mb, missing.mbits]
+    }
+
+    /// Returns its bucket in a hash table of this size.
+    #[inline]
+    pub(super) fn bucket(&self, seed: u64, size: usize) -> usize {
+        let Self { has, used, hardware, .. } = self;
+        let numbers = [has.cpu_mhz, has.memory_mb, has.disk_mb, used.cpu_mhz, used.memory_mb, used.disk_mb];
+        let mix = |sum: u64, number: i32| sum.rotate_left(11) ^ u64::from(number.cast_unsigned());
+        let hash = model::splitmix(numbers.into_iter().fold(seed ^ hardware.hash, mix));
+        usize::try_from(hash % size as u64).unwrap_or(0)
     }
 }
 
 impl Traits {
     fn of(feasible: &GroupFeasibility, row: usize, common: Common) -> Self {
         let affinity = feasible.affinity.as_ref().map_or(0, |scores| scores[row].to_bits());
-        Self { common, affinity, picks: feasible.picks.number(row) }
-    }
-
-    /// Returns the position at which the search in the hash table starts.
-    fn place(&self) -> usize {
-        let Common { has, used, .. } = self.common;
-        let numbers = [has.cpu_mhz, has.memory_mb, has.disk_mb, used.cpu_mhz, used.memory_mb, used.disk_mb];
-        let mix = |sum: u64, number: i32| sum.rotate_left(11) ^ u64::from(number.cast_unsigned());
-        usize::try_from(model::splitmix(numbers.into_iter().fold(self.affinity, mix)) % TABLE as u64)
-            .unwrap_or(0)
+        Self { common, affinity }
     }
 }
 
@@ -132,7 +164,7 @@ impl Cohorts {
             }
             let traits = Traits::of(feasible, row, Common::of(cluster, chunk, place, row));
             is_feasible[place] = true;
-            let mut at = traits.place();
+            let mut at = traits.common.bucket(traits.affinity, TABLE);
             while table[at].is_some_and(|cohort| found[usize::from(cohort)] != traits) {
                 at = (at + 1) % TABLE;
             }
@@ -143,7 +175,7 @@ impl Cohorts {
             open.push((of_place[place], Member { mixed: slot.mixed, row: slot.row, class: slot.class }));
         }
         let (starts, members) = by_cohort(&open, found.len());
-        Self { columns: columns(&found), starts, members, of_place, is_feasible }
+        Self { columns: columns(&found), hardware: hardware(&found), starts, members, of_place, is_feasible }
     }
 
     /// These cohorts after the use of their chunk has changed; none if that of too many nodes has. Nothing else can
@@ -158,12 +190,12 @@ impl Cohorts {
                 continue;
             }
             let before = &found[usize::from(self.of_place[place])];
-            let Common { used, capped, .. } = Common::of(cluster, chunk, place, slot.row as usize);
-            if used != before.common.used || capped != before.common.capped {
+            let common = Common::of(cluster, chunk, place, slot.row as usize);
+            if common != before.common {
                 if changed.len() == MOST_MOVES {
                     return None;
                 }
-                changed.push((place, Traits { common: Common { used, capped, ..before.common }, ..*before }));
+                changed.push((place, Traits { common, ..*before }));
             }
         }
         let mut updated = self.clone();
@@ -172,6 +204,7 @@ impl Cohorts {
             updated.put_in(&mut found, place, member, traits);
         }
         updated.columns = columns(&found);
+        updated.hardware = hardware(&found);
         Some(updated)
     }
 
@@ -215,11 +248,13 @@ impl Cohorts {
     }
 
     /// The nodes of a cohort: one at least.
+    #[inline]
     pub(super) fn members(&self, cohort: usize) -> &[Member] {
         &self.members[usize::from(self.starts[cohort])..usize::from(self.starts[cohort + 1])]
     }
 
     /// Returns the properties that the nodes of a cohort share.
+    #[inline]
     pub(super) fn common(&self, cohort: usize) -> Common {
         let (columns, at) = (&self.columns[cohort / LANES], cohort % LANES);
         let room = |of: &[[i32; LANES]; 4]| Room {
@@ -228,7 +263,22 @@ impl Cohorts {
             disk_mb: of[2][at],
             mbits: of[3][at],
         };
-        Common { has: room(&columns.has), used: room(&columns.used), capped: columns.capped[at] != 0 }
+        Common {
+            has: room(&columns.has),
+            used: room(&columns.used),
+            capped: columns.capped[at] != 0,
+            hardware: self.hardware[cohort],
+        }
+    }
+
+    /// Returns the free cores and devices of each cohort.
+    pub(super) fn hardware(&self) -> &[Hardware] {
+        &self.hardware
+    }
+
+    /// Returns the number of cohorts, rounded up to whole vectors.
+    pub(super) const fn places(&self) -> usize {
+        self.columns.len() * LANES
     }
 
     /// The cohorts as a scan reads them.
@@ -254,11 +304,15 @@ fn by_cohort(open: &[(u8, Member)], cohorts: usize) -> (Vec<u16>, Vec<Member>) {
     (starts, members)
 }
 
+fn hardware(found: &[Traits]) -> Vec<Hardware> {
+    found.iter().map(|traits| traits.common.hardware).collect()
+}
+
 fn columns(found: &[Traits]) -> Vec<Columns> {
     let mut all = vec![Columns::EMPTY; found.len().div_ceil(LANES)];
     for (cohort, traits) in found.iter().enumerate() {
         let (columns, at) = (&mut all[cohort / LANES], cohort % LANES);
-        let Common { has, used, capped } = traits.common;
+        let Common { has, used, capped, .. } = traits.common;
         for (columns, room) in [(&mut columns.has, has), (&mut columns.used, used)] {
             for (column, quantity) in
                 columns.iter_mut().zip([room.cpu_mhz, room.memory_mb, room.disk_mb, room.mbits])

@@ -4,27 +4,28 @@
 //! on the plan. Only its cohorts do, and they are checked before each use.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::{Arc, OnceLock};
 
-use model::{AllocId, DeviceAsk, Job, Node, Numa, Spread, Task, TaskGroup};
+use model::{DeviceAsk, Job, Node, Numa, Spread, Task, TaskGroup};
 use state::State;
 
 use super::cohorts::CohortCache;
-use super::group_pass::Exclusive;
-use super::picks::{PicksByRow, device_terms};
+use super::picks::DevicePicker;
 use super::tally::{Tally, Verdict};
-use crate::assign::{has_ports_when_idle, pick};
+use crate::assign::has_ports_when_idle;
 use crate::candidate_set::{CandidateSet, Recent, index};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target, names_networks_plainly};
 use crate::rank::{NodeAffinity, Property, SpreadValues, spread_blocks};
-use crate::usage::NodeUse;
 
 /// The results of filters and affinities for every candidate.
 #[derive(Debug)]
 pub(crate) struct GroupFeasibility {
     job: Arc<Job>,
     group: usize,
+    /// Tells most device requests apart without a look at the job.
+    devices_hash: u64,
     pub(crate) filter: GroupFilter,
     pub(crate) feasibility: Feasibility,
     /// The verdict of the filters, by row.
@@ -40,12 +41,14 @@ pub(crate) struct GroupFeasibility {
     pub(crate) fewest_ports: u32,
     /// The open rows where it takes a closer look.
     pub(crate) unsure_of_ports: Vec<usize>,
-    /// The picks on each row, assuming that nothing is in use there. Empty where scores do not depend on them, and where cores
-    /// are requested: their number is not compared.
-    pub(super) picks: PicksByRow,
+    /// None if cores and devices have to be picked node by node.
+    pub(super) picker: Option<DevicePicker>,
+    /// Filled when a placement first fails: see `miss_groups.rs`.
+    pub(super) filter_profiles: OnceLock<Vec<u32>>,
     properties: Vec<Property>,
     pub(crate) sets: Option<Arc<Sets>>,
-    pub(super) cohorts: CohortCache,
+    /// Shared with other groups that have the same verdicts and affinities, so that fewer have to be kept current.
+    pub(super) cohorts: Arc<CohortCache>,
 }
 
 /// The results that a candidate set keeps.
@@ -89,12 +92,17 @@ pub(super) fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) ->
         && jobs.0.spreads == jobs.1.spreads
 }
 
-fn asks_cores(group: &TaskGroup) -> bool {
-    group.tasks.iter().any(|task| task.resources.as_ref().is_some_and(|asked| asked.cores > 0))
-}
-
 fn devices(task: &Task) -> &[DeviceAsk] {
     task.resources.as_ref().map_or(&[], |asked| &asked.devices)
+}
+
+fn hash_devices(group: &TaskGroup) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    for ask in group.tasks.iter().flat_map(devices) {
+        (&ask.name, ask.total()).hash(&mut hasher);
+        ask.constraints.iter().for_each(|constraint| constraint.rtarget.hash(&mut hasher));
+    }
+    hasher.finish()
 }
 
 fn numa(task: &Task) -> Option<&Numa> {
@@ -117,13 +125,25 @@ impl GroupFeasibility {
         if once {
             return Arc::new(Self::new(candidate_set, state, job, group, ruled_out, index));
         }
+        let devices_hash = hash_devices(task_group);
         let is_same = |feasible: &Self| {
+            if feasible.devices_hash != devices_hash {
+                return false;
+            }
             let theirs = (&*feasible.job, &feasible.job.task_groups[feasible.group]);
             (Arc::ptr_eq(&feasible.job, job) && feasible.group == group)
                 || asks_alike(theirs, (job, task_group))
         };
         let recent = candidate_set.feasible.get_or_init(RecentGroups::default);
-        recent.get_or_make(is_same, || Self::new(candidate_set, state, job, group, None, index))
+        recent.get_or_make(is_same, || {
+            let mut feasible = Self::new(candidate_set, state, job, group, None, index);
+            let same_nodes =
+                |other: &Self| other.affinity == feasible.affinity && other.verdicts == feasible.verdicts;
+            if let Some(other) = recent.find(same_nodes) {
+                feasible.cohorts = Arc::clone(&other.cohorts);
+            }
+            feasible
+        })
     }
 
     fn new(
@@ -142,17 +162,19 @@ impl GroupFeasibility {
         let mut feasible = Self {
             job: Arc::clone(job),
             group,
+            devices_hash: hash_devices(task_group),
             filter,
+            filter_profiles: OnceLock::new(),
             verdicts: Vec::new(),
             tally: Tally::default(),
             affinity,
             ports: Vec::new(),
             fewest_ports: 0,
             unsure_of_ports: Vec::new(),
-            picks: PicksByRow::default(),
+            picker: DevicePicker::new(task_group, &candidate_set.device_models),
             properties: properties(candidate_set, job, task_group),
             sets: None,
-            cohorts: CohortCache::default(),
+            cohorts: Arc::default(),
             feasibility,
         };
         feasible.judge(candidate_set);
@@ -163,9 +185,6 @@ impl GroupFeasibility {
             let is_unsure =
                 |row: &usize| feasible.verdicts[*row] == Verdict::Open && feasible.ports[*row] == 0;
             feasible.unsure_of_ports = (0..candidate_set.len()).filter(is_unsure).collect();
-        }
-        if Exclusive::of(task_group) == Exclusive::Scored && !asks_cores(task_group) {
-            feasible.picks = feasible.picks_unused(candidate_set, task_group);
         }
         if spread_blocks(job, task_group).next().is_some() {
             feasible.sets = Some(Arc::new(feasible.group_by_values(candidate_set, job, task_group)));
@@ -199,18 +218,6 @@ impl GroupFeasibility {
         (0..candidate_set.len())
             .map(|row| if self.verdicts[row] == Verdict::Open { free(row) } else { 0 })
             .collect()
-    }
-
-    fn picks_unused(&self, candidate_set: &CandidateSet, group: &TaskGroup) -> PicksByRow {
-        let mut picks = PicksByRow::new(candidate_set.len());
-        for (row, node) in
-            candidate_set.nodes.iter().enumerate().filter(|row| self.verdicts[row.0] == Verdict::Open)
-        {
-            if let Ok(picked) = pick(node, &NodeUse::default(), group, AllocId::NONE) {
-                picks.set(row, device_terms(&picked));
-            }
-        }
-        picks
     }
 
     fn group_by_values(&self, candidate_set: &CandidateSet, job: &Job, group: &TaskGroup) -> Sets {

@@ -17,7 +17,7 @@ use super::tally::{Tally, Verdict};
 use super::ties::Ties;
 use crate::cluster::{Cluster, asks_exclusive, asks_host_volume, asks_own_volume};
 use crate::feasible::{Feasibility, Mounts};
-use crate::rank::Algorithm;
+use crate::rank::{Algorithm, TaskMix};
 use crate::reason::Reason;
 
 /// Changes beyond which a pass catches up row by row instead of change by change.
@@ -37,6 +37,10 @@ pub(crate) struct GroupPass {
     /// Whether tasks ask for networks of their own.
     pub(super) own_networks: bool,
     pub(super) algorithm: Algorithm,
+    /// Set if the score is `pack` and candidates have devices.
+    pub(super) mix: Option<Arc<TaskMix>>,
+    /// Whether cohorts with idle devices are still unranked. They score below 0, so they matter only when other nodes run out.
+    pub(super) defers_idle_devices: bool,
     /// Whether allocations of the group keep apart.
     pub(super) anti_affinity: bool,
     pub(super) ties: Ties,
@@ -129,6 +133,10 @@ impl GroupPass {
         let task_group = &job.task_groups[group];
         let feasible = GroupFeasibility::of(cluster, job, group, rules.ruled_out, index);
         let anti_affinity = rules.algorithm != Algorithm::Pack || !job.kind().is_batch();
+        let mix = match rules.algorithm {
+            Algorithm::Pack => cluster.candidate_set().task_mix(cluster.snapshot()),
+            Algorithm::Binpack | Algorithm::Spread => None,
+        };
         let mut pass = Self {
             ask: GroupAsk::of(task_group),
             exclusive: Exclusive::of(task_group),
@@ -139,6 +147,8 @@ impl GroupPass {
             volumes: HostVolumes::of(task_group),
             own_networks: task_group.tasks.iter().any(|task| task.own_network().is_some()),
             algorithm: rules.algorithm,
+            mix,
+            defers_idle_devices: false,
             anti_affinity,
             ties: Ties::new(rules.eval, rules.algorithm, cluster.len(), feasible.sets.is_some()),
             index,
@@ -278,6 +288,9 @@ impl GroupPass {
             self.feasible =
                 GroupFeasibility::of(cluster, &self.job, self.group, self.ruled_out.as_ref(), index);
             self.scan(cluster);
+        }
+        for row in cluster.rows_sharing_ports() {
+            self.refresh(cluster, row);
         }
     }
 

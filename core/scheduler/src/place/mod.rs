@@ -24,6 +24,7 @@ mod roster;
 mod row;
 mod scan;
 mod select;
+mod shortage;
 mod supply;
 mod tally;
 mod ties;

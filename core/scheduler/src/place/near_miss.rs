@@ -239,7 +239,8 @@ impl GroupPass {
     ) -> Option<Name> {
         let node = Arc::clone(cluster.node(row));
         if reason == Reason::DEVICE_MISSING || reason == Reason::DEVICES_TAKEN {
-            return describe_shortage(&node, cluster.node_use(row), self.task_group()).map(Name::from);
+            return describe_shortage(&node, &cluster.use_without_holders(row), self.task_group())
+                .map(Name::from);
         }
         why_undetected(&node, reason, lack)
     }
@@ -284,7 +285,11 @@ impl GroupPass {
             return Vec::new();
         }
         let node = Arc::clone(cluster.node(row));
-        let used = cluster.host_use(row);
+        let used = if group.all_networks().next().is_some() {
+            cluster.host_use(row)
+        } else {
+            cluster.use_without_holders(row)
+        };
         let Err(reason) = pick(&node, &used, group, model::AllocId::NONE) else { return Vec::new() };
         let lack = if reason == Reason::DevicesTaken {
             shortfall(&node, &used, group)

@@ -3,7 +3,6 @@
 //! Lowest priority first; among equals the one whose size is closest to what is still needed. Afterwards those
 //! that turn out not to be needed are spared.
 
-use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -17,8 +16,11 @@ use super::row::After;
 use super::select::{NAMED, Selection};
 use super::tally::Verdict;
 use crate::assign::{Picked, pick};
+use crate::candidate_set::index;
 use crate::cluster::Cluster;
-use crate::rank::{Algorithm, DeviceTerms, Terms, lost_work_score, preemption_score};
+use crate::fits::amounts_fit;
+use crate::parallel::map_costly;
+use crate::rank::{Algorithm, DeviceTerms, Key, Terms, lost_work_score, preemption_score};
 use crate::usage::{Amounts, Claim, NodeUse};
 
 /// Only jobs that are at least this much less important may be preempted.
@@ -47,43 +49,59 @@ pub(crate) struct PreemptingSelection {
     pub(crate) evicted: Vec<Arc<Alloc>>,
 }
 
+/// A way to make room on one row.
+struct Eviction {
+    key: Key,
+    terms: Terms,
+    victims: Vec<Arc<Alloc>>,
+    after: After,
+}
+
 impl GroupPass {
     /// The best row on which others can make room.
     pub(crate) fn select_preempting(
         &self,
-        cluster: &mut Cluster<'_>,
+        cluster: &Cluster<'_>,
         request: &Request,
         evicted: &Evicted,
         rows: std::ops::Range<usize>,
     ) -> Option<PreemptingSelection> {
-        let mut best: Option<(f64, u64, PreemptingSelection)> = None;
-        let mut scores: Vec<NodeScore> = Vec::new();
-        for (bound, row) in self.preemptible_rows(cluster, request, rows) {
-            if scores.get(NAMED - 1).is_some_and(|last| last.score > bound) {
-                break;
-            }
-
-            let Some((victims, after)) = self.victims(cluster, row, request, evicted) else { continue };
+        let evaluate = |&(_, row): &(f64, usize)| {
+            let (victims, after) = self.victims(cluster, row, request, evicted)?;
             let priorities: Vec<i32> = victims.iter().map(|alloc| priority(alloc)).collect();
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
-            let (score, tie) = (terms.mean(), self.preemption_tie(cluster, row, after.used));
-            scores.push(NodeScore { node: cluster.id(row), score, parts: terms.parts.as_slice().into() });
-            scores.sort_by(|left, right| right.score.total_cmp(&left.score).then(left.node.cmp(&right.node)));
-            scores.truncate(NAMED);
+            let key = Key {
+                score: terms.mean(),
+                tie: self.preemption_tie(cluster, row, after.used),
+                row: index(row),
+            };
+            Some(Box::new(Eviction { key, terms, victims, after }))
+        };
 
-            let better = best.as_ref().is_none_or(|best| match score.total_cmp(&best.0) {
-                Ordering::Greater => true,
-                Ordering::Equal => tie > best.1,
-                Ordering::Less => false,
-            });
-            if better {
-                let selection = Selection { row, after, scores: Vec::new(), runners_up: Vec::new() };
-                best = Some((score, tie, PreemptingSelection { selection, evicted: victims }));
-            }
+        // Branch and bound, in batches that double in size.
+        let rows = self.preemptible_rows(cluster, request, rows);
+        let mut best = Vec::new();
+        let (mut remaining, mut batch_size) = (&rows[..], NAMED);
+        while !remaining.is_empty() {
+            let (batch, rest) = remaining.split_at(batch_size.min(remaining.len()));
+            best.extend(map_costly(batch, evaluate).into_iter().flatten());
+            best.sort_unstable_by(|left, right| right.key.order(&left.key));
+            best.truncate(NAMED);
+
+            let to_reach = best.get(NAMED - 1).map_or(f64::NEG_INFINITY, |last| last.key.score);
+            remaining = &rest[..rest.partition_point(|(bound, _)| *bound >= to_reach)];
+            batch_size *= 2;
         }
-        let (_, _, mut chosen) = best?;
-        chosen.selection.scores = scores;
-        Some(chosen)
+
+        let scores = best.iter().map(|eviction| NodeScore {
+            node: cluster.id(eviction.key.row as usize),
+            score: eviction.key.score,
+            parts: eviction.terms.parts.as_slice().into(),
+        });
+        let scores = scores.collect();
+        let Eviction { key, victims, after, .. } = *best.into_iter().next()?;
+        let selection = Selection { row: key.row as usize, after, scores, runners_up: Vec::new() };
+        Some(PreemptingSelection { selection, evicted: victims })
     }
 
     /// Returns the full rows that may have victims, each with an upper bound on its score, highest first.
@@ -116,9 +134,11 @@ impl GroupPass {
             self.preempting_terms(cluster, row, &after, request, &[floor.into()]).mean()
         };
 
+        let highest_victim = self.job().priority - PRIORITY_GAP;
         let mut bounded: Vec<_> = rows
-            .filter(|&row| self.job().priority - i64::from(cluster.priority_floor(row)) >= PRIORITY_GAP)
+            .filter(|&row| i64::from(cluster.priority_floor(row)) <= highest_victim)
             .filter(|&row| matches!(self.verdict(row), Verdict::Exhausted(_)))
+            .filter(|&row| amounts_fit(cluster.has(row), self.plain_amounts()).is_ok())
             .map(|row| (bound(row), row))
             .collect();
         bounded.sort_by(|left, right| right.0.total_cmp(&left.0));
@@ -146,7 +166,7 @@ impl GroupPass {
     /// it, with the victims.
     fn victims(
         &self,
-        cluster: &mut Cluster<'_>,
+        cluster: &Cluster<'_>,
         row: usize,
         request: &Request,
         evicted: &Evicted,
@@ -263,7 +283,7 @@ struct Room {
 impl Room {
     fn is_enough(&self, used: &NodeUse) -> bool {
         let wanted = used.amounts.plus(self.ask);
-        used.allocs < self.max_allocs && crate::fits::amounts_fit(self.has, wanted).is_ok()
+        used.allocs < self.max_allocs && amounts_fit(self.has, wanted).is_ok()
     }
 }
 
@@ -278,67 +298,71 @@ fn make_room(
         return Some(Vec::new());
     }
     let before = used.clone();
-    let mut groups: BTreeMap<i64, Vec<Arc<Alloc>>> = BTreeMap::new();
-    for alloc in candidates {
-        groups.entry(alloc.job.priority).or_default().push(alloc);
+    let mut groups: BTreeMap<i64, Vec<Candidate<'_>>> = BTreeMap::new();
+    for alloc in &candidates {
+        let candidate =
+            Candidate { alloc, claim: Claim::of(alloc), penalty: parallel_penalty(alloc, evicted) };
+        groups.entry(alloc.job.priority).or_default().push(candidate);
     }
-    let mut chosen: Vec<Arc<Alloc>> = Vec::new();
+    let mut chosen = Vec::new();
     let mut needed = room.ask;
     for mut group in groups.into_values() {
         while !group.is_empty() && !room.is_enough(used) {
-            let next = closest(&needed, &group, evicted)?;
-            let alloc = group.swap_remove(next);
-            group.sort_by_key(|alloc| alloc.id);
-            let claim = Claim::of(&alloc);
-            used.remove(&claim);
-            needed = needed.minus(amounts_of(&alloc));
-            chosen.push(alloc);
+            let candidate = group.remove(closest(&needed, &group)?);
+            used.remove(&candidate.claim);
+            needed = needed.minus(candidate.claim.amounts());
+            chosen.push(candidate);
         }
     }
     if !room.is_enough(used) {
         return None;
     }
-    Some(spare(room, before, chosen, evicted))
+    Some(spare(room, before, chosen))
+}
+
+/// A possible victim, with the values that every comparison needs.
+struct Candidate<'a> {
+    alloc: &'a Arc<Alloc>,
+    claim: Claim<'a>,
+    penalty: f64,
 }
 
 /// Keeps the farthest ones until the ask fits, and spares the rest.
-fn spare(room: &Room, mut used: NodeUse, mut chosen: Vec<Arc<Alloc>>, evicted: &Evicted) -> Vec<Arc<Alloc>> {
-    chosen.sort_by(|left, right| {
-        distance(&room.ask, right, evicted).total_cmp(&distance(&room.ask, left, evicted))
-    });
+fn spare(room: &Room, mut used: NodeUse, mut chosen: Vec<Candidate<'_>>) -> Vec<Arc<Alloc>> {
+    chosen.sort_by(|left, right| distance(&room.ask, right).total_cmp(&distance(&room.ask, left)));
     let mut kept = Vec::new();
-    for alloc in chosen {
+    for candidate in chosen {
         if room.is_enough(&used) {
             break;
         }
-        used.remove(&Claim::of(&alloc));
-        kept.push(alloc);
+        used.remove(&candidate.claim);
+        kept.push(Arc::clone(candidate.alloc));
     }
     kept
 }
 
-fn closest(needed: &Amounts, group: &[Arc<Alloc>], evicted: &Evicted) -> Option<usize> {
-    let distances = group.iter().map(|alloc| distance(needed, alloc, evicted));
+fn closest(needed: &Amounts, group: &[Candidate<'_>]) -> Option<usize> {
+    let distances = group.iter().map(|candidate| distance(needed, candidate));
     distances.enumerate().min_by(|left, right| left.1.total_cmp(&right.1)).map(|entry| entry.0)
 }
 
-fn amounts_of(alloc: &Alloc) -> Amounts {
-    Claim::of(alloc).amounts()
-}
-
 /// Returns the distance between an allocation's size and the needed amounts.
-fn distance(needed: &Amounts, alloc: &Alloc, evicted: &Evicted) -> f64 {
-    let size = amounts_of(alloc);
+fn distance(needed: &Amounts, candidate: &Candidate<'_>) -> f64 {
+    let size = candidate.claim.amounts();
     let part = |needed: u64, size: u64| {
         if needed == 0 { 0.0 } else { (float(needed) - float(size)) / float(needed) }
     };
     let memory = part(needed.memory_mb, size.memory_mb);
     let cpu = part(needed.cpu_mhz, size.cpu_mhz);
     let disk = part(needed.disk_mb, size.disk_mb);
-    libm::sqrt(memory * memory + cpu * cpu + disk * disk) + parallel_penalty(alloc, evicted)
+    libm::sqrt(memory * memory + cpu * cpu + disk * disk) + candidate.penalty
 }
 
 fn parallel_penalty(alloc: &Alloc, evicted: &Evicted) -> f64 {
+    if evicted.by_group.is_empty() {
+        return 0.0;
+    }
+
     let max =
         alloc.task_group().and_then(|group| group.migrate.as_ref()).map_or(0, |migrate| migrate.max_parallel);
     let there =

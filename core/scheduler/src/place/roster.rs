@@ -7,9 +7,10 @@ use state::columns::CHUNK;
 
 use super::cohorts::{AllCohorts, Cohorts};
 use super::ranking::RowScore;
+use super::shortage::{ByShortage, Shortage};
 use super::tally::Verdict;
 use crate::candidate_set::{CandidateSet, index};
-use crate::rank::{Bounds, LANES};
+use crate::rank::{Bounds, DeviceTerms};
 use crate::sparse::Sparse;
 
 /// Cohorts, numbered through all chunks with the gaps that fill their columns, and singles.
@@ -17,18 +18,29 @@ use crate::sparse::Sparse;
 pub(super) struct Roster {
     candidate_set: Arc<CandidateSet>,
     /// Empty where every row is looked at alone.
-    chunks: AllCohorts,
+    pub(super) chunks: AllCohorts,
     /// The number of the first cohort of each chunk.
     first: Vec<u32>,
     /// Scores by cohort, or the sums of terms with spreads.
     pub(super) bounds: Bounds,
+    /// Sorted by cohort. Only open cohorts whose cores or devices matter have one.
+    pub(super) predictions: Vec<(usize, Prediction)>,
     /// The reason why the nodes of each cohort have no room.
-    exhausted: Sparse<Option<u16>>,
+    pub(super) shortages: Vec<Option<Shortage>>,
+    /// The numbers under which the tally counts them.
+    pub(super) reasons: ByShortage<u16>,
     /// The number of members that have left each cohort.
     gone: Sparse<u16>,
     /// Each row's index in `singles` plus 1; 0 where it still belongs to its cohort.
     places: Sparse<u32>,
     singles: Vec<Single>,
+}
+
+/// The effect of cores and devices on the score of a cohort.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Prediction {
+    pub(super) cores_mhz: u64,
+    pub(super) devices: DeviceTerms,
 }
 
 /// A row that was looked at alone.
@@ -47,14 +59,16 @@ impl Roster {
         let mut first = Vec::with_capacity(chunks.len());
         for (_, cohorts) in chunks.iter() {
             first.push(index(count));
-            count += cohorts.columns().len() * LANES;
+            count += cohorts.places();
         }
         Self {
             candidate_set: Arc::clone(candidate_set),
             chunks,
             first,
             bounds: Bounds::default(),
-            exhausted: Sparse::new(count),
+            predictions: Vec::new(),
+            shortages: Vec::new(),
+            reasons: ByShortage::default(),
             gone: Sparse::new(count),
             places: Sparse::new(candidate_set.len()),
             singles: Vec::new(),
@@ -74,6 +88,25 @@ impl Roster {
     #[inline]
     pub(super) fn cohort_of(&self, slot: usize) -> usize {
         self.first[slot / CHUNK] as usize + self.chunks[slot / CHUNK].1.of_slot(slot)
+    }
+
+    /// Returns the number of a chunk's first cohort.
+    pub(super) fn first_of(&self, chunk: usize) -> usize {
+        self.first[chunk] as usize
+    }
+
+    /// Returns the prediction for a cohort.
+    pub(super) fn prediction(&self, number: usize) -> Option<Prediction> {
+        let position = self.predictions.binary_search_by_key(&number, |(cohort, _)| *cohort).ok()?;
+        Some(self.predictions[position].1)
+    }
+
+    /// Returns the prediction for a feasible row, unless it has left its cohort.
+    pub(super) fn prediction_for_row(&self, row: usize) -> Option<Prediction> {
+        if !self.has_cohorts() || self.single(row).is_some() {
+            return None;
+        }
+        self.prediction(self.cohort_of(self.candidate_set.rows[row].slot as usize))
     }
 
     /// The chunk of a cohort, and its place there.
@@ -108,19 +141,19 @@ impl Roster {
         usize::from(self.gone.get(number))
     }
 
-    /// Notes that the nodes of a cohort have no room, for the reason of this number.
-    pub(super) fn exhaust(&mut self, number: usize, reason: u16) {
-        *self.exhausted.get_mut(number) = Some(reason);
+    /// Returns the reason why the cohort of the feasible node in a slot has no room.
+    #[inline]
+    pub(super) fn exhaustion(&self, slot: usize) -> Option<u16> {
+        self.shortages[self.cohort_of(slot)].map(|shortage| self.reasons[shortage as usize])
     }
 
     /// Whether and why a feasible row may not be used.
     pub(super) fn verdict(&self, row: usize) -> Verdict {
         match self.single(row) {
             Some(single) => single.verdict,
-            None if self.has_cohorts() => {
-                let cohort = self.cohort_of(self.candidate_set.rows[row].slot as usize);
-                self.exhausted.get(cohort).map_or(Verdict::Open, Verdict::Exhausted)
-            }
+            None if self.has_cohorts() => self
+                .exhaustion(self.candidate_set.rows[row].slot as usize)
+                .map_or(Verdict::Open, Verdict::Exhausted),
             None => Verdict::Open,
         }
     }

@@ -84,25 +84,19 @@ impl GroupPass {
         let common = cohorts.common(cohort);
         let is_predicted = self.exclusive == Exclusive::Scored || common.hardware.largest_share > 0;
         let prediction = if is_predicted { self.roster.prediction(number) } else { None };
-        self.score_predicted(&common, row, prediction.unwrap_or_default(), last)
+        self.score_unless_last(self.cohort_inputs(&common, row, prediction.unwrap_or_default()), last)
     }
 
-    /// Scores a row from the properties of its cohort.
-    pub(super) fn score_predicted(
-        &self,
-        common: &Common,
-        row: usize,
-        prediction: Prediction,
-        last: &mut Last,
-    ) -> Scored {
-        let inputs = ScoreInputs {
+    /// Returns the inputs of a row's score, from the properties of its cohort.
+    #[inline]
+    pub(super) fn cohort_inputs(&self, common: &Common, row: usize, prediction: Prediction) -> ScoreInputs {
+        ScoreInputs {
             has: amounts(&common.has),
             used: amounts(&common.used).plus(self.amounts_with_cores(prediction.cores_mhz)),
             there: 0,
             affinity: self.feasible.affinity.as_ref().map(|scores| scores[row]),
             devices: prediction.devices,
-        };
-        self.score_unless_last(inputs, last)
+        }
     }
 
     fn row_score(&self, cluster: &Cluster<'_>, row: usize, scored: Scored) -> RowScore {
@@ -257,7 +251,7 @@ impl GroupPass {
         spreads.score(&values)
     }
 
-    fn scorer(&self) -> Scorer<'_> {
+    pub(super) fn scorer(&self) -> Scorer<'_> {
         let count = u32::try_from(self.task_group().count).unwrap_or(0);
         Scorer { algorithm: self.algorithm, ask: &self.ask, count, anti_affinity: self.anti_affinity }
     }

@@ -10,7 +10,7 @@ use super::tally::Verdict;
 use crate::cluster::Cluster;
 
 /// Best nodes that a placement names with their terms.
-const NAMED: usize = 5;
+pub(super) const NAMED: usize = 5;
 /// Nodes that the plan applier may use instead.
 const RUNNERS_UP: usize = 8;
 
@@ -92,7 +92,11 @@ impl GroupPass {
             return Some(Selection { row, after, scores, runners_up: Vec::new() });
         }
         let wanted = if detail == Detail::Full { RUNNERS_UP + 1 } else { 1 };
-        let top = self.top(wanted);
+        let mut top = self.top(wanted);
+        if self.defers_idle_devices && top.get(wanted - 1).is_none_or(|last| last.key.score <= 0.0) {
+            self.rank_deferred(cluster);
+            top = self.top(wanted);
+        }
         self.prefetch(cluster);
         let best = top.first()?.row;
         let after = self.after(cluster, best, request.id).ok()?;

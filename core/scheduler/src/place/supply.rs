@@ -62,7 +62,7 @@ impl CohortScores {
         let place = self.places.get_mut(number);
         if *place == 0 {
             let (cohorts, cohort) = pass.roster.cohort(number);
-            self.scores.push(pass.score_cohort(cohorts, cohort, &mut self.last));
+            self.scores.push(pass.score_cohort(cohorts, cohort, number, &mut self.last));
             *place = index(self.scores.len());
         }
         self.scores[*place as usize - 1]
@@ -117,7 +117,7 @@ impl Supply<'_> {
         let numbers = roster.bounds.from(near);
         let mut large = Vec::with_capacity(if run_order.is_some() { numbers.len() } else { 0 });
         for (number, cohorts, cohort) in roster.cohorts(numbers) {
-            let scored = self.pass.score_cohort(cohorts, cohort, &mut self.scores.last);
+            let scored = self.pass.score_cohort(cohorts, cohort, number, &mut self.scores.last);
             let score = scored.with_tie(0).mean_key(0).score;
             let (members, stranded) = (cohorts.members(cohort), scored.stranded);
             if run_order.is_some() && members.len() >= LARGE {

@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 
 use model::Name;
 
-use crate::fits::Misfit;
-
 /// Whether and why a row may not be used now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
@@ -57,12 +55,7 @@ impl Tally {
         id
     }
 
-    /// The number of a dimension.
-    pub(crate) fn misfit(&mut self, misfit: &Misfit) -> u16 {
-        self.reason(&misfit.to_string())
-    }
-
-    /// Counts a row of a node class in (`delta` 1) or out (-1).
+    /// Counts `delta` rows of a node class in, or out if it is negative.
     pub(crate) fn count(&mut self, verdict: Verdict, class: u32, delta: i32) {
         let (counts, reason) = match verdict {
             Verdict::Filtered(reason) => (&mut self.filtered, reason),

@@ -2,7 +2,7 @@
 
 use model::{GroupAsk, NodePool, SchedulerConfig, ScorePart};
 
-use super::{binpack, pack};
+use super::{DeviceTerms, binpack, pack};
 use crate::usage::Amounts;
 
 /// The choice of fit score.
@@ -26,8 +26,8 @@ impl Algorithm {
         }
     }
 
-    /// The fit score of a node that would be used so; `devices` is how full what was picked from would be.
-    pub(crate) fn score(self, has: Amounts, used: Amounts, ask: &GroupAsk, devices: Option<f64>) -> f64 {
+    /// The fit score of a node that would be used so.
+    pub(crate) fn score(self, has: Amounts, used: Amounts, ask: &GroupAsk, devices: DeviceTerms) -> f64 {
         match self {
             Self::Pack => pack::pack(has, used, ask, devices),
             Self::Binpack => binpack::binpack(has, used),

@@ -2,13 +2,31 @@
 //!
 //! CPU, memory, bandwidth and devices weigh 1 each, disk a quarter: disk is rarely what runs out first. A node without
 //! any of a dimension counts as full in it.
+//!
+//! Where a placement takes or endangers devices, the loss of usable device capacity decides instead (`task_mix.rs`), and the
+//! fill only breaks near ties. Work that needs no device scores below zero there, so it goes to such nodes last.
 
 use model::GroupAsk;
 
+use super::DeviceTerms;
 use crate::usage::Amounts;
 
 /// The weight of the disk's fill.
 pub(super) const DISK_WEIGHT: f64 = 0.25;
+
+/// The weight of the fill beside the loss of device capacity.
+const FILL_WEIGHT: f64 = 0.002;
+/// The range below zero for work without devices. It is narrow, so that affinities and spreads still prevail.
+const LAST_RESORT_RANGE: f64 = 0.01;
+
+/// Returns the fit score: -0.01 to 1.
+pub(crate) fn pack(has: Amounts, used: Amounts, ask: &GroupAsk, devices: DeviceTerms) -> f64 {
+    let fill = mean_fill(has, used, ask, devices.fill);
+    let Some(loss) = devices.loss else { return fill };
+
+    let relative_to = |unit: f64| (1.0 - FILL_WEIGHT) * unit / (unit + loss.cost) + FILL_WEIGHT * fill;
+    if loss.taken > 0.0 { relative_to(loss.taken) } else { (relative_to(1.0) - 1.0) * LAST_RESORT_RANGE }
+}
 
 /// The fill of one dimension; 1 when the node has none of it.
 fn fill(has: u64, used: u64) -> f64 {
@@ -22,7 +40,7 @@ const fn float(number: u64) -> f64 {
 
 /// The weighted mean of the fill: 0 to 1. 0 when nothing is asked for. `devices` is how full the device groups are
 /// that were picked from.
-pub(crate) fn pack(has: Amounts, used: Amounts, ask: &GroupAsk, devices: Option<f64>) -> f64 {
+fn mean_fill(has: Amounts, used: Amounts, ask: &GroupAsk, devices: Option<f64>) -> f64 {
     let (mut sum, mut weights) = (0.0, 0.0);
     if ask.cpu_mhz > 0 || ask.cores > 0 {
         sum += fill(has.cpu_mhz, used.cpu_mhz);

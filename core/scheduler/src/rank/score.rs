@@ -8,7 +8,7 @@
 use model::{GroupAsk, ScorePart};
 use smallvec::SmallVec;
 
-use super::Algorithm;
+use super::{Algorithm, DeviceAffinity, DeviceLoss};
 use crate::usage::Amounts;
 
 /// The term of a node on which the previous attempt failed.
@@ -44,13 +44,21 @@ pub(crate) struct ScoreInputs {
 pub(crate) struct DeviceTerms {
     pub(crate) affinity: Option<f64>,
     pub(crate) fill: Option<f64>,
+    /// Set only for `pack`, and only where devices are at stake.
+    pub(crate) loss: Option<DeviceLoss>,
+}
+
+impl DeviceTerms {
+    pub(crate) fn new(picked: DeviceAffinity, loss: Option<DeviceLoss>) -> Self {
+        Self { affinity: picked.score(), fill: picked.fill(), loss }
+    }
 }
 
 impl Scorer<'_> {
     /// Visits the terms in the order in which they are added, each with whether it counts or is only shown. That of
     /// spreads changes with every placement and comes later: see [`mean_with_spread`].
     fn each_term(self, node: ScoreInputs, failed_here: bool, mut visit: impl FnMut(ScorePart, f64, bool)) {
-        let fit = self.algorithm.score(node.has, node.used, self.ask, node.devices.fill);
+        let fit = self.algorithm.score(node.has, node.used, self.ask, node.devices);
         visit(self.algorithm.part(), fit, true);
         if let Some(score) = node.devices.affinity {
             visit(ScorePart::Devices, score, true);

@@ -126,7 +126,7 @@ proptest! {
             for node in placements(outcome) {
                 let (best, score) = (reference.best(), reference.score(node));
                 let (best, score) = best.zip(score).ok_or_else(|| TestCaseError::fail("node may not be used"))?;
-                prop_assert!((best - score).abs() <= 1e-12, "{score} where {best} was possible");
+                prop_assert!((best - score).abs() <= reference.tolerance(node), "{score} where {best} was possible");
                 reference.place(node);
             }
             let queued = outcome.eval.queued.get("g").copied().unwrap_or(0);

@@ -24,6 +24,7 @@ struct NodeUsage {
 /// A job and the nodes while its allocations are placed.
 #[derive(Debug)]
 pub(crate) struct Reference<'a> {
+    state: &'a State,
     nodes: Vec<&'a Node>,
     job: &'a Job,
     ask: GroupAsk,
@@ -59,6 +60,7 @@ impl<'a> Reference<'a> {
     pub(crate) fn new(state: &'a State, job: &'a Job) -> Self {
         let ask = GroupAsk::of(&job.task_groups[0]);
         let mut reference = Self {
+            state,
             nodes: state.nodes().map(AsRef::as_ref).collect(),
             job,
             ask,
@@ -174,8 +176,58 @@ impl<'a> Reference<'a> {
         match self.algorithm {
             "binpack" => (20.0 - powers).clamp(0.0, 18.0) / 18.0,
             "spread" => (powers - 2.0).clamp(0.0, 18.0) / 18.0,
-            _ => self.pack(node, cpu + memory),
+            _ => self.with_gpu_loss(node, self.pack(node, cpu + memory)),
         }
+    }
+
+    /// The rounding error that a node's score may have. Usable GPU capacity is computed in single precision.
+    pub(crate) fn tolerance(&self, id: NodeId) -> f64 {
+        let has_gpus = !self.state.node(id).unwrap().resources.devices.is_empty();
+        if has_gpus && self.algorithm == "pack" { 1e-5 } else { 1e-12 }
+    }
+
+    /// The score of `pack`, given the fill.
+    fn with_gpu_loss(&self, node: &Node, fill: f64) -> f64 {
+        let (has, held) = (&node.resources, self.held(node));
+        let cards: usize = has.devices.iter().map(|device| device.instances.len()).sum();
+        let (free, taken) = ((cards - held.gpus) as u64, gpus_of(self.job) as u64);
+        if free == 0 {
+            return fill;
+        }
+
+        let before = [
+            u64::from(has.cpu_mhz) - held.cpu_mhz,
+            has.memory_mb - held.memory_mb,
+            has.disk_mb - held.disk_mb,
+            u64::from(has.networks[0].mbits) - held.mbits,
+        ];
+        let request = [cpu_of(self.ask), self.ask.memory_mb, self.ask.disk_mb, self.ask.mbits];
+        let after = std::array::from_fn(|at| before[at] - request[at]);
+
+        let loss = self.usable_gpus(node, free, before) - self.usable_gpus(node, free - taken, after);
+        let score = 0.998 / (1.0 + loss) + 0.002 * fill;
+        if taken > 0 { score } else { (score - 1.0) / 100.0 }
+    }
+
+    /// The usable part of `free` cards. Generated nodes have two of one model, and generated tasks request one.
+    fn usable_gpus(&self, node: &Node, free: u64, room: [u64; 4]) -> f64 {
+        let shapes = || self.state.device_demand().most_frequent().map(|(_, totals)| totals);
+        let all_tasks: u64 = shapes().map(|totals| totals.tasks).sum();
+        if all_tasks == 0 {
+            let tightest =
+                ratio(room[0], node.resources.cpu_mhz.into()).min(ratio(room[1], node.resources.memory_mb));
+            return (2.0 * tightest).min(ratio(free, 1));
+        }
+
+        let usable = shapes().map(|totals| {
+            let [cpu, cores, memory, disk, mbits] = totals.resources.map(|sum| sum / totals.tasks);
+            let limits = room.into_iter().zip([cpu + 1_000 * cores, memory, disk, mbits]);
+            let requested = limits.filter(|(_, request)| *request > 0);
+            let backed = requested.map(|(left, request)| ratio(left, request)).fold(ratio(free, 1), f64::min);
+            let blend = 0.75 * ratio(free, 1) + 0.25 * backed;
+            if backed < 1.0 { 0.0 } else { ratio(totals.tasks, all_tasks) * blend }
+        });
+        usable.sum()
     }
 
     /// The weighted mean of the fill of everything that is asked for; CPU and memory always are.

@@ -2,7 +2,7 @@
 
 use model::NodeId;
 
-use super::Room;
+use super::{HeldColumns, Room};
 
 /// Rows in a chunk.
 pub const CHUNK: usize = 256;
@@ -82,10 +82,14 @@ pub struct NodeChunk {
     pub allocs: [u32; CHUNK],
     /// 1 if new allocations may be placed, else 0.
     pub ready: [u8; CHUNK],
+    /// No allocation of the node has a lower priority. It rises only after the node was empty, so it may differ between servers.
+    pub priority_floor: [i16; CHUNK],
+    /// Ports, cores, devices and volumes.
+    pub held: HeldColumns,
 }
 
 impl NodeChunk {
-    pub(super) const fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self {
             capacity: RoomColumns::new(),
             used: RoomColumns::new(),
@@ -96,6 +100,8 @@ impl NodeChunk {
             generation: [0; CHUNK],
             allocs: [0; CHUNK],
             ready: [0; CHUNK],
+            priority_floor: [0; CHUNK],
+            held: HeldColumns::new(),
         }
     }
 }

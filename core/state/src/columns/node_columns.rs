@@ -5,7 +5,7 @@ use std::sync::Arc;
 use imbl::{OrdMap, OrdSet};
 use model::{Alloc, Node, NodeId};
 
-use super::{CHUNK, ExclusiveResources, Memo, NodeChunk, Room};
+use super::{CHUNK, ExclusiveResources, FreeDevices, Memo, NodeChunk, Room};
 use crate::sorted_set::SortedSet;
 
 /// The columns of all nodes of a region. Cheap to clone: chunks are shared until they change.
@@ -114,9 +114,12 @@ impl NodeColumns {
         self.held.get(&id).map(AsRef::as_ref)
     }
 
-    /// Every node of which something is held, in the order of their ids.
-    pub fn all_held(&self) -> impl Iterator<Item = (NodeId, &ExclusiveResources)> {
-        self.held.iter().map(|(id, held)| (*id, &**held))
+    /// Returns the free devices of the node in a slot; none if it has no devices.
+    #[must_use]
+    #[inline]
+    pub fn free_devices(&self, slot: u32) -> Option<&FreeDevices> {
+        let (chunk, row) = place(slot);
+        self.chunks.get(chunk)?.held.free_devices(row)
     }
 
     /// Nodes on which a port, core or device is held by more than one allocation, in the order of their ids.
@@ -142,6 +145,7 @@ impl NodeColumns {
         chunk.offer[row] = model::offer_class(node);
         chunk.max_allocs[row] = node.resources.max_allocs;
         chunk.ready[row] = u8::from(node.is_ready());
+        chunk.held.put_node(row, node, self.held.get(&node.id).map(AsRef::as_ref));
         known.is_none()
     }
 
@@ -176,6 +180,7 @@ impl NodeColumns {
         chunk.generation[row] = chunk.generation[row].wrapping_add(1);
         chunk.allocs[row] = 0;
         chunk.ready[row] = 0;
+        chunk.held.remove_node(row);
         self.free.insert(slot);
         self.held.remove(&id);
         self.contested.remove(id);
@@ -188,9 +193,19 @@ impl NodeColumns {
         let chunk = Arc::make_mut(&mut self.chunks[chunk]);
         chunk.used.add(row, room);
         chunk.allocs[row] += 1;
+
+        let priority = i16::try_from(alloc.job.priority).unwrap_or(i16::MIN);
+        if chunk.allocs[row] == 1 || priority < chunk.priority_floor[row] {
+            chunk.priority_floor[row] = priority;
+        }
+
         if ExclusiveResources::concerns(alloc) {
             let held = Arc::make_mut(self.held.entry(alloc.node).or_default());
             held.count(alloc, true);
+            chunk.held.update_ports_and_volumes(row, held);
+            if alloc.assigned.exclusive.is_some() {
+                chunk.held.update_hardware(row, Some(held));
+            }
             if held.is_contested() {
                 self.contested.insert(alloc.node);
             }
@@ -210,6 +225,10 @@ impl NodeColumns {
             let held = Arc::make_mut(held);
             let was_contested = held.is_contested();
             held.count(alloc, false);
+            chunk.held.update_ports_and_volumes(row, held);
+            if alloc.assigned.exclusive.is_some() {
+                chunk.held.update_hardware(row, Some(held));
+            }
             if was_contested && !held.is_contested() {
                 self.contested.remove(alloc.node);
             }

@@ -1,0 +1,37 @@
+//! The reasons for which a scan closes a cohort, in one byte.
+
+use crate::fits::Misfit;
+use crate::reason::Reason;
+
+/// The first resource that the nodes of a cohort lack.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shortage {
+    Devices,
+    Cores,
+    MaxAllocs,
+    Cpu,
+    Memory,
+    Disk,
+    Bandwidth,
+}
+
+impl Shortage {
+    /// All variants, in the order of their declaration.
+    pub(super) const ALL: [Self; 7] =
+        [Self::Devices, Self::Cores, Self::MaxAllocs, Self::Cpu, Self::Memory, Self::Disk, Self::Bandwidth];
+
+    pub(super) fn reason(self) -> Reason {
+        match self {
+            Self::Devices => Reason::DevicesTaken,
+            Self::Cores => Misfit::Cores.into(),
+            Self::MaxAllocs => Misfit::MaxAllocs.into(),
+            Self::Cpu => Misfit::Cpu.into(),
+            Self::Memory => Misfit::Memory.into(),
+            Self::Disk => Misfit::Disk.into(),
+            Self::Bandwidth => Misfit::Bandwidth.into(),
+        }
+    }
+}
+
+/// One value for each kind of shortage.
+pub(super) type ByShortage<T> = [T; Shortage::ALL.len()];
