@@ -9,6 +9,7 @@ use std::mem;
 use clap::builder::Resettable;
 use clap::{Command, CommandFactory};
 
+use crate::json_flags;
 use crate::local::Cli;
 
 /// Returns the tree in which only the command that `words` begin with is built.
@@ -33,6 +34,7 @@ pub(crate) fn built(command: Command) -> Command {
     // The root hands these settings down only when it parses.
     let mut command = command.disable_help_flag(true).disable_help_subcommand(true);
     command.build();
+    let command = json_flags::add(command);
     match about {
         // Building has replaced the text of the variant with that of its arguments, which several commands may share.
         Some(about) => command.about(about).long_about(long_about),
@@ -40,8 +42,19 @@ pub(crate) fn built(command: Command) -> Command {
     }
 }
 
+/// Returns every command that can be run, such as `job run`, including the hidden ones.
+#[must_use]
+pub fn command_paths() -> Vec<String> {
+    fn paths(command: &Command) -> Vec<String> {
+        let name = command.get_name();
+        let own = (!command.is_subcommand_required_set()).then(|| name.to_owned());
+        let below = command.get_subcommands().flat_map(paths).map(|path| format!("{name} {path}"));
+        own.into_iter().chain(below).collect()
+    }
+    whole().get_subcommands().flat_map(paths).collect()
+}
+
 /// Returns the tree with every command built.
-#[cfg(test)]
 pub(crate) fn whole() -> Command {
     fn with_all_below(command: Command) -> Command {
         built(command).mut_subcommands(with_all_below)

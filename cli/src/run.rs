@@ -10,12 +10,13 @@ use std::sync::Arc;
 use api::{LeaderlessReads, NEVER_MS};
 use clap::FromArgMatches;
 use frontend::format::{Clock, go_duration};
-use frontend::{CommandError, Context, Environment, ErrorKind, PROGRAM, Ui};
+use frontend::{CommandError, CommandResult, Context, Environment, Exit, OutputMode, PROGRAM, Ui};
+use serde_json::{Value, json};
 use text::nearest_name;
 
 use crate::go_flags::{self, Parsed};
 use crate::local::Cli;
-use crate::{VERSION, command_tree, help, manual};
+use crate::{VERSION, command_tree, completion, help, json_flags, manual};
 
 /// The name that scripts know, by which the program can be called as well.
 pub const NOMAD: &str = "nomad";
@@ -50,24 +51,34 @@ impl Invocation {
 
 /// Runs a command and returns its exit code. A command whose output was lost has failed.
 pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
-    let code = find_and_run(invocation, ui);
+    let code = match completion::run_top_level(invocation, ui) {
+        Some(outcome) => exit_code(outcome, ui),
+        None => find_and_run(invocation, ui),
+    };
     let Some(error) = ui.write_error() else { return code };
 
-    ui.warn(&format!("Error writing output: {error}"));
+    ui.error(&CommandError::io(format!("Error writing output: {error}")));
     let words: Vec<&str> = invocation.args.iter().map(String::as_str).collect();
     code.max(error_code(&words))
 }
 
 /// Returns the exit code for an error of the command that `words` begin with. For a plan, 1 means that there are changes.
 fn error_code(words: &[&str]) -> i32 {
-    if matches!(words, ["job", "plan", ..] | ["plan", ..]) { 255 } else { 1 }
+    if matches!(words, ["job", "plan", ..] | ["plan", ..]) { Exit::PLAN_FAILED.0 } else { Exit::FAILED.0 }
 }
 
 fn find_and_run(invocation: &Invocation, ui: &Ui) -> i32 {
     let root = command_tree::along(&invocation.args);
+    let mode = json_flags::mode(&root, &invocation.args);
+    let refuse = |message: String| {
+        ui.set_mode(mode);
+        ui.error(&CommandError::usage(message));
+    };
+
     match CommandMatch::in_tree(&root, &invocation.args) {
         CommandMatch::Version => {
-            ui.print(&version_text(invocation.program));
+            ui.set_mode(mode);
+            ui.report(&version_text(invocation.program), &version_document());
             0
         }
         CommandMatch::Help { code } => {
@@ -76,19 +87,19 @@ fn find_and_run(invocation: &Invocation, ui: &Ui) -> i32 {
         }
         CommandMatch::Explained { words } => explained(invocation, ui, words),
         CommandMatch::FlagsFirst { flag } => {
-            ui.warn(&format!("{flag} must follow the command it belongs to\n"));
+            refuse(format!("{flag} must follow the command it belongs to\n"));
             ui.print(&named(invocation, &help::top(&root)));
             1
         }
         CommandMatch::Unknown { group, word, near } => {
             let path = if group.is_empty() { String::new() } else { format!("{} ", group.join(" ")) };
             let near = near.map(|near| format!(" Did you mean \"{path}{near}\"?")).unwrap_or_default();
-            ui.warn(&format!("There is no command \"{path}{word}\".{near}\n"));
+            refuse(format!("There is no command \"{path}{word}\".{near}\n"));
             let command = walk(&root, &group);
             let text =
                 if group.is_empty() { help::top(&root) } else { help::group(&group.join(" "), command) };
             ui.print(&named(invocation, &text));
-            if group.is_empty() { ErrorKind::UnknownCommand.exit_code() } else { 1 }
+            if group.is_empty() { Exit::UNKNOWN_COMMAND.0 } else { 1 }
         }
         CommandMatch::Group { path, code } => {
             ui.print(&named(invocation, &help::group(&path.join(" "), walk(&root, &path))));
@@ -102,6 +113,11 @@ fn find_and_run(invocation: &Invocation, ui: &Ui) -> i32 {
 pub(crate) fn version_text(program: &str) -> String {
     let own = format!("{PROGRAM} v{VERSION}");
     if program == NOMAD { format!("{}\n{own}", nomad_version()) } else { own }
+}
+
+/// Returns the versions for scripts.
+pub(crate) fn version_document() -> Value {
+    json!({ "Name": PROGRAM, "Version": VERSION, "NomadVersion": client::COMPATIBLE_WITH })
 }
 
 /// Returns which Nomad this program stands in for, as that one says it.
@@ -201,7 +217,7 @@ fn explained(invocation: &Invocation, ui: &Ui, words: &[String]) -> i32 {
     let found = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
     let Some(command) = found else {
         ui.warn(&manual::unknown(words, &root));
-        return ErrorKind::UnknownCommand.exit_code();
+        return Exit::UNKNOWN_COMMAND.0;
     };
     let path = words.join(" ");
     let text =
@@ -213,35 +229,41 @@ fn explained(invocation: &Invocation, ui: &Ui, words: &[String]) -> i32 {
 fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], words: &[String]) -> i32 {
     let command = walk(&root, path);
     let name = path.join(" ");
-    let usage_code = error_code(path);
     let help_hint = format!("For additional help try '{} {name} -help'", invocation.program);
-    let ours = matches!(path, ["explain" | "whatif", ..]);
+    let mode = json_flags::mode(command, words);
+    let refuse = |error: CommandError| {
+        ui.set_mode(mode);
+        ui.error(&error);
+        error_code(path)
+    };
+
+    let ours = go_flags::are_allowed_anywhere(path);
     let words = if ours { go_flags::flags_first(command, words) } else { words.to_vec() };
-    let flags = match go_flags::rewrite(command, &words) {
+    let mut flags = match go_flags::rewrite(command, &words) {
         Ok(Parsed::Help) => {
             ui.print(&named(invocation, &help::leaf(&name, command)));
             return 0;
         }
         Ok(Parsed::Misplaced(flag)) => {
-            ui.warn(&format!("{}\n{help_hint}", move_to_front(&flag)));
-            return usage_code;
+            return refuse(CommandError::usage(move_to_front(&flag)).hint(help_hint));
         }
         Ok(Parsed::Words(flags)) => flags,
+        Err(text) if mode == OutputMode::Json => return refuse(CommandError::usage(text).hint(help_hint)),
         Err(text) => {
-            ui.warn(&format!("{text}\n\n{}", named(invocation, &help::leaf(&name, command))));
-            return usage_code;
+            let help = named(invocation, &help::leaf(&name, command));
+            return refuse(CommandError::usage(format!("{text}\n\n{help}")));
         }
     };
+
     let arguments = flags.iter().position(|word| word == "--").map_or(&[][..], |end| &flags[end + 1..]);
     let (least, most) = help::argument_counts(command);
     if arguments.len() < least || most.is_some_and(|most| arguments.len() > most) {
-        ui.warn(&help::argument_rule(command));
-        if let Some(flag) = go_flags::flag_among(command, arguments) {
-            ui.warn(&move_to_front(flag));
-        }
-        ui.warn(&help_hint);
-        return usage_code;
+        let mut error = CommandError::usage(help::argument_rule(command));
+        error.hints.extend(go_flags::flag_among(command, arguments).map(|flag| move_to_front(flag)));
+        return refuse(error.hint(help_hint));
     }
+
+    ui.set_mode(json_flags::take(command, &mut flags));
     let all = [PROGRAM].iter().chain(path).map(|&word| word.to_owned()).chain(flags);
     // The tree is gone before a command runs, which an agent does for months.
     let matches = root.try_get_matches_from(all);
@@ -252,8 +274,7 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
             let text = text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default().trim();
             // clap writes two dashes where this program shows one.
             let text = text.replace("'--", "'-");
-            ui.warn(&format!("{text}\n{help_hint}"));
-            usage_code
+            refuse(CommandError::usage(text).hint(help_hint))
         }
     }
 }
@@ -295,16 +316,16 @@ fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
         ));
         ui.warn("Ask another server. If this lasts, see 'nomadctl help troubleshooting'.");
     }
+    exit_code(outcome, ui)
+}
+
+/// Reports a command's error, if any, and returns its exit code.
+fn exit_code(outcome: CommandResult, ui: &Ui) -> i32 {
     match outcome {
         Ok(exit) => exit.0,
-        Err(CommandError { kind, message, hints }) => {
-            if !message.is_empty() {
-                ui.warn(&message);
-            }
-            for hint in &hints {
-                ui.warn(hint);
-            }
-            kind.exit_code()
+        Err(error) => {
+            ui.error(&error);
+            error.exit.0
         }
     }
 }

@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 use super::show;
 
@@ -25,8 +25,6 @@ impl AgentInfoArgs {
             .itself()
             .await
             .map_err(|error| CommandError::request("querying agent info", &error))?;
-        let text = self.output.render(&reply.raw)?.unwrap_or_else(|| show::agent_info(&reply.raw));
-        context.ui.print(&text);
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::agent_info(&reply.raw))
     }
 }

@@ -4,7 +4,7 @@ use api::{ApiError, Client, Reply};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 /// The general options and the output format.
 #[derive(clap::Args, Debug)]
@@ -27,8 +27,6 @@ impl AnswerArgs {
         self.output.check()?;
         let client = context.client(&self.global)?;
         let reply = ask(&client).await.map_err(|error| CommandError::request(doing, &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show(&reply.value))
     }
 }

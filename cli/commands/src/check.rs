@@ -2,8 +2,8 @@
 
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::{CommandResult, Exit};
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Exit};
+use serde_json::{Value, json};
 
 /// Exit code when something is missing.
 const CRITICAL: Exit = Exit(2);
@@ -30,14 +30,17 @@ impl CheckArgs {
         let stats = match context.client(&self.global)?.agent().itself().await {
             Ok(reply) => reply.value["stats"].clone(),
             Err(error) => {
-                context.ui.print(&format!("unable to query agent info: {error}"));
+                let problem = format!("unable to query agent info: {error}");
+                context.ui.report(&problem, &json!({ "Healthy": false, "Problem": problem }));
+                context.ui.error_for_scripts(&CommandError::from_api(problem, &error));
                 return Ok(CRITICAL);
             }
         };
         if let Some(problem) = self.problem(&stats) {
-            context.ui.print(&problem);
+            context.ui.report(&problem, &json!({ "Healthy": false, "Problem": problem }));
             return Ok(CRITICAL);
         }
+        context.ui.document(&json!({ "Healthy": true, "Problem": null }));
         Ok(Exit::OK)
     }
 

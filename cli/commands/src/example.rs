@@ -4,12 +4,15 @@ use std::io::Write as _;
 
 use frontend::Context;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Writes an example; a file that is there already is left alone, and called `what` in the error.
 pub(super) fn write_new(what: &str, file: &str, text: &str) -> Result<(), CommandError> {
     let failed = |error: std::io::Error| match error.kind() {
-        std::io::ErrorKind::AlreadyExists => CommandError::failed(format!("{what} {file:?} already exists")),
-        _ => CommandError::failed(format!("Failed to write {file:?}: {error}")),
+        std::io::ErrorKind::AlreadyExists => {
+            CommandError::conflict(format!("{what} {file:?} already exists"))
+        }
+        _ => CommandError::io(format!("Failed to write {file:?}: {error}")),
     };
     let mut created = std::fs::File::create_new(file).map_err(failed)?;
     created.write_all(text.as_bytes()).map_err(failed)
@@ -51,6 +54,7 @@ impl ExampleArgs {
         if !self.quiet {
             context.ui.print(&format!("Example {} specification written to {file}", example.of));
         }
+        context.ui.document(&json!({ "File": file }));
         Ok(Exit::OK)
     }
 }

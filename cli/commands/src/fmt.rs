@@ -10,6 +10,7 @@ use hcl2::diagnostic::RenderStyle;
 use hcl2::format::format_text;
 use hcl2::limits::Limits;
 use hcl2::source::{Format, Source};
+use serde_json::{Value, json};
 
 /// Largest file that is laid out, in bytes.
 const MAX_FILE: u64 = 1 << 20;
@@ -50,7 +51,7 @@ impl FmtArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let colour = context.colour(&GlobalArgs::default());
         let style = if colour { RenderStyle::Coloured } else { RenderStyle::Plain };
-        let mut run = Run { args: self, context, style, changed: false, failed: false };
+        let mut run = Run { args: self, context, style, changed: false, failed: false, results: Vec::new() };
         if self.paths == ["-"] {
             run.stdin();
         } else {
@@ -60,10 +61,10 @@ impl FmtArgs {
                 run.file(&path);
             }
         }
-        if run.failed || (self.check && run.changed) {
-            return Err(CommandError::failed(""));
-        }
-        Ok(Exit::OK)
+
+        context.ui.document(&run.results.into());
+        let has_failed = run.failed || (self.check && run.changed);
+        Ok(if has_failed { Exit::FAILED } else { Exit::OK })
     }
 
     /// Returns the files to lay out, those of directories by name.
@@ -80,7 +81,7 @@ impl FmtArgs {
                 Err(error) => Err(format!("{}: {error}", path.display())),
             };
             if let Err(text) = listed {
-                run.fail(&text);
+                run.fail(&CommandError::io(text));
             }
         }
         found
@@ -129,12 +130,22 @@ struct Run<'a> {
     style: RenderStyle,
     changed: bool,
     failed: bool,
+    /// An object for each file that could be parsed.
+    results: Vec<Value>,
 }
 
 impl Run<'_> {
-    fn fail(&mut self, text: &str) {
+    fn fail(&mut self, error: &CommandError) {
         self.failed = true;
-        self.context.ui.warn(text);
+        self.context.ui.error(error);
+    }
+
+    /// Prints the formatted text of the latest file, or adds it to that file's object.
+    fn print_text(&mut self, text: String) {
+        match self.results.last_mut() {
+            Some(result) if self.context.ui.is_json() => result["Text"] = text.into(),
+            _ => self.context.ui.raw_out(text.as_bytes()),
+        }
     }
 
     fn stdin(&mut self) {
@@ -142,10 +153,10 @@ impl Run<'_> {
         match read.and_then(decoded) {
             Ok(text) => {
                 if let Some(laid_out) = self.laid_out("<stdin>", &text) {
-                    self.context.ui.raw_out(laid_out.as_bytes());
+                    self.print_text(laid_out);
                 }
             }
-            Err(reason) => self.fail(&format!("Error reading stdin: {reason}")),
+            Err(reason) => self.fail(&CommandError::io(format!("Error reading stdin: {reason}"))),
         }
     }
 
@@ -153,7 +164,7 @@ impl Run<'_> {
         let name = path.display().to_string();
         let text = match read_file(path) {
             Ok(text) => text,
-            Err(reason) => return self.fail(&format!("Error reading {name}: {reason}")),
+            Err(reason) => return self.fail(&CommandError::io(format!("Error reading {name}: {reason}"))),
         };
         let Some(laid_out) = self.laid_out(&name, &text) else { return };
         let writes = self.args.write && !self.args.check;
@@ -162,11 +173,11 @@ impl Run<'_> {
                 self.context.ui.print(&name);
             }
             if writes && let Err(error) = std::fs::write(path, &laid_out) {
-                self.fail(&format!("Error writing {name}: {error}"));
+                self.fail(&CommandError::io(format!("Error writing {name}: {error}")));
             }
         }
         if !self.args.list && !writes {
-            self.context.ui.raw_out(laid_out.as_bytes());
+            self.print_text(laid_out);
         }
     }
 
@@ -176,10 +187,11 @@ impl Run<'_> {
         match format_text(source, Limits::default()) {
             Ok(laid_out) => {
                 self.changed |= laid_out != text;
+                self.results.push(json!({ "File": name, "Changed": laid_out != text }));
                 Some(laid_out)
             }
             Err(found) => {
-                self.fail(&format!("{}\n", found.to_rich_text(self.style)));
+                self.fail(&CommandError::invalid(format!("{}\n", found.to_rich_text(self.style))));
                 None
             }
         }

@@ -11,7 +11,7 @@ impl<'a> IdPrefix<'a> {
     pub(crate) fn new(argument: &'a str) -> Result<Self, CommandError> {
         let prefix = argument.trim_end_matches(|last: char| !last.is_alphanumeric());
         if digits(prefix).count() < 2 {
-            return Err(CommandError::failed("Identifier must contain at least two characters."));
+            return Err(CommandError::usage("Identifier must contain at least two characters."));
         }
         Ok(Self(prefix))
     }

@@ -52,14 +52,13 @@ impl LoginArgs {
         let reply = if method.r#type == "OIDC" {
             self.with_browser(context, &client, &method.name).await?
         } else {
-            let none = || CommandError::failed("Error: methods of type JWT need -login-token");
+            let none = || CommandError::usage("Error: methods of type JWT need -login-token");
             let token = self.login_token.as_deref().ok_or_else(none)?;
             let asked = client.acl().login(&method.name, token).await;
             asked.map_err(|error| CommandError::request("performing login", &error))?
         };
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         let (kind, name) = (&method.r#type, &method.name);
         let token = show::acl_token(&reply.value);
@@ -70,10 +69,10 @@ impl LoginArgs {
     fn find<'a>(&self, methods: &'a [AclAuthMethodView]) -> Result<&'a AclAuthMethodView, CommandError> {
         match &self.method {
             Some(name) => methods.iter().find(|method| method.name == *name).ok_or_else(|| {
-                CommandError::failed(format!("Error: method {name} not found in the state store. "))
+                CommandError::not_found(format!("Error: method {name} not found in the state store. "))
             }),
             None => methods.iter().find(|method| method.default).ok_or_else(|| {
-                CommandError::failed("Error: no default ACL auth method; name one with -method")
+                CommandError::usage("Error: no default ACL auth method; name one with -method")
             }),
         }
     }

@@ -87,7 +87,7 @@ impl StatusArgs {
                 node::StatusArgs::of(self.global, self.output, self.detail, id).run(context).await
             }
             Some((_, id)) => self.into_job(Some(id)).run(context).await,
-            None => Err(CommandError::failed(format!("No matches found for id {id:?}"))),
+            None => Err(CommandError::not_found(format!("No matches found for id {id:?}"))),
         }
     }
 
@@ -119,7 +119,7 @@ pub(super) fn the_one(
                 .map(|(title, ids)| format!("{title}:\n{}", ids.join(", ")))
                 .collect();
             let list = groups.join("\n\n");
-            Err(CommandError::failed(format!("Multiple matches found for id {id:?}\n\n{list}")))
+            Err(CommandError::ambiguous(format!("Multiple matches found for id {id:?}\n\n{list}")))
         }
     }
 }

@@ -4,6 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::subcommands;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 subcommands! {
     /// The subcommands of `system`.
@@ -38,6 +39,7 @@ impl GcArgs {
     async fn run(&self, context: &Context<'_>) -> CommandResult {
         let asked = context.client(&self.global)?.system().collect_garbage().await;
         asked.map_err(|error| CommandError::request("running system garbage-collection", &error))?;
+        context.ui.document(&json!({ "Collected": true }));
         Ok(Exit::OK)
     }
 }
@@ -53,6 +55,7 @@ impl SummariesArgs {
     async fn run(&self, context: &Context<'_>) -> CommandResult {
         let asked = context.client(&self.global)?.system().reconcile_summaries().await;
         asked.map_err(|error| CommandError::request("running system summary reconciliation", &error))?;
+        context.ui.document(&json!({ "Reconciled": true }));
         Ok(Exit::OK)
     }
 }

@@ -4,7 +4,7 @@ use api::{Method, Query, Request};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::subcommands;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, ErrorKind, Exit};
 
 subcommands! {
     /// The subcommands of `license`.
@@ -28,7 +28,10 @@ impl GetArgs {
         let answer = answer.map_err(|error| CommandError::request("getting license", &error))?;
         // An agent without licences has nothing to say.
         if answer.status == 204 {
-            return Err(CommandError::failed("Error getting license: Nomad Enterprise only endpoint"));
+            return Err(CommandError::new(
+                ErrorKind::Unsupported,
+                "Error getting license: Nomad Enterprise only endpoint",
+            ));
         }
         answer.checked().await.map_err(|error| CommandError::request("getting license", &error))?;
         Ok(Exit::OK)
@@ -78,7 +81,7 @@ pub(crate) struct RefusedArgs {
 impl RefusedArgs {
     /// Refuses in the words of an agent of Nomad's open edition.
     pub(crate) fn run(&self, _context: &Context<'_>) -> CommandResult {
-        Err(CommandError::failed("Error: Nomad Enterprise only endpoint"))
+        Err(CommandError::new(ErrorKind::Unsupported, "Error: Nomad Enterprise only endpoint"))
     }
 }
 

@@ -4,6 +4,7 @@ use api::Query;
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::status::the_one;
 
@@ -36,9 +37,9 @@ impl UiArgs {
             None => String::new(),
             Some(id) => page(&client, id).await?,
         };
-        let address = format!("{}{place}", client.config().address);
+        let address = format!("{}{place}", context.http_address(&client));
         if !self.authenticate {
-            context.ui.print(&format!("URL for web UI: {address}"));
+            context.ui.report(&format!("URL for web UI: {address}"), &json!({ "URL": address }));
             self.open(context, &address);
             return Ok(Exit::OK);
         }
@@ -55,7 +56,9 @@ impl UiArgs {
         let start = if place.is_empty() { "/ui/" } else { "" };
         let separator = if place.contains('?') { '&' } else { '?' };
         let address = format!("{address}{start}{separator}ott={secret}");
-        context.ui.print(&format!("URL for web UI, valid for one use: {address}"));
+
+        let result = json!({ "URL": address });
+        context.ui.report(&format!("URL for web UI, valid for one use: {address}"), &result);
         self.open(context, &address);
         Ok(Exit::OK)
     }
@@ -81,6 +84,6 @@ async fn page(client: &api::Client, id: &str) -> Result<String, CommandError> {
             format!("{}/deployments?id={id}", job(&deployment.namespace, &deployment.job_id))
         }
         Some((_, id)) => job(client.config().namespace.as_deref().unwrap_or("default"), &id),
-        None => return Err(CommandError::failed(format!("No matches found for id {id:?}"))),
+        None => return Err(CommandError::not_found(format!("No matches found for id {id:?}"))),
     })
 }

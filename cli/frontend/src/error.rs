@@ -1,7 +1,11 @@
 //! Errors and exit codes of commands.
 //!
 //! Purpose: one error for all commands, and the table of exit codes.
-//! Limits: the message is for people and goes to stderr; scripts look at the code.
+//! Limits: the message is for people and may change; scripts look at the kind and the exit code.
+
+use serde_json::{Value, json};
+
+use crate::ErrorKind;
 
 /// The exit code of a command that ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,29 +24,10 @@ impl Exit {
     pub const UNPLACED: Exit = Exit(2);
     /// `import`: something could not be taken over.
     pub const LEFT_OUT: Exit = Exit(2);
-}
-
-/// The kind of a failure; each has one exit code.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ErrorKind {
-    /// The command could not do what it was asked to.
-    Failed,
-    /// `job plan` could not plan, or `job validate` could not begin.
-    Plan,
     /// There is no such command.
-    UnknownCommand,
-}
-
-impl ErrorKind {
-    /// Returns the exit code.
-    #[must_use]
-    pub fn exit_code(self) -> i32 {
-        match self {
-            ErrorKind::Failed => 1,
-            ErrorKind::Plan => 255,
-            ErrorKind::UnknownCommand => 127,
-        }
-    }
+    pub const UNKNOWN_COMMAND: Exit = Exit(127);
+    /// `job plan` could not plan, or `job validate` could not begin.
+    pub const PLAN_FAILED: Exit = Exit(255);
 }
 
 /// The error of a failed command, with hints.
@@ -55,6 +40,10 @@ pub struct CommandError {
     pub message: String,
     /// Suggested remedies, one line each.
     pub hints: Vec<String>,
+    /// The HTTP status with which an agent refused the request.
+    pub status: Option<u16>,
+    /// The exit code of the command.
+    pub exit: Exit,
 }
 
 /// The result of a command.
@@ -64,13 +53,55 @@ impl CommandError {
     /// A failure of a kind.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> CommandError {
-        CommandError { kind, message: message.into(), hints: Vec::new() }
+        CommandError { kind, message: message.into(), hints: Vec::new(), status: None, exit: Exit::FAILED }
     }
 
     /// A command that could not do what it was asked to.
     #[must_use]
     pub fn failed(message: impl Into<String>) -> CommandError {
         CommandError::new(ErrorKind::Failed, message)
+    }
+
+    /// A wrong flag or argument.
+    #[must_use]
+    pub fn usage(message: impl Into<String>) -> CommandError {
+        CommandError::new(ErrorKind::Usage, message)
+    }
+
+    /// A file with errors in it.
+    #[must_use]
+    pub fn invalid(message: impl Into<String>) -> CommandError {
+        CommandError::new(ErrorKind::Invalid, message)
+    }
+
+    /// A name that matches nothing.
+    #[must_use]
+    pub fn not_found(message: impl Into<String>) -> CommandError {
+        CommandError::new(ErrorKind::NotFound, message)
+    }
+
+    /// A prefix that matches several objects.
+    #[must_use]
+    pub fn ambiguous(message: impl Into<String>) -> CommandError {
+        CommandError::new(ErrorKind::Ambiguous, message)
+    }
+
+    /// An object that already exists, is locked, or has changed.
+    #[must_use]
+    pub fn conflict(message: impl Into<String>) -> CommandError {
+        CommandError::new(ErrorKind::Conflict, message)
+    }
+
+    /// A local file that cannot be read or written.
+    #[must_use]
+    pub fn io(message: impl Into<String>) -> CommandError {
+        CommandError::new(ErrorKind::Io, message)
+    }
+
+    /// A failed request with a message of its own.
+    #[must_use]
+    pub fn from_api(message: impl Into<String>, error: &api::ApiError) -> CommandError {
+        CommandError { status: error.status(), ..CommandError::new(ErrorKind::of_request(error), message) }
     }
 
     /// A failure that needs no context: `Error: ` and the reason.
@@ -117,7 +148,7 @@ impl CommandError {
     /// A failed request to another program than an agent, such as Vault: hints about agents would mislead.
     #[must_use]
     pub fn request_elsewhere(doing: &str, error: &api::ApiError) -> CommandError {
-        CommandError::failed(format!("Error {doing}: {error}"))
+        CommandError::from_api(format!("Error {doing}: {error}"), error)
     }
 
     /// Adds a hint.
@@ -131,6 +162,22 @@ impl CommandError {
     #[must_use]
     pub fn of_kind(self, kind: ErrorKind) -> CommandError {
         CommandError { kind, ..self }
+    }
+
+    /// Returns the same failure with another exit code.
+    #[must_use]
+    pub fn with_exit(self, exit: Exit) -> CommandError {
+        CommandError { exit, ..self }
+    }
+
+    /// Returns the object that scripts get on stderr.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let mut object = json!({ "kind": self.kind, "message": self.message.trim(), "hints": self.hints });
+        if let Some(status) = self.status {
+            object["status"] = status.into();
+        }
+        object
     }
 }
 

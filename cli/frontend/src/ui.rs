@@ -1,7 +1,7 @@
 //! The only code that prints.
 //!
 //! Purpose: results and notices to stdout, warnings and errors to stderr, questions, and a block that is redrawn in
-//! place on a terminal.
+//! place on a terminal. With JSON output, text for people never reaches stdout.
 //! Limits: a reader that has gone away is no error; any other failed write is kept for [`Ui::write_error`]. After either,
 //! [`Ui::is_closed`] tells endless commands to stop.
 
@@ -13,12 +13,28 @@ use std::sync::{Arc, OnceLock};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use parking_lot::Mutex;
 use rustix::io::Errno;
+use serde_json::{Value, json};
 use tokio::sync::mpsc;
+
+use crate::CommandError;
+use crate::format::ordered_json;
 
 /// Longest answer to a question in bytes.
 const MAX_ANSWER: u64 = 4096;
 
 type Sink = Mutex<Box<dyn Write + Send>>;
+
+/// The format of a command's output.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum OutputMode {
+    /// Text for people.
+    #[default]
+    Text,
+    /// JSON on stdout and on stderr.
+    Json,
+    /// JSON on stdout and text on stderr, as with Nomad's `-json`.
+    JsonStdout,
+}
 
 /// Input and output of a command.
 pub struct Ui {
@@ -28,6 +44,7 @@ pub struct Ui {
     terminal: bool,
     input_terminal: bool,
     has_input: bool,
+    mode: Mutex<OutputMode>,
     closed: AtomicBool,
     write_error: OnceLock<std::io::Error>,
 }
@@ -50,6 +67,7 @@ impl Ui {
             terminal: std::io::stdout().is_terminal(),
             input_terminal: std::io::stdin().is_terminal(),
             has_input: std::fs::metadata("/dev/stdin").is_ok_and(|input| !input.file_type().is_char_device()),
+            mode: Mutex::default(),
             closed: AtomicBool::new(false),
             write_error: OnceLock::new(),
         }
@@ -66,20 +84,84 @@ impl Ui {
             terminal: false,
             input_terminal: false,
             has_input: true,
+            mode: Mutex::default(),
             closed: AtomicBool::new(false),
             write_error: OnceLock::new(),
         };
         (ui, captured)
     }
 
-    /// Prints a result or notice and a line break to stdout.
-    pub fn print(&self, text: &str) {
-        self.write(&self.out, format!("{text}\n").as_bytes());
+    /// Sets the format of all further output.
+    pub fn set_mode(&self, mode: OutputMode) {
+        *self.mode.lock() = mode;
     }
 
-    /// Prints a warning or an error and a line break to stderr.
+    /// Tells whether stdout is reserved for JSON.
+    #[must_use]
+    pub fn is_json(&self) -> bool {
+        *self.mode.lock() != OutputMode::Text
+    }
+
+    /// Prints the result of a command: the text for people, or the document for scripts.
+    pub fn report(&self, text: &str, document: &Value) {
+        self.print(text);
+        self.document(document);
+    }
+
+    /// Prints a line for people to stdout. Does nothing with JSON output.
+    pub fn print(&self, text: &str) {
+        if !self.is_json() {
+            self.print_data(text);
+        }
+    }
+
+    /// Prints the one document of a command. Does nothing without JSON output.
+    pub fn document(&self, document: &Value) {
+        if self.is_json() {
+            self.print_data(&ordered_json(document));
+        }
+    }
+
+    /// Prints one line of a stream of documents. Does nothing without JSON output.
+    pub fn event(&self, event: &Value) {
+        if self.is_json() {
+            self.print_data(&event.to_string());
+        }
+    }
+
+    /// Prints data that is already formatted for scripts, whatever the mode.
+    pub fn print_data(&self, data: &str) {
+        self.write_line(&self.out, data);
+    }
+
+    /// Prints a warning to stderr.
     pub fn warn(&self, text: &str) {
-        self.write(&self.err, format!("{text}\n").as_bytes());
+        if !self.has_json_stderr() {
+            self.write_line(&self.err, text);
+        } else if !text.trim().is_empty() {
+            self.write_line(&self.err, json!({ "warning": text.trim() }));
+        }
+    }
+
+    /// Prints an error and its hints to stderr.
+    pub fn error(&self, error: &CommandError) {
+        if self.has_json_stderr() {
+            return self.write_line(&self.err, error.to_json());
+        }
+
+        if !error.message.is_empty() {
+            self.warn(&error.message);
+        }
+        for hint in &error.hints {
+            self.warn(hint);
+        }
+    }
+
+    /// Prints an error that people learn of from the text on stdout. Does nothing unless stderr is JSON.
+    pub fn error_for_scripts(&self, error: &CommandError) {
+        if self.has_json_stderr() {
+            self.error(error);
+        }
     }
 
     /// Passes bytes on to stdout as they are.
@@ -124,7 +206,13 @@ impl Ui {
 
     /// Asks a question and returns the answer; empty at the end of the input.
     pub fn ask(&self, question: &str) -> String {
-        self.write(&self.out, format!("{question} ").as_bytes());
+        if self.has_json_stderr() && !self.input_terminal {
+            self.write_line(&self.err, json!({ "question": question.trim() }));
+        } else {
+            let sink = if self.is_json() { &self.err } else { &self.out };
+            self.write(sink, format!("{question} ").as_bytes());
+        }
+
         let mut answer = String::new();
         let mut input = self.input.lock();
         // An answer that cannot be read counts as none.
@@ -169,11 +257,20 @@ impl Ui {
     /// Starts a block that is redrawn in place; without a terminal it shows nothing.
     #[must_use]
     pub fn live(&self) -> Live {
-        let target = if self.terminal { ProgressDrawTarget::stdout() } else { ProgressDrawTarget::hidden() };
+        let is_shown = self.terminal && !self.is_json();
+        let target = if is_shown { ProgressDrawTarget::stdout() } else { ProgressDrawTarget::hidden() };
         let bar = ProgressBar::with_draw_target(None, target);
         let style = ProgressStyle::with_template("{spinner} {msg}").expect("the template is constant");
         bar.set_style(style.tick_chars("|/-\\ "));
         Live { bar }
+    }
+
+    fn has_json_stderr(&self) -> bool {
+        *self.mode.lock() == OutputMode::Json
+    }
+
+    fn write_line(&self, sink: &Sink, line: impl std::fmt::Display) {
+        self.write(sink, format!("{line}\n").as_bytes());
     }
 
     fn write(&self, sink: &Sink, bytes: &[u8]) {

@@ -2,7 +2,7 @@
 
 use frontend::{CommandResult, Context, Exit};
 
-use crate::run::{nomad_version, version_text};
+use crate::run::{nomad_version, version_document, version_text};
 
 /// Print the version
 ///
@@ -18,7 +18,7 @@ pub(super) struct VersionArgs {
 impl VersionArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let text = if self.nomad { nomad_version() } else { version_text(context.program) };
-        context.ui.print(&text);
+        context.ui.report(&text, &version_document());
         Ok(Exit::OK)
     }
 }

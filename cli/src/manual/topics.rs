@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 21] = [
+pub(crate) const TOPICS: [Topic; 22] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",

@@ -92,3 +92,12 @@ fn wrong_flags_restart_nothing() {
         assert!(ran.code == 1 && ran.err.contains(message) && asked.is_empty(), "{flags:?}: {}", ran.err);
     }
 }
+
+#[test]
+fn a_job_with_only_failed_allocations_gets_a_remedy() {
+    let allocs = json!([alloc(FIRST, "failed", 0)]).to_string();
+    let agent = Agent::start(&[QUICK, ("GET /v1/job/quick/allocations", 200, &allocs)]);
+    let ran = run(&["job", "restart", "-address", &agent.address, "quick"]);
+    assert_eq!((ran.code, ran.out.trim()), (0, "No allocations to restart"));
+    assert!(ran.err.contains("job eval -force-reschedule quick"), "{}", ran.err);
+}

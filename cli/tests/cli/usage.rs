@@ -238,6 +238,8 @@ fn help_names_the_files_of_the_configuration_directory() {
           -address=<addr>
             Address of the agent: http://, https://, unix:// or quic://. Overrides NOMAD_ADDR. Default:
             http://127.0.0.1:4646
+          -context=<context>
+            Saved context to take these settings from. Overrides NOMAD_CONTEXT. Default: the current one
           -region=<region>
             Region to send the request to. Overrides NOMAD_REGION. Default: the agent's region
           -namespace=<namespace>
@@ -283,6 +285,8 @@ fn help_names_the_files_of_the_configuration_directory() {
             Stop only the jobs that match this expression, such as 'Status == "pending"'
           -json
             Print the stopped jobs as JSON and do not follow their evaluations
+          -json-output
+            Print the result and any errors as JSON
     "#]]
     .assert_eq(&text);
 }

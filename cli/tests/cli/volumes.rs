@@ -204,7 +204,7 @@ fn plugins_are_listed_and_shown() {
     check("plugin-status", &[("GET /v1/plugins", 200, "[]")]);
     let none = Agent::start(&[("GET /v1/plugins", 200, "[]")]);
     let ran = run(&["plugin", "status", "-address", &none.address, "-json"]);
-    assert_eq!((ran.code, ran.out.as_str(), ran.err.as_str()), (0, "", "No CSI plugins\n"));
+    assert_eq!((ran.code, ran.out.as_str(), ran.err.as_str()), (0, "[]\n", "No CSI plugins\n"));
     let listed = r#"[{"ID":"ebs","Provider":"aws","ControllersHealthy":1,"ControllersExpected":1,"NodesHealthy":2,"NodesExpected":3}]"#;
     let answers =
         [("GET /v1/plugins", 200, listed), ("GET /v1/plugin/csi/ebs", 200, &listed[1..listed.len() - 1])];

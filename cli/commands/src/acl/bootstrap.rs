@@ -34,8 +34,7 @@ impl BootstrapArgs {
         };
         let asked = client.acl().bootstrap(secret.trim()).await;
         let reply = asked.map_err(|error| CommandError::request("bootstrapping", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_token(&reply.value)));
+        self.output.print(context.ui, &reply.raw, || show::acl_token(&reply.value))?;
         let unproven = reply.raw["ServersWithoutProof"].as_array().into_iter().flatten();
         let unproven: Vec<&str> = unproven.filter_map(serde_json::Value::as_str).collect();
         if !unproven.is_empty() {

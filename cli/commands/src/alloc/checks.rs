@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 use super::find::alloc_or_job;
 use crate::show;
@@ -32,14 +32,9 @@ impl ChecksArgs {
         let alloc = alloc_or_job(&client, context, &self.id, false, None).await?;
         let asked = client.client().alloc_checks(&alloc.id).await;
         let reply = asked.map_err(|error| CommandError::request("querying allocation", &error))?;
-        let text = match self.output.render(&reply.raw)? {
-            Some(text) => text,
-            None => {
-                let checks: Vec<_> = reply.value.unwrap_or_default().into_values().collect();
-                show::alloc_checks(checks, context.clock)
-            }
-        };
-        context.ui.print(&text);
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || {
+            let checks: Vec<_> = reply.value.unwrap_or_default().into_values().collect();
+            show::alloc_checks(checks, context.clock)
+        })
     }
 }

@@ -1,13 +1,13 @@
 //! `alloc fs`.
 
-use api::view::FileInfo;
 use api::{Client, LogOrigin};
 use frontend::Context;
 use frontend::GlobalArgs;
+use frontend::logs::Tail;
 use frontend::{CommandError, CommandResult, Exit};
 
 use super::find::alloc_or_job;
-use super::tail::{Tail, Target, copy};
+use super::tail::copy;
 use crate::show;
 
 /// Lines that -tail shows unless told otherwise.
@@ -71,17 +71,16 @@ impl FsArgs {
         let client = context.client(&self.global)?;
         let alloc = alloc_or_job(&client, context, &self.id, self.job, self.group.as_deref()).await?;
         let path = self.path.as_deref().unwrap_or("/");
-        // The root is a directory, whatever the agent says of it.
-        let stat = if path == "/" && !self.stat {
-            FileInfo { is_dir: true, ..FileInfo::default() }
-        } else {
-            client.client().stat_file(&alloc.id, path).await.map_err(failed)?.value
-        };
         if self.stat {
-            context.ui.print(&show::file_stat(&stat, context.clock, self.exact));
-        } else if stat.is_dir {
-            let files = client.client().list_files(&alloc.id, path).await.map_err(failed)?.value;
-            context.ui.print(&show::file_list(&files, context.clock, self.exact));
+            let stat = client.client().stat_file(&alloc.id, path).await.map_err(failed)?;
+            context.ui.report(&show::file_stat(&stat.value, context.clock, self.exact), &stat.raw);
+            return Ok(Exit::OK);
+        }
+
+        // The root is a directory, whatever the agent says of it.
+        if path == "/" || client.client().stat_file(&alloc.id, path).await.map_err(failed)?.value.is_dir {
+            let files = client.client().list_files(&alloc.id, path).await.map_err(failed)?;
+            context.ui.report(&show::file_list(&files.value, context.clock, self.exact), &files.raw);
         } else {
             self.print(&client, context, &alloc.id, path).await?;
         }
@@ -103,14 +102,14 @@ impl FsArgs {
         };
         let origin = tail.map_or(LogOrigin::Start(0), |tail| LogOrigin::End(tail.offset()));
         let stream = client.client().stream_file(alloc, path, origin, self.follow).await.map_err(failed)?;
-        copy(stream, context, Target::Out, tail).await
+        copy(stream, context, tail).await
     }
 }
 
 /// An agent's own words are enough, as in `Unexpected response code: 404 (…)`.
 fn failed(error: api::ApiError) -> CommandError {
     match error {
-        api::ApiError::Status { .. } => CommandError::failed(error.to_string()),
+        api::ApiError::Status { .. } => CommandError::from_api(error.to_string(), &error),
         other => CommandError::request("reading file", &other),
     }
 }

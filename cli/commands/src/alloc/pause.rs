@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{alloc_or_job, choose_task};
 
@@ -48,11 +49,14 @@ impl PauseArgs {
             let asked = client.client().pause_state(&alloc.id, &task).await;
             let state = asked.map_err(|error| CommandError::request("getting pause state", &error))?.value;
             let state = state.get("State").and_then(serde_json::Value::as_str).unwrap_or_default();
-            context.ui.print(&format!("Pause state: {state:?}"));
+
+            let result = json!({ "AllocID": alloc.id, "Task": task, "State": state });
+            context.ui.report(&format!("Pause state: {state:?}"), &result);
             return Ok(Exit::OK);
         }
         let asked = client.client().pause(&alloc.id, &task, &self.state).await;
         asked.map_err(|error| CommandError::request("pausing task", &error))?;
+        context.ui.document(&json!({ "AllocID": alloc.id, "Task": task, "State": self.state }));
         Ok(Exit::OK)
     }
 }

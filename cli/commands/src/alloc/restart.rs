@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{alloc_or_job, choose_task};
 
@@ -39,7 +40,7 @@ impl RestartArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let named = self.task_flag.as_deref().or(self.task.as_deref());
         if named.is_some() && self.all_tasks {
-            return Err(CommandError::failed(
+            return Err(CommandError::usage(
                 "The -all-tasks option is not allowed when restarting a specific task.",
             ));
         }
@@ -47,7 +48,10 @@ impl RestartArgs {
         let alloc = alloc_or_job(&client, context, &self.id, false, None).await?;
         let task = named.map(|name| choose_task(&alloc, Some(name))).transpose()?;
         let asked = client.client().restart(&alloc.id, task.as_deref(), self.all_tasks).await;
-        asked.map_err(|error| CommandError::failed(format!("Failed to restart allocation:\n\n{error}")))?;
+        asked.map_err(|error| {
+            CommandError::from_api(format!("Failed to restart allocation:\n\n{error}"), &error)
+        })?;
+        context.ui.document(&json!({ "AllocID": alloc.id, "Task": task, "AllTasks": self.all_tasks }));
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 use text::nearest_name;
 
 use super::find::{alloc_or_job, choose_task};
@@ -80,14 +81,17 @@ impl SignalArgs {
                 SIGNALS.into_iter().find(|name| *name == upper || name.strip_prefix("SIG") == Some(&upper));
             let near = meant.or_else(|| nearest_name(&self.signal, SIGNALS));
             let near = near.map(|near| format!(" Did you mean {near:?}?")).unwrap_or_default();
-            return Err(CommandError::failed(format!("There is no signal {:?}.{near}", self.signal)));
+            return Err(CommandError::usage(format!("There is no signal {:?}.{near}", self.signal)));
         }
         let client = context.client(&self.global)?;
         let alloc = alloc_or_job(&client, context, &self.id, false, None).await?;
         let named = self.task_flag.as_deref().or(self.task.as_deref());
         let task = named.map(|name| choose_task(&alloc, Some(name))).transpose()?;
         let asked = client.client().signal(&alloc.id, task.as_deref(), &self.signal).await;
-        asked.map_err(|error| CommandError::failed(format!("Failed to signal allocation:\n\n{error}")))?;
+        asked.map_err(|error| {
+            CommandError::from_api(format!("Failed to signal allocation:\n\n{error}"), &error)
+        })?;
+        context.ui.document(&json!({ "AllocID": alloc.id, "Task": task, "Signal": self.signal }));
         Ok(Exit::OK)
     }
 }

@@ -2,9 +2,10 @@
 
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{PrefixMatch, look_for};
 
@@ -39,15 +40,17 @@ impl StopArgs {
         let length = Length::verbose(self.verbose);
         let alloc = match look_for(&client, context, &self.id, length).await? {
             PrefixMatch::One(alloc) => alloc,
-            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
+            PrefixMatch::Several(text) => return Err(CommandError::ambiguous(text)),
         };
         let asked = client.allocs().stop(&alloc.id, self.no_shutdown_delay).await;
         let eval_id =
             asked.map_err(|error| CommandError::request("stopping allocation", &error))?.value.eval_id;
+
+        let result = json!({ "AllocID": alloc.id, "EvalID": eval_id });
         if self.detach {
-            context.ui.print(&eval_id);
+            context.ui.report(&eval_id, &result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, length).follow(&eval_id).await
+        follow_and_report(&client, context, length, &eval_id, result).await
     }
 }

@@ -4,9 +4,10 @@ use api::view::DeploymentChange;
 use api::{ApiError, Client, Reply};
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::find_deployment;
 
@@ -45,10 +46,15 @@ impl ChangeArgs {
         let reverted = changed.reverted_job_version;
         let reverted = reverted.map(|version| format!("\nAuto-reverted to job version {version}."));
         context.ui.print(&format!("Deployment {id:?} {done}{}", reverted.unwrap_or_default()));
+
+        let result = json!({
+            "DeploymentID": id, "EvalID": changed.eval_id, "RevertedJobVersion": changed.reverted_job_version,
+        });
         if self.detach || changed.eval_id.is_empty() {
+            context.ui.document(&result);
             return Ok(Exit::OK);
         }
         context.ui.print("");
-        Monitor::new(&client, context, length).follow(&changed.eval_id).await
+        follow_and_report(&client, context, length, &changed.eval_id, result).await
     }
 }

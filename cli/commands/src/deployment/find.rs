@@ -19,13 +19,13 @@ pub(super) async fn find_deployment(
     let mut found = asked.map_err(|error| CommandError::request("retrieving deployment", &error))?;
     found.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
     match found.len() {
-        0 => Err(CommandError::failed(format!(
+        0 => Err(CommandError::not_found(format!(
             "Error retrieving deployment: Deployment ID {wanted:?} matched no deployments"
         ))),
         1 => Ok(found.remove(0)),
         _ => {
             let table = show::deployment_list(&found, length);
-            Err(CommandError::failed(format!("Prefix {wanted:?} matched multiple deployments\n\n{table}")))
+            Err(CommandError::ambiguous(format!("Prefix {wanted:?} matched multiple deployments\n\n{table}")))
         }
     }
 }

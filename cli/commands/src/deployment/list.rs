@@ -31,9 +31,8 @@ impl ListArgs {
         let asked = client.deployments().list(query).await;
         let reply = asked.map_err(|error| CommandError::request("retrieving deployments", &error))?;
         let mut reply = document::DEPLOYMENT.of(reply);
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         reply.value.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
         context.ui.print(&show::deployment_list(&reply.value, Length::verbose(self.verbose)));

@@ -4,6 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::find_deployment;
 
@@ -29,7 +30,9 @@ impl PauseArgs {
         let id = find_deployment(&client, &self.id, length).await?.id;
         let asked = client.deployments().pause(&id).await;
         asked.map_err(|error| CommandError::request("pausing deployment", &error))?;
-        context.ui.print(&format!("Deployment {id:?} paused"));
+
+        let result = json!({ "DeploymentID": id, "Status": "paused" });
+        context.ui.report(&format!("Deployment {id:?} paused"), &result);
         Ok(Exit::OK)
     }
 }

@@ -2,9 +2,10 @@
 
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::find_deployment;
 
@@ -40,10 +41,12 @@ impl PromoteArgs {
         let id = find_deployment(&client, &self.id, length).await?.id;
         let asked = client.deployments().promote(&id, &self.groups).await;
         let changed = asked.map_err(|error| CommandError::request("promoting deployment", &error))?.value;
+
+        let result = json!({ "DeploymentID": id, "EvalID": changed.eval_id });
         if self.detach {
-            context.ui.print(&format!("Evaluation ID: {}", changed.eval_id));
+            context.ui.report(&format!("Evaluation ID: {}", changed.eval_id), &result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, length).follow(&changed.eval_id).await
+        follow_and_report(&client, context, length, &changed.eval_id, result).await
     }
 }

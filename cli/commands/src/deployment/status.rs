@@ -3,7 +3,8 @@
 use api::Query;
 use frontend::follow::monitor_deployment;
 use frontend::format::{Length, OutputArgs, document};
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, Ui, span};
+use serde_json::Value;
 
 use super::find::find_deployment;
 use crate::show;
@@ -50,24 +51,33 @@ impl StatusArgs {
             let found = client.deployments().list(Query::default()).await.map_err(retrieving)?;
             let mut found = document::DEPLOYMENT.of(found);
             found.value.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
-            let text = self.output.render(&found.raw)?;
-            context.ui.print(&text.unwrap_or_else(|| show::deployment_list(&found.value, length)));
-            return Ok(Exit::OK);
+            return self.output.print(context.ui, &found.raw, || show::deployment_list(&found.value, length));
         };
         let id = &find_deployment(&client, wanted, length).await?.id;
         if self.monitor {
             let wait = span(&self.wait).ok_or_else(|| {
-                CommandError::failed(format!("Invalid value {:?} for -wait: write it as 2s", self.wait))
+                CommandError::usage(format!("Invalid value {:?} for -wait: write it as 2s", self.wait))
             })?;
-            monitor_deployment(&client, context, id, length, wait).await?;
+            self.output.reserve_stdout(context.ui);
+            monitor_deployment(&client, context, id, length, wait, print_changes(context.ui)).await?;
             return Ok(Exit::OK);
         }
         let reply = client.deployments().info(id, Query::default()).await.map_err(retrieving)?;
         let reply = document::DEPLOYMENT.of(reply);
-        let text = self.output.render(&reply.raw)?;
-        context
-            .ui
-            .print(&text.unwrap_or_else(|| show::deployment_block(&reply.value, context.clock, length)));
-        Ok(Exit::OK)
+        self.output
+            .print(context.ui, &reply.raw, || show::deployment_block(&reply.value, context.clock, length))
+    }
+}
+
+/// Returns a function that prints a deployment as a line of JSON whenever it has changed.
+fn print_changes(ui: &Ui) -> impl FnMut(&Value) {
+    let mut previous = Value::Null;
+    move |raw| {
+        let mut deployment = raw.clone();
+        document::DEPLOYMENT.complete(&mut deployment);
+        if deployment != previous {
+            ui.event(&deployment);
+            previous = deployment;
+        }
     }
 }

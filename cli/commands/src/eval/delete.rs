@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete evaluations
 ///
@@ -44,14 +45,14 @@ impl DeleteArgs {
         let filter = self.filter.as_deref().unwrap_or("");
         let question = format!("Are you sure you want to delete every evaluation that fulfils {filter:?}?");
         if !filter.is_empty() && !self.yes && !context.ui.confirm(&question) {
-            context.ui.print("Cancelling eval deletion");
+            context.ui.report("Cancelling eval deletion", &json!({ "Canceled": true }));
             return Ok(Exit::OK);
         }
         let deleted = client.evals().delete(&self.ids, filter).await;
         let deleted = deleted.map_err(|error| CommandError::request("deleting evaluations", &error))?;
         let count = deleted.value["Count"].as_u64().unwrap_or(0);
         let noun = if count == 1 { "evaluation" } else { "evaluations" };
-        context.ui.print(&format!("Successfully deleted {count} {noun}"));
+        context.ui.report(&format!("Successfully deleted {count} {noun}"), &json!({ "Count": count }));
         Ok(Exit::OK)
     }
 }

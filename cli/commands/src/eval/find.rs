@@ -12,11 +12,11 @@ pub(crate) async fn find_eval(client: &Client, prefix: &str, length: Length) -> 
     let list = async |query| client.evals().list(query).await;
     let asked = IdPrefix::new(prefix)?.matches(list, |eval| &eval.id).await;
     match asked.map_err(|error| CommandError::request("querying evaluation", &error))?.as_slice() {
-        [] => Err(CommandError::failed(format!("No evaluation(s) with prefix or id {prefix:?} found"))),
+        [] => Err(CommandError::not_found(format!("No evaluation(s) with prefix or id {prefix:?} found"))),
         [only] => Ok(only.id.clone()),
         several => {
             let table = show::eval_list(several, length);
-            Err(CommandError::failed(format!("Prefix matched multiple evaluations\n\n{table}")))
+            Err(CommandError::ambiguous(format!("Prefix matched multiple evaluations\n\n{table}")))
         }
     }
 }

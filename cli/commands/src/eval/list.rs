@@ -43,9 +43,8 @@ impl ListArgs {
         let asked = client.evals().list(query).await;
         let reply = asked.map_err(|error| CommandError::request("querying evaluations", &error))?;
         let reply = document::EVAL.of(reply);
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         // Agents give the oldest first, and people read the newest first.
         let newest_first: Vec<_> = reply.value.iter().rev().cloned().collect();

@@ -3,9 +3,10 @@
 use api::Query;
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_into;
 use frontend::format::{Length, OutputArgs, document};
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find_eval;
 use crate::show;
@@ -46,12 +47,15 @@ impl StatusArgs {
         let querying = |error| CommandError::request("querying evaluation", &error);
         let id = &find_eval(&client, &self.id, length).await?;
         if self.monitor {
-            return Monitor::new(&client, context, length).follow(id).await;
+            self.output.reserve_stdout(context.ui);
+            let mut result = json!({});
+            let exit = follow_into(&client, context, length, id, &mut result).await?;
+            context.ui.event(&result["Evaluation"]);
+            return Ok(exit);
         }
         let reply = document::EVAL.of(client.evals().info(id, Query::default()).await.map_err(querying)?);
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         let placed = client.evals().allocations(id).await.map_err(querying)?.value;
         context.ui.print(&show::eval_status(&reply.value, &placed, context.clock, length));

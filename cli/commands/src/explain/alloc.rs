@@ -32,7 +32,7 @@ impl AllocArgs {
         let client = context.client(&self.global)?;
         let alloc = match look_for(&client, context, &self.id, self.nodes.length()).await? {
             PrefixMatch::One(alloc) => alloc,
-            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
+            PrefixMatch::Several(text) => return Err(CommandError::ambiguous(text)),
         };
         let asked = client.explain().alloc(&alloc.id, self.nodes.query()).await;
         let reply = asked.map_err(|error| CommandError::request("explaining allocation", &error))?;

@@ -2,9 +2,9 @@
 
 use api::view::ExplainView;
 use api::{Query, Reply};
+use frontend::CommandResult;
 use frontend::Context;
 use frontend::format::{Length, OutputArgs};
-use frontend::{CommandResult, Exit};
 
 use crate::show;
 
@@ -64,11 +64,6 @@ impl NodesArgs {
         output: &OutputArgs,
         context: &Context<'_>,
     ) -> CommandResult {
-        let text = match output.render(&reply.raw)? {
-            Some(text) => text,
-            None => show::explained(&reply.value, self.length()),
-        };
-        context.ui.print(&text);
-        Ok(Exit::OK)
+        output.print(context.ui, &reply.raw, || show::explained(&reply.value, self.length()))
     }
 }

@@ -28,7 +28,7 @@ pub(super) async fn carry_out(ui: &Ui, here: &Client, items: &mut [Item]) -> Res
             };
             let Some(failure) = failure(answer) else { continue };
             let verb = if item.step == Step::Create { "creating" } else { "changing" };
-            ui.warn(&format!("Error {verb} {} {name}: {failure}", item.kind.one()));
+            ui.error(&CommandError::failed(format!("Error {verb} {} {name}: {failure}", item.kind.one())));
             item.failure = Some(failure);
             break;
         }

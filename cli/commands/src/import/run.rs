@@ -71,14 +71,14 @@ pub(crate) struct ImportArgs {
 impl ImportArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         if self.global.namespace.is_some() {
-            return Err(CommandError::failed(
+            return Err(CommandError::usage(
                 "What is in a namespace there comes into the same one here: -from-namespace chooses some",
             ));
         }
         let (there, here) = (self.source.client(context.env)?, context.client(&self.global)?);
         let (from, to) = (&there.config().address, &here.config().address);
         if from == to {
-            return Err(CommandError::failed(format!("-from and this cluster are the same: {to}"))
+            return Err(CommandError::usage(format!("-from and this cluster are the same: {to}"))
                 .hint("-address or NOMAD_ADDR names the cluster that is to have everything."));
         }
         let mut items = self.survey(context, &there, &here).await?;
@@ -90,11 +90,12 @@ impl ImportArgs {
             self.show(context, &items);
         }
         let count = items.iter().filter(|item| item.is_to_do()).count();
+        let may_ask = !self.json || context.ui.is_json();
         let may = count > 0
-            && (self.yes || (!self.json && context.ui.confirm(&format!("\nTake over {}?", things(count)))));
+            && (self.yes || (may_ask && context.ui.confirm(&format!("\nTake over {}?", things(count)))));
         let outcome = if may { carry_out(context.ui, &here, &mut items).await } else { Ok(()) };
         if self.json {
-            context.ui.print(&canonical_json(&items.iter().map(Item::to_json).collect()));
+            context.ui.print_data(&canonical_json(&items.iter().map(Item::to_json).collect()));
         }
         outcome?;
         let left_out = items.iter().filter(|item| item.is_left_out()).count();

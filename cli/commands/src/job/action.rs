@@ -11,6 +11,7 @@ use frontend::{CommandError, CommandResult};
 ///
 /// Actions are commands defined in the job file. The exit code is that of the command, or 1 if it could not be run.
 #[derive(clap::Args, Debug)]
+#[group(id = frontend::WITHOUT_JSON)]
 pub(crate) struct ActionArgs {
     #[command(flatten)]
     global: GlobalArgs,

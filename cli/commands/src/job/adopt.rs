@@ -43,17 +43,17 @@ impl AdoptArgs {
         self.output.check()?;
         let job = self.job.as_deref().unwrap_or_default();
         if self.all != job.is_empty() {
-            return Err(CommandError::failed("This command takes either one job or -all").hint(LIST));
+            return Err(CommandError::usage("This command takes either one job or -all").hint(LIST));
         }
         let query = Query::default().with("job", job).with("dry_run", self.dry_run.to_string());
         let asked = context.client(&self.global)?.operator().adopt_jobs(query).await;
         let reply = asked.map_err(|error| CommandError::request("adopting jobs", &error))?;
         if reply.value.is_empty() && !self.all {
             return Err(
-                CommandError::failed(format!("No client runs job {job:?} for another cluster")).hint(LIST)
+                CommandError::not_found(format!("No client runs job {job:?} for another cluster")).hint(LIST)
             );
         }
-        context.ui.print(&self.output.render(&reply.raw)?.unwrap_or_else(|| self.table(&reply.value)));
+        self.output.print(context.ui, &reply.raw, || self.table(&reply.value))?;
         if reply.value.iter().all(|job| job.refusal.is_empty()) {
             return Ok(Exit::OK);
         }

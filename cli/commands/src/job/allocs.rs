@@ -40,9 +40,8 @@ impl AllocsArgs {
             .await
             .map_err(|error| CommandError::request("retrieving allocations", &error))?;
         let reply = document::ALLOC_STUB.of(reply);
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         let mut allocs = reply.value;
         allocs.sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));

@@ -2,7 +2,7 @@
 
 use api::JobQuery;
 use frontend::format::{Length, OutputArgs, document};
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 
 use super::find::{find_job, in_namespace};
 use crate::show;
@@ -51,7 +51,6 @@ impl DeploymentsArgs {
             (reply.raw, show::deployment_list(&reply.value, length))
         };
         document::DEPLOYMENT.complete(&mut raw);
-        context.ui.print(&self.output.render(&raw)?.unwrap_or(text));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &raw, || text)
     }
 }

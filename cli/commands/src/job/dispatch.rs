@@ -6,7 +6,7 @@ use std::io::Read as _;
 use api::DispatchRequest;
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::{KeyValue, Length, canonical_json};
 use frontend::{CommandError, CommandResult, Exit};
 
@@ -67,7 +67,7 @@ pub(crate) struct DispatchArgs {
 impl DispatchArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         if self.detach && self.wait.wants_results() {
-            return Err(CommandError::failed("-exit-code and -logs cannot be used with -detach"));
+            return Err(CommandError::usage("-exit-code and -logs cannot be used with -detach"));
         }
         let request = DispatchRequest {
             payload: self.payload(context)?,
@@ -82,30 +82,38 @@ impl DispatchArgs {
         let job = find_job_where(&client, context, &self.job, "parameterized", parameterized).await?;
         let client = in_namespace(&client, &job);
         let answer = client.jobs().dispatch(&job.id, &request).await;
-        let reply =
-            answer.map_err(|error| CommandError::failed(format!("Failed to dispatch job: {error}")))?;
+        let reply = answer
+            .map_err(|error| CommandError::from_api(format!("Failed to dispatch job: {error}"), &error))?;
         let answer = reply.value;
         let child = &answer.dispatched_job_id;
         let eval_id = Some(length.id(&answer.eval_id)).filter(|id| !id.is_empty());
         let head = KeyValue::new().add("Dispatched Job ID", child).add_some("Evaluation ID", eval_id);
-        context.ui.print(&if self.json { canonical_json(&reply.raw) } else { head.render() });
+        // Unlike `-json-output`, `-json` does not follow the evaluation.
+        let may_follow = !self.json || context.ui.is_json();
         // A repeated idempotency token makes no evaluation, but its copy can be waited for. A periodic copy never ends.
         let waits = self.wait.is_wanted() && !job.periodic;
-        if self.detach || !waits && (self.json || answer.eval_id.is_empty()) {
+        if may_follow && !self.detach && !waits && eval_id.is_some() {
+            context.ui.print(&format!("{}\n", head.render()));
+            return follow_and_report(&client, context, length, &answer.eval_id, reply.raw).await;
+        }
+
+        if self.json {
+            context.ui.print_data(&canonical_json(&reply.raw));
+        } else {
+            context.ui.print(&head.render());
+        }
+        if self.detach || !waits {
             return Ok(Exit::OK);
         }
         if !self.json {
             context.ui.print("");
         }
-        if waits {
-            return self.wait.run(&client, context, (child, &answer.eval_id), self.json).await;
-        }
-        Monitor::new(&client, context, length).follow(&answer.eval_id).await
+        self.wait.run(&client, context, (child, &answer.eval_id), self.json).await
     }
 
     fn payload(&self, context: &Context<'_>) -> Result<Vec<u8>, CommandError> {
         let unreadable =
-            |error: std::io::Error| CommandError::failed(format!("Error reading input data: {error}"));
+            |error: std::io::Error| CommandError::io(format!("Error reading input data: {error}"));
         let Some(path) = &self.input else { return Ok(Vec::new()) };
         if path == "-" {
             return context.ui.read_input(MAX_PAYLOAD).map_err(unreadable);
@@ -114,7 +122,7 @@ impl DispatchArgs {
         let file = std::fs::File::open(path).map_err(unreadable)?;
         file.take(MAX_PAYLOAD + 1).read_to_end(&mut bytes).map_err(unreadable)?;
         if bytes.len() as u64 > MAX_PAYLOAD {
-            return Err(CommandError::failed(format!(
+            return Err(CommandError::io(format!(
                 "Error reading input data: {path} is larger than {MAX_PAYLOAD} bytes"
             )));
         }
@@ -125,7 +133,7 @@ impl DispatchArgs {
 fn meta(flags: &[String]) -> Result<BTreeMap<String, String>, CommandError> {
     let split = |flag: &String| match flag.split_once('=') {
         Some((key, value)) if !key.is_empty() => Ok((key.to_owned(), value.to_owned())),
-        _ => Err(CommandError::failed(format!("Error parsing meta value {flag:?}: expected key=value"))),
+        _ => Err(CommandError::usage(format!("Error parsing meta value {flag:?}: expected key=value"))),
     };
     flags.iter().map(split).collect()
 }

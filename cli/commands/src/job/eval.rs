@@ -2,9 +2,10 @@
 
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 
@@ -39,11 +40,13 @@ impl EvalArgs {
         let client = in_namespace(&client, &job);
         let asked = client.jobs().evaluate(&job.id, self.force_reschedule).await;
         let eval_id = asked.map_err(|error| CommandError::request("evaluating job", &error))?.value.eval_id;
+
+        let result = json!({ "JobID": job.id, "Namespace": job.namespace, "EvalID": eval_id });
         if self.detach {
             // The space at the end is what scripts have always seen.
-            context.ui.print(&format!("Created eval ID: {:?} ", length.id(&eval_id)));
+            context.ui.report(&format!("Created eval ID: {:?} ", length.id(&eval_id)), &result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, length).follow(&eval_id).await
+        follow_and_report(&client, context, length, &eval_id, result).await
     }
 }

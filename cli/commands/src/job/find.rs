@@ -13,7 +13,7 @@ pub(crate) async fn find_job(
     context: &Context<'_>,
     prefix: &str,
 ) -> Result<JobStub, CommandError> {
-    let none = || CommandError::failed(format!("No job(s) with prefix or ID {prefix:?} found"));
+    let none = || CommandError::not_found(format!("No job(s) with prefix or ID {prefix:?} found"));
     choose(client, context, prefix, |_| true, none).await
 }
 
@@ -40,7 +40,7 @@ async fn choose(
     };
     found.cloned().ok_or_else(|| {
         let table = show::job_list(&jobs, context.clock, all_namespaces);
-        CommandError::failed(format!("Prefix {prefix:?} matched multiple jobs\n\n{table}"))
+        CommandError::ambiguous(format!("Prefix {prefix:?} matched multiple jobs\n\n{table}"))
     })
 }
 
@@ -52,7 +52,7 @@ pub(super) async fn find_job_where(
     kind: &str,
     is: impl Fn(&JobStub) -> bool,
 ) -> Result<JobStub, CommandError> {
-    let none = || CommandError::failed(format!("No {kind} job(s) with prefix or ID {prefix:?} found"));
+    let none = || CommandError::not_found(format!("No {kind} job(s) with prefix or ID {prefix:?} found"));
     choose(client, context, prefix, is, none).await
 }
 

@@ -58,15 +58,14 @@ impl HistoryArgs {
             .collect();
         if let (Some(version), true) = (self.version, shown.is_empty()) {
             let text = format!("Error retrieving job versions: job version {version} not found");
-            return Err(CommandError::failed(text));
+            return Err(CommandError::not_found(text));
         }
         let raw = reply.raw.get("Versions").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
         if self.output.is_machine() {
             let mut jobs: Vec<Value> = shown.iter().filter_map(|&place| raw.get(place).cloned()).collect();
             jobs.iter_mut().for_each(|job| document::JOB.complete(job));
             let value = if self.version.is_some() { jobs.remove(0) } else { Value::Array(jobs) };
-            context.ui.print(&self.output.render(&value)?.unwrap_or_default());
-            return Ok(Exit::OK);
+            return self.output.print_data(context.ui, &value);
         }
         let colour = context.colour(&self.global);
         let blocks: Vec<String> = shown
@@ -84,9 +83,9 @@ impl HistoryArgs {
     fn diff(&self) -> Result<VersionDiff, CommandError> {
         match (self.p, &self.diff_tag, self.diff_version) {
             (false, None, None) => Ok(VersionDiff::Nothing),
-            (false, ..) => Err(CommandError::failed("-diff-tag and -diff-version can only be used with -p")),
+            (false, ..) => Err(CommandError::usage("-diff-tag and -diff-version can only be used with -p")),
             (true, Some(_), Some(_)) => {
-                Err(CommandError::failed("-diff-tag and -diff-version cannot be used together"))
+                Err(CommandError::usage("-diff-tag and -diff-version cannot be used together"))
             }
             (true, Some(tag), None) => Ok(VersionDiff::Tag(tag.clone())),
             (true, None, Some(version)) => Ok(VersionDiff::Version(version)),

@@ -6,7 +6,7 @@
 use api::{ApiError, Client, Query, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use jobspec::ExampleKind;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::example::write_new;
 
@@ -28,6 +28,10 @@ pub(crate) struct InitArgs {
     #[arg(long)]
     short: bool,
 
+    /// Write an example of three parts that start in order: Redis, an API and nginx
+    #[arg(long, conflicts_with_all = ["template", "list_templates"])]
+    stack: bool,
+
     /// Write an example with a service mesh, which is not supported yet
     #[arg(long)]
     connect: bool,
@@ -48,7 +52,10 @@ pub(crate) struct InitArgs {
 impl InitArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         if self.connect {
-            return Err(CommandError::failed("connect blocks are not supported yet, so there is no example"));
+            return Err(CommandError::new(
+                frontend::ErrorKind::Unsupported,
+                "connect blocks are not supported yet, so there is no example",
+            ));
         }
         if self.list_templates {
             return self.list(context).await;
@@ -56,11 +63,13 @@ impl InitArgs {
         let file = self.file.as_deref().unwrap_or(DEFAULT_FILE);
         let text = match &self.template {
             Some(name) => template(&context.client(&self.global)?, name).await?,
+            None if self.stack && self.short => without_comments(jobspec::example(ExampleKind::Stack)),
+            None if self.stack => jobspec::example(ExampleKind::Stack).to_owned(),
             None if self.short => jobspec::example(ExampleKind::Short).to_owned(),
             None => jobspec::example(ExampleKind::Explained).to_owned(),
         };
         write_new("Job file", file, &text)?;
-        context.ui.print(&format!("Example job file written to {file}"));
+        context.ui.report(&format!("Example job file written to {file}"), &json!({ "File": file }));
         Ok(Exit::OK)
     }
 
@@ -77,6 +86,7 @@ impl InitArgs {
         let names: Vec<String> = paths
             .filter_map(|path| Some(path.strip_prefix(TEMPLATES)?.strip_prefix('/')?.to_owned()))
             .collect();
+        context.ui.document(&json!(names));
         if names.is_empty() {
             context.ui.print(&format!("No templates found below {TEMPLATES}"));
         } else {
@@ -86,11 +96,17 @@ impl InitArgs {
     }
 }
 
+fn without_comments(example: &str) -> String {
+    let lines = example.split_inclusive('\n').filter(|line| !line.trim_start().starts_with('#'));
+    lines.skip_while(|line| line.trim().is_empty()).collect()
+}
+
 /// Returns the text of a template: the item `template` of its variable.
 async fn template(client: &Client, name: &str) -> Result<String, CommandError> {
     let path = format!("{TEMPLATES}/{name}");
-    let missing =
-        |what: &str| CommandError::failed(format!("{what} {path:?}")).hint("List them with -list-templates.");
+    let missing = |what: &str| {
+        CommandError::not_found(format!("{what} {path:?}")).hint("List them with -list-templates.")
+    };
     let request = Request::get(format!("/v1/var/{path}"), Query::default());
     let variable: Value = match client.json(request).await {
         Ok(reply) => reply.value,

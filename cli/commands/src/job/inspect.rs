@@ -44,7 +44,7 @@ pub(crate) struct InspectArgs {
 impl InspectArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         if self.json && self.template.is_some() {
-            return Err(CommandError::failed("Both json and template formatting are not allowed"));
+            return Err(CommandError::usage("Both json and template formatting are not allowed"));
         }
         let client = context.client(&self.global)?;
         let found = find_job(&client, context, &self.job).await?;
@@ -52,14 +52,15 @@ impl InspectArgs {
         let mut job = self.job(&client, &found.id).await?;
         document::JOB.complete(&mut job);
         let text = if self.hcl {
-            self.source(&client, &found.id, &job).await?
+            let source = self.source(&client, &found.id, &job).await?;
+            if context.ui.is_json() { canonical_json(&json!({ "Source": source })) } else { source }
         } else if let Some(template) = &self.template {
             render_template(template, &job)
                 .map_err(|error| CommandError::failed(format!("Error formatting the data: {error}")))?
         } else {
             canonical_json(&json!({ "Job": job }))
         };
-        context.ui.print(&text);
+        context.ui.print_data(&text);
         Ok(Exit::OK)
     }
 
@@ -71,8 +72,9 @@ impl InspectArgs {
         let versions = client.jobs().versions(id).await.map_err(failed)?.raw;
         let all = versions.get("Versions").and_then(Value::as_array);
         let version = |job: &&Value| job.get("Version").and_then(Value::as_u64) == Some(wanted);
-        all.and_then(|all| all.iter().find(version).cloned())
-            .ok_or_else(|| CommandError::failed(format!("Error inspecting job: version {wanted} not found")))
+        all.and_then(|all| all.iter().find(version).cloned()).ok_or_else(|| {
+            CommandError::not_found(format!("Error inspecting job: version {wanted} not found"))
+        })
     }
 
     /// Returns the text that the job was made from; when there is none, or it is JSON, one written from the job.

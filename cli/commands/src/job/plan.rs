@@ -6,7 +6,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Detail, Length, OutputArgs};
 use frontend::job_file::{JobFile, JobFileArgs};
-use frontend::{CommandError, CommandResult, ErrorKind, Exit};
+use frontend::{CommandError, CommandResult, Exit};
 
 use crate::show::{self, PlanPage};
 
@@ -48,7 +48,7 @@ pub(crate) struct PlanArgs {
 
 impl PlanArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        self.plan(context).await.map_err(|error| error.of_kind(ErrorKind::Plan))
+        self.plan(context).await.map_err(|error| error.with_exit(Exit::PLAN_FAILED))
     }
 
     async fn plan(&self, context: &Context<'_>) -> CommandResult {
@@ -69,8 +69,8 @@ impl PlanArgs {
             .await
             .map_err(|error| CommandError::request("during plan", &error))?;
         let exit = exit_code(&reply.value);
-        if let Some(text) = output.render(&reply.raw)? {
-            context.ui.print(&text);
+        if output.is_machine() {
+            output.print_data(context.ui, &reply.raw)?;
             return Ok(exit);
         }
         let page = PlanPage {

@@ -2,9 +2,10 @@
 
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 
@@ -41,15 +42,19 @@ impl PromoteArgs {
         let latest = client.jobs().latest_deployment(&job.id).await;
         let latest = latest.map_err(|error| CommandError::request("retrieving deployments", &error))?.value;
         let Some(deployment) = latest else {
-            return Err(CommandError::failed(format!("Job {:?} has no deployment to promote", job.id)));
+            return Err(CommandError::not_found(format!("Job {:?} has no deployment to promote", job.id)));
         };
         let asked = client.deployments().promote(&deployment.id, &self.groups).await;
         let doing = format!("promoting deployment {:?} for job {:?}", deployment.id, job.id);
         let eval_id = asked.map_err(|error| CommandError::request(&doing, &error))?.value.eval_id;
+
+        let result = json!({
+            "JobID": job.id, "Namespace": job.namespace, "DeploymentID": deployment.id, "EvalID": eval_id,
+        });
         if self.detach || eval_id.is_empty() {
-            context.ui.print(&format!("Evaluation ID: {eval_id}"));
+            context.ui.report(&format!("Evaluation ID: {eval_id}"), &result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, Length::verbose(self.verbose)).follow(&eval_id).await
+        follow_and_report(&client, context, Length::verbose(self.verbose), &eval_id, result).await
     }
 }

@@ -3,9 +3,10 @@
 use api::{Client, VersionDiff};
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 use crate::show;
@@ -46,14 +47,20 @@ impl RevertArgs {
         if let Some(warnings) = show::warnings_block(&answer.warnings) {
             context.ui.print(&format!("{warnings}\n"));
         }
+
+        let result = json!({
+            "JobID": job.id, "Namespace": job.namespace, "RevertedJobVersion": version,
+            "EvalID": answer.eval_id, "Warnings": answer.warnings,
+        });
         if answer.eval_id.is_empty() {
+            context.ui.document(&result);
             return Ok(Exit::OK);
         }
         if self.detach {
-            context.ui.print(&format!("Evaluation ID: {}", answer.eval_id));
+            context.ui.report(&format!("Evaluation ID: {}", answer.eval_id), &result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, Length::verbose(self.verbose)).follow(&answer.eval_id).await
+        follow_and_report(&client, context, Length::verbose(self.verbose), &answer.eval_id, result).await
     }
 
     /// Returns the number of the wanted version.
@@ -68,7 +75,7 @@ impl RevertArgs {
             .iter()
             .find(|version| version.version_tag.as_ref().is_some_and(|tag| tag.name == self.version));
         tagged.map(|version| version.version).ok_or_else(|| {
-            CommandError::failed(format!(
+            CommandError::not_found(format!(
                 "Error retrieving job versions: tag {:?} not found on job {job:?}",
                 self.version
             ))

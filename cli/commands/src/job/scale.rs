@@ -4,9 +4,10 @@ use api::Query;
 use api::view::JobView;
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 use crate::show;
@@ -61,7 +62,7 @@ impl GroupCount {
             Some(count) => (Some(self.group_or_count.as_str()), count),
             None => (None, &self.group_or_count),
         };
-        let wrong = |_| CommandError::failed(format!("Invalid count {count:?}: expected a number"));
+        let wrong = |_| CommandError::usage(format!("Invalid count {count:?}: expected a number"));
         Ok((group, count.parse().map_err(wrong)?))
     }
 }
@@ -80,14 +81,20 @@ impl ScaleArgs {
         if let Some(warnings) = show::warnings_block(&answer.warnings) {
             context.ui.print(&format!("{warnings}\n"));
         }
+
+        let result = json!({
+            "JobID": job.id, "Namespace": job.namespace, "TaskGroup": group, "Count": count,
+            "EvalID": answer.eval_id, "Warnings": answer.warnings,
+        });
         if self.detach || answer.eval_id.is_empty() {
             context.ui.print("Job scale successful");
             if !answer.eval_id.is_empty() {
                 context.ui.print(&format!("Evaluation ID: {}", answer.eval_id));
             }
+            context.ui.document(&result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, Length::verbose(self.verbose)).follow(&answer.eval_id).await
+        follow_and_report(&client, context, Length::verbose(self.verbose), &answer.eval_id, result).await
     }
 }
 
@@ -96,12 +103,12 @@ fn group_of(job: &JobView, named: Option<&str>) -> Result<String, CommandError> 
     let mut names = job.task_groups.iter().map(|group| group.name.as_str());
     match named {
         Some(named) if names.any(|name| name == named) => Ok(named.to_owned()),
-        Some(named) => Err(CommandError::failed(format!("Group {named} not found within job"))),
+        Some(named) => Err(CommandError::not_found(format!("Group {named} not found within job"))),
         None => match job.task_groups.as_slice() {
             [only] => Ok(only.name.clone()),
             _ => {
                 let names: Vec<&str> = names.collect();
-                Err(CommandError::failed(format!(
+                Err(CommandError::usage(format!(
                     "Group name required: the job has the groups {}",
                     names.join(", ")
                 )))

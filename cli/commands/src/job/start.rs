@@ -1,10 +1,10 @@
 //! `job start`.
 
 use api::{Query, RegisterRequest, Submission};
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::find::{find_job_where, in_namespace};
 
@@ -45,14 +45,17 @@ impl StartArgs {
             ..RegisterRequest::default()
         };
         let eval_id = client.jobs().register(&request).await.map_err(failed)?.value.eval_id;
+
+        let result = json!({ "JobID": found.id, "Namespace": found.namespace, "EvalID": eval_id });
         if self.detach || eval_id.is_empty() {
             context.ui.print("Job start successful");
             if !eval_id.is_empty() {
                 context.ui.print(&format!("Evaluation ID: {eval_id}"));
             }
+            context.ui.document(&result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, Length::verbose(self.verbose)).follow(&eval_id).await
+        follow_and_report(&client, context, Length::verbose(self.verbose), &eval_id, result).await
     }
 }
 

@@ -2,7 +2,7 @@
 
 use api::view::JobStub;
 use api::{Client, Query, StopQuery};
-use frontend::follow::Monitor;
+use frontend::follow::follow_into;
 use frontend::format::{Length, canonical_json};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
@@ -60,10 +60,9 @@ pub(crate) struct StopArgs {
 
 /// Says what became of one job; the others are stopped all the same.
 fn fail(context: &Context<'_>, error: CommandError, exit: &mut Exit) {
-    context.ui.warn(&error.message);
-    error.hints.iter().for_each(|hint| context.ui.warn(hint));
+    context.ui.error(&error);
     if *exit == Exit::OK {
-        *exit = Exit(error.kind.exit_code());
+        *exit = error.exit;
     }
 }
 
@@ -91,19 +90,35 @@ impl StopArgs {
                 Err(error) => fail(context, error, &mut exit),
             }
         }
-        if self.json {
-            context.ui.print(&canonical_json(&stopped.into()));
-            return Ok(exit);
-        }
-        for (client, eval_id) in told.iter().filter(|(_, eval_id)| !eval_id.is_empty()) {
-            if self.detach {
-                context.ui.print(eval_id);
-                continue;
+
+        if !self.is_noninteractive(context) {
+            let followed = told.iter().zip(&mut stopped).filter(|((_, eval_id), _)| !eval_id.is_empty());
+            for ((client, eval_id), result) in followed {
+                if self.detach {
+                    context.ui.print(eval_id);
+                    continue;
+                }
+                match follow_into(client, context, Length::verbose(self.verbose), eval_id, result).await {
+                    Ok(ended) => exit = if exit == Exit::OK { ended } else { exit },
+                    Err(error) => {
+                        fail(context, error, &mut exit);
+                        break;
+                    }
+                }
             }
-            let ended = Monitor::new(client, context, Length::verbose(self.verbose)).follow(eval_id).await?;
-            exit = if exit == Exit::OK { ended } else { exit };
+        }
+
+        // `-json-output` has reported the error already if nothing could be stopped.
+        let is_only_error = context.ui.is_json() && stopped.is_empty() && exit != Exit::OK;
+        if self.json && !is_only_error {
+            context.ui.print_data(&canonical_json(&stopped.into()));
         }
         Ok(exit)
+    }
+
+    /// Unlike `-json-output`, `-json` neither asks nor follows.
+    fn is_noninteractive(&self, context: &Context<'_>) -> bool {
+        self.json && !context.ui.is_json()
     }
 
     /// Finds the jobs that an argument stands for. Anything but an exact id has to be confirmed.
@@ -119,13 +134,13 @@ impl StopArgs {
             vec![find_job(client, context, name).await?]
         };
         let what = match jobs.as_slice() {
-            [] => return Err(CommandError::failed(format!("No job(s) to stop match {name:?}"))),
+            [] => return Err(CommandError::not_found(format!("No job(s) to stop match {name:?}"))),
             [job] if job.id == name => return Ok(jobs),
             [job] => format!("job {:?}", job.id),
             [first, .., last] => format!("{} jobs, from {:?} to {:?}", jobs.len(), first.id, last.id),
         };
-        if self.json && !self.yes {
-            return Err(CommandError::failed(format!("With -json, add -yes to stop {what}")));
+        if self.is_noninteractive(context) && !self.yes {
+            return Err(CommandError::usage(format!("With -json, add -yes to stop {what}")));
         }
         if self.yes || context.ui.confirm(&format!("Are you sure you want to stop {what}?")) {
             return Ok(jobs);

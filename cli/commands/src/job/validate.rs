@@ -2,8 +2,9 @@
 
 use api::view::ValidateResponse;
 use frontend::job_file::{JobFile, JobFileArgs};
-use frontend::{CommandError, CommandResult, Context, ErrorKind, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use model::{Job, JobDraft, JobLimits};
+use serde_json::{Value, json};
 
 use crate::show;
 
@@ -34,8 +35,7 @@ impl ValidateArgs {
             context.ui.warn(&format!("Warning: {warning}"));
         }
         // A client that cannot be made has a code of its own.
-        let client =
-            context.client(&self.global).map_err(|error| CommandError { kind: ErrorKind::Plan, ..error })?;
+        let client = context.client(&self.global).map_err(|error| error.with_exit(Exit::PLAN_FAILED))?;
         let client = file.scope(&client);
         let job = JobDraft::from_json(&file.job).map(|draft| draft.into_job("global"));
         let mut answer = match client.jobs().validate(&file.job).await {
@@ -49,23 +49,28 @@ impl ValidateArgs {
                     "The job was not checked by an agent, only here ({error}).\nThe drivers' configuration was not \
                      validated, apart from the names of its keys."
                 );
-                context.ui.warn(&text);
-                let no_job = |error| CommandError::failed(format!("Error getting job struct: {error}"));
-                return verdict(context, &validate_locally(&job.map_err(no_job)?));
+
+                let no_job = |error| CommandError::invalid(format!("Error getting job struct: {error}"));
+                return verdict(context, &validate_locally(&job.map_err(no_job)?), Some(&text));
             }
         };
-        if !answer.driver_config_validated {
-            context.ui.warn("Driver configuration not validated since no agent could check it.");
-        }
+        let caveat = (!answer.driver_config_validated)
+            .then_some("Driver configuration not validated since no agent could check it.");
         if let Ok(job) = &job {
             answer.warnings = list_warnings(job, split_warnings(&answer.warnings));
         }
-        verdict(context, &answer)
+        verdict(context, &answer, caveat)
     }
 }
 
-/// Prints what was found, and ends the command.
-fn verdict(context: &Context<'_>, answer: &ValidateResponse) -> CommandResult {
+/// Prints what was found, and ends the command. A `caveat` says what was not checked.
+fn verdict(context: &Context<'_>, answer: &ValidateResponse, caveat: Option<&str>) -> CommandResult {
+    if context.ui.is_json() {
+        context.ui.document(&document(answer, caveat));
+    } else if let Some(caveat) = caveat {
+        context.ui.warn(caveat);
+    }
+
     if let Some(warnings) = show::warnings_block(&answer.warnings) {
         context.ui.print(&format!("{warnings}\n"));
     }
@@ -75,7 +80,21 @@ fn verdict(context: &Context<'_>, answer: &ValidateResponse) -> CommandResult {
     }
     let lines = answer.validation_errors.join("\n");
     let errors = if answer.error.is_empty() { &lines } else { &answer.error };
-    Err(CommandError::failed(format!("Job validation errors:\n{errors}")))
+    Err(CommandError::invalid(format!("Job validation errors:\n{errors}")))
+}
+
+fn document(answer: &ValidateResponse, caveat: Option<&str>) -> Value {
+    let mut errors = answer.validation_errors.clone();
+    if errors.is_empty() && !answer.error.is_empty() {
+        errors.push(answer.error.clone());
+    }
+    let mut warnings = split_warnings(&answer.warnings);
+    warnings.extend(caveat.map(str::to_owned));
+
+    json!({
+        "Valid": errors.is_empty(), "ValidationErrors": errors, "Warnings": warnings,
+        "DriverConfigValidated": answer.driver_config_validated,
+    })
 }
 
 /// Checks a job as a server would, but for what only a server knows.
@@ -86,6 +105,7 @@ fn validate_locally(job: &Job) -> ValidateResponse {
     let report = job.validate_within(&limits);
     ValidateResponse {
         error: report.error_text().unwrap_or_default(),
+        validation_errors: report.flat_errors(),
         warnings: list_warnings(job, report.warnings),
         ..ValidateResponse::default()
     }

@@ -5,7 +5,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
 
-use crate::alloc::{Target, copy};
+use crate::alloc::copy;
 
 /// Print the log that an agent has written
 ///
@@ -45,10 +45,10 @@ impl ExportArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         match (self.on_disk, self.service_name.is_empty()) {
             (false, true) => {
-                return Err(CommandError::failed("Error: -service-name or -on-disk must be set"));
+                return Err(CommandError::usage("Error: -service-name or -on-disk must be set"));
             }
             (true, false) => {
-                return Err(CommandError::failed("Error: only one of -service-name and -on-disk may be set"));
+                return Err(CommandError::usage("Error: only one of -service-name and -on-disk may be set"));
             }
             _ => {}
         }
@@ -60,7 +60,7 @@ impl ExportArgs {
             client.agent().journal(&of, &self.service_name, &self.logs_since, self.follow).await
         };
         let stream = stream.map_err(|error| CommandError::request("exporting logs", &error))?;
-        copy(stream, context, Target::Out, None).await?;
+        copy(stream, context, None).await?;
         Ok(Exit::OK)
     }
 }

@@ -6,7 +6,7 @@ use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
 
 use super::export::ExportArgs;
-use crate::alloc::{Target, copy};
+use crate::alloc::copy_with;
 
 /// Follow the log of an agent
 ///
@@ -62,7 +62,7 @@ impl MonitorArgs {
         };
         let stream = client.agent().monitor(&wanted).await;
         let stream = stream.map_err(|error| CommandError::request("starting monitor", &error))?;
-        copy(stream, context, Target::Out, None).await?;
+        copy_with(stream, context, None, |bytes| context.ui.raw_out(bytes)).await?;
         Ok(Exit::OK)
     }
 }

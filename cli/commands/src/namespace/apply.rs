@@ -24,7 +24,7 @@ pub(crate) struct ApplyArgs {
     quota: Option<String>,
 
     /// Read the file as JSON
-    #[arg(long)]
+    #[arg(long = "json", id = "json_input")]
     json: bool,
 
     /// File with the namespace, - for stdin, or a name
@@ -56,9 +56,9 @@ impl ApplyArgs {
         if pool_all_escapes(&namespace["NodePoolConfiguration"]) {
             context.ui.warn(r#"Warning: jobs reach the denied node pools through the pool "all", unless it is denied too"#);
         }
-        let asked = client.namespaces().apply(namespace).await;
+        let asked = client.namespaces().apply(namespace.clone()).await;
         asked.map_err(|error| CommandError::request("applying namespace", &error))?;
-        context.ui.print(&format!("Successfully applied namespace {name:?}!"));
+        context.ui.report(&format!("Successfully applied namespace {name:?}!"), &namespace);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete a namespace
 ///
@@ -22,7 +23,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.namespaces().delete(&self.name).await;
         asked.map_err(|error| CommandError::request("deleting namespace", &error))?;
-        context.ui.print(&format!("Successfully deleted namespace {:?}!", self.name));
+
+        let result = json!({ "Name": self.name, "Deleted": true });
+        context.ui.report(&format!("Successfully deleted namespace {:?}!", self.name), &result);
         Ok(Exit::OK)
     }
 }

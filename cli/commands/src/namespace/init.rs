@@ -1,6 +1,7 @@
 //! `namespace init`.
 
 use frontend::{CommandResult, Context, Exit};
+use serde_json::json;
 
 use crate::example;
 
@@ -58,6 +59,7 @@ impl InitArgs {
         if !self.quiet {
             context.ui.print(&format!("Example namespace specification written to {file}"));
         }
+        context.ui.document(&json!({ "File": file }));
         Ok(Exit::OK)
     }
 }

@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{OutputArgs, document};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 /// Print a namespace as JSON
 #[derive(clap::Args, Debug)]
@@ -26,8 +26,7 @@ impl InspectArgs {
         let asked = client.namespaces().info(&self.name).await;
         let reply = asked.map_err(|error| CommandError::request("querying namespace", &error))?;
         let reply = document::NAMESPACE.of(reply);
-        let output = OutputArgs { json: self.template.is_none(), template: self.template.clone() };
-        context.ui.print(&output.render(&reply.raw)?.unwrap_or_default());
-        Ok(Exit::OK)
+        let output = OutputArgs { json: context.ui.is_json(), template: self.template.clone() };
+        output.print_data(context.ui, &reply.raw)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Show or change the servers that a client agent connects to
 #[derive(clap::Args, Debug)]
@@ -24,19 +25,19 @@ impl ConfigArgs {
         if !self.servers && self.update_servers.is_empty() {
             let text = "The '-servers' or '-update-servers' flag(s) must be set";
             return Err(
-                CommandError::failed(text).hint("For additional help try 'nomadctl node config -help'")
+                CommandError::usage(text).hint("For additional help try 'nomadctl node config -help'")
             );
         }
         let client = context.client(&self.global)?;
         if !self.update_servers.is_empty() {
             let asked = client.agent().set_servers(&self.update_servers).await;
             asked.map_err(|error| CommandError::request("updating server list", &error))?;
-            context.ui.print("Updated server list");
+            context.ui.report("Updated server list", &json!({ "Servers": self.update_servers }));
             return Ok(Exit::OK);
         }
         let asked = client.agent().servers().await;
         let servers = asked.map_err(|error| CommandError::request("querying server list", &error))?.value;
-        context.ui.print(&servers.join("\n"));
+        context.ui.report(&servers.join("\n"), &json!({ "Servers": servers }));
         Ok(Exit::OK)
     }
 }

@@ -11,6 +11,7 @@ use frontend::follow::{DrainMonitor, patiently};
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
 use primitives::Nanos;
+use serde_json::json;
 
 use super::find::{NO_NODE, named_node, querying};
 
@@ -94,29 +95,31 @@ impl DrainArgs {
         let meta = self.meta()?;
         let client = context.client(&self.global)?;
         let named = named_node(&client, self.own, self.id.as_deref(), Length::Short).await?;
-        let id = named.ok_or_else(|| CommandError::failed(NO_NODE).hint(HELP))?;
+        let id = named.ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
         if !self.enable && !self.disable {
             let node = client.nodes().info(&id).await.map_err(querying)?.value;
             if !node.drain && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits) {
                 context.ui.warn("No drain strategy set");
+                context.ui.document(&json!({ "NodeID": id, "Drain": false }));
                 return Ok(Exit::OK);
             }
             return follow(&client, context, &id, &format!("{id:?}: Monitoring node")).await;
         }
         if !self.yes && !self.confirm(context, &id) {
-            context.ui.print("Canceling drain toggle");
+            context.ui.report("Canceling drain toggle", &json!({ "Canceled": true }));
             return Ok(Exit::OK);
         }
         let eligible = self.disable && !self.keep_ineligible;
         let asked = client.nodes().drain(&id, spec, eligible, &meta).await;
         asked.map_err(|error| CommandError::request("updating drain specification", &error))?;
         if self.disable {
-            context.ui.print(&format!("Node {id:?} drain strategy unset"));
+            let result = json!({ "NodeID": id, "Drain": false });
+            context.ui.report(&format!("Node {id:?} drain strategy unset"), &result);
             return Ok(Exit::OK);
         }
         let set = format!("Node {id:?} drain strategy set");
         if self.detach {
-            context.ui.print(&set);
+            context.ui.report(&set, &json!({ "NodeID": id, "Drain": true }));
             return Ok(Exit::OK);
         }
         follow(&client, context, &id, &set).await
@@ -124,7 +127,7 @@ impl DrainArgs {
 
     /// The drain to start; none to end one, or only to look on.
     fn spec(&self) -> Result<Option<DrainSpec>, CommandError> {
-        let refuse = |text: &str| Err(CommandError::failed(text).hint(HELP));
+        let refuse = |text: &str| Err(CommandError::usage(text).hint(HELP));
         if self.enable && self.disable || !(self.enable || self.disable || self.monitor) {
             return refuse("Either the '-enable' or '-disable' flag must be set, unless using '-monitor'");
         }
@@ -145,7 +148,7 @@ impl DrainArgs {
             (None, false, true) => 0,
             (Some(text), false, false) => {
                 let deadline: Option<Nanos> = text.parse().ok().filter(|deadline| *deadline > Nanos::ZERO);
-                let wrong = || CommandError::failed(format!("Failed to parse deadline {text:?}")).hint(HELP);
+                let wrong = || CommandError::usage(format!("Failed to parse deadline {text:?}")).hint(HELP);
                 deadline.ok_or_else(wrong)?.0
             }
             _ => return refuse("Only one of -deadline, -force and -no-deadline can be used"),
@@ -157,7 +160,7 @@ impl DrainArgs {
         let mut meta = BTreeMap::new();
         for pair in &self.meta {
             let Some((key, value)) = pair.split_once('=') else {
-                return Err(CommandError::failed(format!("Invalid -meta {pair:?}: expected key=value")));
+                return Err(CommandError::usage(format!("Invalid -meta {pair:?}: expected key=value")));
             };
             meta.insert(key.to_owned(), value.to_owned());
         }
@@ -193,6 +196,11 @@ async fn follow(client: &Client, context: &Context<'_>, id: &str, headline: &str
         let allocs = allocations(client, id).await?;
         for line in monitor.observe(&node.value, &allocs) {
             say(&line);
+        }
+        if monitor.is_done() {
+            context
+                .ui
+                .document(&json!({ "NodeID": id, "Drain": false, "Allocations": monitor.drained(&allocs) }));
         }
         // Once the drain is over only the allocations change.
         index = if node.value.drain { node.meta.index } else { 0 };

@@ -4,6 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{NO_NODE, named_node};
 
@@ -37,15 +38,17 @@ impl EligibilityArgs {
         const HELP: &str = "For additional help try 'nomadctl node eligibility -help'";
         if self.enable == self.disable {
             let text = "Either the '-enable' or '-disable' flag must be set";
-            return Err(CommandError::failed(text).hint(HELP));
+            return Err(CommandError::usage(text).hint(HELP));
         }
         let client = context.client(&self.global)?;
         let named = named_node(&client, self.own, self.id.as_deref(), Length::Short).await?;
-        let id = named.ok_or_else(|| CommandError::failed(NO_NODE).hint(HELP))?;
+        let id = named.ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
         let asked = client.nodes().set_eligibility(&id, self.enable).await;
         asked.map_err(|error| CommandError::request("updating scheduling eligibility", &error))?;
         let word = if self.enable { "eligible" } else { "ineligible" };
-        context.ui.print(&format!("Node {id:?} scheduling eligibility set: {word} for scheduling"));
+
+        let result = json!({ "NodeID": id, "SchedulingEligibility": word });
+        context.ui.report(&format!("Node {id:?} scheduling eligibility set: {word} for scheduling"), &result);
         Ok(Exit::OK)
     }
 }

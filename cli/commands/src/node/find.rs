@@ -60,12 +60,12 @@ pub(crate) async fn find_node(client: &Client, prefix: &str, length: Length) -> 
         nodes = list(by_name).await.map_err(querying)?.value;
     }
     match nodes.as_slice() {
-        [] if may_be_id => Err(CommandError::failed(format!("No node(s) with prefix {prefix:?} found"))),
-        [] => Err(CommandError::failed(format!("No node has the name or ID prefix {prefix:?}"))),
+        [] if may_be_id => Err(CommandError::not_found(format!("No node(s) with prefix {prefix:?} found"))),
+        [] => Err(CommandError::not_found(format!("No node has the name or ID prefix {prefix:?}"))),
         [only] => Ok(only.id.clone()),
         several => {
             let table = show::node_list(several, length, &NodeColumns::default());
-            Err(CommandError::failed(format!("Prefix matched multiple nodes\n\n{table}")))
+            Err(CommandError::ambiguous(format!("Prefix matched multiple nodes\n\n{table}")))
         }
     }
 }

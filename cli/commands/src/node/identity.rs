@@ -5,7 +5,7 @@ use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, Table};
 use frontend::subcommands;
 use frontend::{CommandError, CommandResult, Exit};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::find_node;
 
@@ -44,9 +44,7 @@ impl GetArgs {
         let asked = client.nodes().identity(&id).await;
         let reply = asked.map_err(|error| CommandError::request("getting node identity", &error))?;
         let claims = reply.raw.get("Claims").unwrap_or(&reply.raw);
-        let text = self.output.render(claims)?;
-        context.ui.print(&text.unwrap_or_else(|| shown(claims, context)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, claims, || shown(claims, context))
     }
 }
 
@@ -86,6 +84,7 @@ impl RenewArgs {
         let id = find_node(&client, &self.id, Length::Short).await?;
         let asked = client.nodes().renew_identity(&id).await;
         asked.map_err(|error| CommandError::request("renewing node identity", &error))?;
+        context.ui.document(&json!({ "NodeID": id, "Renewed": true }));
         Ok(Exit::OK)
     }
 }

@@ -4,6 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{NO_NODE, find_node, querying};
 
@@ -29,7 +30,7 @@ impl StopForeignArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         const HELP: &str = "For additional help try 'nomadctl node stop-foreign -help'";
         let client = context.client(&self.global)?;
-        let prefix = self.node.as_deref().ok_or_else(|| CommandError::failed(NO_NODE).hint(HELP))?;
+        let prefix = self.node.as_deref().ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
         let node = find_node(&client, prefix, Length::Short).await?;
         let alloc = match &self.alloc {
             None => None,
@@ -42,14 +43,22 @@ impl StopForeignArgs {
                         "{} allocations of another cluster have the ID prefix {prefix:?}",
                         found.len()
                     );
-                    return Err(CommandError::failed(text));
+                    return Err(if found.is_empty() {
+                        CommandError::not_found(text)
+                    } else {
+                        CommandError::ambiguous(text)
+                    });
                 };
                 Some((*only).to_owned())
             }
         };
         let asked = client.client().stop_foreign(&node, alloc.as_deref()).await;
         let stopped = asked.map_err(|error| CommandError::request("stopping allocations", &error))?;
-        context.ui.print(&format!("Allocations of another cluster that are being stopped: {stopped}"));
+
+        let result = json!({ "NodeID": node, "Stopped": stopped });
+        context
+            .ui
+            .report(&format!("Allocations of another cluster that are being stopped: {stopped}"), &result);
         Ok(Exit::OK)
     }
 }

@@ -1,16 +1,20 @@
 //! `operator api`.
 
-use api::{Body, Method, Query, Request};
+use api::{ApiError, Body, Method, Query, Request, Response};
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::format::JsonLines;
+use frontend::{CommandError, CommandResult, Exit, Ui};
+use serde_json::json;
 
 /// Largest body that is read from stdin, in bytes.
 const MAX_BODY: u64 = 64 << 20;
+/// Largest text of an error that becomes a document, in bytes.
+const MAX_ERROR: usize = 1 << 20;
 
 /// Send any request to the API
 ///
-/// Prints the response body. The exit code is 0 for any response, whatever its status. A file or pipe on stdin becomes
+/// Prints the response body. The exit code is 0 for any response, unless -fail is given. A file or pipe on stdin becomes
 /// the body of a PUT, POST or PATCH. Without -X, the method is POST if there is a body and GET otherwise.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApiArgs {
@@ -28,6 +32,10 @@ pub(crate) struct ApiArgs {
     /// Filter expression
     #[arg(long, value_name = "expression")]
     filter: Option<String>,
+
+    /// Exit with 1 if the status is 400 or more, and print the response to stderr
+    #[arg(long)]
+    fail: bool,
 
     /// Print a curl command instead of sending the request
     #[arg(long)]
@@ -53,7 +61,7 @@ impl ApiArgs {
         let client = context.client(&self.global)?;
         let request = self.request(context)?;
         if self.dryrun {
-            let address = &client.config().address;
+            let address = context.http_address(&client);
             let mut headers: String =
                 self.headers.iter().map(|header| format!(" -H {}", quoted(header))).collect();
             if client.config().token.is_some() {
@@ -61,7 +69,10 @@ impl ApiArgs {
                 headers.push_str(" -H \"X-Nomad-Token: $NOMAD_TOKEN\"");
             }
             let url = format!("{address}{}", client.path_and_query(&request));
-            context.ui.print(&format!("curl -X {}{headers} {}", request.method, quoted(&url)));
+            let curl = format!("curl -X {}{headers} {}", request.method, quoted(&url));
+            context
+                .ui
+                .report(&curl, &json!({ "Method": request.method.as_str(), "URL": url, "Command": curl }));
             return Ok(Exit::OK);
         }
         let failed = |error| CommandError::request("performing request", &error);
@@ -72,17 +83,11 @@ impl ApiArgs {
                 context.ui.warn(&format!("< {name}: {}", String::from_utf8_lossy(value.as_bytes())));
             }
         }
-        let mut last = b'\n';
-        while let Some(bytes) = response.chunk().await.map_err(failed)? {
-            context.ui.raw_out(&bytes);
-            last = bytes.last().copied().unwrap_or(last);
-            if context.ui.is_closed() {
-                break;
-            }
+
+        if response.status >= 400 && self.fail {
+            response = response.checked().await.map_err(failed)?;
         }
-        if last != b'\n' && context.ui.is_terminal() {
-            context.ui.raw_out(b"\n");
-        }
+        print_body(response, context.ui).await.map_err(failed)?;
         Ok(Exit::OK)
     }
 
@@ -90,13 +95,13 @@ impl ApiArgs {
         let has_body = |name: &str| ["PUT", "POST", "PATCH"].iter().any(|one| one.eq_ignore_ascii_case(name));
         let body = if self.method.as_deref().is_none_or(has_body) && context.ui.has_input() {
             let read = context.ui.read_input(MAX_BODY);
-            Some(read.map_err(|error| CommandError::failed(format!("Error reading stdin: {error}")))?)
+            Some(read.map_err(|error| CommandError::io(format!("Error reading stdin: {error}")))?)
         } else {
             None
         };
         let method = match (&self.method, &body) {
             (Some(name), _) => Method::from_bytes(name.to_ascii_uppercase().as_bytes())
-                .map_err(|_| CommandError::failed(format!("{name:?} is not a valid HTTP method")))?,
+                .map_err(|_| CommandError::usage(format!("{name:?} is not a valid HTTP method")))?,
             (None, Some(_)) => Method::POST,
             (None, None) => Method::GET,
         };
@@ -106,7 +111,7 @@ impl ApiArgs {
         request.body = body.map_or(Body::Empty, Body::Bytes);
         for header in &self.headers {
             let Some((name, value)) = header.split_once(':') else {
-                return Err(CommandError::failed(format!(
+                return Err(CommandError::usage(format!(
                     "{header:?} is not a valid header: expected 'Name: value'"
                 )));
             };
@@ -114,4 +119,37 @@ impl ApiArgs {
         }
         Ok(request)
     }
+}
+
+/// Prints a body as it arrives. With JSON output, one that is not JSON is wrapped.
+async fn print_body(mut response: Response, ui: &Ui) -> Result<(), ApiError> {
+    let status = response.status;
+    let content_type = response.headers.get("content-type").and_then(|value| value.to_str().ok());
+    let is_wrapped = ui.is_json() && !content_type.is_some_and(|name| name.contains("json"));
+    if is_wrapped && status >= 400 {
+        let body = response.collect(MAX_ERROR).await?;
+        ui.document(&json!({ "Status": status, "Body": String::from_utf8_lossy(&body) }));
+        return Ok(());
+    }
+
+    let mut lines = JsonLines::new(ui, json!({ "Status": status }));
+    let mut last_byte = None;
+    while !ui.is_closed()
+        && let Some(bytes) = response.chunk().await?
+    {
+        if is_wrapped {
+            lines.push(&bytes)
+        } else {
+            ui.raw_out(&bytes)
+        }
+        last_byte = bytes.last().copied().or(last_byte);
+    }
+    lines.finish();
+
+    match last_byte {
+        None => ui.document(&json!({ "Status": status, "Body": "" })),
+        Some(byte) if byte != b'\n' && !is_wrapped && (ui.is_terminal() || ui.is_json()) => ui.raw_out(b"\n"),
+        Some(_) => {}
+    }
+    Ok(())
 }

@@ -20,7 +20,7 @@ impl ClientStateArgs {
         let below = self.dir.join("client");
         let dir = if below.is_dir() { &below } else { &self.dir };
         let state = client::kept_state(dir).map_err(CommandError::caused_by)?;
-        context.ui.print(&ordered_json(&state));
+        context.ui.print_data(&ordered_json(&state));
         Ok(Exit::OK)
     }
 }

@@ -26,6 +26,10 @@ pub(crate) struct MetricsArgs {
 impl MetricsArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         self.output.check()?;
+        if context.ui.is_json() && self.format.as_deref() == Some("prometheus") {
+            return Err(CommandError::usage("-format=prometheus cannot be used with -json-output"));
+        }
+
         let client = context.client(&self.global)?;
         let failed = |error: api::ApiError| CommandError::request("querying metrics", &error);
         let mut query = Query::default();
@@ -38,9 +42,8 @@ impl MetricsArgs {
         let request = Request::get("/v1/metrics", query);
         if self.format.is_none() {
             let reply = client.json::<serde_json::Value>(request.clone()).await.map_err(failed)?;
-            if let Some(text) = self.output.render(&reply.raw)? {
-                context.ui.print(&text);
-                return Ok(Exit::OK);
+            if self.output.is_machine() {
+                return self.output.print_data(context.ui, &reply.raw);
             }
         }
         let mut answer = client.send(request).await.map_err(failed)?.checked().await.map_err(failed)?;

@@ -87,9 +87,7 @@ impl GetArgs {
         let asked = client.operator().scheduler().await;
         let reply =
             asked.map_err(|error| CommandError::request("querying scheduler configuration", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::scheduler_config(&reply.value.scheduler_config)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::scheduler_config(&reply.value.scheduler_config))
     }
 }
 
@@ -108,9 +106,9 @@ impl SetArgs {
             asked.map_err(|error| CommandError::request("setting scheduler configuration", &error))?;
         if reply.raw.get("Updated").and_then(Value::as_bool) != Some(true) {
             let text = "Scheduler configuration could not be atomically updated, please try again";
-            return Err(CommandError::failed(text));
+            return Err(CommandError::conflict(text));
         }
-        context.ui.print("Scheduler configuration updated!");
+        context.ui.report("Scheduler configuration updated!", &reply.raw);
         Ok(Exit::OK)
     }
 

@@ -43,11 +43,13 @@ impl StatusArgs {
         let Some(id) = &self.id else {
             if found.value.is_empty() && self.output.is_machine() {
                 context.ui.warn("No CSI plugins");
+                if self.output.json {
+                    context.ui.print_data("[]");
+                }
                 return Ok(Exit::OK);
             }
-            if let Some(text) = self.output.render(&found.raw)? {
-                context.ui.print(&text);
-                return Ok(Exit::OK);
+            if self.output.is_machine() {
+                return self.output.print_data(context.ui, &found.raw);
             }
             context.ui.print("Container Storage Interface");
             if found.value.is_empty() {
@@ -62,20 +64,18 @@ impl StatusArgs {
             (Some(plugin), _) | (None, [plugin]) => plugin,
             (None, []) => {
                 let text = format!("Error querying plugin: no plugins with prefix or ID {id:?} found");
-                return Err(CommandError::failed(text));
+                return Err(CommandError::not_found(text));
             }
             (None, several) => {
                 let table = show::csi_plugin_list(several);
-                return Err(CommandError::failed(format!("Prefix matched multiple plugins\n\n{table}")));
+                return Err(CommandError::ambiguous(format!("Prefix matched multiple plugins\n\n{table}")));
             }
         };
         let asked = client.csi().plugin(&plugin.id).await;
         let reply = asked.map_err(|error| CommandError::request("querying plugin", &error))?;
-        let text = self.output.render(&reply.raw)?;
         let length = Length::verbose(self.verbose);
-        context.ui.print(
-            &text.unwrap_or_else(|| show::csi_plugin(&reply.value, context.clock, length, self.short)),
-        );
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || {
+            show::csi_plugin(&reply.value, context.clock, length, self.short)
+        })
     }
 }

@@ -15,7 +15,7 @@ pub(crate) struct ApplyArgs {
     global: GlobalArgs,
 
     /// Read the file as JSON
-    #[arg(long)]
+    #[arg(long = "json", id = "json_input")]
     json: bool,
 
     /// File with the quota, or - for stdin
@@ -29,9 +29,9 @@ impl ApplyArgs {
         let quota = if self.json { spec::from_json(&self.input, &text)? } else { quota(&self.input, &text)? };
         let name = quota.get("Name").and_then(Value::as_str).unwrap_or_default().to_owned();
         let client = context.client(&self.global)?;
-        let asked = client.quotas().apply(quota).await;
+        let asked = client.quotas().apply(quota.clone()).await;
         asked.map_err(|error| CommandError::request("applying quota specification", &error))?;
-        context.ui.print(&format!("Successfully applied quota specification {name:?}!"));
+        context.ui.report(&format!("Successfully applied quota specification {name:?}!"), &quota);
         Ok(Exit::OK)
     }
 }

@@ -2,6 +2,7 @@
 
 use frontend::Context;
 use frontend::{CommandResult, Exit};
+use serde_json::json;
 
 use crate::example;
 
@@ -64,7 +65,7 @@ const JSON: &str = r#"{
 #[derive(clap::Args, Debug)]
 pub(crate) struct InitArgs {
     /// Write JSON instead of HCL
-    #[arg(long)]
+    #[arg(long = "json", id = "json_input")]
     json: bool,
 
     /// Print no messages
@@ -84,6 +85,7 @@ impl InitArgs {
         if !self.quiet {
             context.ui.print(&format!("Example quota specification written to {file}"));
         }
+        context.ui.document(&json!({ "File": file }));
         Ok(Exit::OK)
     }
 }

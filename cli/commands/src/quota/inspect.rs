@@ -1,7 +1,7 @@
 //! `quota inspect`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::json;
 
 use super::usage::usages;
@@ -29,9 +29,6 @@ impl InspectArgs {
         let found: serde_json::Map<_, _> =
             usages.found.into_iter().map(|(region, usage)| (region, usage.raw)).collect();
         let all = json!({ "Spec": quota.raw, "UsageLookupErrors": usages.failed, "Usages": found });
-        let output =
-            OutputArgs { json: self.output.template.is_none(), template: self.output.template.clone() };
-        context.ui.print(&output.render(&all)?.unwrap_or_default());
-        Ok(Exit::OK)
+        self.output.print_data(context.ui, &all)
     }
 }

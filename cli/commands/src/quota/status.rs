@@ -27,9 +27,8 @@ impl StatusArgs {
         let client = context.client(&self.global)?;
         let asked = client.quotas().info(&self.name).await;
         let quota = asked.map_err(|error| CommandError::request("querying quota", &error))?;
-        if let Some(text) = self.output.render(&quota.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &quota.raw);
         }
         let usages = usages(&client, &quota.value).await;
         let used = usages.found.into_iter().map(|(region, usage)| (region, usage.value)).collect();

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Force a failed server to leave the cluster
 ///
@@ -31,7 +32,10 @@ impl ForceLeaveArgs {
         let answer = asked.map_err(|error| CommandError::request("force-leaving server", &error))?.value;
         match answer["Stays"].as_str() {
             Some(reason) => Err(CommandError::failed(format!("Error force-leaving server: {reason}"))),
-            None => Ok(Exit::OK),
+            None => {
+                context.ui.document(&json!({ "Name": self.name, "Pruned": self.prune }));
+                Ok(Exit::OK)
+            }
         }
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Join a server to other servers
 ///
@@ -26,7 +27,9 @@ impl JoinArgs {
         if !reply.value.error.is_empty() {
             return Err(CommandError::failed(format!("Error joining: {}", reply.value.error)));
         }
-        context.ui.print(&format!("Joined {} servers successfully", reply.value.joined));
+
+        let result = json!({ "Joined": reply.value.joined });
+        context.ui.report(&format!("Joined {} servers successfully", reply.value.joined), &result);
         Ok(Exit::OK)
     }
 }

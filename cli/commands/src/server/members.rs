@@ -32,9 +32,8 @@ impl MembersArgs {
         let reply = asked.map_err(|error| CommandError::request("querying servers", &error))?;
         // Programs expect the list alone, as Nomad's command line prints it.
         let members = reply.raw.get("Members").unwrap_or(&reply.raw);
-        if let Some(text) = self.output.render(members)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, members);
         }
         let tags = reply.value.members.iter().filter_map(|member| member.tags.get("region"));
         let regions: BTreeSet<&String> = tags.collect();

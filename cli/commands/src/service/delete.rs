@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete one registration of a service
 ///
@@ -27,7 +28,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.services().delete(&self.name, &self.id).await;
         asked.map_err(|error| CommandError::request("deleting service registration", &error))?;
-        context.ui.print("Successfully deleted service registration");
+
+        let result = json!({ "ServiceName": self.name, "ID": self.id, "Deleted": true });
+        context.ui.report("Successfully deleted service registration", &result);
         Ok(Exit::OK)
     }
 }

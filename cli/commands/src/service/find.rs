@@ -2,7 +2,7 @@
 
 use api::view::NamespaceServicesView;
 use api::{Client, Query};
-use frontend::CommandError;
+use frontend::{CommandError, ErrorKind};
 
 use crate::show;
 
@@ -16,11 +16,12 @@ pub(super) async fn find_service(client: &Client, wanted: &str) -> Result<String
         _ if matching.contains(&wanted) => Ok(wanted.to_owned()),
         [only] => Ok(only.to_owned()),
         [] if names(&found).count() < 2 => {
-            Err(CommandError::failed(format!("No service registrations with prefix {wanted:?} found")))
+            Err(CommandError::not_found(format!("No service registrations with prefix {wanted:?} found")))
         }
         _ => {
             let table = show::service_list(&found, false);
-            Err(CommandError::failed(format!("Prefix matched multiple services\n\n{table}")))
+            let kind = if matching.is_empty() { ErrorKind::NotFound } else { ErrorKind::Ambiguous };
+            Err(CommandError::new(kind, format!("Prefix matched multiple services\n\n{table}")))
         }
     }
 }

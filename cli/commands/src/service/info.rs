@@ -34,9 +34,8 @@ impl InfoArgs {
         let name = find_service(&client, &self.name).await?;
         let asked = client.services().info(&name, self.page.query()).await;
         let reply = asked.map_err(|error| CommandError::request("querying services", &error))?;
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         context.ui.print(&show::service_info(&reply.value, Length::verbose(self.verbose)));
         context.next_page(&reply.meta.next_token);

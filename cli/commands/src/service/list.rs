@@ -27,9 +27,8 @@ impl ListArgs {
         let client = context.client(&self.global)?;
         let asked = client.services().list(Query::default()).await;
         let reply = asked.map_err(|error| CommandError::request("listing service registrations", &error))?;
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         let all_namespaces = client.config().namespace.as_deref() == Some("*");
         let text = if self.name {

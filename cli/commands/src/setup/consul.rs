@@ -4,7 +4,8 @@ use api::{ApiError, Method, segment};
 use frontend::{CommandError, CommandResult, Context, Exit};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
+use super::report::Report;
+use super::{METHOD, TrustArgs, fields};
 use crate::external_service::{ConnectionFlags, ExternalService};
 
 /// Name of the policy of tasks.
@@ -53,14 +54,15 @@ impl ConsulArgs {
         if !self.trust.may(context, "Consul", &what) {
             return Ok(Exit::OK);
         }
+        let mut report = Report::new(context.ui);
         let outcome = if self.trust.destroy {
-            destroy(&consul, context, &objects).await
+            destroy(&consul, &mut report, &objects).await
         } else {
-            create(&consul, context, &objects).await
+            create(&consul, &mut report, &objects).await
         };
-        outcome
-            .map(|()| Exit::OK)
-            .map_err(|error| CommandError::request_elsewhere("setting up Consul", &error))
+        outcome.map_err(|error| CommandError::request_elsewhere("setting up Consul", &error))?;
+        report.finish();
+        Ok(Exit::OK)
     }
 }
 
@@ -117,29 +119,36 @@ impl Object {
 }
 
 async fn check(consul: &ExternalService, context: &Context<'_>, objects: &[Object]) -> CommandResult {
+    let mut report = Report::new(context.ui);
     let mut is_complete = true;
     for object in objects {
         let found = object
             .find(consul)
             .await
             .map_err(|error| CommandError::request_elsewhere("checking Consul", &error))?;
-        checked(context, &object.title, found.is_some());
+        report.checked(&object.title, found.is_some());
         is_complete &= found.is_some();
     }
+    report.finish();
+
     if is_complete {
         Ok(Exit::OK)
     } else {
-        Err(CommandError::failed("`nomadctl setup consul` creates what is missing."))
+        Err(CommandError::not_found("`nomadctl setup consul` creates what is missing."))
     }
 }
 
-async fn create(consul: &ExternalService, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
+async fn create(
+    consul: &ExternalService,
+    report: &mut Report<'_>,
+    objects: &[Object],
+) -> Result<(), ApiError> {
     for object in objects {
         if let Some(found) = object.find(consul).await? {
-            report_existing(context, &object.title, &found, &object.body, &COMPARED);
+            report.existing(&object.title, &found, &object.body, &COMPARED);
         } else {
             consul.ask(Method::PUT, &format!("/v1/acl/{}", object.kind), object.body.clone()).await?;
-            done(context, &object.title, true, "Created");
+            report.created(&object.title);
         }
     }
     Ok(())
@@ -147,13 +156,13 @@ async fn create(consul: &ExternalService, context: &Context<'_>, objects: &[Obje
 
 async fn destroy(
     consul: &ExternalService,
-    context: &Context<'_>,
+    report: &mut Report<'_>,
     objects: &[Object],
 ) -> Result<(), ApiError> {
     for rule in rules(consul).await? {
         let id = rule["ID"].as_str().unwrap_or_default();
         consul.ask(Method::DELETE, &format!("/v1/acl/{RULE}/{}", segment(id)), Value::Null).await?;
-        done(context, "binding rule", true, "Removed");
+        report.removed("binding rule", true);
     }
     for object in objects.iter().rev().filter(|object| object.kind != RULE) {
         let known = object.find(consul).await?;
@@ -162,7 +171,7 @@ async fn destroy(
                 .ask(Method::DELETE, &format!("/v1/acl/{}/{}", object.kind, segment(id)), Value::Null)
                 .await?;
         }
-        done(context, &object.title, known.is_some(), "Removed");
+        report.removed(&object.title, known.is_some());
     }
     Ok(())
 }

@@ -4,6 +4,7 @@
 //! commands made, by its name, is removed.
 
 mod consul;
+mod report;
 mod vault;
 
 use std::path::PathBuf;
@@ -11,7 +12,7 @@ use std::path::PathBuf;
 use frontend::CommandError;
 use frontend::Context;
 use frontend::subcommands;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Name of what tasks log in by.
 const METHOD: &str = "nomad-workloads";
@@ -50,7 +51,7 @@ impl TrustArgs {
     fn ca(&self) -> Result<String, CommandError> {
         let Some(file) = &self.jwks_ca_file else { return Ok(String::new()) };
         std::fs::read_to_string(file)
-            .map_err(|error| CommandError::failed(format!("Error reading {}: {error}", file.display())))
+            .map_err(|error| CommandError::io(format!("Error reading {}: {error}", file.display())))
     }
 
     /// Shows the title and the content of each object, and asks whether to go on.
@@ -71,34 +72,9 @@ impl TrustArgs {
         }
         let may = self.yes || context.ui.confirm("Go on?");
         if !may {
-            context.ui.print("Nothing was changed.");
+            context.ui.report("Nothing was changed.", &json!({ "Canceled": true }));
         }
         may
-    }
-}
-
-/// Says what became of one thing.
-fn done(context: &Context<'_>, what: &str, is_new: bool, verb: &str) {
-    context.ui.print(&if is_new {
-        format!("[✔] {verb} {what}")
-    } else {
-        format!("[-] {what}: nothing to do")
-    });
-}
-
-/// Says that a thing exists, and which of the fields at `pointers` are not as they would have been written.
-fn report_existing(context: &Context<'_>, what: &str, found: &Value, wanted: &Value, pointers: &[&str]) {
-    let differs = |pointer: &&str| {
-        found.pointer(pointer).zip(wanted.pointer(pointer)).is_some_and(|(found, wanted)| found != wanted)
-    };
-    let other: Vec<&str> =
-        pointers.iter().copied().filter(differs).filter_map(|pointer| pointer.rsplit('/').next()).collect();
-    if other.is_empty() {
-        done(context, what, false, "");
-    } else {
-        context
-            .ui
-            .print(&format!("[!] {what} is left as it is, although it differs in {}", other.join(", ")));
     }
 }
 
@@ -112,9 +88,4 @@ fn fields(object: &Value) -> String {
         _ => format!("{key} = {value}\n"),
     };
     object.as_object().into_iter().flatten().map(line).collect()
-}
-
-/// Says whether one thing exists.
-fn checked(context: &Context<'_>, what: &str, exists: bool) {
-    context.ui.print(&if exists { format!("[✔] {what}") } else { format!("[ ] {what} is missing") });
 }

@@ -5,7 +5,8 @@ use frontend::format::OutputArgs;
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
+use super::report::Report;
+use super::{METHOD, TrustArgs, fields};
 use crate::external_service::{ConnectionFlags, ExternalService};
 
 /// The mount path of the auth method in Vault.
@@ -47,6 +48,8 @@ impl VaultArgs {
         if self.check {
             return self.check(context).await;
         }
+
+        self.output.reserve_stdout(context.ui);
         let ca = self.trust.ca()?;
         let vault = ExternalService::vault(&ConnectionFlags::default(), context.env)?;
         let what = self.objects(&ca, "<accessor>").map(|(title, _, _, body)| (title, fields(&body)));
@@ -54,11 +57,13 @@ impl VaultArgs {
             return Ok(Exit::OK);
         }
         let failed = |error| CommandError::request_elsewhere("setting up Vault", &error);
+        let mut report = Report::new(context.ui);
         if self.trust.destroy {
-            destroy(&vault, context).await.map_err(failed)?;
+            destroy(&vault, &mut report).await.map_err(failed)?;
         } else {
-            self.create(&vault, context, &ca).await.map_err(failed)?;
+            self.create(&vault, &mut report, &ca).await.map_err(failed)?;
         }
+        report.finish();
         Ok(Exit::OK)
     }
 
@@ -87,17 +92,22 @@ impl VaultArgs {
     }
 
     /// A run that failed halfway, such as on a wrong address of the keys, is completed by the next.
-    async fn create(&self, vault: &ExternalService, context: &Context<'_>, ca: &str) -> Result<(), ApiError> {
+    async fn create(
+        &self,
+        vault: &ExternalService,
+        report: &mut Report<'_>,
+        ca: &str,
+    ) -> Result<(), ApiError> {
         if accessor(vault).await?.is_none() {
             let method = json!({ "type": "jwt", "description": "Login of tasks by their identities" });
             vault.ask(Method::POST, &format!("/v1/sys/auth/{MOUNT}"), method).await?;
         }
         for (title, method, path, body) in self.objects(ca, &accessor(vault).await?.unwrap_or_default()) {
             if let Some(found) = vault.find(&path).await? {
-                report_existing(context, &title, &found["data"], &body, &COMPARED);
+                report.existing(&title, &found["data"], &body, &COMPARED);
             } else {
                 vault.ask(method, &path, body).await?;
-                done(context, &title, true, "Created");
+                report.created(&title);
             }
         }
         Ok(())
@@ -110,9 +120,8 @@ impl VaultArgs {
         let path = "/v1/operator/upgrade-check/vault-workload-identity";
         let asked = client.json::<Value>(Request::get(path, Query::default())).await;
         let found = asked.map_err(|error| CommandError::request("checking jobs", &error))?.value;
-        if let Some(text) = self.output.render(&found)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &found);
         }
         let mut lines = Vec::new();
         for (field, what) in [
@@ -133,6 +142,7 @@ impl VaultArgs {
         });
         if context.env.get("VAULT_ADDR").or(context.env.get("BAO_ADDR")).is_some() {
             let vault = ExternalService::vault(&ConnectionFlags::default(), context.env)?;
+            let mut report = Report::new(context.ui);
             let mut is_complete = true;
             for (title, _, path, _) in self.objects("", "") {
                 match vault.find(&path).await {
@@ -141,7 +151,7 @@ impl VaultArgs {
                          namespaces; see 'nomadctl help secrets'"
                     )),
                     Ok(found) => {
-                        checked(context, &title, found.is_some());
+                        report.checked(&title, found.is_some());
                         is_complete &= found.is_some();
                     }
                     Err(error) => context.ui.print(&format!("[?] {title}: {error}")),
@@ -162,18 +172,18 @@ fn mixes_namespaces(role: &Value) -> bool {
     matches!(role["user_claim"].as_str(), Some("nomad_job_id" | "/nomad_job_id"))
 }
 
-async fn destroy(vault: &ExternalService, context: &Context<'_>) -> Result<(), ApiError> {
+async fn destroy(vault: &ExternalService, report: &mut Report<'_>) -> Result<(), ApiError> {
     let is_known = accessor(vault).await?.is_some();
     if is_known {
         vault.ask(Method::DELETE, &format!("/v1/sys/auth/{MOUNT}"), Value::Null).await?;
     }
-    done(context, "auth method with its role", is_known, "Removed");
+    report.removed("auth method with its role", is_known);
     let path = format!("/v1/sys/policies/acl/{METHOD}");
     let is_known = vault.find(&path).await?.is_some();
     if is_known {
         vault.ask(Method::DELETE, &path, Value::Null).await?;
     }
-    done(context, "policy", is_known, "Removed");
+    report.removed("policy", is_known);
     Ok(())
 }
 

@@ -175,7 +175,7 @@ impl Spec {
     }
 
     fn error(&self, problem: &str) -> CommandError {
-        CommandError::failed(format!("Error parsing {}: {}{problem}", self.file, self.place))
+        CommandError::invalid(format!("Error parsing {}: {}{problem}", self.file, self.place))
     }
 }
 
@@ -184,7 +184,7 @@ fn refused(file: &str, text: &str, error: &hcl::Error) -> CommandError {
     let source = Source { file_name: file.to_owned(), text: text.to_owned(), format: Format::Hcl };
     let found = format_text(source, Limits::default()).err();
     let found = found.map_or_else(|| error.to_string(), |found| found.to_rich_text(RenderStyle::Plain));
-    CommandError::failed(format!("Error parsing {file}:\n{found}"))
+    CommandError::invalid(format!("Error parsing {file}:\n{found}"))
 }
 
 /// A literal as a text.

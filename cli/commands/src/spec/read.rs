@@ -35,12 +35,12 @@ fn bytes(context: &Context<'_>, path: &str) -> Result<Vec<u8>, CommandError> {
 }
 
 fn failed(path: &str, problem: &dyn std::fmt::Display) -> CommandError {
-    CommandError::failed(format!("Error reading {path}: {problem}"))
+    CommandError::io(format!("Error reading {path}: {problem}"))
 }
 
 /// Reads a JSON object.
 pub(crate) fn from_json(file: &str, text: &str) -> Result<Value, CommandError> {
-    let failed = |problem: String| CommandError::failed(format!("Error parsing {file}: {problem}"));
+    let failed = |problem: String| CommandError::invalid(format!("Error parsing {file}: {problem}"));
     let value: Value = serde_json::from_str(text).map_err(|error| failed(error.to_string()))?;
     if value.is_object() { Ok(value) } else { Err(failed("it must hold a JSON object".to_owned())) }
 }

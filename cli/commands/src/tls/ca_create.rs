@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use frontend::{CommandError, CommandResult, Context, Exit};
+use serde_json::json;
 use wire::ca::{CaRequest, ClusterCa, Subject};
 
 use super::file;
@@ -87,6 +88,7 @@ impl CaCreateArgs {
         file::write_pair((&cert_path, &pair.cert_pem), (&key_path, &pair.key_pem))?;
         context.ui.print(&format!("==> CA certificate saved to: {cert_path}"));
         context.ui.print(&format!("==> CA certificate key saved to: {key_path}"));
+        context.ui.document(&json!({ "CertFile": cert_path, "KeyFile": key_path }));
         Ok(Exit::OK)
     }
 }

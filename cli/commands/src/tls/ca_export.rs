@@ -20,7 +20,7 @@ impl CaExportArgs {
         let client = context.client(&self.global)?;
         let asked = client.json::<Value>(Request::get("/v1/tls/authority", api::Query::default())).await;
         let reply = asked.map_err(|error| CommandError::request("reading the CA", &error))?;
-        context.ui.print(reply.value["CA"].as_str().unwrap_or_default().trim_end());
+        context.ui.report(reply.value["CA"].as_str().unwrap_or_default().trim_end(), &reply.raw);
         Ok(Exit::OK)
     }
 }

@@ -24,7 +24,7 @@ impl CaInfoArgs {
             .add("Expiry Date", file::expiry(&info, context.clock))
             .add("Permitted DNS Domains", info.permitted_domains.join(", "))
             .render();
-        context.ui.print(&text);
+        context.ui.report(&text, &file::document(&info, context.clock));
         Ok(Exit::OK)
     }
 }

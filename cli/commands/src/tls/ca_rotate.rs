@@ -53,11 +53,11 @@ pub(crate) struct CaRotateArgs {
 impl CaRotateArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let wait: Result<primitives::Nanos, _> = self.wait.parse();
-        let wait = wait.map_err(|error| CommandError::failed(format!("Error parsing -wait: {error}")))?;
+        let wait = wait.map_err(|error| CommandError::usage(format!("Error parsing -wait: {error}")))?;
         let client = context.client(&self.global)?;
         let mut seen = look(&client).await?;
         if self.status {
-            context.ui.print(&describe(&seen));
+            context.ui.report(&describe(&seen), &seen);
             return Ok(Exit::OK);
         }
         if let Some(dir) = &self.dir {
@@ -92,7 +92,7 @@ impl CaRotateArgs {
                 .value;
             context.ui.print(&format!("==> {told}"));
             if step == "finish" {
-                context.ui.print(&format!("    The region has the CA {}.", text(&seen, "Authority")));
+                context.ui.report(&format!("    The region has the CA {}.", text(&seen, "Authority")), &seen);
                 return Ok(Exit::OK);
             }
         }

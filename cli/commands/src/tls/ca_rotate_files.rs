@@ -46,13 +46,14 @@ impl Move<'_> {
         }
         ui.print("==> There is a new CA. All agents come to trust it, and get new certificates.");
         ui.print("    Keep a copy of the new ca.pem, ca-key.pem and ca-link.pem elsewhere.");
-        self.await_members(&folder).await?;
+        let state = self.await_members(&folder).await?;
         ui.print(&format!(
             "==> The old CA is still trusted. Next:\n    \
              1. nomadctl tls cert renew -dir {dir}\n    \
              2. Copy ca.pem and cli.pem from there to whoever has the old ones.\n    \
              3. nomadctl tls ca rotate -dir {dir} -finish"
         ));
+        ui.document(&state);
         Ok(Exit::OK)
     }
 
@@ -70,15 +71,17 @@ impl Move<'_> {
             self.await_members(&folder).await?;
             folder = folder.finish().map_err(CommandError::because)?;
         }
-        self.await_members(&folder).await?;
+        let state = self.await_members(&folder).await?;
         let authority = folder.fingerprints().join(" and ");
         self.context.ui.print(&format!("==> The agents trust only the CA {authority}."));
         self.context.ui.print("    Copy ca.pem to command lines once more, so that they do the same.");
+        self.context.ui.document(&state);
         Ok(Exit::OK)
     }
 
-    /// Waits until all members trust what the folder does, and have certificates of its first authority.
-    async fn await_members(&self, folder: &AuthorityFolder) -> Result<(), CommandError> {
+    /// Waits until all members trust what the folder does, and have certificates of its first authority. Returns the
+    /// state of the rotation.
+    async fn await_members(&self, folder: &AuthorityFolder) -> Result<Value, CommandError> {
         let (wanted, deadline) = (folder.fingerprints(), Instant::now() + self.wait);
         let mut told = String::new();
         loop {
@@ -92,7 +95,7 @@ impl Move<'_> {
                 for one in behind(&seen) {
                     self.context.ui.warn(&format!("    Left behind: {one}"));
                 }
-                return Ok(());
+                return Ok(seen);
             }
             if is_late && has_leader_followed {
                 return Err(CommandError::because(format!(

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use frontend::{CommandError, CommandResult, Context, Exit};
+use serde_json::json;
 use wire::ca::{ClusterCa, LeafRequest};
 use wire::{Region, Role};
 
@@ -64,7 +65,7 @@ impl CertCreateArgs {
             (true, false, false) => (Role::Server, "Server"),
             (false, true, false) => (Role::Client, "Client"),
             (false, false, true) => (Role::Cli, "Cli"),
-            _ => return Err(CommandError::failed("Please provide exactly one of -server, -client and -cli")),
+            _ => return Err(CommandError::usage("Please provide exactly one of -server, -client and -cli")),
         };
         let region = self.region.as_deref().or_else(|| context.env.get("NOMAD_REGION")).unwrap_or("global");
         let region = Region::new(region).map_err(CommandError::because)?;
@@ -72,7 +73,7 @@ impl CertCreateArgs {
         let key_path = self.key.unwrap_or_else(|| format!("{}-agent-ca-key.pem", self.domain));
         if !Path::new(&ca_path).exists() {
             let text = format!("Error reading {ca_path}: no such file; 'nomadctl tls ca create' makes one");
-            return Err(CommandError::failed(text));
+            return Err(CommandError::io(text));
         }
         let ca = ClusterCa::load(&file::read(&ca_path)?, &file::read(&key_path)?)
             .map_err(CommandError::caused_by)?;
@@ -89,6 +90,7 @@ impl CertCreateArgs {
         file::write_pair((&cert_file, &pair.cert_pem), (&key_file, &pair.key_pem))?;
         context.ui.print(&format!("==> {title} Certificate saved to {cert_file}"));
         context.ui.print(&format!("==> {title} Certificate key saved to {key_file}"));
+        context.ui.document(&json!({ "CertFile": cert_file, "KeyFile": key_file }));
         Ok(Exit::OK)
     }
 }

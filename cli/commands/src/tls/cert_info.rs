@@ -26,7 +26,7 @@ impl CertInfoArgs {
             .add("DNS Names", info.dns_names.join(", "))
             .add("IP Addresses", addresses.join(", "))
             .render();
-        context.ui.print(&text);
+        context.ui.report(&text, &file::document(&info, context.clock));
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::json;
 use trust::authority_folder::AuthorityFolder;
 
 /// Renew the CLI certificate
@@ -32,13 +33,16 @@ impl CertRenewArgs {
                 "Name a certificate with -client-cert, or make one with 'nomadctl tls cert create -cli'.",
             ));
         }
-        for file in files {
-            folder.renew(&file).map_err(CommandError::because)?;
+        for file in &files {
+            folder.renew(file).map_err(CommandError::because)?;
             context.ui.print(&format!("==> Renewed {}", file.display()));
         }
         context
             .ui
             .print("    Wherever else it is used, replace the copies of the certificate and of ca.pem.");
+
+        let files: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
+        context.ui.document(&json!({ "Files": files }));
         Ok(Exit::OK)
     }
 }

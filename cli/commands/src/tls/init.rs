@@ -38,9 +38,8 @@ pub(crate) struct InitArgs {
 
 impl InitArgs {
     pub(crate) fn run(self, context: &Context<'_>) -> CommandResult {
-        let failed = |error: std::io::Error| {
-            CommandError::failed(format!("Error making {}: {error}", self.dir.display()))
-        };
+        let failed =
+            |error: std::io::Error| CommandError::io(format!("Error making {}: {error}", self.dir.display()));
         std::fs::create_dir_all(&self.dir).map_err(failed)?;
         let dir = std::path::absolute(&self.dir).map_err(failed)?;
         let has_ca_key = match &self.token {
@@ -55,7 +54,12 @@ impl InitArgs {
                 true
             }
         };
-        context.ui.print(&block(&dir, has_ca_key));
+
+        let result = json!({
+            "CAFile": path(&dir, "ca.pem"), "CertFile": path(&dir, "agent.pem"), "KeyFile": path(&dir, "agent-key.pem"),
+            "CAKeyFile": has_ca_key.then(|| path(&dir, "ca-key.pem")),
+        });
+        context.ui.report(&block(&dir, has_ca_key), &result);
         Ok(Exit::OK)
     }
 }

@@ -30,7 +30,7 @@ pub(crate) struct TokenArgs {
 impl TokenArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let ttl: Result<Nanos, _> = self.ttl.parse();
-        let ttl = ttl.map_err(|error| CommandError::failed(format!("Error parsing -ttl: {error}")))?;
+        let ttl = ttl.map_err(|error| CommandError::usage(format!("Error parsing -ttl: {error}")))?;
         let client = context.client(&self.global)?;
         let role = if self.server { "server" } else { "client" };
         let request =
@@ -46,7 +46,7 @@ impl TokenArgs {
             }
         }
         let reply = reply.map_err(|error| CommandError::request("making a join token", &error))?;
-        context.ui.print(reply.value["Token"].as_str().unwrap_or_default());
+        context.ui.report(reply.value["Token"].as_str().unwrap_or_default(), &reply.raw);
         Ok(Exit::OK)
     }
 }

@@ -15,7 +15,7 @@ pub(super) fn failure(error: &ApiError, doing: &str, index: u64, clock: &Clock) 
         return CommandError::request(doing, error);
     };
     if there.modify_index == 0 {
-        return CommandError::failed(format!(
+        return CommandError::conflict(format!(
             "Somebody else holds the lock of variable {:?}, or it is not there any more",
             there.path
         ));
@@ -29,5 +29,5 @@ pub(super) fn failure(error: &ApiError, doing: &str, index: u64, clock: &Clock) 
     );
     let lines: Vec<String> =
         text::wrap(&text, WIDTH, str::len).iter().map(|line| format!("    {line}")).collect();
-    CommandError::failed(format!("\nCheck-and-Set conflict\n\n{}\n", lines.join("\n")))
+    CommandError::conflict(format!("\nCheck-and-Set conflict\n\n{}\n", lines.join("\n")))
 }

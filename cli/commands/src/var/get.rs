@@ -4,6 +4,7 @@ use api::Query;
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::output::{self, Form};
 
@@ -32,20 +33,24 @@ pub(crate) struct GetArgs {
 
 impl GetArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let default = if context.ui.is_terminal() { Form::Table } else { Form::Json };
-        let form = self.out.unwrap_or(default);
+        let form = output::choose_form(context.ui, self.out, Form::Table, Form::Json)?;
         output::check_template(form == Form::GoTemplate, self.template.as_deref())?;
         let client = context.client(&self.global)?;
         let variable = match client.variables().get(&self.path, Query::default()).await {
             Ok(reply) => reply.value,
             Err(error) if error.status() == Some(404) => {
-                return Err(CommandError::failed("Variable not found"));
+                return Err(CommandError::not_found("Variable not found"));
             }
             Err(error) => return Err(CommandError::request("retrieving variable", &error)),
         };
         if let Some(name) = &self.item {
-            let missing = || CommandError::failed(format!("Variable does not contain {name:?} item"));
-            context.ui.raw_out(variable.items.get(name).ok_or_else(missing)?.as_bytes());
+            let missing = || CommandError::not_found(format!("Variable does not contain {name:?} item"));
+            let value = variable.items.get(name).ok_or_else(missing)?;
+            if context.ui.is_json() {
+                context.ui.document(&json!(value));
+            } else {
+                context.ui.raw_out(value.as_bytes());
+            }
             return Ok(Exit::OK);
         }
         output::print(context, form, self.template.as_deref(), &variable)?;

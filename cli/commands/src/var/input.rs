@@ -52,7 +52,9 @@ impl Input {
         for item in items {
             let (name, value) =
                 item.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(|| {
-                    CommandError::because(format!("{item:?} is not a valid item: write it as name=value"))
+                    CommandError::usage(format!(
+                        "Error: {item:?} is not a valid item: write it as name=value"
+                    ))
                 })?;
             let value = match value.strip_prefix('@') {
                 Some(file) => spec::read_exactly(context, file)?,
@@ -62,10 +64,10 @@ impl Input {
             self.items.insert(name.to_owned(), value);
         }
         if self.path.is_empty() {
-            return Err(CommandError::failed("Error: the variable has no path"));
+            return Err(CommandError::usage("Error: the variable has no path"));
         }
         if self.items.is_empty() {
-            return Err(CommandError::failed("Error: the variable has no items: write them as name=value"));
+            return Err(CommandError::usage("Error: the variable has no items: write them as name=value"));
         }
         Ok(self)
     }
@@ -77,7 +79,7 @@ fn specification(context: &Context<'_>, word: &str, form: Option<&str>) -> Resul
     let is_json = match form {
         Some(form) => form == "json",
         None if file == "-" => {
-            return Err(CommandError::failed("Error: -in must say whether stdin is hcl or json"));
+            return Err(CommandError::usage("Error: -in must say whether stdin is hcl or json"));
         }
         None => file.ends_with(".json"),
     };
@@ -111,6 +113,6 @@ fn of_json(file: &str, text: &str) -> Result<Input, CommandError> {
         namespace: text("Namespace"),
         modify_index: field("ModifyIndex").and_then(Value::as_u64),
         items: items
-            .map_err(|error| CommandError::failed(format!("Error parsing {file}: Items: {error}")))?,
+            .map_err(|error| CommandError::invalid(format!("Error parsing {file}: Items: {error}")))?,
     })
 }

@@ -44,8 +44,7 @@ pub(crate) struct ListArgs {
 
 impl ListArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let default = if context.ui.is_terminal() { Form::Table } else { Form::Json };
-        let form = self.out.unwrap_or(default);
+        let form = output::choose_form(context.ui, self.out, Form::Table, Form::Json)?;
         output::check_template(form == Form::GoTemplate, self.template.as_deref())?;
         let client = context.client(&self.global)?;
         let mut query = self.page.query();
@@ -71,7 +70,7 @@ impl ListArgs {
             }
         };
         if !text.is_empty() {
-            context.ui.print(&text);
+            context.ui.print_data(&text);
         }
         if form == Form::Table {
             context.next_page(&reply.meta.next_token);

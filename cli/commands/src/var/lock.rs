@@ -28,6 +28,7 @@ const GRACE: Duration = Duration::from_secs(10);
 /// Waits until the lock is free. The variable is created if it does not exist; an existing one keeps its items. If the
 /// lock is lost, the program is terminated.
 #[derive(clap::Args, Debug)]
+#[group(id = frontend::WITHOUT_JSON)]
 pub(crate) struct LockArgs {
     #[command(flatten)]
     global: GlobalArgs,
@@ -82,7 +83,7 @@ impl LockArgs {
             Some(text) => duration("backoff", text)?.min(LONGEST_PAUSE),
         };
         let (path, program) = (self.path.as_str(), self.program.as_slice());
-        let client = context.client(&self.global)?;
+        let client = context.client_without_signals(&self.global)?;
         let held = self.acquire(context, &client, path, pause).await?;
         let id = held.lock.map(|lock| lock.id).unwrap_or_default();
         self.say(context, &format!("Lock of variable {path:?} acquired"));

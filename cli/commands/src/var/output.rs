@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use api::view::{VariableLockView, VariableView};
 use clap::ValueEnum;
 use frontend::format::{KeyValue, render_template};
-use frontend::{CommandError, Context};
+use frontend::{CommandError, Context, Ui};
 use serde_json::{Map, Value, json};
 
 /// The output format of a variable.
@@ -23,15 +23,32 @@ pub(super) enum Form {
     None,
 }
 
+/// Returns the form that `-out` names. Without that flag it is `json`, except on a terminal.
+pub(super) fn choose_form<F: PartialEq>(
+    ui: &Ui,
+    out: Option<F>,
+    on_terminal: F,
+    json: F,
+) -> Result<F, CommandError> {
+    match out {
+        Some(form) if ui.is_json() && form != json => {
+            Err(CommandError::usage("With -json or -json-output, -out can only be json"))
+        }
+        Some(form) => Ok(form),
+        None if ui.is_terminal() && !ui.is_json() => Ok(on_terminal),
+        None => Ok(json),
+    }
+}
+
 /// Refuses a template without its form, and the form without a template.
 pub(super) fn check_template(is_form: bool, template: Option<&str>) -> Result<(), CommandError> {
     match (is_form, template) {
-        (true, None) => Err(CommandError::failed(
+        (true, None) => Err(CommandError::usage(
             "A template must be supplied using '-template' when using go-template formatting",
         )),
-        (false, Some(_)) => Err(CommandError::failed(
-            "The '-template' flag is only valid when using 'go-template' formatting",
-        )),
+        (false, Some(_)) => {
+            Err(CommandError::usage("The '-template' flag is only valid when using 'go-template' formatting"))
+        }
         (true, Some(_)) | (false, None) => Ok(()),
     }
 }
@@ -52,7 +69,7 @@ pub(super) fn print(
         Form::GoTemplate => render_template(template.unwrap_or_default(), &document(variable))
             .map_err(|error| CommandError::failed(format!("Error formatting the data: {error}")))?,
     };
-    context.ui.print(&text);
+    context.ui.print_data(&text);
     Ok(())
 }
 

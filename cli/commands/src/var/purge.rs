@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandResult, Exit};
+use serde_json::json;
 
 use super::conflict;
 
@@ -27,7 +28,9 @@ impl PurgeArgs {
         let index = self.check_index.unwrap_or(0);
         let asked = client.variables().delete(&self.path, self.check_index).await;
         asked.map_err(|error| conflict::failure(&error, "purging variable", index, context.clock))?;
-        context.ui.print(&format!("Successfully purged variable {:?}!", self.path));
+
+        let result = json!({ "Path": self.path, "Deleted": true });
+        context.ui.report(&format!("Successfully purged variable {:?}!", self.path), &result);
         Ok(Exit::OK)
     }
 }

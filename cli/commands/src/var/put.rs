@@ -51,8 +51,7 @@ pub(crate) struct PutArgs {
 
 impl PutArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let default = if context.ui.is_terminal() { Form::None } else { Form::Json };
-        let form = self.out.unwrap_or(default);
+        let form = output::choose_form(context.ui, self.out, Form::None, Form::Json)?;
         output::check_template(form == Form::GoTemplate, self.template.as_deref())?;
         let input = Input::read(context, &self.target, &self.items, self.input.as_deref())?;
         let client = context.client(&self.global)?.scoped(None, input.namespace.as_deref());

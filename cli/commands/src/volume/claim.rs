@@ -6,6 +6,7 @@ use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs};
 use frontend::subcommands;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use crate::show;
 
@@ -51,10 +52,8 @@ impl ListArgs {
         let params = given.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect();
         let asked = client.volumes().claims(Query { params, ..Query::default() }).await;
         let reply = asked.map_err(|error| CommandError::request("listing volume claims", &error))?;
-        let text = self.output.render(&reply.raw)?;
         let length = Length::verbose(self.verbose);
-        context.ui.print(&text.unwrap_or_else(|| show::volume_claims(&reply.value, length)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::volume_claims(&reply.value, length))
     }
 }
 
@@ -76,7 +75,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.volumes().release(&self.id).await;
         asked.map_err(|error| CommandError::request("deleting volume claim", &error))?;
-        context.ui.print(&format!("Task group host volume claim {} successfully deleted", self.id));
+
+        let result = json!({ "ID": self.id, "Deleted": true });
+        context.ui.report(&format!("Task group host volume claim {} successfully deleted", self.id), &result);
         Ok(Exit::OK)
     }
 }

@@ -9,7 +9,7 @@ use frontend::GlobalArgs;
 use frontend::follow::say;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::file::{Described, described};
 use super::find::{WHOLE_ID, find_host};
@@ -70,15 +70,17 @@ impl CreateArgs {
             Described::Csi(volume) => return create_csi(context, &client, volume).await,
         };
         let asked = client.volumes().create(wanted).await;
-        let answer = asked.map_err(|error| CommandError::request("creating volume", &error))?.value;
-        let made = answer.volume;
+        let answer = asked.map_err(|error| CommandError::request("creating volume", &error))?;
+        let made = answer.value.volume;
         context.ui.print(&format!("==> Created host volume {} with ID {}", made.name, made.id));
         if self.detach || made.state == "ready" {
+            context.ui.document(&answer.raw["Volume"]);
             return Ok(Exit::OK);
         }
         let length = Length::verbose(self.verbose);
         say(context, true, &format!("Monitoring volume {:?}...", length.id(&made.id)));
-        follow(&client, &made).await?;
+        let ready = follow(&client, &made).await?;
+        context.ui.document(&ready);
         say(context, true, &format!("Volume {:?} ready", made.name));
         Ok(Exit::OK)
     }
@@ -93,13 +95,17 @@ impl RegisterArgs {
                 let id = text(&volume, "ID");
                 let asked = client.csi().register(&id, volume).await;
                 asked.map_err(|error| CommandError::request("registering volume", &error))?;
-                context.ui.print(&format!("Volume {id:?} registered"));
+                context.ui.report(&format!("Volume {id:?} registered"), &json!({ "ID": id }));
                 return Ok(Exit::OK);
             }
         };
         let asked = client.volumes().register(wanted).await;
-        let made = asked.map_err(|error| CommandError::request("registering volume", &error))?.value.volume;
-        context.ui.print(&format!("==> Registered host volume {} with ID {}", made.name, made.id));
+        let reply = asked.map_err(|error| CommandError::request("registering volume", &error))?;
+        let made = reply.value.volume;
+        context.ui.report(
+            &format!("==> Registered host volume {} with ID {}", made.name, made.id),
+            &reply.raw["Volume"],
+        );
         Ok(Exit::OK)
     }
 }
@@ -134,16 +140,17 @@ async fn create_csi(context: &Context<'_>, client: &Client, volume: Value) -> Co
         let (external, id) = (text(volume, "ExternalID"), text(volume, "ID"));
         context.ui.print(&format!("Created external volume {external} with ID {id}"));
     }
+    context.ui.document(&made["Volumes"][0]);
     Ok(Exit::OK)
 }
 
-/// Waits until a volume is ready.
-async fn follow(client: &Client, made: &VolumeView) -> Result<(), CommandError> {
+/// Waits until a volume is ready, and returns it.
+async fn follow(client: &Client, made: &VolumeView) -> Result<Value, CommandError> {
     for _ in 0..PATIENCE {
         let asked = client.volumes().info(&made.id, Query::default()).await;
-        let volume = asked.map_err(|error| CommandError::request("reading volume", &error))?.value;
-        match volume.state.as_str() {
-            "ready" => return Ok(()),
+        let volume = asked.map_err(|error| CommandError::request("reading volume", &error))?;
+        match volume.value.state.as_str() {
+            "ready" => return Ok(volume.raw),
             "unavailable" => break,
             _ => tokio::time::sleep(PAUSE).await,
         }

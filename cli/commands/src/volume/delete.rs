@@ -4,6 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::{WHOLE_ID, find_host, is_of_host};
 use super::secrets::SecretArgs;
@@ -42,7 +43,7 @@ impl DeleteArgs {
             Some(kind) => kind == Kind::Host,
             None => is_of_host(&client, &self.id).await?,
         };
-        let asked = if of_host {
+        let (outcome, id) = if of_host {
             // A whole id is looked for by the server alone.
             let is_whole = self.id.len() == WHOLE_ID;
             let id =
@@ -56,12 +57,14 @@ impl DeleteArgs {
             if is_vague && !context.ui.confirm(&question) {
                 return Err(CommandError::failed("Nothing was deleted"));
             }
-            client.volumes().delete(&id, self.force).await
+            (client.volumes().delete(&id, self.force).await, id)
         } else {
-            client.csi().delete(&self.id, &self.secrets.secrets()?).await
+            (client.csi().delete(&self.id, &self.secrets.secrets()?).await, self.id.clone())
         };
-        asked.map_err(|error| CommandError::request("deleting volume", &error))?;
-        context.ui.print(&format!("Successfully deleted volume {:?}!", self.id));
+        outcome.map_err(|error| CommandError::request("deleting volume", &error))?;
+
+        let result = json!({ "ID": id, "Deleted": true });
+        context.ui.report(&format!("Successfully deleted volume {:?}!", self.id), &result);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::find_csi;
 
@@ -29,12 +30,14 @@ impl DeregisterArgs {
         let id = find_csi(&client, &self.id).await?;
         let question = format!("Are you sure you want to deregister the volume {id:?}?");
         if id != self.id && !context.ui.confirm(&question) {
-            context.ui.print("Cancelling volume deregister");
+            context.ui.report("Cancelling volume deregister", &json!({ "Canceled": true }));
             return Ok(Exit::OK);
         }
         let asked = client.csi().deregister(&id, self.force).await;
         asked.map_err(|error| CommandError::request("deregistering volume", &error))?;
-        context.ui.print(&format!("Successfully deregistered volume {id:?}!"));
+
+        let result = json!({ "ID": id, "Deregistered": true });
+        context.ui.report(&format!("Successfully deregistered volume {id:?}!"), &result);
         Ok(Exit::OK)
     }
 }

@@ -4,6 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use super::find::find_csi;
 use crate::node::find_node;
@@ -30,6 +31,7 @@ impl DetachArgs {
         let id = find_csi(&client, &self.id).await?;
         let asked = client.csi().detach(&id, &node).await;
         asked.map_err(|error| CommandError::request("detaching volume", &error))?;
+        context.ui.document(&json!({ "ID": id, "NodeID": node, "Detached": true }));
         Ok(Exit::OK)
     }
 }

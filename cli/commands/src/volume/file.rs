@@ -55,7 +55,8 @@ fn volume(file: &Spec) -> Result<Value, CommandError> {
         )
     };
     volume["RequestedCapabilities"] = capabilities(file)?;
-    volume["Constraints"] = file.blocks("constraint").map(constraint).collect::<Result<Vec<_>, _>>()?.into();
+    volume["Constraints"] =
+        file.blocks("constraint").map(constraint).collect::<Result<Vec<_>, CommandError>>()?.into();
     Ok(volume)
 }
 

@@ -52,10 +52,10 @@ fn only<T>(
     let exact = found.iter().find(|volume| *id(volume) == wanted);
     match (exact, found) {
         (Some(volume), _) | (None, [volume]) => Ok(id(volume).clone()),
-        (None, []) => Err(CommandError::failed(none)),
+        (None, []) => Err(CommandError::not_found(none)),
         (None, several) => {
             let text = format!("Prefix matched multiple volumes\n\n{}", table(several));
-            Err(CommandError::failed(text))
+            Err(CommandError::ambiguous(text))
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use frontend::Context;
 use frontend::{CommandResult, Exit};
+use serde_json::json;
 
 use super::status::Kind;
 use crate::example;
@@ -114,7 +115,7 @@ pub(crate) struct InitArgs {
     kind: Kind,
 
     /// Write JSON instead of HCL
-    #[arg(long)]
+    #[arg(long = "json", id = "json_input")]
     json: bool,
 
     /// File to write. Default: volume.hcl, or volume.json
@@ -132,7 +133,9 @@ impl InitArgs {
         };
         let file = self.file.as_deref().unwrap_or(default);
         example::write_new("File", file, text)?;
-        context.ui.print(&format!("Example volume specification written to {file}"));
+
+        let result = json!({ "File": file });
+        context.ui.report(&format!("Example volume specification written to {file}"), &result);
         Ok(Exit::OK)
     }
 }

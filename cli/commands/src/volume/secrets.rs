@@ -24,7 +24,7 @@ pub(super) fn pairs(given: &[String]) -> Result<BTreeMap<String, String>, Comman
     let pair = |text: &String| {
         let (name, value) = text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(|| {
             // What is wrong may be a secret.
-            CommandError::failed("Secrets and parameters are given as key=value")
+            CommandError::usage("Secrets and parameters are given as key=value")
         })?;
         Ok((name.to_owned(), value.to_owned()))
     };

@@ -69,18 +69,16 @@ impl StatusArgs {
             let id = find_host(&client, id, length).await?;
             let asked = client.volumes().info(&id, Query::default()).await;
             let reply = asked.map_err(|error| CommandError::request("querying volume", &error))?;
-            let text = self.output.render(&reply.raw)?;
-            context.ui.print(
-                &text.unwrap_or_else(|| show::volume(&reply.value, context.clock, length, self.short)),
-            );
+            self.output.print(context.ui, &reply.raw, || {
+                show::volume(&reply.value, context.clock, length, self.short)
+            })?;
         } else {
             let id = find_csi(&client, id).await?;
             let asked = client.csi().info(&id).await;
             let reply = asked.map_err(|error| CommandError::request("querying volume", &error))?;
-            let text = self.output.render(&reply.raw)?;
-            context.ui.print(
-                &text.unwrap_or_else(|| show::csi_volume(&reply.value, context.clock, length, self.short)),
-            );
+            self.output.print(context.ui, &reply.raw, || {
+                show::csi_volume(&reply.value, context.clock, length, self.short)
+            })?;
         }
         Ok(Exit::OK)
     }
@@ -126,8 +124,8 @@ impl StatusArgs {
         raw: &Value,
         table: Option<String>,
     ) -> Result<(), CommandError> {
-        if let Some(text) = self.output.render(raw)? {
-            context.ui.print(&text);
+        if self.output.is_machine() {
+            self.output.print_data(context.ui, raw)?;
             return Ok(());
         }
         context.ui.print(title);

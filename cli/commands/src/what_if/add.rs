@@ -25,13 +25,14 @@ pub(crate) struct AddArgs {
 
 impl AddArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let count: u32 = self.count.parse().map_err(|_| {
-            CommandError::failed(format!("Invalid count {:?}: expected a number", self.count))
-        })?;
+        let count: u32 = self
+            .count
+            .parse()
+            .map_err(|_| CommandError::usage(format!("Invalid count {:?}: expected a number", self.count)))?;
         let like = self
             .like
             .as_ref()
-            .ok_or_else(|| CommandError::failed("Name the node that the new ones are like: -like <node>"))?;
+            .ok_or_else(|| CommandError::usage("Name the node that the new ones are like: -like <node>"))?;
         self.ask.ask(&json!({ "Add": { "Count": count, "Like": like } }), None, context).await
     }
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use api::view::WhatIfView;
 use api::{Meta, Reply};
 use frontend::format::{Length, OutputArgs};
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use http_api::what_if::{DraftNamespace, WhatIfQuestion};
 use serde_json::Value;
 use server::archive;
@@ -51,12 +51,8 @@ impl AskArgs {
                 asked.map_err(|error| CommandError::request("asking what would happen", &error))?
             }
         };
-        let text = match self.output.render(&reply.raw)? {
-            Some(text) => text,
-            None => show::what_if(&reply.value, Length::verbose(self.verbose)),
-        };
-        context.ui.print(&text);
-        Ok(Exit::OK)
+        self.output
+            .print(context.ui, &reply.raw, || show::what_if(&reply.value, Length::verbose(self.verbose)))
     }
 
     fn ask_saved(
@@ -66,12 +62,12 @@ impl AskArgs {
         namespace: Option<&str>,
     ) -> Result<Reply<WhatIfView>, CommandError> {
         let saved = archive::load(path)
-            .map_err(|error| CommandError::failed(format!("Error reading the snapshot: {error}")))?;
+            .map_err(|error| CommandError::io(format!("Error reading the snapshot: {error}")))?;
         let (state, region) = (saved.state, saved.meta.region);
         let given = namespace.or(self.global.namespace.as_deref());
         let namespace = DraftNamespace { name: given.unwrap_or("default"), given: given.is_some() };
         let failed = |error: http_api::ApiError| {
-            CommandError::failed(format!("Error asking what would happen: {}", error.text()))
+            CommandError::invalid(format!("Error asking what would happen: {}", error.text()))
         };
         let question = WhatIfQuestion::parse(question, namespace, &region).map_err(failed)?;
         let what = question.answer(&state, state.now, &region, SEED).map_err(failed)?;

@@ -34,13 +34,13 @@ impl SelectArgs {
     pub(super) fn json(&self) -> Result<Value, CommandError> {
         let pairs = self.meta.iter().map(|pair| {
             pair.split_once('=')
-                .ok_or_else(|| CommandError::failed(format!("Invalid -meta {pair:?}: expected key=value")))
+                .ok_or_else(|| CommandError::usage(format!("Invalid -meta {pair:?}: expected key=value")))
         });
         let meta: BTreeMap<&str, &str> = pairs.collect::<Result<_, _>>()?;
         let conditions = [&self.datacenter, &self.node_class, &self.node_pool];
         if self.nodes.is_empty() && meta.is_empty() && conditions.iter().all(|condition| condition.is_none())
         {
-            return Err(CommandError::failed(
+            return Err(CommandError::usage(
                 "No node is meant: name some, or give -meta, -datacenter, -node-class or -node-pool",
             ));
         }

@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocView, NodeView};
+use serde_json::{Value, json};
 
 use super::lost_work::{is_lost, lost_of};
 
@@ -49,6 +50,22 @@ impl DrainMonitor {
             lines.extend(lost_of(lost.map(|alloc| alloc.job_id.as_str())));
         }
         lines
+    }
+
+    /// Returns an object for each allocation that left the node while it was watched.
+    #[must_use]
+    pub fn drained(&self, allocs: &[AllocView]) -> Vec<Value> {
+        let describe = |alloc: &AllocView| {
+            json!({
+                "ID": alloc.id, "JobID": alloc.job_id, "ClientStatus": alloc.client_status,
+                "WorkLost": is_lost(&alloc.desired_transition, &alloc.task_states),
+            })
+        };
+        allocs
+            .iter()
+            .filter(|alloc| self.allocs.contains_key(&alloc.id) && is_over(alloc))
+            .map(describe)
+            .collect()
     }
 
     /// Tells whether nothing more will happen.

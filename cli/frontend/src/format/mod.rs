@@ -1,12 +1,13 @@
 //! Turning answers into text.
 //!
 //! Purpose: tables, key-value blocks, JSON, templates, times, sizes and the diff tree.
-//! Limits: text in, text out; nothing here asks an agent or prints.
+//! Limits: nothing here asks an agent.
 
 mod colour;
 pub mod document;
 mod duration;
 mod json;
+mod json_lines;
 mod key_value;
 mod metrics;
 mod output;
@@ -18,6 +19,7 @@ pub use api::words::{Detail, ibytes, job_diff, mebibytes, short_id, why_lines};
 pub use colour::colour_diff;
 pub use duration::{Clock, go_duration};
 pub use json::{canonical_json, ordered_json};
+pub use json_lines::JsonLines;
 pub use key_value::KeyValue;
 pub use metrics::metric_lines;
 pub use output::OutputArgs;

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 #[derive(clap::Args, Clone, Debug, Default)]
 pub struct JobFileArgs {
     /// Read the file as JSON of the HTTP API instead of HCL
-    #[arg(long)]
+    #[arg(long = "json", id = "json_input")]
     pub json: bool,
 
     /// Reject variable files that set variables which the job does not declare
@@ -26,4 +26,8 @@ pub struct JobFileArgs {
     /// Namespace in Vault that the job uses
     #[arg(long, value_name = "namespace")]
     pub vault_namespace: Option<String>,
+
+    /// Whether the variables are for several jobs, each of which takes those that it declares
+    #[arg(skip)]
+    pub shares_variables: bool,
 }

@@ -16,6 +16,7 @@ use super::vault::VaultFlags;
 /// files. Without a tls block, agents on private networks may join: see 'nomadctl help production'. The exit code is 0
 /// after a graceful leave and 1 otherwise.
 #[derive(clap::Args, Clone, Debug)]
+#[group(id = frontend::WITHOUT_JSON)]
 pub(crate) struct AgentArgs {
     /// Configuration file or folder; may be repeated
     #[arg(long, value_name = "path")]

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use agent_config::{AgentConfig, ConfigError, load};
-use frontend::{CommandError, CommandResult, Context, Exit};
+use frontend::{CommandError, CommandResult, Context, ErrorKind, Exit};
+use serde_json::json;
 
 /// Check configuration files of agents
 ///
@@ -19,9 +20,9 @@ pub(crate) struct ValidateArgs {
 impl ValidateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let mut config = AgentConfig::default();
-        let warn_of = |obstacle: &str| {
-            context.ui.warn(&format!("WARNING: {obstacle}, so the agent would not start here"))
-        };
+        let mut warnings = Vec::new();
+        let mut warn_of =
+            |obstacle: &str| warnings.push(format!("{obstacle}, so the agent would not start here"));
         let checked = load(&self.paths, &mut config).and_then(|()| match config.check() {
             // Files are often checked on another host than the one that they are for.
             Err(error @ ConfigError::NoSuchAddress(_)) => {
@@ -30,20 +31,22 @@ impl ValidateArgs {
             }
             checked => checked,
         });
-        checked.map_err(CommandError::caused_by)?;
+        checked.map_err(|error| CommandError::caused_by(error).of_kind(ErrorKind::Invalid))?;
         for obstacle in config.obstacles() {
             warn_of(&obstacle);
         }
-        for note in config.warnings().iter().chain(&config.notes) {
-            context.ui.warn(&format!("WARNING: {note}"));
-        }
+        warnings.extend(config.warnings().iter().chain(&config.notes).cloned());
         let now = std::time::SystemTime::now();
         let expiries = config.expiries();
         let expiring = expiries.iter().filter_map(|expiry| expiry.warning(now.into()));
-        for warning in expiring.chain(config.foreign_certificate_warning(now)) {
-            context.ui.warn(&format!("WARNING: {warning}"));
+        warnings.extend(expiring.chain(config.foreign_certificate_warning(now)));
+
+        if !context.ui.is_json() {
+            for warning in &warnings {
+                context.ui.warn(&format!("WARNING: {warning}"));
+            }
         }
-        context.ui.print("Configuration is valid!");
+        context.ui.report("Configuration is valid!", &json!({ "Valid": true, "Warnings": warnings }));
         Ok(Exit::OK)
     }
 }

@@ -1,7 +1,7 @@
 //! `acl auth-method create`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::{Value, json};
 
 use crate::{show, spec};
@@ -64,8 +64,6 @@ impl CreateArgs {
         });
         let asked = client.acl().write_auth_method(None, method).await;
         let reply = asked.map_err(|error| CommandError::request("creating ACL auth method", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_auth_method(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_auth_method(&reply.value))
     }
 }

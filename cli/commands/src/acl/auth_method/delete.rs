@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete an auth method and its binding rules
 #[derive(clap::Args, Debug)]
@@ -20,7 +21,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.acl().delete_auth_method(&self.id).await;
         asked.map_err(|error| CommandError::request("deleting ACL auth method", &error))?;
-        context.ui.print(&format!("ACL auth method {} successfully deleted", self.id));
+
+        let result = json!({ "Name": self.id, "Deleted": true });
+        context.ui.report(&format!("ACL auth method {} successfully deleted", self.id), &result);
         Ok(Exit::OK)
     }
 }

@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 use super::create::config;
 use crate::show;
@@ -70,8 +70,6 @@ impl UpdateArgs {
             method["Config"] = config(context, given)?;
         }
         let reply = client.acl().write_auth_method(Some(&self.name), method).await.map_err(failed)?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_auth_method(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_auth_method(&reply.value))
     }
 }

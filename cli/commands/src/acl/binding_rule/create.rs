@@ -1,7 +1,7 @@
 //! `acl binding-rule create`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::json;
 
 use crate::show;
@@ -45,8 +45,6 @@ impl CreateArgs {
         });
         let asked = client.acl().write_binding_rule(None, rule).await;
         let reply = asked.map_err(|error| CommandError::request("creating ACL binding rule", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_binding_rule(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_binding_rule(&reply.value))
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete a binding rule
 #[derive(clap::Args, Debug)]
@@ -20,7 +21,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.acl().delete_binding_rule(&self.id).await;
         asked.map_err(|error| CommandError::request("deleting ACL binding rule", &error))?;
-        context.ui.print(&format!("ACL binding rule {} successfully deleted", self.id));
+
+        let result = json!({ "ID": self.id, "Deleted": true });
+        context.ui.report(&format!("ACL binding rule {} successfully deleted", self.id), &result);
         Ok(Exit::OK)
     }
 }

@@ -1,7 +1,7 @@
 //! `acl binding-rule update`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::json;
 
 use crate::show;
@@ -63,8 +63,6 @@ impl UpdateArgs {
             }
         }
         let reply = client.acl().write_binding_rule(Some(&self.id), rule).await.map_err(failed)?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_binding_rule(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_binding_rule(&reply.value))
     }
 }

@@ -48,9 +48,9 @@ impl ApplyArgs {
         );
         let policy =
             json!({ "Name": self.name, "Description": self.description, "Rules": rules, "JobACL": job });
-        let asked = client.acl().apply_policy(&self.name, policy).await;
+        let asked = client.acl().apply_policy(&self.name, policy.clone()).await;
         asked.map_err(|error| CommandError::request("writing ACL policy", &error))?;
-        context.ui.print(&format!("Successfully wrote {:?} ACL policy!", self.name));
+        context.ui.report(&format!("Successfully wrote {:?} ACL policy!", self.name), &policy);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete an ACL policy
 #[derive(clap::Args, Debug)]
@@ -20,7 +21,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.acl().delete_policy(&self.id).await;
         asked.map_err(|error| CommandError::request("deleting ACL policy", &error))?;
-        context.ui.print(&format!("Successfully deleted {} policy!", self.id));
+
+        let result = json!({ "Name": self.id, "Deleted": true });
+        context.ui.report(&format!("Successfully deleted {} policy!", self.id), &result);
         Ok(Exit::OK)
     }
 }

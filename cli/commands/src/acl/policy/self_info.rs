@@ -27,8 +27,6 @@ impl SelfArgs {
             return Ok(Exit::OK);
         }
         let reply = client.acl().own_policies().await.map_err(failed)?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_own_policies(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_own_policies(&reply.value))
     }
 }

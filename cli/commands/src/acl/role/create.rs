@@ -1,7 +1,7 @@
 //! `acl role create`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::{Value, json};
 
 use crate::show;
@@ -40,8 +40,6 @@ impl CreateArgs {
             json!({ "Name": self.name, "Description": self.description, "Policies": links(&self.policies) });
         let asked = client.acl().write_role(None, role).await;
         let reply = asked.map_err(|error| CommandError::request("creating ACL role", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_role(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_role(&reply.value))
     }
 }

@@ -1,7 +1,7 @@
 //! `acl role update`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::json;
 
 use super::create::links;
@@ -58,8 +58,6 @@ impl UpdateArgs {
         let known = role["Policies"].as_array().cloned().unwrap_or_default();
         role["Policies"] = known.into_iter().chain(links(&self.policies)).collect();
         let reply = client.acl().write_role(Some(&self.id), role).await.map_err(failed)?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_role(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_role(&reply.value))
     }
 }

@@ -1,7 +1,7 @@
 //! `acl token create`.
 
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, GlobalArgs};
 use serde_json::{Value, json};
 
 use crate::show;
@@ -64,8 +64,6 @@ impl CreateArgs {
         });
         let asked = client.acl().write_token(None, token).await;
         let reply = asked.map_err(|error| CommandError::request("creating token", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_token(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_token(&reply.value))
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete an ACL token and end the requests that use it
 #[derive(clap::Args, Debug)]
@@ -20,7 +21,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.acl().delete_token(&self.id).await;
         asked.map_err(|error| CommandError::request("deleting token", &error))?;
-        context.ui.print(&format!("Token {} successfully deleted", self.id));
+
+        let result = json!({ "AccessorID": self.id, "Deleted": true });
+        context.ui.report(&format!("Token {} successfully deleted", self.id), &result);
         Ok(Exit::OK)
     }
 }

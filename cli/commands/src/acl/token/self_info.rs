@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use frontend::Context;
-use frontend::{CommandError, CommandResult};
+use frontend::{CommandError, CommandResult, ErrorKind};
 
 use crate::answer::AnswerArgs;
 use crate::show;
@@ -28,7 +28,7 @@ impl SelfArgs {
         };
         let exit = self.answer.print(context, "fetching self token", ask, show::acl_token).await?;
         if disabled.get() {
-            return Err(CommandError::failed("ACLs are disabled: no token is in use"));
+            return Err(CommandError::new(ErrorKind::Unsupported, "ACLs are disabled: no token is in use"));
         }
         Ok(exit)
     }

@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 use super::create::roles;
 use crate::show;
@@ -63,8 +63,6 @@ impl UpdateArgs {
             token["Roles"] = roles.into();
         }
         let reply = client.acl().write_token(Some(&self.id), token).await.map_err(failed)?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::acl_token(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::acl_token(&reply.value))
     }
 }

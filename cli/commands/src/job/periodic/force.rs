@@ -2,9 +2,10 @@
 
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::Monitor;
+use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use crate::job::find::{find_job_where, in_namespace};
 
@@ -38,13 +39,16 @@ impl ForceArgs {
         let asked = client.jobs().force_launch(&job.id).await;
         let doing = format!("forcing periodic job {:?}", job.id);
         let eval_id = asked.map_err(|error| CommandError::request(&doing, &error))?.value.eval_id;
+
+        let result = json!({ "JobID": job.id, "Namespace": job.namespace, "EvalID": eval_id });
         if self.detach || eval_id.is_empty() {
             context.ui.print("Force periodic successful");
             if !eval_id.is_empty() {
                 context.ui.print(&format!("Evaluation ID: {eval_id}"));
             }
+            context.ui.document(&result);
             return Ok(Exit::OK);
         }
-        Monitor::new(&client, context, Length::verbose(self.verbose)).follow(&eval_id).await
+        follow_and_report(&client, context, Length::verbose(self.verbose), &eval_id, result).await
     }
 }

@@ -18,7 +18,7 @@ impl BatchSize {
     /// Reads `3` or `20%`.
     pub(super) fn parse(text: &str) -> Result<BatchSize, CommandError> {
         let refused = || {
-            CommandError::failed(format!(
+            CommandError::usage(format!(
                 "Invalid -batch-size value {text:?}: must be a number above 0, or a percentage such as 20%"
             ))
         };

@@ -12,6 +12,7 @@ use frontend::format::Length;
 use frontend::span;
 use frontend::{CommandError, CommandResult, Exit};
 use futures::future::join_all;
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::super::find::{find_job, in_namespace};
@@ -86,7 +87,7 @@ impl RestartArgs {
         let job = find_job(&client, context, &self.job).await?;
         let client = in_namespace(&client, &job);
         if self.reschedule && matches!(job.job_type.as_str(), "system" | "sysbatch") {
-            return Err(CommandError::failed(format!(
+            return Err(CommandError::usage(format!(
                 "Jobs of type {:?} are not allowed to be rescheduled",
                 job.job_type
             )));
@@ -95,40 +96,56 @@ impl RestartArgs {
         let asked = client.jobs().allocations(&job.id, api::JobQuery::Current).await;
         let all = asked.map_err(|error| CommandError::request("retrieving allocations", &error))?.value;
         if let Some(unknown) = choice.unknown(&all).into_iter().next() {
-            return Err(CommandError::failed(unknown));
+            return Err(CommandError::not_found(unknown));
         }
+        let has_failed =
+            all.iter().any(|alloc| alloc.client_status == "failed" && alloc.desired_status == "run");
         let allocs = choice.keep(all);
-        if allocs.is_empty() {
+        let mut results: Vec<Value> = allocs
+            .iter()
+            .map(|alloc| json!({ "ID": alloc.id, "TaskGroup": alloc.task_group, "Result": "skipped" }))
+            .collect();
+
+        let outcome = if allocs.is_empty() {
             context.ui.print("No allocations to restart");
-            return Ok(Exit::OK);
-        }
-        let restart = Restart { args: self, context, client: &client, choice };
-        restart.all(&allocs, size.of(allocs.len()), wait).await
+            if has_failed && !job.stop {
+                let remedy = format!("{} job eval -force-reschedule {}", context.program, job.id);
+                context.ui.warn(&format!(
+                    "Failed allocations cannot be restarted. To replace them, run '{remedy}'."
+                ));
+            }
+            Ok(Exit::OK)
+        } else {
+            let restart = Restart { args: self, context, client: &client, choice };
+            restart.all(&allocs, size.of(allocs.len()), wait, &mut results).await
+        };
+        context.ui.document(&json!({ "JobID": job.id, "Namespace": job.namespace, "Allocations": results }));
+        outcome
     }
 
     /// Checks what excludes each other and reads the wait; none is a question.
     fn checked_wait(&self, context: &Context<'_>) -> Result<Option<Duration>, CommandError> {
         if self.all_tasks && !self.tasks.is_empty() {
-            return Err(CommandError::failed("The -all-tasks and -task options cannot be used together."));
+            return Err(CommandError::usage("The -all-tasks and -task options cannot be used together."));
         }
         if self.reschedule && (self.all_tasks || !self.tasks.is_empty()) {
-            return Err(CommandError::failed(
+            return Err(CommandError::usage(
                 "The -reschedule option cannot be used with -all-tasks or -task: whole allocations are replaced.",
             ));
         }
         if self.no_shutdown_delay && !self.reschedule {
-            return Err(CommandError::failed("The -no-shutdown-delay option needs -reschedule."));
+            return Err(CommandError::usage("The -no-shutdown-delay option needs -reschedule."));
         }
         if self.batch_wait == "ask" {
             if self.yes || !context.ui.input_is_terminal() {
-                return Err(CommandError::failed(
+                return Err(CommandError::usage(
                     "The -batch-wait=ask option needs a terminal and cannot be used with -yes.",
                 ));
             }
             return Ok(None);
         }
         let wait = span(&self.batch_wait).ok_or_else(|| {
-            CommandError::failed(format!(
+            CommandError::usage(format!(
                 "Invalid -batch-wait value {:?}: must be \"ask\" or a time such as 10s",
                 self.batch_wait
             ))
@@ -146,7 +163,14 @@ struct Restart<'a> {
 }
 
 impl Restart<'_> {
-    async fn all(&self, allocs: &[AllocStub], size: usize, wait: Option<Duration>) -> CommandResult {
+    /// Restarts the allocations, and notes in `results` what became of each.
+    async fn all(
+        &self,
+        allocs: &[AllocStub],
+        size: usize,
+        wait: Option<Duration>,
+        results: &mut [Value],
+    ) -> CommandResult {
         let count = counted(allocs.len());
         let ui = self.context.ui;
         if !self.args.yes
@@ -157,20 +181,30 @@ impl Restart<'_> {
             return Ok(Exit::OK);
         }
         self.say(true, &format!("Restarting {count}"));
-        let mut batches = allocs.chunks(size).peekable();
+        let mut batches = allocs.chunks(size).zip(results.chunks_mut(size)).peekable();
         let mut failed = 0_usize;
-        while let Some(batch) = batches.next() {
+        while let Some((batch, results)) = batches.next() {
             let is_last = batches.peek().is_none();
             let restarted = join_all(batch.iter().map(|alloc| self.one(alloc, is_last))).await;
+            for (result, outcome) in results.iter_mut().zip(&restarted) {
+                result["Result"] = if outcome.is_ok() { "restarted" } else { "failed" }.into();
+                if let Err(error) = outcome {
+                    result["Error"] = error.to_json();
+                }
+            }
+
             for (alloc, done) in batch.iter().zip(restarted) {
                 let Err(error) = done else { continue };
                 failed += 1;
                 self.say(false, &error.to_string());
                 if !self.goes_on() {
-                    return Err(CommandError::failed(format!(
-                        "Error restarting job: allocation {:?} was not restarted",
-                        self.length().id(&alloc.id)
-                    )));
+                    return Err(CommandError::new(
+                        error.kind,
+                        format!(
+                            "Error restarting job: allocation {:?} was not restarted",
+                            self.length().id(&alloc.id)
+                        ),
+                    ));
                 }
             }
             if !is_last && !self.pause(wait).await {
@@ -242,8 +276,9 @@ impl Restart<'_> {
         let (id, group) = (self.length().id(&alloc.id), &alloc.task_group);
         let restart = async |task: Option<&str>| {
             let asked = self.client.client().restart(&alloc.id, task, self.args.all_tasks).await;
-            asked
-                .map_err(|error| CommandError::failed(format!("Error restarting allocation {id:?}: {error}")))
+            asked.map_err(|error| {
+                CommandError::from_api(format!("Error restarting allocation {id:?}: {error}"), &error)
+            })
         };
         if self.args.tasks.is_empty() {
             let which = if self.args.all_tasks { "all" } else { "running" };

@@ -4,6 +4,7 @@ use api::Query;
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use crate::job::find::{find_job, in_namespace};
 
@@ -35,7 +36,7 @@ pub(crate) struct ApplyArgs {
 impl ApplyArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let Some(name) = self.name.as_deref().filter(|name| !name.is_empty()) else {
-            return Err(CommandError::failed("A name is required: give it with -name"));
+            return Err(CommandError::usage("A name is required: give it with -name"));
         };
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
@@ -47,7 +48,9 @@ impl ApplyArgs {
         };
         let description = self.description.as_deref().unwrap_or_default();
         client.jobs().tag(&job.id, version, name, description).await.map_err(failed)?;
-        context.ui.print(&format!("Job version {version} tagged with name {name:?}"));
+
+        let result = json!({ "JobID": job.id, "Namespace": job.namespace, "Version": version, "Name": name });
+        context.ui.report(&format!("Job version {version} tagged with name {name:?}"), &result);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use crate::job::find::{find_job, in_namespace};
 
@@ -24,13 +25,15 @@ pub(crate) struct UnsetArgs {
 impl UnsetArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let Some(name) = self.name.as_deref().filter(|name| !name.is_empty()) else {
-            return Err(CommandError::failed("A name is required: give it with -name"));
+            return Err(CommandError::usage("A name is required: give it with -name"));
         };
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
         let asked = in_namespace(&client, &job).jobs().untag(&job.id, name).await;
         asked.map_err(|error| CommandError::request("tagging job version", &error))?;
-        context.ui.print(&format!("Tag {name:?} removed from job {:?}", job.id));
+
+        let result = json!({ "JobID": job.id, "Namespace": job.namespace, "Name": name, "Deleted": true });
+        context.ui.report(&format!("Tag {name:?} removed from job {:?}", job.id), &result);
         Ok(Exit::OK)
     }
 }

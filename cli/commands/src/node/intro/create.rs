@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 use primitives::Nanos;
 
 /// Create a token that introduces a new client
@@ -36,17 +36,15 @@ impl CreateArgs {
         let ttl = match self.ttl.as_str() {
             "" => Nanos::ZERO,
             text => text.parse().ok().filter(|ttl| *ttl > Nanos::ZERO).ok_or_else(|| {
-                CommandError::failed(format!("Invalid value {text:?} for -ttl: write it as 5m"))
+                CommandError::usage(format!("Invalid value {text:?} for -ttl: write it as 5m"))
             })?,
         };
         let client = context.client(&self.global)?;
         let asked = client.nodes().introduce(ttl.0, &self.node_name, &self.node_pool).await;
         let reply =
             asked.map_err(|error| CommandError::request("generating client introduction token", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| {
+        self.output.print(context.ui, &reply.raw, || {
             format!("Successfully generated client introduction token:\n\n{}", reply.value.jwt)
-        }));
-        Ok(Exit::OK)
+        })
     }
 }

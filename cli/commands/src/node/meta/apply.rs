@@ -36,7 +36,8 @@ impl ApplyArgs {
         let client = context.client(&self.global)?;
         let node = node_or_own(&client, self.node_id.as_deref()).await?;
         let asked = client.client().apply_metadata(&node, &changes).await;
-        asked.map_err(|error| CommandError::request("applying dynamic node metadata", &error))?;
+        let reply = asked.map_err(|error| CommandError::request("applying dynamic node metadata", &error))?;
+        context.ui.document(&reply.raw);
         Ok(Exit::OK)
     }
 
@@ -46,12 +47,12 @@ impl ApplyArgs {
             keys.filter(|key| !key.is_empty()).map(|key| (key.to_owned(), None)).collect();
         for pair in &self.pairs {
             let Some((key, value)) = pair.split_once('=').filter(|(key, _)| !key.is_empty()) else {
-                return Err(CommandError::failed(format!("{pair:?} is not of the form key=value")));
+                return Err(CommandError::usage(format!("{pair:?} is not of the form key=value")));
             };
             changes.insert(key.to_owned(), Some(value.to_owned()));
         }
         if changes.is_empty() {
-            return Err(CommandError::failed("Must specify metadata as key=value, or keys with -unset"));
+            return Err(CommandError::usage("Must specify metadata as key=value, or keys with -unset"));
         }
         Ok(changes)
     }

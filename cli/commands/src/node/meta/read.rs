@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 use super::super::find::node_or_own;
 use crate::show;
@@ -30,8 +30,6 @@ impl ReadArgs {
         let node = node_or_own(&client, self.node_id.as_deref()).await?;
         let asked = client.client().metadata(&node).await;
         let reply = asked.map_err(|error| CommandError::request("reading dynamic node metadata", &error))?;
-        let text = self.output.render(&reply.raw)?;
-        context.ui.print(&text.unwrap_or_else(|| show::node_metadata(&reply.value)));
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || show::node_metadata(&reply.value))
     }
 }

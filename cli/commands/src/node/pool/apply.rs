@@ -15,7 +15,7 @@ pub(crate) struct ApplyArgs {
     global: GlobalArgs,
 
     /// Read the file as JSON
-    #[arg(long)]
+    #[arg(long = "json", id = "json_input")]
     json: bool,
 
     /// File with the node pool, or - for stdin
@@ -30,9 +30,9 @@ impl ApplyArgs {
             if self.json { spec::from_json(&self.input, &text)? } else { node_pool(&self.input, &text)? };
         let name = pool.get("Name").and_then(serde_json::Value::as_str).unwrap_or_default().to_owned();
         let client = context.client(&self.global)?;
-        let asked = client.node_pools().apply(pool).await;
+        let asked = client.node_pools().apply(pool.clone()).await;
         asked.map_err(|error| CommandError::request("applying node pool", &error))?;
-        context.ui.print(&format!("Successfully applied node pool {name:?}!"));
+        context.ui.report(&format!("Successfully applied node pool {name:?}!"), &pool);
         Ok(Exit::OK)
     }
 }

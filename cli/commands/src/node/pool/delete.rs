@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Delete a node pool
 ///
@@ -22,7 +23,9 @@ impl DeleteArgs {
         let client = context.client(&self.global)?;
         let asked = client.node_pools().delete(&self.name).await;
         asked.map_err(|error| CommandError::request("deleting node pool", &error))?;
-        context.ui.print(&format!("Successfully deleted node pool {:?}!", self.name));
+
+        let result = json!({ "Name": self.name, "Deleted": true });
+        context.ui.report(&format!("Successfully deleted node pool {:?}!", self.name), &result);
         Ok(Exit::OK)
     }
 }

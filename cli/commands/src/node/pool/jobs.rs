@@ -29,9 +29,8 @@ impl JobsArgs {
         let query = self.page.query();
         let asked = client.node_pools().jobs(&self.pool, query).await;
         let reply = asked.map_err(|error| CommandError::request("querying jobs", &error))?;
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         context.ui.print(&show::pool_job_list(&reply.value, context.clock));
         context.next_page(&reply.meta.next_token);

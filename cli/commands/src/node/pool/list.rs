@@ -26,9 +26,8 @@ impl ListArgs {
         let asked = client.node_pools().list(query).await;
         let reply = asked.map_err(|error| CommandError::request("querying node pools", &error))?;
         let reply = document::NODE_POOL.of(reply);
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         context.ui.print(&show::node_pool_list(&reply.value));
         context.next_page(&reply.meta.next_token);

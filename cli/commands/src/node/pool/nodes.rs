@@ -33,9 +33,8 @@ impl NodesArgs {
         let query = self.page.query();
         let asked = client.node_pools().nodes(&self.pool, query).await;
         let reply = asked.map_err(|error| CommandError::request("querying nodes", &error))?;
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
-            return Ok(Exit::OK);
+        if self.output.is_machine() {
+            return self.output.print_data(context.ui, &reply.raw);
         }
         context.ui.print(&show::pool_node_list(&reply.value, Length::verbose(self.verbose)));
         context.next_page(&reply.meta.next_token);

@@ -32,7 +32,7 @@ impl AuditArgs {
         let checked = check(&Facts::read(&client).await);
         let broken = checked.iter().any(|one| one.status() == "fail");
         let all: Value = checked.iter().map(Checked::to_json).collect();
-        context.ui.print(&self.output.render(&all)?.unwrap_or_else(|| report(&checked)));
+        self.output.print(context.ui, &all, || report(&checked))?;
         Ok(if broken { Exit::RULE_BROKEN } else { Exit::OK })
     }
 }

@@ -25,8 +25,11 @@ impl HealthArgs {
         let client = context.client(&self.global)?;
         let asked = client.operator().health().await;
         let reply = asked.map_err(|error| CommandError::request("querying Autopilot health", &error))?;
-        let text = if self.json { canonical_json(&reply.raw) } else { show::autopilot_health(&reply.value) };
-        context.ui.print(&text);
+        if self.json {
+            context.ui.print_data(&canonical_json(&reply.raw));
+        } else {
+            context.ui.print(&show::autopilot_health(&reply.value));
+        }
         Ok(Exit::OK)
     }
 }

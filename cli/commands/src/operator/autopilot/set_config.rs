@@ -55,14 +55,19 @@ impl SetConfigArgs {
         let mut config = known.raw;
         self.change(&mut config);
         // Between reading and writing nobody else may change it unseen.
-        let asked = client.operator().set_autopilot(config, known.value.modify_index).await;
+        let asked = client.operator().set_autopilot(config.clone(), known.value.modify_index).await;
         let reply =
             asked.map_err(|error| CommandError::request("setting Autopilot configuration", &error))?;
         if !reply.value {
             let text = "Autopilot configuration could not be atomically updated, please try again";
-            return Err(CommandError::failed(text));
+            return Err(CommandError::conflict(text));
         }
-        context.ui.print("Configuration updated!");
+
+        // The answer does not have the new index, and the old one would mislead.
+        if let Some(fields) = config.as_object_mut() {
+            fields.shift_remove("ModifyIndex");
+        }
+        context.ui.report("Configuration updated!", &config);
         Ok(Exit::OK)
     }
 

@@ -103,7 +103,7 @@ impl DebugArgs {
     pub(super) fn times(&self) -> Result<Times, CommandError> {
         let time = |flag: &str, text: &str| {
             span(text).ok_or_else(|| {
-                CommandError::failed(format!("Error parsing -{flag}: {text:?} is not a valid duration"))
+                CommandError::usage(format!("Error parsing -{flag}: {text:?} is not a valid duration"))
             })
         };
         let duration = time("duration", &self.duration)?;

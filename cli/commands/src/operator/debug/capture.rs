@@ -7,6 +7,7 @@ use api::{Client, Query, Request};
 use frontend::Context;
 use frontend::{CommandError, CommandResult, Exit};
 use futures::future::join_all;
+use serde_json::json;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::args::DebugArgs;
@@ -49,9 +50,8 @@ impl DebugArgs {
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
         let name = format!("nomad-debug-{}", now.as_secs());
         let path = self.path(&name);
-        let written = |error: std::io::Error| {
-            CommandError::failed(format!("Error writing {}: {error}", path.display()))
-        };
+        let written =
+            |error: std::io::Error| CommandError::io(format!("Error writing {}: {error}", path.display()));
         let bundle = Bundle::create(&path, &name).map_err(written)?;
         let gathered = SharedBundle::new(bundle, self.verbose.then_some(context.ui));
         let agents = self.agents(&client, &gathered).await;
@@ -80,7 +80,9 @@ impl DebugArgs {
         for failure in &failures {
             context.ui.warn(&format!("not captured: {failure}"));
         }
-        context.ui.print(&format!("Created debug archive: {}", path.display()));
+
+        let result = json!({ "File": path.to_string_lossy(), "Failures": failures });
+        context.ui.report(&format!("Created debug archive: {}", path.display()), &result);
         Ok(if failures.is_empty() { Exit::OK } else { Exit(2) })
     }
 

@@ -53,7 +53,7 @@ impl ListArgs {
         for key in reply.value.keys.keys() {
             table.row([key.clone()]);
         }
-        context.ui.print(&table.render());
+        context.ui.report(&table.render(), &reply.raw);
         Ok(Exit::OK)
     }
 }
@@ -101,12 +101,13 @@ async fn change(
 ) -> CommandResult {
     let client = context.client(global)?;
     context.ui.print(words);
-    client.agent().gossip_keys(order, key).await.map_err(|error| failed(&error))?;
+    let reply = client.agent().gossip_keys(order, key).await.map_err(|error| failed(&error))?;
+    context.ui.document(&reply.raw);
     Ok(Exit::OK)
 }
 
 fn failed(error: &api::ApiError) -> CommandError {
-    CommandError::failed(format!("error: {error}"))
+    CommandError::from_api(format!("error: {error}"), error)
         .hint("The log of the server that was asked says why. Usually the key is malformed, not installed (use) or the primary one \
                (remove), or server.encrypt is not set.")
 }

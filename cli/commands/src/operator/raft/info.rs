@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use frontend::{CommandResult, Context, Exit};
+use serde_json::json;
 
 use super::log::read;
 
@@ -24,6 +25,9 @@ impl InfoArgs {
             "path:        {}\nlength:      {length}\nfirst index: {first}\nlast index:  {last}",
             log.path.display()
         ));
+        context.ui.document(&json!({
+            "Path": log.path.to_string_lossy(), "Length": length, "FirstIndex": first, "LastIndex": last,
+        }));
         Ok(Exit::OK)
     }
 }

@@ -20,7 +20,7 @@ impl ListPeersArgs {
         let client = context.client(&self.global)?;
         let asked = client.operator().raft_configuration(self.stale).await;
         let reply = asked.map_err(|error| CommandError::request("getting peers", &error))?;
-        context.ui.print(&show::raft_peers(&reply.value));
+        context.ui.report(&show::raft_peers(&reply.value), &reply.raw);
         Ok(Exit::OK)
     }
 }

@@ -28,12 +28,12 @@ impl LogsArgs {
         if self.pretty {
             let all = entries.collect::<Result<Vec<Value>, _>>();
             let all = all.map_err(|error| failed("reading", &self.dir, &error))?;
-            context.ui.print(&ordered_json(&all.into()));
+            context.ui.print_data(&ordered_json(&all.into()));
             return Ok(Exit::OK);
         }
         entries.try_for_each(|entry| {
             let entry = entry.map_err(|error| failed("reading", &self.dir, &error))?;
-            context.ui.print(&entry.to_string());
+            context.ui.print_data(&entry.to_string());
             Ok::<(), CommandError>(())
         })?;
         Ok(Exit::OK)
@@ -47,5 +47,5 @@ pub(super) fn read(dir: &Path) -> Result<OfflineLog, CommandError> {
 
 /// Converts a failure to read a directory into a command error.
 pub(super) fn failed(doing: &str, dir: &Path, error: &(dyn std::error::Error + 'static)) -> CommandError {
-    CommandError::failed(format!("Error {doing} the log in {}: {}", dir.display(), wire::with_causes(error)))
+    CommandError::io(format!("Error {doing} the log in {}: {}", dir.display(), wire::with_causes(error)))
 }

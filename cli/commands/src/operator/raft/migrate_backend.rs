@@ -1,6 +1,7 @@
 //! `operator raft migrate-backend`.
 
 use frontend::{CommandResult, Context, Exit};
+use serde_json::json;
 
 /// Migrate the Raft log to another backend (nomadctl has only one)
 #[derive(clap::Args, Debug)]
@@ -12,7 +13,8 @@ pub(crate) struct MigrateBackendArgs {
 
 impl MigrateBackendArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
-        context.ui.print("There is nothing to migrate: servers have one form of log");
+        let result = json!({ "Migrated": false });
+        context.ui.report("There is nothing to migrate: servers have one form of log", &result);
         Ok(Exit::OK)
     }
 }

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use agent_config::{AgentConfig, load};
 use frontend::format::NONE;
 use frontend::{CommandError, CommandResult, Context, Exit};
+use serde_json::{Value, json};
 use server::{AskedPeer, ProbeResult, Recovery};
 use trust::certificates;
 use wire::{Endpoint, EndpointConfig, Region, Role, with_causes};
@@ -47,7 +48,7 @@ pub(crate) struct RecoverArgs {
 impl RecoverArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         if self.config.is_empty() && self.data_dir.is_none() {
-            return Err(CommandError::failed(
+            return Err(CommandError::usage(
                 "Give the configuration of the server's agent with -config, or its -data-dir",
             ));
         }
@@ -66,7 +67,12 @@ impl RecoverArgs {
         })?;
         context.ui.warn("Asking the other servers whether they are there...");
         let found = look_around(&recovery, config.as_ref()).await?;
-        context.ui.print(&describe(&recovery, &found, context));
+        let description = describe(&recovery, &found, context);
+        // Nobody should confirm without having seen what is lost.
+        if context.ui.is_json() && !self.yes {
+            context.ui.warn(&description);
+        }
+        context.ui.print(&description);
         if let Some(objection) = recovery.objection(&found) {
             let failed = CommandError::failed(format!("Not recovered: {objection}."));
             return Err(match config {
@@ -78,7 +84,7 @@ impl RecoverArgs {
         let question =
             format!("Have {} go on without the servers that are given up?", recovery.this.info.name);
         if !self.yes && !context.ui.confirm(&question) {
-            context.ui.print("Nothing was changed");
+            context.ui.report("Nothing was changed", &json!({ "Canceled": true }));
             return Ok(Exit::FAILED);
         }
         recovery.carry_out().await.map_err(|error| failed(&error))?;
@@ -87,7 +93,7 @@ impl RecoverArgs {
         } else {
             "Start its agent, and then new servers with empty data directories"
         };
-        context.ui.print(&format!("Recovered {}. {next}.", recovery.this.info.name));
+        context.ui.report(&format!("Recovered {}. {next}.", recovery.this.info.name), &document(&recovery));
         Ok(Exit::OK)
     }
 }
@@ -123,6 +129,21 @@ fn describe(recovery: &Recovery, peers: &[AskedPeer], context: &Context<'_>) -> 
         );
     }
     text
+}
+
+fn document(recovery: &Recovery) -> Value {
+    let [kept, dropped] = [&recovery.kept, &recovery.dropped].map(|servers| {
+        let members = servers.iter().map(|server| &server.member);
+        members
+            .map(|member| json!({ "ID": member.id.to_string(), "Name": member.info.name }))
+            .collect::<Value>()
+    });
+    let (index, term) = recovery.last;
+
+    json!({
+        "Server": recovery.this.info.name, "LastIndex": index, "LastTerm": term, "Unconfirmed": recovery.uncertain,
+        "Kept": kept, "Dropped": dropped, "LostRootKeys": recovery.lost_keys,
+    })
 }
 
 fn state(found: &ProbeResult) -> String {

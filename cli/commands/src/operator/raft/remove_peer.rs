@@ -1,6 +1,7 @@
 //! `operator raft remove-peer`.
 
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::json;
 
 /// Remove a server from the Raft peers
 ///
@@ -19,12 +20,12 @@ pub(crate) struct RemovePeerArgs {
 impl RemovePeerArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let Some(id) = self.peer_id.as_deref().filter(|id| !id.is_empty()) else {
-            return Err(CommandError::failed("Missing peer id required"));
+            return Err(CommandError::usage("Missing peer id required"));
         };
         let client = context.client(&self.global)?;
         let asked = client.operator().remove_peer(id).await;
         asked.map_err(|error| CommandError::request("removing peer", &error))?;
-        context.ui.print(&format!("Removed peer with id {id:?}"));
+        context.ui.report(&format!("Removed peer with id {id:?}"), &json!({ "ID": id, "Deleted": true }));
         Ok(Exit::OK)
     }
 }

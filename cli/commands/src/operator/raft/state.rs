@@ -26,7 +26,7 @@ impl StateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let state = read(&self.dir)?.state(self.last_index);
         let state = state.map_err(|error| failed("reading", &self.dir, &error))?;
-        context.ui.print(&ordered_json(&views::whole(&state, None)));
+        context.ui.print_data(&ordered_json(&views::whole(&state, None)));
         Ok(Exit::OK)
     }
 }

@@ -22,9 +22,9 @@ impl TransferLeadershipArgs {
         let (parameter, value) = match (&self.peer_id, &self.peer_address) {
             (Some(id), None) => ("id", id),
             (None, Some(address)) => ("address", address),
-            (None, None) => return Err(CommandError::failed("Missing peer id or address required")),
+            (None, None) => return Err(CommandError::usage("Missing peer id or address required")),
             (Some(_), Some(_)) => {
-                return Err(CommandError::failed("Give either -peer-id or -peer-address, not both"));
+                return Err(CommandError::usage("Give either -peer-id or -peer-address, not both"));
             }
         };
         let client = context.client(&self.global)?;
@@ -32,7 +32,7 @@ impl TransferLeadershipArgs {
         let reply = asked.map_err(|error| CommandError::request("transferring leadership", &error))?;
         let to = reply.value.to;
         let words = if reply.value.noop { "Peer already leads:" } else { "Transferred leadership to peer" };
-        context.ui.print(&format!("{words} {} ({}) at {}", to.node, to.id, to.address));
+        context.ui.report(&format!("{words} {} ({}) at {}", to.node, to.id, to.address), &reply.raw);
         Ok(Exit::OK)
     }
 }

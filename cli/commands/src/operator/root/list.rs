@@ -20,8 +20,8 @@ impl ListArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         let asked = client.operator().root_keys().await;
-        let keys = asked.map_err(|error| CommandError::request("listing root keys", &error))?.value;
-        context.ui.print(&super::table(context, &keys, Length::verbose(self.verbose)));
+        let keys = asked.map_err(|error| CommandError::request("listing root keys", &error))?;
+        context.ui.report(&super::table(context, &keys.value, Length::verbose(self.verbose)), &keys.raw);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 /// Remove a root key
 ///
@@ -26,7 +27,9 @@ impl RemoveArgs {
         let client = context.client(&self.global)?;
         let asked = client.operator().remove_root_key(&self.id, self.force).await;
         asked.map_err(|error| CommandError::request("removing root key", &error))?;
-        context.ui.print(&format!("Removed encryption key {}", self.id));
+
+        let result = json!({ "KeyID": self.id, "Deleted": true });
+        context.ui.report(&format!("Removed encryption key {}", self.id), &result);
         Ok(Exit::OK)
     }
 }

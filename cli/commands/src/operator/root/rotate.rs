@@ -40,15 +40,16 @@ impl RotateArgs {
             Some(text) => {
                 let wait: Option<Nanos> = text.parse().ok().filter(|wait| *wait > Nanos::ZERO);
                 let wait = wait.ok_or_else(|| {
-                    CommandError::failed(format!("Invalid value {text:?} for -prepublish: write it as 24h"))
+                    CommandError::usage(format!("Invalid value {text:?} for -prepublish: write it as 24h"))
                 })?;
                 Some(context.clock.now_ns().saturating_add(wait.0))
             }
         };
         let client = context.client(&self.global)?;
         let asked = client.operator().rotate_root_key(self.full, publish_time).await;
-        let key = asked.map_err(|error| CommandError::request("rotating the root key", &error))?.value.key;
-        context.ui.print(&super::table(context, slice::from_ref(&key), Length::verbose(self.verbose)));
+        let reply = asked.map_err(|error| CommandError::request("rotating the root key", &error))?;
+        let table = super::table(context, slice::from_ref(&reply.value.key), Length::verbose(self.verbose));
+        context.ui.report(&table, &reply.raw["Key"]);
         Ok(Exit::OK)
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use api::{Client, SnapshotKeys};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
+use serde_json::json;
 
 use super::fetch::fetch;
 use super::keys::{KeyArgs, warn_without_keys};
@@ -52,17 +53,16 @@ impl AgentArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let interval =
             span(&self.interval).filter(|interval| *interval >= Duration::from_secs(1)).ok_or_else(|| {
-                CommandError::failed(format!(
+                CommandError::usage(format!(
                     "invalid interval {:?}: a duration of at least 1s, such as 30m or 1h",
                     self.interval
                 ))
             })?;
         if self.retain == 0 {
-            return Err(CommandError::failed("invalid -retain 0: at least one file must be kept"));
+            return Err(CommandError::usage("invalid -retain 0: at least one file must be kept"));
         }
-        fs::create_dir_all(&self.dir).map_err(|error| {
-            CommandError::failed(format!("Error creating {}: {error}", self.dir.display()))
-        })?;
+        fs::create_dir_all(&self.dir)
+            .map_err(|error| CommandError::io(format!("Error creating {}: {error}", self.dir.display())))?;
         let keys = self.key.read(false)?;
         let client = context.patient_client(&self.global)?;
         let mut warned = false;
@@ -71,7 +71,7 @@ impl AgentArgs {
                 Ok(()) if self.once => return Ok(Exit::OK),
                 Err(error) if self.once => return Err(error),
                 Ok(()) => {}
-                Err(error) => context.ui.warn(&error.message),
+                Err(error) => context.ui.error(&CommandError { hints: Vec::new(), ..error }),
             }
             if context.ui.is_closed() {
                 return Ok(Exit::OK);
@@ -94,6 +94,7 @@ impl AgentArgs {
         let file = self.dir.join(format!("{PREFIX}{:020}{SUFFIX}", context.clock.now_ns()));
         let inspected = fetch(client, self.stale, keys, &file).await?;
         context.ui.print(&format!("State at index {} written to {}", inspected.meta.index, file.display()));
+        context.ui.event(&json!({ "File": file.to_string_lossy(), "Meta": inspected.meta }));
         if !std::mem::replace(warned, true) {
             warn_without_keys(context, &inspected);
         }

@@ -57,5 +57,5 @@ pub(super) async fn fetch(
 }
 
 fn failed(doing: &str, path: &Path, error: &std::io::Error) -> CommandError {
-    CommandError::failed(format!("Error {doing} {}: {error}", path.display()))
+    CommandError::io(format!("Error {doing} {}: {error}", path.display()))
 }

@@ -26,7 +26,7 @@ pub(crate) struct InspectArgs {
 impl InspectArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let inspected = archive::inspect(&self.file).map_err(|error| {
-            CommandError::failed(format!("Error inspecting {}: {error}", self.file.display()))
+            CommandError::io(format!("Error inspecting {}: {error}", self.file.display()))
         })?;
         if !self.json {
             context.ui.print(&snapshot_contents(&inspected));
@@ -38,7 +38,7 @@ impl InspectArgs {
             .map(|count| json!({ "Name": count.kind, "Sum": count.bytes, "Count": count.rows }))
             .collect();
         let total: u64 = inspected.census.iter().map(|count| count.bytes).sum();
-        context.ui.print(&ordered_json(&json!({
+        context.ui.print_data(&ordered_json(&json!({
             "Meta": inspected.meta, "Stats": stats, "TotalSize": total,
         })));
         Ok(Exit::OK)

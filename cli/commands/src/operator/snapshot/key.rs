@@ -9,6 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontend::{CommandError, CommandResult, Context, Exit};
 use keyring::SnapshotKey;
+use serde_json::json;
 
 /// Size of a key in bytes.
 const KEY_BYTES: usize = 32;
@@ -28,7 +29,7 @@ pub(crate) struct KeyArgs {
 impl KeyArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let name = self.file.display();
-        let failed = |error| CommandError::failed(format!("Error writing {name}: {error}"));
+        let failed = |error| CommandError::io(format!("Error writing {name}: {error}"));
         let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.file);
         let is_new = match opened {
             Ok(mut file) => {
@@ -49,6 +50,7 @@ impl KeyArgs {
         } else {
             format!("{name} holds the key {key} already")
         });
+        context.ui.document(&json!({ "File": name.to_string(), "Name": key, "Created": is_new }));
         Ok(Exit::OK)
     }
 }

@@ -23,7 +23,7 @@ impl KeyArgs {
     pub(super) fn read(&self, left_out: bool) -> Result<SnapshotKeys, CommandError> {
         match &self.key_file {
             Some(_) if left_out => {
-                Err(CommandError::failed("-key-file is for root keys, which another flag leaves out"))
+                Err(CommandError::usage("-key-file is for root keys, which another flag leaves out"))
             }
             None if left_out => Ok(SnapshotKeys::LeftOut),
             None => Ok(SnapshotKeys::Configured),

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use frontend::{CommandError, CommandResult, Context, Exit};
+use serde_json::json;
 use server::archive;
 
 /// Remove the root keys from a snapshot
@@ -17,10 +18,11 @@ pub(crate) struct RedactArgs {
 
 impl RedactArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
-        archive::redact(&self.file).map_err(|error| {
-            CommandError::failed(format!("Error reading {}: {error}", self.file.display()))
-        })?;
-        context.ui.print("Snapshot redacted: it holds no root keys");
+        archive::redact(&self.file)
+            .map_err(|error| CommandError::io(format!("Error reading {}: {error}", self.file.display())))?;
+
+        let result = json!({ "File": self.file.to_string_lossy(), "Redacted": true });
+        context.ui.report("Snapshot redacted: it holds no root keys", &result);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::json;
 use server::archive;
 
 use super::keys::KeyArgs;
@@ -37,13 +38,15 @@ impl RestoreArgs {
         let keys = self.key.read(self.without_keys)?;
         // A file that no server would take need not be sent.
         let inspected = archive::inspect(&self.file)
-            .map_err(|error| CommandError::failed(format!("Error restoring {name}: {error}")))?;
+            .map_err(|error| CommandError::io(format!("Error restoring {name}: {error}")))?;
         let bytes = std::fs::read(&self.file)
-            .map_err(|error| CommandError::failed(format!("Error reading {name}: {error}")))?;
+            .map_err(|error| CommandError::io(format!("Error reading {name}: {error}")))?;
         let client = context.patient_client(&self.global)?;
         let asked = client.operator().restore_snapshot(bytes, &keys).await;
         let unreadable = asked.map_err(|error| CommandError::request("restoring snapshot", &error))?;
-        context.ui.print("Snapshot Restored");
+
+        let result = json!({ "Meta": inspected.meta, "UnreadableVariables": unreadable });
+        context.ui.report("Snapshot Restored", &result);
         match unreadable {
             Some(0) => {}
             Some(unreadable) => context.ui.warn(&format!(

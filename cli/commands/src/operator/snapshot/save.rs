@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use frontend::format::go_time;
 use frontend::{CommandResult, Context, Exit, GlobalArgs};
+use serde_json::json;
 
 use super::fetch::fetch;
 use super::keys::{KeyArgs, warn_without_keys};
@@ -47,7 +48,9 @@ impl SaveArgs {
         };
         let file = self.file.clone().unwrap_or_else(named);
         let inspected = fetch(&client, self.stale, &keys, &file).await?;
-        context.ui.print(&format!("State file written to {}", file.display()));
+
+        let result = json!({ "File": file.to_string_lossy(), "Meta": inspected.meta });
+        context.ui.report(&format!("State file written to {}", file.display()), &result);
         if !self.redact {
             warn_without_keys(context, &inspected);
         }

@@ -25,11 +25,10 @@ pub(crate) struct StateArgs {
 impl StateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let filter = Filter::parse_optional(&self.filter)
-            .map_err(|error| CommandError::failed(format!("Error parsing the filter: {error}")))?;
-        let saved = archive::load(&self.file).map_err(|error| {
-            CommandError::failed(format!("Error reading {}: {error}", self.file.display()))
-        })?;
-        context.ui.print(&ordered_json(&views::whole(&saved.state, filter.as_ref())));
+            .map_err(|error| CommandError::usage(format!("Error parsing the filter: {error}")))?;
+        let saved = archive::load(&self.file)
+            .map_err(|error| CommandError::io(format!("Error reading {}: {error}", self.file.display())))?;
+        context.ui.print_data(&ordered_json(&views::whole(&saved.state, filter.as_ref())));
         Ok(Exit::OK)
     }
 }

@@ -4,7 +4,7 @@ use api::{Query, segment};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{KeyValue, Length, OutputArgs, ordered_json};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult};
 
 use super::list::{ScalingPolicy, table, target};
 
@@ -37,22 +37,18 @@ impl InfoArgs {
         let id = match &found[..] {
             [] => {
                 let text = format!("No scaling policies with prefix or id {:?} found", self.id);
-                return Err(CommandError::failed(text));
+                return Err(CommandError::not_found(text));
             }
             [only] => &only.id,
             many => {
                 let table = table(many, length);
                 let text = format!("Prefix matched multiple scaling policies\n\n{table}");
-                return Err(CommandError::failed(text));
+                return Err(CommandError::ambiguous(text));
             }
         };
         let path = format!("/v1/scaling/policy/{}", segment(id));
         let reply = client.get::<ScalingPolicy>(&path, Query::default()).await.map_err(querying)?;
-        match self.output.render(&reply.raw)? {
-            Some(text) => context.ui.print(&text),
-            None => context.ui.print(&describe(&reply.value, length)),
-        }
-        Ok(Exit::OK)
+        self.output.print(context.ui, &reply.raw, || describe(&reply.value, length))
     }
 }
 

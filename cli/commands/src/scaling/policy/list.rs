@@ -42,8 +42,8 @@ impl ListArgs {
         });
         let asked = client.list::<ScalingPolicy>("/v1/scaling/policies", query).await;
         let reply = asked.map_err(|error| CommandError::request("listing scaling policies", &error))?;
-        if let Some(text) = self.output.render(&reply.raw)? {
-            context.ui.print(&text);
+        if self.output.is_machine() {
+            self.output.print_data(context.ui, &reply.raw)?;
         } else if reply.value.is_empty() {
             context.ui.print("No policies found");
         } else {

@@ -41,8 +41,8 @@ impl CreateArgs {
             "Secrets": self.secrets.secrets()?, "Parameters": pairs(&self.parameter)?,
         });
         let asked = client.csi().create_snapshot(snapshot).await;
-        let made = asked.map_err(|error| CommandError::request("snapshotting volume", &error))?.value;
-        context.ui.print(&show::csi_snapshots(&made.snapshots));
+        let made = asked.map_err(|error| CommandError::request("snapshotting volume", &error))?;
+        context.ui.report(&show::csi_snapshots(&made.value.snapshots), &made.raw);
         Ok(Exit::OK)
     }
 }

@@ -3,6 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::json;
 
 use crate::volume::secrets::SecretArgs;
 
@@ -29,6 +30,7 @@ impl DeleteArgs {
         let secrets = self.secrets.secrets()?;
         let asked = client.csi().delete_snapshot(&self.plugin, &self.snapshot, &secrets).await;
         asked.map_err(|error| CommandError::request("deleting snapshot", &error))?;
+        context.ui.document(&json!({ "PluginID": self.plugin, "ID": self.snapshot, "Deleted": true }));
         Ok(Exit::OK)
     }
 }

@@ -35,12 +35,15 @@ pub(crate) struct ListArgs {
 
 impl ListArgs {
     pub(super) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let plugin = self.plugin.clone().ok_or_else(|| CommandError::failed("-plugin is needed"))?;
+        let plugin = self.plugin.clone().ok_or_else(|| CommandError::usage("-plugin is needed"))?;
         let client = context.client(&self.global)?;
         let query =
             Query { per_page: self.per_page, next_token: self.page_token.clone(), ..Query::default() };
         let asked = client.csi().snapshots(query.with("plugin_id", plugin), &self.secrets.secrets()?).await;
-        let found = asked.map_err(|error| CommandError::request("listing snapshots", &error))?.value;
+        let reply = asked.map_err(|error| CommandError::request("listing snapshots", &error))?;
+        context.ui.document(&reply.raw);
+
+        let found = reply.value;
         if found.snapshots.is_empty() {
             context.ui.print("No snapshots");
             return Ok(Exit::OK);
