@@ -1,0 +1,3 @@
+node {
+  policy = "read"
+}
