@@ -180,6 +180,8 @@ fn orders_to_a_dev_cluster_say_what_they_need() {
         (&["dev", "kill"], "dev kill <agent>"),
         (&["dev", "slow", "client-1", "soon"], "dev slow <agent> <delay, such as 200ms>"),
         (&["dev", "heal", "everything"], "dev heal"),
+        (&["dev", "stop", "web"], "dev stop"),
+        (&["dev", "status", "-watch"], "are for starting a cluster"),
     ] {
         let ran = run(words);
         assert_eq!(ran.code, 1, "{words:?}");

@@ -2,13 +2,15 @@
 //!
 //! Limits: texts only; the command decides where they go.
 
-/// The amount of explanation in an example.
+/// The examples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExampleKind {
     /// Every block with a comment on what it does.
     Explained,
     /// The same job without comments.
     Short,
+    /// Redis, an API and nginx, which start in that order.
+    Stack,
 }
 
 /// Returns an example job file.
@@ -17,5 +19,6 @@ pub fn example(kind: ExampleKind) -> &'static str {
     match kind {
         ExampleKind::Explained => include_str!("example/explained.nomad.hcl"),
         ExampleKind::Short => include_str!("example/short.nomad.hcl"),
+        ExampleKind::Stack => include_str!("example/stack.nomad.hcl"),
     }
 }

@@ -15,6 +15,12 @@ use crate::AgentConfig;
 pub struct WrittenKeys(BTreeMap<String, u64>);
 
 impl WrittenKeys {
+    /// Tells whether a file has this key or block.
+    #[must_use]
+    pub fn contains(&self, key: &str) -> bool {
+        self.0.keys().any(|written| written.eq_ignore_ascii_case(key))
+    }
+
     /// Adds the keys of a file, or of the block whose path is `prefix`.
     pub(crate) fn record(&mut self, prefix: &str, items: &[Item]) {
         for item in items {

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use scheduler::{InFlightPlans, PlanHandle, ScheduleError};
 use state::Snapshot;
 use telemetry::metrics;
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{Notify, Semaphore, oneshot};
 
 use crate::leader_call::Calls;
 use crate::protocol::{PeerRequest, PeerResponse};
@@ -37,6 +37,8 @@ pub(crate) struct WorkerPool {
     free: Arc<Semaphore>,
     /// The kinds of evaluations to take, and the number to schedule at a time.
     settings: Mutex<WorkerSettings>,
+    /// Wakes workers that are switched off.
+    settings_changed: Notify,
     /// Placements that are on their way to the leader.
     in_flight: Mutex<Arc<InFlightPlans>>,
     /// Whether the last small evaluation was quick.
@@ -58,6 +60,7 @@ impl WorkerPool {
         Self {
             free,
             settings: Mutex::new(settings),
+            settings_changed: Notify::new(),
             in_flight: Mutex::default(),
             latency: RecentLatency::default(),
         }
@@ -90,6 +93,7 @@ impl WorkerPool {
             });
         }
         *settings = wanted;
+        self.settings_changed.notify_waiters();
     }
 
     /// Has the others keep clear of a plan's placements, unless they are too many.
@@ -247,9 +251,10 @@ fn until(at: Timestamp) -> Duration {
 }
 
 async fn dequeue(calls: &Calls, pool: &WorkerPool) -> WorkerEvent {
+    let settings_changed = pool.settings_changed.notified();
     let WorkerSettings { seats, kinds } = pool.settings.lock().clone();
     if seats == 0 || kinds.is_empty() {
-        tokio::time::sleep(DEQUEUE_WAIT.to_duration()).await;
+        settings_changed.await;
         return WorkerEvent::Delivered(None);
     }
     let request = PeerRequest::Dequeue { kinds, wait: DEQUEUE_WAIT };

@@ -34,7 +34,7 @@ pub(super) use init::InitArgs;
 pub(super) use inspect::InspectArgs;
 pub(super) use plan::PlanArgs;
 pub(super) use queue::queue_position;
-pub use run::RunArgs;
+pub(crate) use run::RunArgs;
 pub(crate) use scale::GroupCount;
 pub(super) use start::StartArgs;
 pub(crate) use start::submission_of;

@@ -3,6 +3,8 @@
 //! Purpose: `file()`, `fileset()` and their kin, as the person who runs the command could read them.
 //! Limits: 12 MiB a file, 10,000 files and 32 levels in a listing; relative paths start in the working directory.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use hcl2::functions::{FileAccess, FileAccessError};
@@ -20,16 +22,19 @@ const MAX_DEPTH: usize = 32;
 #[derive(Debug)]
 pub(super) struct LocalFiles {
     pub(super) home: Option<String>,
+    /// The files and directories that were looked at, also in vain.
+    pub(super) accessed: RefCell<BTreeSet<PathBuf>>,
 }
 
 impl LocalFiles {
     pub(super) fn new(env: &Environment) -> LocalFiles {
-        LocalFiles { home: env.get("HOME").map(str::to_owned) }
+        LocalFiles { home: env.get("HOME").map(str::to_owned), accessed: RefCell::default() }
     }
 }
 
 impl FileAccess for LocalFiles {
     fn read(&self, path: &str) -> Result<Vec<u8>, FileAccessError> {
+        self.accessed.borrow_mut().insert(path.into());
         let size = std::fs::metadata(path).map_err(|error| failed(path, &error))?.len();
         if size > MAX_FILE {
             return Err(FileAccessError(format!("{path} has {size} bytes; at most {MAX_FILE} are read")));
@@ -38,6 +43,7 @@ impl FileAccess for LocalFiles {
     }
 
     fn exists(&self, path: &str) -> Result<bool, FileAccessError> {
+        self.accessed.borrow_mut().insert(path.into());
         match std::fs::metadata(path) {
             Ok(found) if found.is_file() => Ok(true),
             Ok(_) => Err(FileAccessError(format!("{path} is not a regular file"))),
@@ -47,6 +53,7 @@ impl FileAccess for LocalFiles {
     }
 
     fn list(&self, directory: &str) -> Result<Vec<String>, FileAccessError> {
+        self.accessed.borrow_mut().insert(directory.into());
         let mut found = Vec::new();
         list_below(Path::new(directory), Path::new(directory), 0, &mut found)?;
         found.sort_by(Ord::cmp);

@@ -15,6 +15,7 @@ mod launch;
 mod node;
 mod plan;
 mod scale;
+mod suspend;
 mod volume;
 
 pub use admission::{AdmittedJob, Operation, Submitter, admit, apply_namespace_defaults};
@@ -32,6 +33,7 @@ pub use node::{
 pub(crate) use node::{has_left, leave};
 pub use plan::{PlanReport, plan_job, planned_state};
 pub use scale::{ScaleError, ScaleJob, scale_job};
+pub use suspend::{interrupt_batch_work, redeploy_services};
 pub use volume::{PlaceVolumeError, place_volume};
 
 pub(crate) use alloc::{may_move, merge_updates};

@@ -73,7 +73,7 @@ pub fn assign_variables(
         assigner.file(body);
     }
     for ((name, _), file) in flags.iter().zip(texts.raw.iter().skip(environment.len())) {
-        if !assigner.raw(name, *file, Origin::Flag) {
+        if !assigner.raw(name, *file, Origin::Flag) && !texts.inputs.shared {
             let detail = format!(
                 "A \"{name}\" variable was passed in the command line but was not found in known variables. To declare variable \"{name}\", place this block in your job file"
             );
@@ -138,7 +138,9 @@ impl Assigner<'_> {
         }
         for attribute in &body.attributes {
             let Some((name, declaration)) = self.declared.get_key_value(&attribute.name) else {
-                report.add(undefined(attribute, self.declared, self.texts.inputs.strict));
+                if !self.texts.inputs.shared {
+                    report.add(undefined(attribute, self.declared, self.texts.inputs.strict));
+                }
                 continue;
             };
             let value = self.constant(&attribute.expr);

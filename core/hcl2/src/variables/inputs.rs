@@ -17,6 +17,8 @@ pub struct Inputs {
     pub env_vars: Vec<(String, String)>,
     /// Whether a name in a variables file that the job does not declare is an error and not a warning.
     pub strict: bool,
+    /// Whether flags and files are meant for several jobs, so that names which this one does not declare are ignored.
+    pub shared: bool,
     /// Seed of `uuidv4` and of bcrypt's salts; draw it anew for each parse.
     pub seed: [u8; 32],
 }

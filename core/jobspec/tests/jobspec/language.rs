@@ -180,8 +180,18 @@ fn the_json_of_the_api_is_read_bare_or_wrapped() {
 }
 
 #[test]
-fn both_examples_are_accepted() {
-    for kind in [ExampleKind::Explained, ExampleKind::Short] {
+fn shared_variables_need_not_be_declared() {
+    for shared in [false, true] {
+        let vars = vec![("flag".to_owned(), "1".to_owned())];
+        let inputs =
+            Inputs { vars, var_files: vec![hcl("key = 1")], strict: true, shared, ..Inputs::default() };
+        assert_eq!(parse(hcl(example(ExampleKind::Short)), &inputs, None, Limits::default()).is_ok(), shared);
+    }
+}
+
+#[test]
+fn all_examples_are_accepted() {
+    for kind in [ExampleKind::Explained, ExampleKind::Short, ExampleKind::Stack] {
         let parsed =
             parse(hcl(example(kind)), &Inputs::default(), None, Limits::default()).expect("accepted");
         assert_eq!(parsed.job.id.as_deref(), Some("example"));

@@ -1,4 +1,4 @@
-//! Sticky disks of a service whose allocations ended before a replacement could be placed.
+//! Sticky disks of a group whose allocations ended before a replacement could be placed.
 //!
 //! That happens when a client shuts down with its tasks, or when no node has room at the time. Limits: a disk is found
 //! until its allocation is garbage collected.
@@ -18,7 +18,7 @@ pub(crate) struct UnclaimedDisks(BTreeMap<u32, Arc<Alloc>>);
 impl UnclaimedDisks {
     pub(crate) fn find(scope: &Scope<'_>, group: Option<&TaskGroup>, allocs: &[Arc<Alloc>]) -> Self {
         let disk = group.and_then(|group| group.ephemeral_disk.as_ref());
-        if scope.batch || !disk.is_some_and(EphemeralDisk::is_sticky) {
+        if !disk.is_some_and(EphemeralDisk::is_sticky) {
             return Self::default();
         }
 
@@ -29,6 +29,10 @@ impl UnclaimedDisks {
             }
         }
         newest.retain(|_, alloc| alloc.next.is_none() && was_interrupted(alloc));
+        if scope.batch {
+            // Only the same work continues with what a lost attempt left.
+            newest.retain(|_, alloc| alloc.reason == StopReason::Lost && scope.is_current(alloc));
+        }
         Self(newest)
     }
 

@@ -29,7 +29,7 @@ impl Engine {
             }
             None => {
                 let mut tasks = runner.context.task_group().into_iter().flat_map(|group| &group.tasks);
-                if !tasks.any(|task| runner.machine.task(&task.name).is_some_and(running)) {
+                if !revive && !tasks.any(|task| runner.machine.task(&task.name).is_some_and(running)) {
                     return Err(ControlError::NotRunning);
                 }
             }

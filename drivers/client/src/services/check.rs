@@ -126,6 +126,11 @@ impl Outcome {
         Self { passing: true, warning: false, status_code: 0, output: output.to_owned() }
     }
 
+    /// Whether a TCP or HTTP check reached its task.
+    pub(super) const fn is_answer(&self) -> bool {
+        self.passing || self.status_code != 0
+    }
+
     /// Returns the outcome of a check on a simulated task.
     pub(super) fn simulated() -> Self {
         Self::passed("nomad: simulated")

@@ -15,6 +15,8 @@ use crate::shared::Shared;
 use crate::shared::checks::{CheckResult, CheckStatus, Results};
 
 const START_POLL: Duration = Duration::from_millis(250);
+/// Time between two attempts to connect to a task that is starting.
+const PORT_POLL: Duration = Duration::from_millis(40);
 
 /// A check that is made again and again.
 pub(crate) struct Watch {
@@ -23,6 +25,8 @@ pub(crate) struct Watch {
     spec: CheckSpec,
     key: Name,
     verdict: Verdict,
+    /// Whether the task has not answered yet, and its check is repeated as soon as it passes.
+    is_starting: bool,
     /// Set if Consul runs the check.
     consul: Option<ResultReader>,
 }
@@ -52,7 +56,9 @@ impl Watch {
     pub(crate) fn new(shared: Arc<Shared>, alloc: AllocId, spec: CheckSpec) -> Self {
         shared.checks.note(alloc, &spec, None, clock::now());
         let consul = spec.run_by_consul.then(|| ResultReader::new(&shared, &spec));
-        Self { shared, alloc, key: spec.key(), spec, consul, verdict: Verdict::default() }
+        let is_starting =
+            shared.config.eager_checks && matches!(spec.kind, CheckKind::Tcp(_) | CheckKind::Http { .. });
+        Self { shared, alloc, key: spec.key(), spec, consul, is_starting, verdict: Verdict::default() }
     }
 
     /// Waits until the task of a script has started. A group's checks begin as soon as any of its tasks runs.
@@ -92,6 +98,7 @@ impl Watch {
         let simulated = self.shared.is_simulated();
         let mut outcome =
             if simulated { Outcome::simulated() } else { make(&self.shared, self.alloc, &self.spec).await };
+        self.is_starting &= !outcome.is_answer();
         self.verdict = self.verdict.after(outcome.passing, self.spec.turns_after);
         let passing = self.verdict.passing;
         if outcome.passing && !passing {
@@ -108,7 +115,22 @@ impl Watch {
     pub(crate) async fn rest(&mut self) {
         match &mut self.consul {
             Some(consul) => consul.rest(self.spec.interval).await,
+            None if self.is_starting => {
+                let _ = tokio::time::timeout(self.spec.interval, self.await_first_success()).await;
+            }
             None => tokio::time::sleep(self.spec.interval).await,
+        }
+    }
+
+    /// Probes until the task answers, and returns only if it passes. Failures between intervals count for nothing.
+    async fn await_first_success(&self) {
+        loop {
+            tokio::time::sleep(PORT_POLL).await;
+            match make(&self.shared, self.alloc, &self.spec).await {
+                outcome if outcome.passing => return,
+                outcome if outcome.is_answer() => return std::future::pending().await,
+                _ => {}
+            }
         }
     }
 }

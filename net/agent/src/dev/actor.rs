@@ -2,17 +2,17 @@
 //!
 //! Limits: names and ports stay the same for as long as the cluster runs.
 
-use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
+use std::net::{SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, ConfigError};
-use client::{DockerSettings, NetworkSettings, PodmanSettings, RawExecSettings, ShutdownMode};
+use client::{SharedHost, ShutdownMode};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
-use model::{JobKind, Nanos};
-use server::WorkerSettings;
+use model::JobKind;
+use server::{Server, WorkerSettings};
 use tokio::net::TcpListener;
 use tokio::task::{JoinHandle, JoinSet};
 use trust::certificates;
@@ -20,6 +20,8 @@ use wire::ca::ClusterCa;
 use wire::endpoint::Faults;
 use wire::{Region, Role};
 
+use super::config::set_driver_defaults;
+use super::network;
 use super::start::total_memory_mb;
 use crate::assemble::{Agent, Parts, ServerParts};
 use crate::dev::Share;
@@ -33,8 +35,6 @@ use crate::run::cores;
 const PORT_FREE: Duration = Duration::from_secs(10);
 /// Time between two looks at it.
 const LOOK: Duration = Duration::from_millis(50);
-/// Percent of the disk, and of its inodes, in use from which on directories of ended tasks are deleted.
-const FULL_DISK: u8 = 98;
 
 /// A server or client of the cluster, running or dead.
 pub(super) struct Actor {
@@ -65,6 +65,11 @@ impl Actor {
             http: any,
             ending: None,
         }
+    }
+
+    /// Returns its server, if it is one and runs.
+    pub(super) fn server(&self) -> Option<&Server> {
+        self.agent.as_ref()?.server.as_ref()
     }
 
     /// Takes an agent that was started and remembers its ports.
@@ -103,8 +108,10 @@ impl Actor {
 /// The shared inputs from which all agents are built.
 pub(super) struct Stage {
     pub(super) ca: ClusterCa,
+    pub(super) config: AgentConfig,
     pub(super) dir: PathBuf,
     pub(super) pid: u32,
+    pub(super) host: SharedHost,
     pub(super) persist: bool,
     /// Whether servers start without scheduling. A kept cluster waits for all its clients, or the first one back would get
     /// the allocations whose sticky disks are on the others.
@@ -194,15 +201,11 @@ impl Stage {
         join: Vec<String>,
         founds: bool,
     ) -> Result<Parts, AgentError> {
-        let mut config = agent_config(actor);
+        let mut config = self.agent_config(actor);
         config.server.enabled = true;
         config.server.authoritative_region.clone_from(&self.authority);
         config.server.join.retry_join = join;
         config.server.bootstrap_expect = usize::from(founds);
-        // Servers of one process need no probation.
-        config.autopilot.server_stabilization_time = Nanos::ZERO;
-        // No host of a dev cluster boots late, so a node that does not reconnect soon is gone.
-        config.server.failover_heartbeat_ttl = Nanos::from_secs(20);
         let dir = self.dir.join(&actor.name);
         make_dir(&dir)?;
         let mut workers = self.workers();
@@ -225,30 +228,32 @@ impl Stage {
         http: TcpListener,
         servers: Vec<String>,
     ) -> Result<Parts, AgentError> {
-        let config = agent_config(actor);
+        let config = self.agent_config(actor);
         let share = Share::of(actor.number, self.clients, cores(), total_memory_mb());
         let dir = self.dir.join(&actor.name);
         make_passable_dir(&dir)?;
         let mut client = client_config(&config, &dir)?;
         client.resources.cores = Some(share.cores);
-        client.resources.memory_total_mb = Some(share.memory_mb);
+        client.resources.memory_total_mb.get_or_insert(share.memory_mb);
         client.resources.dynamic_ports = share.ports;
         client.cgroup_parent = Some(cgroup(self.pid, actor.number));
-        client.network = network(self.pid, actor.number);
-        client.resources.network_interface = Some("lo".to_owned());
-        client.drivers.set("raw_exec", RawExecSettings::default());
-        client.drivers.set("mock_driver", builtin::MockOptions::default());
-        // A laptop's images are its owner's, and so are the files that tasks mount.
-        client.drivers.change("docker", |docker: &mut DockerSettings| {
-            docker.volumes = true;
-            docker.remove_images = false;
-        });
-        client.drivers.change("podman", |podman: &mut PodmanSettings| podman.containers.volumes = true);
+        client.shared_host = (self.clients > 1).then(|| self.host.clone());
+        // The first client has all devices, so that a task can still get several.
+        client.devices.withheld = actor.number > 0;
+        let cluster = if self.persist { network::lasting_id(&self.dir) } else { self.pid };
+        network::configure(&mut client, cluster, actor.number);
+        set_driver_defaults(&mut client.drivers, &config);
         client.ephemeral = !self.persist;
-        // A laptop's disk is often nearly full; ended tasks should keep their logs all the same.
-        client.gc.disk_percent = FULL_DISK;
-        client.gc.inode_percent = FULL_DISK;
+        client.eager_checks = true;
         Ok(Parts { client: Some(client), servers, ..self.parts(actor, &dir, config, http)? })
+    }
+
+    fn agent_config(&self, actor: &Actor) -> AgentConfig {
+        AgentConfig {
+            name: actor.name.clone(),
+            region: actor.region.as_str().to_owned(),
+            ..self.config.clone()
+        }
     }
 
     fn parts(
@@ -282,39 +287,12 @@ pub(super) fn cgroup(pid: u32, number: usize) -> String {
     format!("nomadctl-dev-{pid}-{number}")
 }
 
-/// Name of a client's bridge.
-pub(super) fn bridge(pid: u32, number: usize) -> String {
-    format!("nd{pid}-{number}")
-}
-
-/// A small network for each client, so that several clusters of one host rarely meet.
-fn network(pid: u32, number: usize) -> NetworkSettings {
-    const FIRST: Ipv4Addr = Ipv4Addr::new(172, 26, 80, 0);
-    let place = (pid % 16 * 4 + u32::try_from(number % 64).unwrap_or(0)) % 64;
-    let subnet = Ipv4Addr::from(u32::from(FIRST) + place * 64);
-    NetworkSettings { bridge: bridge(pid, number), subnet, prefix: 26, ..NetworkSettings::default() }
-}
-
 /// The listener of an agent's API: the given one, or one on the agent's own port.
 async fn listen(given: Option<TcpListener>, actor: &Actor) -> Result<TcpListener, AgentError> {
     match given {
         Some(listener) => Ok(listener),
         None => Ok(ports::listen(&actor.http.to_string()).await?),
     }
-}
-
-fn agent_config(actor: &Actor) -> AgentConfig {
-    let mut config = AgentConfig {
-        name: actor.name.clone(),
-        region: actor.region.as_str().to_owned(),
-        bind_addr: "127.0.0.1".to_owned(),
-        enable_debug: true,
-        ..AgentConfig::default()
-    };
-    config.telemetry.prometheus_metrics = true;
-    config.telemetry.publish_allocation_metrics = true;
-    config.telemetry.publish_node_metrics = true;
-    config
 }
 
 /// A region of a dev cluster by its name.

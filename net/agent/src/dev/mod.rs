@@ -7,14 +7,22 @@
 //! start first sweeps what killed predecessors left. Limits: those of [`DevOptions::check`].
 
 mod actor;
+mod config;
 mod faults;
+mod fleet_file;
+mod folder;
+mod network;
 mod options;
 mod order;
 pub mod owner;
 mod share;
+mod sim_runtime;
 pub mod socket;
 mod start;
+mod suspend;
 
+pub use config::load_config;
+pub use fleet_file::{FleetFileError, load_fleet};
 pub use options::{DevOptions, MAX_AGENTS, MAX_REGIONS, MAX_SIM_NODES};
 pub use order::Order;
 pub use share::Share;

@@ -1,8 +1,10 @@
 //! Options of a dev cluster.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
-use agent_config::ConfigError;
+use agent_config::{AgentConfig, ConfigError};
+use client::SimMachine;
 
 /// Regions of a dev cluster.
 pub const MAX_REGIONS: usize = 4;
@@ -12,7 +14,7 @@ pub const MAX_AGENTS: usize = 32;
 pub const MAX_SIM_NODES: usize = 20_000;
 
 /// The composition of a dev cluster.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct DevOptions {
     /// Regions.
     pub regions: usize,
@@ -22,16 +24,14 @@ pub struct DevOptions {
     pub clients: usize,
     /// Simulated nodes of the first region, which run tasks of `mock_driver` only.
     pub sim_nodes: usize,
+    /// The machines of further simulated nodes, from [`load_fleet`](super::load_fleet).
+    pub sim_fleet: Vec<Arc<SimMachine>>,
     /// Port of the first server's HTTP API.
     pub http_port: u16,
     /// Directory that outlives the cluster; a temporary one without.
     pub persist: Option<PathBuf>,
-}
-
-impl Default for DevOptions {
-    fn default() -> Self {
-        Self { regions: 1, servers: 3, clients: 3, sim_nodes: 0, http_port: 4646, persist: None }
-    }
+    /// The settings that all agents share, from [`load_config`](super::load_config).
+    pub config: AgentConfig,
 }
 
 impl DevOptions {
@@ -40,6 +40,11 @@ impl DevOptions {
     pub fn region_names(&self) -> Vec<&'static str> {
         const SEVERAL: [&str; MAX_REGIONS] = ["east", "west", "north", "south"];
         if self.regions == 1 { vec!["global"] } else { SEVERAL.into_iter().take(self.regions).collect() }
+    }
+
+    /// Returns the number of all simulated nodes.
+    pub(super) const fn simulated(&self) -> usize {
+        self.sim_nodes.saturating_add(self.sim_fleet.len())
     }
 
     /// Checks the numbers.
@@ -64,10 +69,10 @@ impl DevOptions {
                 all(self.clients)
             ));
         }
-        if self.sim_nodes > MAX_SIM_NODES {
+        if self.simulated() > MAX_SIM_NODES {
             return invalid(format!(
                 "a dev cluster has at most {MAX_SIM_NODES} simulated nodes, not {}",
-                self.sim_nodes
+                self.simulated()
             ));
         }
         Ok(())

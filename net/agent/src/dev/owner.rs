@@ -3,12 +3,13 @@
 //!
 //! A record says pid and start time of the process, so that a pid that was reused is not taken for its owner.
 
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use rustix::process::geteuid;
 use serde::{Deserialize, Serialize};
+
+use super::folder;
 
 /// Longest record in bytes.
 const MAX_RECORD: u64 = 64 << 10;
@@ -33,59 +34,47 @@ pub struct Record {
     pub cgroups: Vec<String>,
     /// State and allocation directories of its clients.
     pub clients: Vec<(PathBuf, PathBuf)>,
+    /// The folder that holds this record.
+    #[serde(skip)]
+    pub(super) folder: PathBuf,
 }
 
 impl Record {
     /// Whether the process that wrote it still runs.
-    pub(crate) fn is_alive(&self) -> bool {
+    pub fn is_alive(&self) -> bool {
         start_time(self.pid) == Some(self.start_time)
     }
 
     /// Whether its process is in the network namespace of this one.
-    pub(crate) fn shares_network(&self) -> bool {
+    pub fn shares_network(&self) -> bool {
         fs::read_link(format!("/proc/{}/ns/net", self.pid)).ok() == fs::read_link("/proc/self/ns/net").ok()
     }
 
     /// Returns the path of this process's record.
     pub fn path(&self) -> PathBuf {
-        folder().join(format!("{}.json", self.pid))
+        self.folder.join(format!("{}.json", self.pid))
     }
 
     /// Returns the socket that receives orders from other terminals.
     pub fn socket(&self) -> PathBuf {
-        folder().join(format!("{}.sock", self.pid))
+        self.folder.join(format!("{}.sock", self.pid))
+    }
+
+    /// Returns the file that takes the output of a cluster in the background.
+    pub fn log(&self) -> PathBuf {
+        self.folder.join(format!("{}.log", self.pid))
+    }
+
+    /// Returns the address of its HTTP API, with the scheme.
+    pub fn http_address(&self) -> String {
+        format!("http://127.0.0.1:{}", self.http_port)
     }
 
     /// Writes the record.
     pub fn save(&self) -> io::Result<()> {
-        let folder = folder();
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
-        if owner_of(&folder) != Some(geteuid().as_raw()) {
-            return Err(io::Error::other("its directory belongs to another user"));
-        }
-
         let text = serde_json::to_vec_pretty(self).map_err(io::Error::other)?;
         fs::write(self.path(), text)
     }
-}
-
-/// Returns the folder that holds this user's records.
-fn folder() -> PathBuf {
-    folder_of(geteuid().as_raw(), &std::env::temp_dir())
-}
-
-/// The first user gets the plain name, under which earlier releases also look.
-fn folder_of(uid: u32, temp_dir: &Path) -> PathBuf {
-    let plain = temp_dir.join("nomadctl-dev");
-    if owner_of(&plain).is_none_or(|owner| owner == uid) {
-        plain
-    } else {
-        temp_dir.join(format!("nomadctl-dev-user-{uid}"))
-    }
-}
-
-fn owner_of(path: &Path) -> Option<u32> {
-    path.symlink_metadata().ok().map(|metadata| metadata.uid())
 }
 
 /// The records of clusters whose process is gone.
@@ -99,17 +88,10 @@ pub(crate) fn running() -> Vec<Record> {
 }
 
 fn records() -> Vec<Record> {
-    records_of(geteuid().as_raw(), &folder())
-}
-
-/// A record names directories to delete, so a folder of another user is not trusted.
-fn records_of(uid: u32, folder: &Path) -> Vec<Record> {
-    if owner_of(folder) != Some(uid) {
-        return Vec::new();
-    }
-
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    entries.take(MAX_RECORDS).filter_map(|entry| read(&entry.path())).collect()
+    let folders = folder::existing(geteuid().as_raw(), &std::env::temp_dir());
+    let files = folders.iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
+    let records = files.filter(|path| path.extension().is_some_and(|extension| extension == "json"));
+    records.take(MAX_RECORDS).filter_map(|path| read(&path)).collect()
 }
 
 fn read(path: &Path) -> Option<Record> {
@@ -117,7 +99,8 @@ fn read(path: &Path) -> Option<Record> {
     if !found.is_file() || found.len() > MAX_RECORD {
         return None;
     }
-    serde_json::from_slice(&fs::read(path).ok()?).ok()
+    let record = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+    Some(Record { folder: path.parent()?.to_owned(), ..record })
 }
 
 /// Returns the start time of a process, in clock ticks since boot; none if it is gone.
@@ -130,25 +113,4 @@ pub fn start_time(pid: u32) -> Option<u64> {
         return None;
     }
     fields.nth(18)?.parse().ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn users_share_neither_the_folder_nor_its_records() {
-        let temp_dir = tempfile::tempdir().unwrap();
-        let (user, other_user) = (geteuid().as_raw(), geteuid().as_raw() + 1);
-        let folder = folder_of(user, temp_dir.path());
-        let record = r#"{"pid":1,"start_time":0,"dir":"data","persist":false,"cgroups":[],"clients":[]}"#;
-        fs::create_dir(&folder).unwrap();
-        fs::write(folder.join("1.json"), record).unwrap();
-
-        assert_eq!(folder_of(user, temp_dir.path()), folder);
-        assert_eq!(records_of(user, &folder).len(), 1);
-
-        assert_ne!(folder_of(other_user, temp_dir.path()), folder);
-        assert!(records_of(other_user, &folder).is_empty());
-    }
 }

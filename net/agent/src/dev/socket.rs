@@ -5,7 +5,7 @@
 //! arrive; orders are carried out one after another.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use http_server::listen::bind_unix;
@@ -33,7 +33,7 @@ pub enum ControlError {
     #[error("no dev cluster of yours runs on this machine")]
     NoCluster,
     /// Several run, and which one is meant is not clear.
-    #[error("several dev clusters run: name one as in 'dev -http-port <port> heal'; the ports are {0}")]
+    #[error("several dev clusters run: choose one with -http-port; the ports are {0}")]
     Several(String),
     /// It does not answer.
     #[error("the dev cluster does not answer")]
@@ -82,15 +82,26 @@ async fn read_line(stream: &mut UnixStream) -> io::Result<String> {
     Ok(line)
 }
 
-/// Has the dev cluster whose HTTP API is on a port carry an order out and returns what it says; without a port the only
-/// one that runs.
+/// Finds this user's running cluster with that port and data directory; with neither, the only one.
 ///
 /// # Errors
-/// There is none, several are possible, or it refuses.
-pub async fn send_order(order: &Order, http_port: Option<u16>) -> Result<String, ControlError> {
-    let path = find(&owner::running(), http_port, Record::shares_network)?;
+/// There is none, or several are possible.
+pub fn find_cluster(http_port: Option<u16>, dir: Option<&Path>) -> Result<Record, ControlError> {
+    let mut running = owner::running();
+    if let Some(dir) = dir {
+        let dir = dir.canonicalize().map_err(|_| ControlError::NoCluster)?;
+        running.retain(|record| record.dir.canonicalize().is_ok_and(|own| own == dir));
+    }
+    find(&running, http_port, Record::shares_network).cloned()
+}
+
+/// Has a dev cluster carry an order out and returns what it says.
+///
+/// # Errors
+/// It does not answer, or refuses.
+pub async fn send_order(cluster: &Record, order: &Order) -> Result<String, ControlError> {
     let talk = async {
-        let mut stream = UnixStream::connect(path).await?;
+        let mut stream = UnixStream::connect(cluster.socket()).await?;
         let mut line = serde_json::to_string(order)?;
         line.push('\n');
         stream.write_all(line.as_bytes()).await?;
@@ -106,7 +117,7 @@ fn find(
     running: &[Record],
     http_port: Option<u16>,
     shares_network: fn(&Record) -> bool,
-) -> Result<PathBuf, ControlError> {
+) -> Result<&Record, ControlError> {
     let mut meant: Vec<_> =
         running.iter().filter(|one| http_port.is_none_or(|port| one.http_port == port)).collect();
     // Clusters in other network namespaces may have the same port.
@@ -115,7 +126,7 @@ fn find(
     }
     match meant.as_slice() {
         [] => Err(ControlError::NoCluster),
-        [one] => Ok(one.socket()),
+        [record] => Ok(record),
         several => {
             let ports: Vec<String> = several.iter().map(|one| one.http_port.to_string()).collect();
             Err(ControlError::Several(ports.join(" or ")))
@@ -125,6 +136,8 @@ fn find(
 
 #[cfg(test)]
 mod tests {
+    use std::path::PathBuf;
+
     use super::*;
 
     #[test]
@@ -137,8 +150,9 @@ mod tests {
             http_port,
             cgroups: Vec::new(),
             clients: Vec::new(),
+            folder: PathBuf::new(),
         });
-        let meant = |port| find(&running, port, |one| one.pid == 2).unwrap();
+        let meant = |port| find(&running, port, |one| one.pid == 2).unwrap().socket();
         assert_eq!(meant(Some(4646)), running[1].socket());
         assert_eq!(meant(None), running[1].socket());
         assert_eq!(meant(Some(5656)), running[2].socket());

@@ -9,7 +9,7 @@ use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
-use server::WorkerSettings;
+use server::{Server, WorkerSettings};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -17,7 +17,11 @@ use tokio::time::Instant;
 use trust::certificates;
 use wire::{Region, Role};
 
-use super::actor::{self, Actor, Stage, bridge, cgroup};
+use super::actor::{self, Actor, Stage, cgroup};
+use super::folder;
+use super::network::bridge;
+use super::sim_runtime::SimRuntime;
+use super::suspend::suspend;
 use crate::dev::owner::{self, Record};
 use crate::dev::socket::PendingOrder;
 use crate::dev::{DevOptions, MAX_REGIONS};
@@ -69,6 +73,7 @@ pub struct DevCluster {
     stage: Option<Stage>,
     actors: Vec<Actor>,
     simulated: Option<Fleet>,
+    sim_runtime: SimRuntime,
     record: Record,
     report: DevReport,
     orders: mpsc::Receiver<PendingOrder>,
@@ -77,7 +82,7 @@ pub struct DevCluster {
 
 impl DevCluster {
     /// Starts a cluster and returns when it is ready: a leader leads, every client is registered and ready, and
-    /// the HTTP API answers.
+    /// the HTTP API answers. One that resumes places nothing until [`DevCluster::resume_scheduling`].
     ///
     /// # Errors
     /// A port is taken, a directory cannot be used, or the cluster is not ready in time.
@@ -103,9 +108,17 @@ impl DevCluster {
 
     fn prepare(options: &DevOptions, swept: usize) -> Result<Self, AgentError> {
         let pid = std::process::id();
+        let temp_dir = std::env::temp_dir();
+        let folder = folder::ensure(rustix::process::geteuid().as_raw(), &temp_dir)
+            .map_err(|source| HostError::File { path: temp_dir.clone(), source })?;
+
+        let name = format!("nomadctl-dev-{pid}");
         let dir = match &options.persist {
             Some(dir) => std::path::absolute(dir).unwrap_or_else(|_| dir.clone()),
-            None => std::env::temp_dir().join(format!("nomadctl-dev-{pid}")),
+            None if temp_dir.join(&name).symlink_metadata().is_ok() => {
+                temp_dir.join(folder::with_random_suffix(&name))
+            }
+            None => temp_dir.join(name),
         };
         if options.persist.is_some() {
             make_passable_dir(&dir)?;
@@ -124,12 +137,13 @@ impl DevCluster {
             clients: (0..clients)
                 .map(|number| (client_dir(number).join("client"), client_dir(number).join("alloc")))
                 .collect(),
+            folder,
         };
         record.save().map_err(|source| HostError::File { path: record.path(), source })?;
         let report = DevReport {
-            http_address: format!("http://127.0.0.1:{}", options.http_port),
+            http_address: record.http_address(),
             regions: Vec::new(),
-            sim_nodes: options.sim_nodes,
+            sim_nodes: options.simulated(),
             data_dir: dir,
             persists: options.persist.is_some(),
             ready_after: Duration::ZERO,
@@ -141,17 +155,27 @@ impl DevCluster {
         let opened = crate::dev::socket::open(&socket);
         let listener = opened.map_err(|source| HostError::File { path: socket, source })?;
         tasks.spawn(crate::dev::socket::listen(listener, given).boxed());
-        Ok(Self { stage: None, actors: Vec::new(), simulated: None, record, report, orders, tasks })
+        Ok(Self {
+            stage: None,
+            actors: Vec::new(),
+            simulated: None,
+            sim_runtime: SimRuntime::default(),
+            record,
+            report,
+            orders,
+            tasks,
+        })
     }
 
     async fn assemble(&mut self, options: &DevOptions, http: TcpListener) -> Result<(), AgentError> {
         let stage = self.stage.insert(Stage {
             ca: certificates::new_ca()?,
             dir: self.record.dir.clone(),
+            host: client::SharedHost::default(),
             pid: self.record.pid,
             persist: self.record.persist,
-            awaits_clients: self.record.clients.iter().filter(|(state_dir, _)| state_dir.exists()).count()
-                > 1,
+            awaits_clients: self.record.clients.iter().any(|(state_dir, _)| state_dir.exists()),
+            config: options.config.clone(),
             regions: options.regions,
             authority: options.region_names().first().copied().unwrap_or_default().to_owned(),
             servers: options.servers,
@@ -167,19 +191,15 @@ impl DevCluster {
             self.actors.extend(region?);
         }
         federate(&self.actors).await?;
-        if let (Some(region), Some(stage), true) = (names.first(), &self.stage, options.sim_nodes > 0) {
+        if let (Some(region), Some(stage), true) = (names.first(), &self.stage, options.simulated() > 0) {
             let servers = self.servers(region).map(|one| one.rpc.to_string()).collect();
-            self.simulated = Some(start_simulated(options, stage, region.clone(), servers).await?);
+            let fleet = start_simulated(&mut self.sim_runtime, options, stage, region.clone(), servers);
+            self.simulated = Some(fleet.await?);
         }
         for (at, region) in names.iter().enumerate() {
-            let simulated = if at == 0 { options.sim_nodes } else { 0 };
+            let simulated = if at == 0 { options.simulated() } else { 0 };
             self.await_ready(region, options.clients + simulated).await?;
             self.report.regions.push(self.describe(region));
-        }
-        if let Some(stage) = &mut self.stage
-            && std::mem::take(&mut stage.awaits_clients)
-        {
-            set_workers(&self.actors, &stage.workers());
         }
         self.await_federation(names.len()).await?;
         if let Some((_, address)) = self.report.regions.first().and_then(|region| region.servers.first()) {
@@ -259,6 +279,27 @@ impl DevCluster {
         &self.report
     }
 
+    /// Returns the record by which other terminals find the cluster.
+    #[must_use]
+    pub fn record(&self) -> &Record {
+        &self.record
+    }
+
+    /// Returns a function that lets a resumed cluster place its work. Jobs that are updated before it is called do not
+    /// start in their old version first.
+    pub fn resume_scheduling(&mut self) -> impl FnOnce() + use<> {
+        let held = self
+            .stage
+            .as_mut()
+            .and_then(|stage| std::mem::take(&mut stage.awaits_clients).then(|| stage.workers()));
+        let servers: Vec<Server> = self.actors.iter().filter_map(Actor::server).cloned().collect();
+        move || {
+            if let Some(workers) = held {
+                servers.iter().for_each(|server| server.set_workers(workers.clone()));
+            }
+        }
+    }
+
     /// Carries out orders from other terminals until the user ends it.
     pub fn stop_requested(&mut self) -> LocalBoxFuture<'_, StopSignal> {
         Box::pin(self.obey_until_stopped())
@@ -288,7 +329,14 @@ impl DevCluster {
             // Tasks are stopped by way of the servers, which a bad network would keep from hearing of it.
             self.actors.iter().filter(|one| one.agent.is_some()).for_each(|one| one.faults.heal());
             // The work of the first client that leaves must not move to the others.
-            set_workers(&self.actors, &WorkerSettings { seats: 0, kinds: Vec::new() });
+            for server in self.actors.iter().filter_map(Actor::server) {
+                server.set_workers(WorkerSettings { seats: 0, kinds: Vec::new() });
+            }
+            for region in self.report.regions.iter().filter(|_| self.record.persist) {
+                let actors = self.actors.iter().filter(|actor| actor.region.as_str() == region.name);
+                suspend(&actors.filter_map(Actor::server).collect::<Vec<_>>()).await;
+            }
+
             let (servers, clients): (Vec<Actor>, Vec<Actor>) =
                 std::mem::take(&mut self.actors).into_iter().partition(|actor| actor.role == Role::Server);
             let mut simulated = self.simulated.take();
@@ -314,12 +362,6 @@ impl DevCluster {
     }
 }
 
-fn set_workers(actors: &[Actor], workers: &WorkerSettings) {
-    for server in actors.iter().filter_map(|actor| actor.agent.as_ref()?.server.as_ref()) {
-        server.set_workers(workers.clone());
-    }
-}
-
 fn gossips(actors: &[Actor]) -> impl Iterator<Item = (&Actor, &Gossip)> {
     actors.iter().filter_map(|actor| Some((actor, actor.agent.as_ref()?.gossip.as_ref()?)))
 }
@@ -339,14 +381,16 @@ async fn federate(actors: &[Actor]) -> Result<(), AgentError> {
 }
 
 async fn start_simulated(
+    runtime: &mut SimRuntime,
     options: &DevOptions,
     stage: &Stage,
     region: Region,
     servers: Vec<String>,
 ) -> Result<Fleet, AgentError> {
     let credentials = certificates::issue(&stage.ca, Role::Client, &region)?;
-    let count = u32::try_from(options.sim_nodes).unwrap_or(u32::MAX);
-    Ok(Fleet::start(FleetOptions { first: 0, count, region, servers }, &credentials).await?)
+    let count = u32::try_from(options.simulated()).unwrap_or(u32::MAX);
+    let machines = options.sim_fleet.clone();
+    Ok(runtime.start(FleetOptions { first: 0, count, machines, region, servers }, credentials).await?)
 }
 
 /// Removes what killed predecessors left; returns how many there were.
@@ -377,6 +421,7 @@ async fn clean(record: &Record) {
     }
     // Without its record nobody looks for it again.
     let _ = fs::remove_file(record.socket());
+    let _ = fs::remove_file(record.log());
     let _ = fs::remove_file(record.path());
 }
 

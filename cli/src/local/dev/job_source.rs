@@ -1,0 +1,142 @@
+//! A job file of `dev`, and the job that was last made from it.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+use api::view::{AllocStub, JobView};
+use api::{Client, RegisterRequest, StopQuery};
+use frontend::follow::{TaskNews, TaskReporter};
+use frontend::format::Length;
+use frontend::job_file::{JobFile, JobFileArgs};
+use frontend::{CommandError, Context, GlobalArgs};
+use model::Timestamp;
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use super::DevArgs;
+use super::job_status::{JobHandle, JobStatus};
+use super::restart::replace_failed;
+
+/// A job file and its job.
+pub(super) struct JobSource {
+    pub(super) path: String,
+    /// Every path that the job is made from.
+    pub(super) inputs: BTreeSet<PathBuf>,
+    /// The result of the last reading, until it is submitted.
+    pub(super) unsubmitted: Option<Result<JobFile, CommandError>>,
+    /// The last version that could be read.
+    pub(super) outline: JobView,
+    /// The job that the cluster last accepted.
+    pub(super) registered: Option<JobHandle>,
+    /// The state that was last shown; none right after a change.
+    pub(super) status: Option<JobStatus>,
+    /// Whether the last version had errors.
+    pub(super) is_rejected: bool,
+    pub(super) failures: FailureReporter,
+}
+
+impl JobSource {
+    pub(super) fn new(path: &str, args: &DevArgs) -> Self {
+        Self {
+            path: path.to_owned(),
+            inputs: args.var_files.iter().cloned().chain([path.into()]).collect(),
+            unsubmitted: None,
+            outline: JobView::default(),
+            registered: None,
+            status: None,
+            is_rejected: false,
+            failures: FailureReporter::new(args),
+        }
+    }
+
+    /// Reads the file and its variables.
+    pub(super) fn load(&mut self, args: &DevArgs, context: &Context<'_>) {
+        let flags = JobFileArgs {
+            vars: args.vars.clone(),
+            var_files: args.var_files.clone(),
+            hcl2_strict: true,
+            shares_variables: args.jobs.len() > 1,
+            ..JobFileArgs::default()
+        };
+        let global = GlobalArgs { no_color: args.detach, ..GlobalArgs::default() };
+
+        let file = JobFile::load_tracked(&self.path, &flags, &global, context, &mut self.inputs);
+        if let Ok(file) = &file {
+            self.outline = JobView::deserialize(&file.job).unwrap_or_default();
+        }
+        self.unsubmitted = Some(file);
+    }
+
+    /// Tells whether the job that is about to be submitted has a `depends_on` block.
+    pub(super) fn has_dependencies(&self) -> bool {
+        let Some(Ok(JobFile { job, .. })) = &self.unsubmitted else { return false };
+        let groups = job["TaskGroups"].as_array().into_iter().flatten();
+        groups
+            .chain([job])
+            .filter_map(|block| block.get("DependsOn"))
+            .filter_map(Value::as_array)
+            .any(|list| !list.is_empty())
+    }
+
+    /// Tells whether the job that is about to be submitted took a variable from the flags.
+    pub(super) fn takes_variable(&self, name: &str) -> bool {
+        let Some(Ok(JobFile { supplied, .. })) = &self.unsubmitted else { return false };
+        supplied.simple.contains_key(name) || supplied.complex.contains_key(name)
+    }
+
+    /// Registers the job. If the file held another job before, that one is stopped.
+    pub(super) async fn submit(
+        &mut self,
+        file: JobFile,
+        client: &Client,
+        context: &Context<'_>,
+    ) -> Result<(), CommandError> {
+        let failed = |error| CommandError::request("submitting job", &error);
+        let job =
+            JobHandle { client: file.scope(client), id: file.text("ID").unwrap_or_default().to_owned() };
+
+        let request = RegisterRequest {
+            job: file.job,
+            submission: Some(file.submission),
+            ..RegisterRequest::default()
+        };
+        let response = job.client.jobs().register(&request).await.map_err(failed)?.value;
+        for warning in file.warnings.iter().chain([&response.warnings]).filter(|text| !text.is_empty()) {
+            context.ui.warn(&format!("Warning: {}", warning.trim()));
+        }
+
+        let job = job.resolved().await.map_err(failed)?;
+        self.status = None;
+        if let Some(previous) =
+            self.registered.replace(job.clone()).filter(|previous| !previous.is_same(&job))
+        {
+            previous.client.jobs().stop(&previous.id, StopQuery::default()).await.map_err(failed)?;
+        }
+        if !self.outline.job_type.ends_with("batch") {
+            replace_failed(&job).await.map_err(failed)?;
+        }
+        Ok(())
+    }
+}
+
+/// Reports crashes and downloads from its creation on, so that each edit of the code gets reports of its own.
+pub(super) struct FailureReporter {
+    tasks: TaskReporter,
+    since: Timestamp,
+}
+
+impl FailureReporter {
+    pub(super) fn new(args: &DevArgs) -> Self {
+        let tasks = TaskReporter::new(Length::Short);
+        let tasks = if args.logs && !args.detach { tasks.without_stderr() } else { tasks };
+        Self { tasks, since: SystemTime::now().into() }
+    }
+
+    pub(super) async fn report(&mut self, client: &Client, mut allocs: Vec<AllocStub>) -> Vec<TaskNews> {
+        for task in allocs.iter_mut().flat_map(|alloc| alloc.task_states.values_mut()) {
+            task.events.retain(|event| event.time >= self.since.0);
+        }
+        self.tasks.report(client, &allocs).await
+    }
+}

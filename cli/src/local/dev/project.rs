@@ -1,0 +1,236 @@
+//! The loop of `dev`: it submits the job files, reports on their jobs, and reacts to changed files.
+
+use std::convert::Infallible;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use api::Client;
+use frontend::job_file::JobFile;
+use frontend::{CommandError, Context};
+use serde_json::json;
+
+use super::DevArgs;
+use super::job_source::{FailureReporter, JobSource};
+use super::job_status::{JobState, JobStatus};
+use super::output::Output;
+use super::restart::{RestartRule, Tasks, restart};
+use super::watch::{Changes, MAX_ENTRIES, Watcher};
+
+/// Time between two readings of the jobs while one of them starts.
+const STARTING_POLL: Duration = Duration::from_millis(100);
+/// The same once all have settled.
+const SETTLED_POLL: Duration = Duration::from_secs(1);
+/// The pause after a reading is at least this many times as long as the reading, so that huge jobs do not hog the servers.
+const IDLE_FACTOR: u32 = 3;
+
+/// The job files and watched paths of one `dev`.
+pub(super) struct Project<'a> {
+    args: &'a DevArgs,
+    context: &'a Context<'a>,
+    output: &'a Output<'a>,
+    sources: Vec<JobSource>,
+    rules: Vec<RestartRule>,
+    watcher: Watcher,
+    /// Whether each file waits for those before it. With `depends_on` the jobs have an order of their own.
+    is_sequential: bool,
+    pause: Duration,
+}
+
+impl<'a> Project<'a> {
+    /// Reads the files. An error in one is reported when its turn comes, except that it keeps a detached cluster from starting.
+    pub(super) fn load(
+        args: &'a DevArgs,
+        context: &'a Context<'a>,
+        output: &'a Output<'a>,
+    ) -> Result<Self, CommandError> {
+        let mut project = Self {
+            args,
+            context,
+            output,
+            sources: args.jobs.iter().map(|path| JobSource::new(path, args)).collect(),
+            rules: args.watch_paths.iter().map(|flag| RestartRule::parse(flag)).collect::<Result<_, _>>()?,
+            watcher: Watcher::new(args.persist.clone()),
+            is_sequential: true,
+            pause: STARTING_POLL,
+        };
+
+        args.jobs.iter().try_for_each(|path| JobFile::require(path, context))?;
+        project.watch_inputs();
+        project.sources.iter_mut().for_each(|source| source.load(args, context));
+        project.watch_inputs();
+
+        match project.sources.iter().find_map(|source| source.unsubmitted.as_ref()?.as_ref().err()) {
+            Some(error) if args.detach => return Err(error.clone()),
+            Some(_) => {}
+            None => project.check_flags()?,
+        }
+        Ok(project)
+    }
+
+    /// Tells whether no job is still starting. Once one has failed, those that wait for a dependency do not count.
+    pub(super) fn is_settled(&self) -> bool {
+        let is_stuck = self.has_errors()
+            || self.statuses().any(|job| matches!(job.state, JobState::Failed | JobState::Blocked));
+        let is_held = |source: &JobSource| source.status.as_ref().is_some_and(|job| !job.details.is_empty());
+        self.sources.iter().all(|source| is_settled(source) || (is_stuck && is_held(source)))
+    }
+
+    /// Returns the jobs as they were last seen.
+    pub(super) fn statuses(&self) -> impl Iterator<Item = &JobStatus> {
+        self.sources.iter().filter_map(|source| source.status.as_ref())
+    }
+
+    /// Tells whether the last version of some file was not accepted.
+    pub(super) fn has_errors(&self) -> bool {
+        self.sources.iter().any(|source| source.is_rejected)
+    }
+
+    /// Takes steps without end.
+    pub(super) async fn follow(&mut self, client: &Client) -> Infallible {
+        loop {
+            self.step(client).await;
+        }
+    }
+
+    /// Waits for a moment or for an edit, and then brings the cluster and the output up to date.
+    pub(super) async fn step(&mut self, client: &Client) {
+        if self.sources.is_empty() {
+            return std::future::pending().await;
+        }
+
+        if let Ok(changes) = tokio::time::timeout(self.pause, self.watcher.next()).await {
+            self.reload_files(&changes);
+            self.restart_tasks(&changes).await;
+            self.pause = STARTING_POLL;
+        } else {
+            let start = Instant::now();
+            self.report_progress().await;
+            let interval = if self.is_settled() { SETTLED_POLL } else { STARTING_POLL };
+            self.pause = interval.max(start.elapsed() * IDLE_FACTOR);
+        }
+        self.submit_due(client).await;
+    }
+
+    /// Submits the files that have changed or whose turn has come.
+    pub(super) async fn submit_due(&mut self, client: &Client) {
+        self.is_sequential &= !self.sources.iter().any(JobSource::has_dependencies);
+
+        let mut earlier_have_settled = true;
+        for source in &mut self.sources {
+            let is_due = earlier_have_settled || !self.is_sequential || source.registered.is_some();
+            if let Some(file) = source.unsubmitted.take_if(|_| is_due) {
+                self.output.say(&format!("Running {}", source.path), "Run", json!({ "File": source.path }));
+                let outcome = async { source.submit(file?, client, self.context).await }.await;
+                source.is_rejected = outcome.is_err();
+                match outcome {
+                    Ok(()) => {}
+                    Err(error) if source.registered.is_some() => {
+                        self.context.ui.error(&error.hint("The previous version keeps running."))
+                    }
+                    Err(error) => self.context.ui.error(&error),
+                }
+            }
+            earlier_have_settled &= is_settled(source);
+        }
+    }
+
+    fn check_flags(&self) -> Result<(), CommandError> {
+        for rule in &self.rules {
+            let path = rule.path.display();
+            if self.watcher.is_truncated(&rule.path) {
+                return Err(CommandError::usage(format!(
+                    "-watch-path: {path} has more than {MAX_ENTRIES} files"
+                )));
+            }
+            if self.sources.iter().all(|source| rule.tasks(&source.outline).is_empty()) {
+                return Err(CommandError::usage(match &rule.target {
+                    Some(target) => format!("-watch-path: no job, group or task is called {target:?}"),
+                    None => format!("-watch-path: batch work is restarted only by name, as in <task>={path}"),
+                }));
+            }
+        }
+
+        let mut names = self.args.vars.iter().filter_map(|flag| Some(flag.split_once('=')?.0));
+        match names.find(|name| !self.sources.iter().any(|source| source.takes_variable(name))) {
+            Some(name) => {
+                Err(CommandError::usage(format!("-var: no job file declares the variable {name:?}")))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn watch_inputs(&mut self) {
+        if self.args.watches() {
+            let inputs = self.sources.iter().flat_map(|source| &source.inputs);
+            inputs.chain(self.rules.iter().map(|rule| &rule.path)).for_each(|path| self.watcher.add(path));
+        }
+    }
+
+    fn reload_files(&mut self, changes: &Changes) {
+        for source in &mut self.sources {
+            if source.inputs.iter().any(|input| changes.contains_key(input)) {
+                source.load(self.args, self.context);
+            }
+        }
+        self.watch_inputs();
+    }
+
+    async fn restart_tasks(&mut self, changes: &Changes) {
+        // Editing a job file is no reason to restart what it leaves unchanged, and neither is our own redirected output.
+        let own_files =
+            self.args.jobs.iter().map(String::as_str).chain(["/dev/stdout", "/dev/stderr"]).map(Path::new);
+        let own_files = own_files.chain(self.args.var_files.iter().map(PathBuf::as_path));
+        let own_files: Vec<PathBuf> = own_files.filter_map(|path| path.canonicalize().ok()).collect();
+        let is_source_code =
+            |file: &&PathBuf| !file.canonicalize().is_ok_and(|file| own_files.contains(&file));
+
+        for source in &mut self.sources {
+            let (mut tasks, mut cause) = (Tasks::new(), None);
+            for rule in &self.rules {
+                let file = changes.get(&rule.path).and_then(|files| files.iter().find(is_source_code));
+                let matching = rule.tasks(&source.outline);
+                if file.is_some() && !matching.is_empty() {
+                    tasks.extend(matching);
+                    cause = file;
+                }
+            }
+            let (Some(job), Some(file)) = (&source.registered, cause) else { continue };
+
+            let file = file.to_string_lossy();
+            let names: Vec<String> = tasks.iter().map(|(group, task)| format!("{group}.{task}")).collect();
+            let headline = format!("{file:?} changed: restarting {} of job {:?}", names.join(", "), job.id);
+            self.output.say(&headline, "Restart", json!({ "File": file, "JobID": job.id, "Tasks": names }));
+            source.failures = FailureReporter::new(self.args);
+            if let Err(error) = restart(job, &tasks).await {
+                self.context.ui.error(&CommandError::request("restarting tasks", &error));
+            }
+        }
+    }
+
+    async fn report_progress(&mut self) {
+        for source in &mut self.sources {
+            let Some(job) = &source.registered else { continue };
+            match JobStatus::read(job).await {
+                Ok(mut status) => {
+                    for news in source.failures.report(&job.client, std::mem::take(&mut status.allocs)).await
+                    {
+                        self.context.ui.warn(&news.to_string());
+                    }
+                    self.output.job_changes(source.status.as_ref(), &status);
+                    source.status = Some(status);
+                }
+                // The job was purged.
+                Err(error) if error.status() == Some(404) => {
+                    (source.registered, source.status) = (None, None)
+                }
+                // An injected fault, which the agents log themselves.
+                Err(_) => {}
+            }
+        }
+    }
+}
+
+fn is_settled(source: &JobSource) -> bool {
+    let has_started = source.status.as_ref().is_some_and(|status| status.state != JobState::Starting);
+    source.unsubmitted.is_none() && (source.registered.is_none() || has_started)
+}

@@ -1,0 +1,85 @@
+//! `-watch-path`: the tasks that a changed path restarts.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use api::view::{AllocStub, JobView};
+use api::{ApiError, JobQuery};
+use frontend::CommandError;
+
+use super::job_status::{JobHandle, is_live};
+
+/// One `-watch-path`.
+pub(super) struct RestartRule {
+    /// The name of a job, group or task. Without one, all tasks except batch work are meant.
+    pub(super) target: Option<String>,
+    pub(super) path: PathBuf,
+}
+
+/// Tasks of one job, as names of group and task.
+pub(super) type Tasks = BTreeSet<(String, String)>;
+
+impl RestartRule {
+    /// Reads `path` or `name=path`.
+    pub(super) fn parse(flag: &str) -> Result<Self, CommandError> {
+        let (target, path) = match flag.split_once('=') {
+            Some((target, path)) if !Path::new(flag).exists() => (Some(target.to_owned()), path),
+            _ => (None, flag),
+        };
+
+        std::fs::metadata(path)
+            .map_err(|error| CommandError::io(format!("Error watching {path:?}: {error}")))?;
+        Ok(Self { target, path: path.into() })
+    }
+
+    /// Returns the tasks of a job that the rule restarts.
+    pub(super) fn tasks(&self, job: &JobView) -> Tasks {
+        let mut tasks = Tasks::new();
+        for group in &job.task_groups {
+            let matching = group.tasks.iter().filter(|task| match &self.target {
+                Some(target) => [&job.id, &group.name, &task.name].contains(&target),
+                None => !job.job_type.ends_with("batch"),
+            });
+            tasks.extend(matching.map(|task| (group.name.clone(), task.name.clone())));
+        }
+        tasks
+    }
+}
+
+/// Restarts tasks in place. Those that have crashed start at once, since the edit may be the fix.
+pub(super) async fn restart(job: &JobHandle, tasks: &Tasks) -> Result<(), ApiError> {
+    let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;
+    let mut outcome = Ok(());
+    for alloc in allocs.iter().filter(|alloc| alloc.desired_status == "run" && is_live(alloc)) {
+        outcome = outcome.and(restart_in(job, alloc, tasks).await);
+    }
+    outcome.and(replace_failed(job).await)
+}
+
+/// Replaces failed allocations without their reschedule delay.
+pub(super) async fn replace_failed(job: &JobHandle) -> Result<(), ApiError> {
+    let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;
+    if allocs.iter().any(|alloc| alloc.desired_status == "run" && alloc.client_status == "failed") {
+        job.client.jobs().evaluate(&job.id, true).await?;
+    }
+    Ok(())
+}
+
+async fn restart_in(job: &JobHandle, alloc: &AllocStub, tasks: &Tasks) -> Result<(), ApiError> {
+    let node = job.client.client();
+    let names = tasks.iter().filter(|(group, _)| *group == alloc.task_group).map(|(_, task)| task);
+    let states: Vec<_> = names.filter_map(|name| alloc.task_states.get_key_value(name)).collect();
+
+    // Only a restart of the whole allocation reaches a task that has ended, or waits for its next attempt.
+    if states.iter().any(|(_, task)| task.state == "dead" || (task.state == "pending" && task.restarts > 0)) {
+        return node.restart(&alloc.id, None, true).await.map(drop);
+    }
+
+    for (name, _) in states.iter().filter(|(_, task)| task.state == "running") {
+        if node.restart(&alloc.id, Some(name.as_str()), false).await.is_err() {
+            // It has crashed since it was listed.
+            return node.restart(&alloc.id, None, true).await.map(drop);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,108 @@
+//! `dev` as the daily loop: edits, the background, and work that goes on after a stop.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::cluster::{SETTLE, free_port};
+use crate::process::{Finished, Running, binary, eventually, run};
+use crate::work_dir::WorkDir;
+
+/// A job of one shell script with a sticky disk and a service.
+fn job(name: &str, settings: &str, script: &str) -> String {
+    format!(
+        r#"job "{name}" {{
+  {settings}
+  group "g" {{
+    ephemeral_disk {{ sticky = true }}
+    restart {{ delay = "10m" }}
+    service {{
+      name     = "{name}"
+      provider = "nomad"
+    }}
+    task "t" {{
+      driver = "raw_exec"
+      config {{
+        command = "/bin/sh"
+        args    = ["-c", "{script}"]
+      }}
+    }}
+  }}
+}}
+"#
+    )
+}
+
+pub(crate) fn follows_edits() {
+    let (dir, port) = (WorkDir::new("dev-watch"), free_port().to_string());
+    let save = |name: &str, text: &str| fs::rename(dir.write("new", text), dir.path().join(name)).unwrap();
+    let script = r#"echo ${var.word} in ${meta.rack}; . ${abspath("code.sh")}; exec sleep 900"#;
+    let app = job("app", "", script) + "variable \"word\" {}\n";
+    save("app.hcl", &app);
+    save("values.hcl", "word = \"first\"");
+    save("agent.hcl", "client { meta { rack = \"r1\" } }");
+    save("code.sh", "");
+
+    let args = format!(
+        "dev -servers 1 -clients 1 -http-port {port} -config agent.hcl -var-file values.hcl -logs -watch-path app=code.sh app.hcl"
+    );
+    let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
+    process.await_line("| first in r1", SETTLE);
+
+    for (file, text, expected) in [
+        ("app.hcl", "job \"app\" {\n  typo = 1\n}", "app.hcl:2"),
+        ("code.sh", "echo still running", "| still running"),
+        ("app.hcl", &app.replace(" in ", " at "), "| first at r1"),
+        ("values.hcl", "word = \"second\"", "| second at r1"),
+        ("code.sh", "exit 3", "Exit Code: 3"),
+        ("code.sh", "echo repaired", "| repaired"),
+    ] {
+        save(file, text);
+        process.await_line(expected, SETTLE);
+    }
+    process.signal("INT");
+    assert_eq!(process.wait(SETTLE), 0);
+}
+
+pub(crate) fn detaches_and_resumes() {
+    let (dir, port) = (WorkDir::new("dev-detach"), free_port().to_string());
+    let dev = |args: &str| -> Finished {
+        let mut command = Command::new(binary());
+        command.args(["dev", "-http-port", &port, "-persist"]).arg(dir.path().join("state"));
+        run(command.args(args.split(' ')).current_dir(dir.path()))
+    };
+
+    // Each task counts its starts on its disk, and reports the count in a file.
+    let write_job = |name: &str, settings: &str, rest: &str| {
+        let seen = dir.path().join("seen");
+        let script = format!("echo >> local/n; echo {name}$(wc -l < local/n) >> {}; {rest}", seen.display());
+        dir.write(name, &job(name, settings, &script));
+    };
+    let (service, batch) = ("update { min_healthy_time = \"100ms\" }", "type = \"batch\"");
+    let after = |settings: &str, job: &str| format!("{settings}\ndepends_on {{ job = \"{job}\" }}");
+    write_job("api", &after(service, "db"), "exec sleep 900");
+    write_job("db", service, "exec sleep 900");
+    write_job("prepare", batch, "true");
+    write_job("train", &after(batch, "prepare"), "[ $(wc -l < local/n) = 2 ] || exec sleep 900");
+    write_job("evaluate", &after(batch, "train"), "true");
+
+    for expected in [["api1", "db1", "prepare1", "train1"], ["api2", "db2", "evaluate1", "train2"]] {
+        let seen = dir.write("seen", "");
+        let started = dev("-servers 1 -clients 1 -detach -json api db prepare train evaluate").expect(0);
+        let started: Value = serde_json::from_str(&started).unwrap();
+        assert_eq!(started["Jobs"][0]["Services"][0]["Healthy"], true, "{started}");
+        assert!(dev("status").expect(0).contains("healthy"));
+
+        eventually(SETTLE, || {
+            (fs::read_to_string(&seen).ok()?.lines().count() >= expected.len()).then_some(())
+        });
+        dev("stop").expect(0);
+        dev("status").expect(1);
+
+        let seen = fs::read_to_string(&seen).unwrap();
+        let mut starts: Vec<&str> = seen.lines().collect();
+        starts.sort_unstable();
+        assert_eq!(starts, expected);
+    }
+}
