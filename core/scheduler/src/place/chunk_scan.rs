@@ -3,11 +3,12 @@
 //! It only reads, so chunks can be scanned in parallel.
 
 use std::collections::BTreeMap;
+use std::hint::black_box;
 
 use smallvec::SmallVec;
 use state::columns::FreeGroup;
 
-use super::cohorts::{Cohorts, Common};
+use super::cohorts::{Cohorts, Common, Member};
 use super::group_pass::{Exclusive, GroupPass};
 use super::picks::{DevicePicker, predict_cores};
 use super::roster::Prediction;
@@ -43,6 +44,18 @@ impl Findings {
         self.singles.extend(next.singles);
         self
     }
+
+    #[inline]
+    fn close(&mut self, place: usize, members: &[Member], shortage: Shortage) {
+        self.bounds[place] = f32::NEG_INFINITY;
+        self.shortages[place] = Some(shortage);
+        match &mut self.exhausted[..] {
+            [only_class] => only_class[shortage as usize] += i32::try_from(members.len()).unwrap_or(i32::MAX),
+            by_class => {
+                members.iter().for_each(|member| by_class[member.class as usize][shortage as usize] += 1)
+            }
+        }
+    }
 }
 
 /// Scans a run of neighbouring chunks.
@@ -54,6 +67,8 @@ pub(super) struct ChunkScanner<'a> {
     cache: Vec<Option<(Common, usize)>>,
     /// The MHz of the cores that would be picked, by the hash of a node's hardware.
     cores: BTreeMap<u64, Option<u64>>,
+    /// A buffer for the cohorts of a chunk that need a prediction.
+    pending: Vec<usize>,
     /// A buffer for the devices that a placement would leave.
     remaining: Vec<FreeGroup>,
     pub(super) findings: Findings,
@@ -79,6 +94,7 @@ impl<'a> ChunkScanner<'a> {
             picker,
             cache: Vec::new(),
             cores: BTreeMap::new(),
+            pending: Vec::new(),
             remaining: Vec::new(),
             findings,
         }
@@ -97,29 +113,42 @@ impl<'a> ChunkScanner<'a> {
         }
 
         let (smallest_share, defers) = (smallest_share.unwrap_or(u64::MAX), self.pass.defers_idle_devices);
-        let mut bounds = std::mem::take(&mut self.findings.bounds);
-        for (cohort, (bound, &hardware)) in bounds[start..].iter_mut().zip(cohorts.hardware()).enumerate() {
-            let outcome = if picks && self.picker.shortfall(hardware) > 0 {
-                Err(Shortage::Devices)
-            } else if !picks && *bound == f32::NEG_INFINITY {
-                self.check_room(&cohorts.common(cohort), 0).map(|()| *bound)
-            } else if !picks && u64::from(hardware.largest_share) < smallest_share {
-                continue;
-            } else if defers && hardware.whole_devices > 0 {
-                Ok(f32::NEG_INFINITY)
-            } else {
-                self.score(cohorts, cohort, first + cohort, *bound)
-            };
-
-            *bound = outcome.unwrap_or(f32::NEG_INFINITY);
-            if let Err(shortage) = outcome {
-                self.findings.shortages[start + cohort] = Some(shortage);
-                for member in cohorts.members(cohort) {
-                    self.findings.exhausted[member.class as usize][shortage as usize] += 1;
+        let mut pending = std::mem::take(&mut self.pending);
+        for (cohort, &hardware) in cohorts.hardware().iter().enumerate() {
+            let place = start + cohort;
+            if picks {
+                match self.picker.shortfall(hardware) {
+                    0 => pending.push(cohort),
+                    _ => self.findings.close(place, cohorts.members(cohort), Shortage::Devices),
                 }
+            } else if self.findings.bounds[place] == f32::NEG_INFINITY {
+                if let Err(shortage) = self.check_room(&cohorts.common(cohort), 0) {
+                    self.findings.close(place, cohorts.members(cohort), shortage);
+                }
+            } else if defers && hardware.whole_devices > 0 {
+                self.findings.bounds[place] = f32::NEG_INFINITY;
+            } else if u64::from(hardware.largest_share) >= smallest_share {
+                pending.push(cohort);
             }
         }
-        self.findings.bounds = bounds;
+
+        // In a short loop the cache misses overlap.
+        for &cohort in pending.iter().filter(|&&cohort| cohorts.hardware()[cohort].largest_share > 0) {
+            let devices = self.cluster.committed_devices(cohorts.members(cohort)[0].row as usize);
+            black_box(
+                devices
+                    .map(|devices| (devices.groups[0].whole, devices.groups[0].remainders.first().copied())),
+            );
+        }
+
+        for cohort in pending.drain(..) {
+            let place = start + cohort;
+            match self.score(cohorts, cohort, first + cohort, self.findings.bounds[place]) {
+                Ok(bound) => self.findings.bounds[place] = bound,
+                Err(shortage) => self.findings.close(place, cohorts.members(cohort), shortage),
+            }
+        }
+        self.pending = pending;
     }
 
     /// Records the prediction for a cohort and returns its corrected bound.

@@ -183,7 +183,8 @@ impl Cohorts {
     fn updated(&self, cluster: &Cluster<'_>, feasible: &GroupFeasibility, chunk: usize) -> Option<Self> {
         let slots = &cluster.candidate_set().by_slot[chunk * CHUNK..][..CHUNK];
         let traits = |cohort| Traits::of(feasible, self.members(cohort)[0].row as usize, self.common(cohort));
-        let mut found: Vec<Traits> = (0..self.len()).map(traits).collect();
+        let mut found = Vec::with_capacity(self.len() + MOST_MOVES);
+        found.extend((0..self.len()).map(traits));
         let mut changed = Vec::new();
         for (place, slot) in slots.iter().enumerate() {
             if !self.is_feasible[place] {
@@ -198,7 +199,8 @@ impl Cohorts {
                 changed.push((place, Traits { common, ..*before }));
             }
         }
-        let mut updated = self.clone();
+        let (starts, members) = (self.starts.clone(), self.members.clone());
+        let mut updated = Self { columns: Vec::new(), hardware: Vec::new(), starts, members, ..*self };
         for (place, traits) in changed {
             let member = updated.take_out(&mut found, place, slots[place].row)?;
             updated.put_in(&mut found, place, member, traits);

@@ -15,7 +15,7 @@ impl GroupPass {
         if self.mix.is_none() || self.verdict(row) != Verdict::Open {
             return None;
         }
-        Some(self.after_scored(cluster, row, AllocId::NONE).ok()?.devices.loss?.stranded)
+        Some(self.after_scored(cluster, row, AllocId::NONE).ok()?.devices.loss?.stranded.into())
     }
 
     /// Returns the loss from a placement that gets `picked` and raises the row's usage to `used`.

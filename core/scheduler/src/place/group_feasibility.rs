@@ -52,7 +52,7 @@ pub(crate) struct GroupFeasibility {
 }
 
 /// The results that a candidate set keeps.
-type RecentGroups = Recent<GroupFeasibility, 64>;
+type RecentGroups = Recent<GroupFeasibility, 128>;
 
 /// Rows by the values of all spreads.
 #[derive(Debug)]

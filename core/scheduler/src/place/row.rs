@@ -175,8 +175,11 @@ impl GroupPass {
         Ok(self.after_picks(cluster, row, used, Picked::default()))
     }
 
+    #[inline]
     fn after_picks(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, picked: Picked) -> After {
-        let devices = DeviceTerms::new(picked.affinity, self.loss_on(cluster, row, used, &picked));
+        let has_devices = cluster.candidate_set().rows[row].has_devices;
+        let loss = if has_devices { self.loss_on(cluster, row, used, &picked) } else { None };
+        let devices = DeviceTerms::new(picked.affinity, loss);
         After { used, picked, devices }
     }
 

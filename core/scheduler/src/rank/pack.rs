@@ -20,12 +20,18 @@ const FILL_WEIGHT: f64 = 0.002;
 const LAST_RESORT_RANGE: f64 = 0.01;
 
 /// Returns the fit score: -0.01 to 1.
+#[inline]
 pub(crate) fn pack(has: Amounts, used: Amounts, ask: &GroupAsk, devices: DeviceTerms) -> f64 {
     let fill = mean_fill(has, used, ask, devices.fill);
     let Some(loss) = devices.loss else { return fill };
 
-    let relative_to = |unit: f64| (1.0 - FILL_WEIGHT) * unit / (unit + loss.cost) + FILL_WEIGHT * fill;
-    if loss.taken > 0.0 { relative_to(loss.taken) } else { (relative_to(1.0) - 1.0) * LAST_RESORT_RANGE }
+    let relative_to =
+        |unit: f64| (1.0 - FILL_WEIGHT) * unit / (unit + f64::from(loss.cost)) + FILL_WEIGHT * fill;
+    if loss.taken > 0.0 {
+        relative_to(loss.taken.into())
+    } else {
+        (relative_to(1.0) - 1.0) * LAST_RESORT_RANGE
+    }
 }
 
 /// The fill of one dimension; 1 when the node has none of it.

@@ -15,7 +15,7 @@ use state::columns::FreeGroup;
 use state::tables::{DeviceDemand, ShapeTotals, TaskShape};
 
 use super::DeviceModels;
-use super::usable::{MAX_SHAPES, PerShape, ShapeColumns};
+use super::usable::{MAX_SHAPES, PerShape, ShapeColumns, fraction};
 use crate::usage::Amounts;
 
 const MAX_BUCKETS: usize = 1_024;
@@ -48,11 +48,11 @@ pub(crate) struct Vacancy<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub(crate) struct DeviceLoss {
     /// The amount that the placement takes itself.
-    pub(crate) taken: f64,
+    pub(crate) taken: f32,
     /// The whole decrease, weighted by scarcity.
-    pub(crate) cost: f64,
+    pub(crate) cost: f32,
     /// The decrease beyond `taken`, not weighted.
-    pub(crate) stranded: f64,
+    pub(crate) stranded: f32,
 }
 
 impl TaskMix {
@@ -63,11 +63,18 @@ impl TaskMix {
         let mut by_model = vec![no_demand; all.len()];
         let mut shapes = ShapeColumns::EMPTY;
 
-        let servable = shapes_of_pool(demand, pool)
+        // Collected first, so that the cache misses overlap.
+        let mut buckets = shapes_of_pool(demand, pool);
+        let mut frequent = Vec::with_capacity(MAX_SHAPES);
+        frequent.extend(buckets.by_ref().take(MAX_SHAPES));
+        let servable = frequent
+            .into_iter()
+            .chain(buckets)
             .map(|(shape, totals)| (shape, totals, models.matching(&shape.selector)))
             .filter(|(shape, _, accepted)| {
                 accepted.iter().any(|&model| all[model].largest_group >= shape.count)
             });
+
         let (mut all_tasks, mut smallest_share) = (0.0, Share::WHOLE);
         for (lane, (shape, totals, accepted)) in servable.take(MAX_SHAPES).enumerate() {
             shapes.set(lane, shape, mean_request(totals, all[accepted[0]].core_mhz));
@@ -115,9 +122,9 @@ impl TaskMix {
             let demand = &self.by_model[self.models.number(old.model)];
             let decrease = self.usable(demand, capacity, old, before.room)
                 - self.usable(demand, capacity, new, after.room);
-            let cost = f64::from(decrease.max(0.0));
-            let price = if demand.price > 0.0 { f64::from(demand.price) } else { 1.0 };
-            let taken = old.total().saturating_sub(new.total()).as_f64();
+            let cost = decrease.max(0.0);
+            let price = if demand.price > 0.0 { demand.price } else { 1.0 };
+            let taken = fraction(old.total().saturating_sub(new.total()));
 
             loss.taken += taken;
             loss.cost += cost;

@@ -67,8 +67,9 @@ fn floats(amounts: Amounts) -> [f32; 4] {
     [amounts.cpu_mhz, amounts.memory_mb, amounts.disk_mb, amounts.mbits].map(|quantity| quantity as f32)
 }
 
+/// Converts an amount to devices.
 #[inline(always)]
-fn fraction(share: Share) -> f32 {
+pub(super) fn fraction(share: Share) -> f32 {
     share.millionths() as f32 / Share::WHOLE.millionths() as f32
 }
 

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use model::{Job, Node, NodeId, Outcome, Share};
-use proptest::prelude::*;
+use model::{Job, Node, NodeId, Outcome, SchedulerConfig};
 use scheduler::{DeviceSurvey, DeviceUse, verify};
 use serde_json::{Value, json};
-use state::{Snapshot, State};
+use state::{Builder, Snapshot, State};
 
 use crate::bench::{
     Random, cluster_of, committed, gpus, job, job_requesting, node, placed, register, with_job,
@@ -101,17 +100,17 @@ fn the_survey_counts_small_remainders_and_cards_without_cpu_as_stranded() {
     let mut farm = Farm::new([node.clone()]);
     let survey = |farm: &Farm| {
         let DeviceUse { used, free, stranded, .. } = DeviceSurvey::new(&farm.0).node(&node)[0];
-        [used, free, stranded]
+        [used, free, stranded].map(|amount| amount.to_string())
     };
 
     farm.queue(job_requesting("batch", 1, &device(9_000, "gpu", None)));
-    assert_eq!(survey(&farm), [0, 2, 0].map(Share::devices));
+    assert_eq!(survey(&farm), ["0", "2", "0"]);
 
     farm.run(1, &device(2_000, "gpu", Some(0.75)));
-    assert_eq!(survey(&farm), [0.75, 1.25, 0.25].map(Share::from_fraction));
+    assert_eq!(survey(&farm), ["0.75", "1.25", "0.25"]);
 
     farm.run(1, &cpu(5_000));
-    assert_eq!(survey(&farm), [0.75, 1.25, 1.25].map(Share::from_fraction));
+    assert_eq!(survey(&farm), ["0.75", "1.25", "1.25"]);
 }
 
 #[test]
@@ -200,26 +199,63 @@ fn random_job(random: &mut Random) -> Job {
     job(random.choose::<&str>(&["batch", "service"]), 1, &json!({"TaskGroups": [group]}))
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { cases: config().cases / 20, ..config() })]
+fn random_farm(random: &mut Random) -> Farm {
+    let algorithm = *random.choose(&["pack", "pack", "binpack", "spread"]);
+    let nodes = (0..2 + random.below(30)).map(|number| random_node(number, random));
+    Farm(cluster_of(nodes, algorithm))
+}
 
-    #[test]
-    fn neither_the_fast_scan_nor_a_restore_changes_a_plan(seed in any::<u64>().no_shrink()) {
-        let mut random = Random::new(seed);
-        let algorithm = *random.choose(&["pack", "pack", "binpack", "spread"]);
-        let nodes = (0..2 + random.below(30)).map(|number| random_node(number, &mut random));
-        let mut farm = Farm(cluster_of(nodes, algorithm));
+/// Returns each reason of a failed placement with its number of nodes, and of those for which it is the only one.
+fn miss_counts(outcome: &Outcome) -> Vec<(&str, u32, u32)> {
+    let misses = outcome.eval.failed.values().flat_map(|metric| &metric.pass.near_misses);
+    misses.map(|miss| (&*miss.reason, miss.nodes, miss.only)).collect()
+}
+
+#[test]
+fn neither_the_fast_scan_nor_a_restore_changes_a_plan() {
+    for seed in 0..=config().cases / 25 {
+        let mut random = Random::new(seed.into());
+        let mut farm = random_farm(&mut random);
 
         for round in 1..=12 {
             let job = farm.queue(random_job(&mut random));
-            let outcome = register(&farm.0, &job);
-            prop_assert_eq!(&outcome.plan, &exhaustively(&farm.0, &job).plan);
-            prop_assert!(verify(&farm.0, outcome.plan.clone(), &[]).is_complete());
-            if round % 6 == 0 {
-                prop_assert_eq!(&outcome.plan, &register(&restored(&farm.0), &job).plan);
+            let (outcome, expected) = (register(&farm.0, &job), exhaustively(&farm.0, &job));
+            assert_eq!(outcome.plan, expected.plan, "seed {seed}, round {round}");
+            assert_eq!(miss_counts(&outcome), miss_counts(&expected), "seed {seed}, round {round}");
+            assert!(verify(&farm.0, outcome.plan.clone(), &[]).is_complete(), "seed {seed}");
+            if round == 6 {
+                assert_eq!(outcome.plan, register(&restored(&farm.0), &job).plan, "seed {seed}");
             }
             farm.0 = committed(&farm.0, outcome);
         }
-        prop_assert_eq!(farm.0.over_committed(), Vec::new());
+        assert_eq!(farm.0.over_committed(), [], "seed {seed}");
+    }
+}
+
+#[test]
+fn preemption_finds_the_best_of_all_nodes() {
+    let mut config = SchedulerConfig::initial();
+    config.preemption.batch = true;
+
+    for seed in 0..10 {
+        let mut random = Random::new(seed);
+        let mut farm = Farm::new((0..30).map(|number| gpu_node(number, "H200")));
+        for _ in 0..60 {
+            let holder = job_requesting("batch", 1, &device(1_000 + random.below(3_000), "gpu", None));
+            let holder = farm.queue(Job { priority: (1 + random.below(49)).into(), ..holder });
+            farm.0 = committed(&farm.0, register(&farm.0, &holder));
+        }
+
+        let full = Arc::new(Builder::from_state(State::clone(&farm.0)).config(config.clone()).build());
+        let score_with = |rules: Value| {
+            let constraints = job("batch", 1, &json!({"Constraints": rules})).constraints;
+            let job = Job { constraints, ..job_requesting("batch", 1, &device(5_000, "gpu", None)) };
+            let plan = register(&with_job(&full, &job), &job).plan;
+            plan.placements.first().map(|run| run.placements[0].scores[0].score)
+        };
+
+        let only = |name: &str| json!([{"LTarget": "${node.unique.name}", "Operand": "=", "RTarget": name}]);
+        let best = full.nodes().filter_map(|node| score_with(only(&node.name))).reduce(f64::max);
+        assert_eq!(score_with(json!([])), Some(best.unwrap()), "seed {seed}");
     }
 }

@@ -5,12 +5,16 @@ use std::collections::BTreeSet;
 use model::{Job, NodeId};
 use serde_json::json;
 
-use crate::bench::{cluster, job, register, with_job};
+use crate::bench::{cluster_of, job, node, register, with_job};
 
 #[test]
 fn few_placements_take_the_nodes_that_many_begin_with_and_other_jobs_take_others() {
     let few = job("service", 20, &json!({}));
-    let empty = cluster(2_100, &few, "pack");
+    let without_gpus = (0..2_100).map(node).map(|mut node| {
+        node.resources.devices.clear();
+        node
+    });
+    let empty = cluster_of(without_gpus, "pack");
     let nodes = |job: &Job| -> Vec<NodeId> {
         let plan = register(&with_job(&empty, job), job).plan;
         plan.placements.iter().flat_map(|run| &run.placements).map(|placement| placement.node).collect()
