@@ -61,7 +61,7 @@ impl Ui {
     #[must_use]
     pub fn standard() -> Ui {
         Ui {
-            out: Mutex::new(Box::new(std::io::stdout())),
+            out: Mutex::new(Box::new(RawStdout)),
             err: Mutex::new(Box::new(std::io::stderr())),
             input: Arc::new(Mutex::new(Box::new(BufReader::new(std::io::stdin())))),
             terminal: std::io::stdout().is_terminal(),
@@ -326,6 +326,19 @@ impl Captured {
 
 fn text(bytes: &Mutex<Vec<u8>>) -> String {
     String::from_utf8_lossy(&bytes.lock()).into_owned()
+}
+
+/// Standard output without the standard library's wrapper, which reports success if it is not open for writing.
+struct RawStdout;
+
+impl Write for RawStdout {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        Ok(rustix::io::write(std::io::stdout().lock(), bytes)?)
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
 }
 
 struct Shared(Arc<Mutex<Vec<u8>>>);

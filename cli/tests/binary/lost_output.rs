@@ -23,6 +23,9 @@ pub(crate) fn is_an_error_unless_the_reader_left() {
         assert_eq!(code, error_code, "{args}");
         assert!(stderr.contains("Error writing output: No space left on device"), "{args}: {stderr}");
 
+        let read_only = File::open("/dev/null").unwrap();
+        assert_eq!(run(args, read_only.into()).0, error_code, "{args}");
+
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
         assert_eq!(run(args, writer.into()), (0, String::new()), "{args}");
