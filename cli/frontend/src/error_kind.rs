@@ -37,7 +37,7 @@ pub enum ErrorKind {
 }
 
 /// Like Nomad's, the API answers many mistakes with 400 or 500, and only the text tells them apart. The first match counts.
-const PHRASES: [(&str, ErrorKind); 15] = [
+const PHRASES: [(&str, ErrorKind); 18] = [
     ("error occurred:", ErrorKind::Invalid),
     ("errors occurred:", ErrorKind::Invalid),
     ("no cluster leader", ErrorKind::Unavailable),
@@ -53,6 +53,9 @@ const PHRASES: [(&str, ErrorKind); 15] = [
     ("does not exist", ErrorKind::NotFound),
     ("no such", ErrorKind::NotFound),
     ("unknown allocation", ErrorKind::NotFound),
+    ("invalid ", ErrorKind::Invalid),
+    ("unpermitted", ErrorKind::Invalid),
+    ("did not provide required", ErrorKind::Invalid),
 ];
 
 impl ErrorKind {

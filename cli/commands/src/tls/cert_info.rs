@@ -1,8 +1,7 @@
 //! `tls cert info`.
 
 use frontend::format::KeyValue;
-use frontend::{CommandError, CommandResult, Context, Exit};
-use wire::ca::CertInfo;
+use frontend::{CommandResult, Context, Exit};
 
 use super::file;
 
@@ -16,7 +15,7 @@ pub(crate) struct CertInfoArgs {
 
 impl CertInfoArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
-        let info = CertInfo::from_pem(&file::read(&self.file)?).map_err(CommandError::caused_by)?;
+        let info = file::read_certificate(&self.file)?;
         let addresses: Vec<String> = info.addresses.iter().map(ToString::to_string).collect();
         let text = KeyValue::new()
             .add("Serial Number", &info.serial_number)

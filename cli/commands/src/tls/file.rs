@@ -6,8 +6,8 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
-use frontend::CommandError;
 use frontend::format::Clock;
+use frontend::{CommandError, ErrorKind};
 use serde_json::{Value, json};
 use wire::ca::CertInfo;
 
@@ -39,6 +39,12 @@ pub(super) fn write_new((path, text): (&str, &str), mode: u32) -> Result<(), Com
 pub(super) fn read(path: &str) -> Result<String, CommandError> {
     let failed = |error: std::io::Error| CommandError::io(format!("Error reading {path}: {error}"));
     std::fs::read_to_string(path).map_err(failed)
+}
+
+/// Reads the first certificate of a file.
+pub(super) fn read_certificate(path: &str) -> Result<CertInfo, CommandError> {
+    CertInfo::from_pem(&read(path)?)
+        .map_err(|error| CommandError::caused_by(error).of_kind(ErrorKind::Invalid))
 }
 
 /// Returns when a certificate expires.

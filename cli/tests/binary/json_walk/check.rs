@@ -40,7 +40,7 @@ pub(super) fn reports_full_disk(output: &Finished) -> bool {
 pub(super) fn field(document: &Value, expectation: &str) -> Option<String> {
     let (pointer, expected) =
         expectation.split_once('=').map_or((expectation, None), |(left, right)| (left, Some(right)));
-    let value = document.pointer(pointer).filter(|value| !value.is_null())?;
+    let value = document.pointer(pointer).filter(|value| expected.is_some() || !value.is_null())?;
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     expected.is_none_or(|expected| expected == text).then_some(text)
 }
