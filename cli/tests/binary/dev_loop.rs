@@ -51,7 +51,7 @@ pub(crate) fn follows_edits() {
     process.await_line("| first in r1", SETTLE);
 
     for (file, text, expected) in [
-        ("app.hcl", "job \"app\" {\n  typo = 1\n}", "app.hcl:2"),
+        ("app.hcl", "job \"app\" {\n  type = ]\n}", "app.hcl:2"),
         ("code.sh", "echo still running", "| still running"),
         ("app.hcl", &app.replace(" in ", " at "), "| first at r1"),
         ("values.hcl", "word = \"second\"", "| second at r1"),

@@ -15,7 +15,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::DevArgs;
-use super::job_status::{JobHandle, JobStatus};
+use super::job_status::{JobHandle, JobState, JobStatus};
 use super::restart::replace_failed;
 
 /// A job file and its job.
@@ -29,11 +29,13 @@ pub(super) struct JobSource {
     pub(super) outline: JobView,
     /// The job that the cluster last accepted.
     pub(super) registered: Option<JobHandle>,
-    /// The state that was last shown; none right after a change.
+    /// The state that was last shown.
     pub(super) status: Option<JobStatus>,
     /// Whether the last version had errors.
     pub(super) is_rejected: bool,
     pub(super) failures: FailureReporter,
+    /// The warnings about the last version, which are not repeated for the next.
+    warnings: Vec<String>,
 }
 
 impl JobSource {
@@ -47,6 +49,7 @@ impl JobSource {
             status: None,
             is_rejected: false,
             failures: FailureReporter::new(args),
+            warnings: Vec::new(),
         }
     }
 
@@ -102,12 +105,16 @@ impl JobSource {
             ..RegisterRequest::default()
         };
         let response = job.client.jobs().register(&request).await.map_err(failed)?.value;
-        for warning in file.warnings.iter().chain([&response.warnings]).filter(|text| !text.is_empty()) {
+        let warnings: Vec<String> = file.warnings.into_iter().chain([response.warnings]).collect();
+        for warning in warnings.iter().filter(|text| !text.is_empty() && !self.warnings.contains(text)) {
             context.ui.warn(&format!("Warning: {}", warning.trim()));
         }
+        self.warnings = warnings;
 
         let job = job.resolved().await.map_err(failed)?;
-        self.status = None;
+        if let Some(status) = &mut self.status {
+            status.state = JobState::Starting;
+        }
         if let Some(previous) =
             self.registered.replace(job.clone()).filter(|previous| !previous.is_same(&job))
         {

@@ -29,8 +29,9 @@ impl Output<'_> {
     pub(super) fn job_changes(&self, previous: Option<&JobStatus>, job: &JobStatus) {
         for service in job.services.iter().filter(|service| service.healthy) {
             if previous.is_none_or(|previous| !previous.services.contains(service)) {
+                let at = if service.address.is_empty() { "" } else { " at " };
                 self.say(
-                    &format!("Service {:?} is healthy at {}", service.name, service.address),
+                    &format!("Service {:?} is healthy{at}{}", service.name, service.address),
                     "Service",
                     json!(service),
                 );

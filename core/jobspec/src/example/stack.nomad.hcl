@@ -20,6 +20,9 @@ job "example" {
   }
 
   group "db" {
+    # The time between leaving the list of services and being stopped. Production needs some seconds.
+    shutdown_delay = "50ms"
+
     # Passes alloc/data on to the next allocation.
     ephemeral_disk {
       sticky  = true
@@ -63,6 +66,8 @@ job "example" {
   }
 
   group "api" {
+    shutdown_delay = "50ms"
+
     depends_on {
       group     = "db"
       condition = "healthy"
@@ -153,6 +158,8 @@ job "example" {
   }
 
   group "web" {
+    shutdown_delay = "50ms"
+
     depends_on {
       group     = "api"
       condition = "healthy"

@@ -27,7 +27,7 @@ use crate::assemble::{Agent, Parts, ServerParts};
 use crate::dev::Share;
 use crate::error::AgentError;
 use crate::host::directories::{make_dir, make_passable_dir};
-use crate::host::ports;
+use crate::host::{HostError, ports};
 use crate::reload::Reload;
 use crate::run::cores;
 
@@ -35,6 +35,8 @@ use crate::run::cores;
 const PORT_FREE: Duration = Duration::from_secs(10);
 /// Time between two looks at it.
 const LOOK: Duration = Duration::from_millis(50);
+/// The file in a server's directory that holds its port for other agents.
+const PORT_FILE: &str = "rpc-port";
 
 /// A server or client of the cluster, running or dead.
 pub(super) struct Actor {
@@ -70,6 +72,14 @@ impl Actor {
     /// Returns its server, if it is one and runs.
     pub(super) fn server(&self) -> Option<&Server> {
         self.agent.as_ref()?.server.as_ref()
+    }
+
+    /// Takes the port of the last start if it is free. Servers that have moved need seconds to find each other.
+    fn reuse_port(&mut self, port_file: &Path) {
+        let port = std::fs::read_to_string(port_file).ok().and_then(|text| text.parse::<u16>().ok());
+        if let Some(port) = port.filter(|port| UdpSocket::bind((self.rpc.ip(), *port)).is_ok()) {
+            self.rpc.set_port(port);
+        }
     }
 
     /// Takes an agent that was started and remembers its ports.
@@ -138,10 +148,15 @@ impl Stage {
             let mut actors: Vec<Actor> = Vec::new();
             for number in 0..self.servers {
                 let mut actor = Actor::new(Role::Server, at * self.servers + number, region);
+                let port_file = self.dir.join(&actor.name).join(PORT_FILE);
+                actor.reuse_port(&port_file);
+
                 let others: Vec<String> = actors.iter().map(|one| one.rpc.to_string()).collect();
                 let parts =
                     self.server_parts(&actor, listen(http.take(), &actor).await?, others, number == 0)?;
                 actor.take(Agent::start(parts).await?);
+                std::fs::write(&port_file, actor.rpc.port().to_string())
+                    .map_err(|source| HostError::File { path: port_file, source })?;
                 actors.push(actor);
             }
             let servers: Vec<String> = actors.iter().map(|one| one.rpc.to_string()).collect();
