@@ -36,8 +36,8 @@ fn an_explanation_has_the_request_the_use_and_the_term_in_words() {
         &[
             "One more allocation asks for 1 MHz, 0 B memory, 0 B disk, 0.25 nvidia/gpu",
             "GPUs of the nodes checked: 1.25 used, 0.75 free (0.5 stranded)",
-            "a n1 1.25 used, 0.75 free (0.5 stranded) strands no GPU",
-            "b n2 1.25 used, 0.75 free (0.5 stranded) strands 0.4 GPUs",
+            "a n1 1.25 used, 0.75 free (0.5 stranded) wastes no GPU",
+            "b n2 1.25 used, 0.75 free (0.5 stranded) wastes 0.4 GPUs",
             "c n3 0 not enough free devices: it has T4 (2 of 2 in use)",
         ],
     );

@@ -41,6 +41,7 @@ fn group_page(view: &ExplainView, group: &GroupExplainedView, length: Length) ->
     }
     sections.extend(scored(group, length));
     sections.extend(gpus(group, length));
+    sections.extend(group.scores_device_loss.then(|| DEVICE_LOSS_NOTE.to_owned()));
     sections.extend(closed(group, length));
     let shown = group.nodes.len() as u64;
     if shown < group.nodes_total {
@@ -170,9 +171,7 @@ fn gpus(group: &GroupExplainedView, length: Length) -> Option<String> {
         }
     }
 
-    let is_scored = group.nodes.iter().any(|node| node.device_loss.is_some());
-    let note = if is_scored { format!("\n{DEVICE_LOSS_NOTE}") } else { String::new() };
-    (!table.is_empty()).then(|| format!("Their devices\n{}{note}", table.render()))
+    (!table.is_empty()).then(|| format!("Their devices\n{}", table.render()))
 }
 
 /// Formats the utilization that would result, as a percentage.

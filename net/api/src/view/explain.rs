@@ -42,6 +42,8 @@ view! {
         /// The GPUs of the nodes that were checked.
         #[serde(rename = "GPUs")]
         gpus: DeviceUseView,
+        /// Whether any node, shown or not, has a `device_loss`.
+        scores_device_loss: bool,
         /// Other nodes with the score of the chosen one.
         tied_nodes: u64,
         /// Counts over the nodes.

@@ -7,8 +7,9 @@ pub const STRANDED_NOTE: &str =
     "Stranded: free, but too little is left of the node or the device for this cluster's tasks";
 
 /// The meaning of [`device_loss`].
-pub const DEVICE_LOSS_NOTE: &str = "The binpack score prefers the node that strands the least, averaged over this cluster's tasks.\n\
-    Work without devices goes to nodes with usable free ones last";
+pub const DEVICE_LOSS_NOTE: &str = "\
+    The score prefers the node where it wastes the fewest devices: free ones that an average task of this\n\
+    cluster could no longer use. Work without devices goes to nodes with usable free ones last";
 
 /// The unit in which the API counts shares where it needs integers.
 pub(super) const SHARE_UNIT: &str = "millionths of a device";
@@ -42,8 +43,8 @@ pub fn device_loss(node: &NodeExplainedView) -> Option<String> {
     let loss = format!("{:.2}", node.device_loss?.abs());
 
     Some(match loss.trim_end_matches('0').trim_end_matches('.') {
-        "0" => format!("strands no {noun}"),
-        "1" => format!("strands 1 {noun}"),
-        loss => format!("strands {loss} {noun}s"),
+        "0" => format!("wastes no {noun}"),
+        "1" => format!("wastes 1 {noun}"),
+        loss => format!("wastes {loss} {noun}s"),
     })
 }

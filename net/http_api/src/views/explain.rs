@@ -55,6 +55,7 @@ pub fn group_explained(
             "MBits": ask.mbits, "Devices": list(group.devices.iter().map(device_ask).collect()),
         },
         "GPUs": device_use(group.nodes.iter().map(gpus).sum()),
+        "ScoresDeviceLoss": group.nodes.iter().any(|node| node.device_loss.is_some()),
         "TiedNodes": tied_nodes(group),
         "Metric": super::metric(&metric),
         "NodeID": group.best.map_or_else(String::new, |id| id.to_string()),

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use model::{Node, Share};
 use scheduler::{DeviceSurvey, DeviceUse};
 
-use crate::look::{self, Mark, bar, figure, table, with_clients};
+use crate::look::{self, Mark, bar, figure, shape, table, with_clients};
 
 /// Returns how much is in use, in hundredths.
 pub(super) fn percent(gpus: DeviceUse) -> u64 {
@@ -40,11 +40,14 @@ pub(super) fn device_table(survey: &DeviceSurvey<'_>, node: &Node) -> Markup {
     html! {
         @if !uses.is_empty() {
             h2 { "Devices" }
-            (table(&["Device", "#Used", "#Free", "#Stranded", "#Unhealthy"], html! {
+            (table(&["Device", "#Used", "#Free", "#Stranded"], html! {
                 @for (device, usage) in node.resources.devices.iter().zip(&uses) { tr {
-                    td .main { (device.vendor) "/" (device.device_type) "/" (device.name) }
+                    @let unhealthy = device.instances.iter().filter(|instance| !instance.healthy).count();
+                    td .main {
+                        (device.vendor) "/" (device.device_type) "/" (device.name)
+                        @if unhealthy > 0 { div { (shape(Mark::Bad)) (unhealthy) " unhealthy" } }
+                    }
                     @for amount in [usage.used, usage.free, usage.stranded] { td .number { (amount.to_string()) } }
-                    td .number { (device.instances.iter().filter(|instance| !instance.healthy).count()) }
                 } }
             }))
             @if uses.iter().any(|usage| usage.stranded > Share::ZERO) { p .muted { (stranded_note()) } }

@@ -134,7 +134,7 @@ fn sieve(group: &GroupExplainedView) -> Markup {
         (
             format!(
                 "left after {}",
-                words::device_reason(dimension).map_or(dimension.as_str(), |_| "free devices")
+                words::device_reason(dimension).map_or(dimension.as_str(), |_| "busy devices")
             ),
             *nodes,
         )
@@ -213,19 +213,15 @@ fn grid(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
 /// The nodes, those that would take it first, with how full they would be or what they lack.
 fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
     let shown = group.nodes.len().min(ROWS) as u64;
-    let has_gpus = group.gpus.total > 0.0;
     html! {
         @if shown > 0 {
             div .scroll { table {
                 thead {
-                    tr {
-                        th { "Client" } th { "Fits" } th { "CPU" } th { "Memory" } th { "Disk" }
-                        @if has_gpus { th { "GPUs" } } th .number { "Of this group" }
-                    }
+                    tr { th { "Client" } th { "Fits" } th { "CPU" } th { "Memory" } th { "Disk" } th .number { "Of this group" } }
                 }
-                tbody { @for one in group.nodes.iter().take(ROWS) { (row(reader, one, has_gpus)) } }
+                tbody { @for one in group.nodes.iter().take(ROWS) { (row(reader, one)) } }
             } }
-            @if group.nodes.iter().any(|node| node.device_loss.is_some()) { p .muted { (with_clients(words::DEVICE_LOSS_NOTE)) "." } }
+            @if group.scores_device_loss { p .muted { (with_clients(words::DEVICE_LOSS_NOTE)) "." } }
             @if shown < group.nodes_total {
                 p .muted { "The " (shown) " closest of " (group.nodes_total) " clients are listed." }
             }
@@ -233,7 +229,7 @@ fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
     }
 }
 
-fn row(reader: &Reader<'_>, one: &NodeExplainedView, has_gpus: bool) -> Markup {
+fn row(reader: &Reader<'_>, one: &NodeExplainedView) -> Markup {
     let takes = one.verdict == "scored";
     let mut lacks: Vec<String> = one.lacks.iter().map(words::lack).collect();
     if lacks.is_empty() && !takes {
@@ -247,9 +243,9 @@ fn row(reader: &Reader<'_>, one: &NodeExplainedView, has_gpus: bool) -> Markup {
                 @if takes { (shape(Mark::Ok)) "yes" @if one.chosen { ", the best" } }
                 @else { (shape(Mark::Bad)) (lacks.join("; ")) }
                 @if let Some(loss) = words::device_loss(one) { "; it " (loss) }
+                @if let Some(usage) = words::device_use(&one.gpus) { div .muted { "GPUs: " (usage) } }
             }
             td { (amount(&one.fill.cpu)) } td { (amount(&one.fill.memory)) } td { (amount(&one.fill.disk)) }
-            @if has_gpus { td { (words::device_use(&one.gpus).unwrap_or_else(|| "–".to_owned())) } }
             td .number { (one.group_allocs) }
         }
     }

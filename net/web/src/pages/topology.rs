@@ -93,7 +93,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         };
         let shade = match (reasons, colour) {
             (Some(reasons), _) => reason_shade(reasons.nodes.get(&node.id), &common),
-            (None, "" | "gpu") if gpus.stranded > Share::ZERO => STRANDED_SHADE,
+            (None, "gpu") if gpus.stranded > Share::ZERO => STRANDED_SHADE,
             (None, "gpu") if gpus.total == Share::ZERO => NO_GPUS_SHADE,
             (None, _) => level(full),
         };
@@ -229,7 +229,7 @@ fn most_common(reasons: &Reasons) -> Vec<&str> {
 fn level_shades() -> Vec<Shade> {
     let levels = LEVELS.into_iter().enumerate();
     let levels = levels.map(|(at, words)| (format!("l{at}"), "", words));
-    let of_gpus = [("r2".to_owned(), "S", "stranded GPUs"), ("absent".to_owned(), "", "no GPUs")];
+    let of_gpus = [("r2".to_owned(), "S", "stranded GPUs"), ("absent".to_owned(), "–", "no GPUs")];
     levels.chain(of_gpus).map(|(class, sign, words)| Shade { class, sign, words: words.to_owned() }).collect()
 }
 

@@ -136,10 +136,11 @@ fn outcome(view: &WhatIfView) -> Markup {
         }
         (table(&["Reserved", "Before", "After"], html! {
             (row("CPU", &before.cpu, &after.cpu)) (row("Memory", &before.memory, &after.memory)) (row("Disk", &before.disk, &after.disk))
-            @if before.gpus.total + after.gpus.total > 0.0 { tr {
-                td { "GPUs" }
-                @for gpus in [&before.gpus, &after.gpus] { td { (words::device_use(gpus).unwrap_or_else(|| "–".to_owned())) } }
-            } }
+            @if before.gpus.total + after.gpus.total > 0.0 {
+                tr { td { "GPUs used" } td { (before.gpus.used.to_string()) } td { (after.gpus.used.to_string()) } }
+                tr { td { "GPUs free" } td { (before.gpus.free.to_string()) } td { (after.gpus.free.to_string()) } }
+                tr { td { "Free but stranded" } td { (before.gpus.stranded.to_string()) } td { (after.gpus.stranded.to_string()) } }
+            }
             tr { td { "Ready clients" } td { (before.nodes_ready) } td { (after.nodes_ready) } }
         }))
     }
