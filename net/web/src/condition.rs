@@ -163,8 +163,8 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
     let job = last_launch(state, job).unwrap_or(job);
     let key = job.key();
     let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc).or_else(|| missed_checks(alloc)));
-    let and_held = || held().map(|text| format!("; {text}")).unwrap_or_default();
     let dependency = || DependencyChecker::new(state).unmet_of_job(&key).first().map(ToString::to_string);
+    let and_held = || held().or_else(dependency).map(|text| format!("; {text}")).unwrap_or_default();
     match mark {
         Mark::Bad => {
             let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(job, alloc, now));

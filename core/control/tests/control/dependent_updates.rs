@@ -138,6 +138,22 @@ fn groups_roll_out_their_canaries_one_after_the_other() {
 }
 
 #[test]
+fn a_deployment_ends_although_a_group_without_rolling_updates_is_released_last() {
+    for template in [job("app"), system_job("app")] {
+        let mut app = chained(with_update(template, |_| {}), &["first", "last"]);
+        app.task_groups[1].update = None;
+        app.task_groups[1].depends_on = after("db", "", Job::default()).depends_on;
+        let mut cluster = two_nodes();
+        run(&mut cluster, app);
+        report_healthy(&mut cluster, "app");
+
+        start_db(&mut cluster);
+        assert!(placed(&cluster, "app").ends_with("last@0"));
+        assert_eq!(deployment_status(&cluster, "app"), Some(DeploymentStatus::Successful));
+    }
+}
+
+#[test]
 fn a_rollback_does_not_wait() {
     let api = with_update(job("api"), |update| update.auto_revert = true);
     let mut cluster = without_db(&after("db", "", api.clone()));

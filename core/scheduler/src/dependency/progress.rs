@@ -132,7 +132,7 @@ fn is_healthy(kind: JobKind, alloc: &Alloc) -> bool {
     alloc.health.and_then(|health| health.healthy).unwrap_or(!is_judged)
 }
 
-/// Whether the last run of a task was killed, other than because its leader was done.
+/// Whether a task was killed or never started, other than because its leader was done.
 fn was_interrupted(task: &TaskState) -> bool {
     use TaskEventKind::{Killing, LeaderDead, Restarting, Started, Terminated};
 
@@ -140,5 +140,6 @@ fn was_interrupted(task: &TaskState) -> bool {
     let last_run = || task.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind);
     let ending = last_run().find(|event| matches!(event, Killing { .. } | Terminated { .. }));
 
-    matches!(ending, Some(Killing { .. })) && !last_run().any(|event| *event == LeaderDead)
+    let is_unfinished = task.started_at.is_never() || matches!(ending, Some(Killing { .. }));
+    is_unfinished && !last_run().any(|event| *event == LeaderDead)
 }

@@ -19,7 +19,8 @@ use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
-    Deployments, Followups, Stop, Taint, describe, is_joining, join, lost_after, needs_replacement, taint,
+    Deployments, Followups, Stop, Taint, awaits_group, describe, is_joining, join, lost_after,
+    needs_replacement, taint,
 };
 
 /// Runs the whole scheduler for a system or sysbatch job.
@@ -262,9 +263,11 @@ impl SystemWriter<'_, '_> {
             self.builder.plan.deployment = join(&current, joining);
 
             // A group is also listed when a node lacks it, even a node that its constraints exclude.
-            let quiet =
-                sorted.iter().all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
-            self.complete_deployment(quiet && !self.snapshot.awaits_dependencies(&current.job));
+            let quiet = sorted
+                .iter()
+                .filter(|(name, ..)| awaits_group(&current, job, name))
+                .all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
+            self.complete_deployment(quiet);
             return;
         }
         if self.has_rolled_out() || self.began_without_deployment() {

@@ -63,7 +63,8 @@ pub(crate) fn settle(
         outcomes.iter_mut().filter_map(|outcome| Some((outcome.group.clone(), outcome.deployment.take()?)));
     let groups = groups.collect::<BTreeMap<_, _>>();
     if let Some(current) = &deployments.current {
-        let complete = !outcomes.is_empty() && outcomes.iter().all(|outcome| outcome.complete);
+        let mut awaited = outcomes.iter().filter(|outcome| awaits_group(current, job, &outcome.group));
+        let complete = !outcomes.is_empty() && awaited.all(|outcome| outcome.complete);
         if complete && current.status.is_active() {
             let done = update(current.id, DeploymentStatus::Successful, "Deployment completed successfully");
             deployments.updates.push(done);
@@ -92,6 +93,12 @@ pub(crate) fn settle(
     };
     deployment.description = Name::from(describe(&deployment));
     Some(deployment)
+}
+
+/// Whether a deployment lasts until a group is done. A dependent group without rolling updates may be placed last, and no
+/// report of its health would then end the deployment.
+pub(crate) fn awaits_group(deployment: &Deployment, job: &Job, group: &str) -> bool {
+    deployment.groups.contains_key(group) || !job.is_dependent(group)
 }
 
 /// Whether a dependent group has yet to begin its part of a running deployment.

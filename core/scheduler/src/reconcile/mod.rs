@@ -22,7 +22,7 @@ mod surplus;
 mod taint;
 
 pub(crate) use delay::{next_tracker, will_be_rescheduled};
-pub(crate) use deployments::{Deployments, describe, is_joining, join, settle};
+pub(crate) use deployments::{Deployments, awaits_group, describe, is_joining, join, settle};
 pub(crate) use difference::needs_replacement;
 pub(crate) use followup::Followups;
 pub(crate) use group::reconcile_group;
