@@ -1,11 +1,12 @@
 //! `dev` as the daily loop: edits, the background, and work that goes on after a stop.
 
 use std::fs;
+use std::net::TcpListener;
 use std::process::Command;
 
 use serde_json::Value;
 
-use crate::cluster::{SETTLE, free_port};
+use crate::cluster::{DevCluster, SETTLE, free_port};
 use crate::process::{Finished, Running, binary, eventually, run};
 use crate::work_dir::WorkDir;
 
@@ -63,6 +64,34 @@ pub(crate) fn follows_edits() {
     }
     process.signal("INT");
     assert_eq!(process.wait(SETTLE), 0);
+}
+
+pub(crate) fn prints_addresses() {
+    let (dir, port) = (WorkDir::new("dev-address"), free_port());
+    let checked_service = format!(
+        r#"network {{
+      port "p" {{ static = {port} }}
+    }}
+    service {{
+      port = "p"
+      check {{
+        type     = "tcp"
+        interval = "1h"
+        timeout  = "10s"
+      }}"#
+    );
+    let file = dir.write("app.hcl", &job("app", "", "exec sleep 900").replace("service {", &checked_service));
+    let mut cluster =
+        DevCluster::start("address", &["-servers", "1", "-clients", "1", file.to_str().unwrap()]);
+
+    let alloc = cluster.await_running("app", 1).remove(0);
+    let checks = format!("/v1/client/allocation/{}/checks", alloc["ID"].as_str().unwrap());
+    eventually(SETTLE, || cluster.get(&checks).to_string().contains("failure").then_some(()));
+    assert!(!cluster.process.output().contains("is healthy"));
+
+    let _listener = TcpListener::bind(("127.0.0.1", port)).unwrap();
+    cluster.process.await_line(&format!("is healthy at 127.0.0.1:{port}"), SETTLE);
+    cluster.interrupt();
 }
 
 pub(crate) fn detaches_and_resumes() {

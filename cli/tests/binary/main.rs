@@ -167,6 +167,7 @@ const TESTS: &[Test] = &[
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
     ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),
     ("a_dev_cluster_follows_edits_of_jobs_and_code", dev_loop::follows_edits),
+    ("dev_prints_an_address_as_soon_as_its_port_opens", dev_loop::prints_addresses),
     ("a_detached_dev_cluster_resumes_interrupted_work_with_its_data", dev_loop::detaches_and_resumes),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
     ("a_sticky_disk_survives_a_restart_of_a_kept_dev_cluster", sticky::survives_a_restart_of_a_kept_cluster),

@@ -41,7 +41,7 @@ pub fn interrupt_batch_work(state: &State, now: Timestamp, ids: &mut EvalIds) ->
 
 /// Stops and starts the services that need a new version to come back properly; none if there are none.
 ///
-/// `depends_on` orders only the first placement of a version, and an interrupted deployment fails and places nothing more.
+/// `depends_on` orders only the first placement of a version, and a deployment counts what the stop interrupts as unhealthy.
 pub fn redeploy_services(state: &State, now: Timestamp, ids: &mut EvalIds) -> Option<Command> {
     let services = || state.jobs().filter(|job| !job.kind().is_batch() && !job.stop);
     let has_start_order = services().any(|job| job.has_dependencies());
