@@ -387,8 +387,10 @@ impl<'a> Placer<'a> {
         let ask = model::GroupAsk::of(task_group);
         let (id, index) = (request.id, request.index);
         let claim = Claim { id, ask, group: Some(task_group), assigned: &assigned, index };
+        // Plans in flight are not verified yet, and may collide with each other on a card, core or port.
+        let fitted_before = cfg!(debug_assertions) && self.cluster.fits(row);
         self.cluster.add(row, &claim);
-        debug_assert!(self.cluster.fits(row));
+        debug_assert!(!fitted_before || self.cluster.fits(row));
         self.quota.take(task_group);
         self.cluster.mount(row, request.id, job, task_group, request.index);
         let node = self.cluster.id(row);

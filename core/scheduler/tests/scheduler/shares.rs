@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::{AllocId, Plan};
-use scheduler::{Options, verify};
+use scheduler::{InFlightPlans, Options, verify};
 use state::State;
 
 use crate::decisions::decisions;
@@ -120,6 +120,21 @@ fn racing_plans_move_to_the_next_card_until_none_is_left() {
 }
 
 #[test]
+fn plans_in_flight_that_collide_on_one_card_leave_the_other_usable() {
+    let text = world(&[], 1, 0.6);
+    let (state, mut rival) = state_and_plan(&text);
+    let mut in_flight = InFlightPlans::default();
+    for number in 1..=2 {
+        rival.placements[0].placements[0].id = AllocId(number);
+        in_flight.add(&state, &rival);
+    }
+
+    let options = Options { in_flight: Some(&in_flight), ..Options::default() };
+    let plan = scheduler::schedule(&state, &World::parse(&text).eval.unwrap(), &options).unwrap().plan;
+    assert_ne!(plan.placements[0].placements[0].assigned, rival.placements[0].placements[0].assigned);
+}
+
+#[test]
 fn a_victim_keeps_all_of_its_card_if_its_preemptor_is_rejected() {
     let lines = [PREEMPTION.to_owned(), holder("pinned", 70, 0, 1.0), holder("victim", 10, 1, 1.0)];
     let (state, mut plan) = state_and_plan(&world(&lines, 2, 0.5));
@@ -135,8 +150,7 @@ fn a_victim_keeps_all_of_its_card_if_its_preemptor_is_rejected() {
 #[test]
 fn mig_parts_go_only_to_drivers_that_can_open_them() {
     for (driver, expected) in [("exec", 1), ("java", 1), ("raw_exec", 3), ("docker", 3)] {
-        let task =
-            serde_json::json!({"Task": {"Driver": driver, "Resources": {"Devices": [{"Name": "gpu"}]}}});
+        let task = serde_json::json!({"Task": {"Driver": driver, "Resources": {"Devices": [{"Name": "gpu", "Count": 1}]}}});
         let plan = decisions(&format!(
             "node a driver={driver} device.nvidia/gpu/MIG=2 device.nvidia/gpu/H200=1
              job web service count=3 {task}
