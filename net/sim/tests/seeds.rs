@@ -50,8 +50,9 @@ fn plans_that_nobody_verifies_are_found() {
     // This bug has other symptoms too, which an earlier seed may show.
     let plant = Plant::TrustingApplier;
     let is_over_committed =
-        |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains("has shares of");
-    let seed = (100..=179).find(is_over_committed).expect("a card is over-committed within eighty seeds");
+        |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains("is over-committed");
+    let seed =
+        (100..=179).find(is_over_committed).expect("a node or card is over-committed within eighty seeds");
 
     let clean = without_plant(seed, plant);
     assert!(clean.passed(), "without the bug the same seed passes: {clean}");

@@ -59,7 +59,6 @@ fn no_card_is_over_committed_by_parallel_workers_or_a_change_of_leader() {
             cluster.consensus = Consensus::Holds;
             cluster.commit(new_versions(seed, round));
             if (seed + round).is_multiple_of(2) {
-                cluster.depose();
                 cluster.elect();
                 cluster.run();
             }

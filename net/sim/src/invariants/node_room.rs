@@ -17,7 +17,7 @@ pub(crate) fn violations<'a>(state: &State, nodes: impl Iterator<Item = &'a Arc<
         .filter_map(|node| {
             if let Some((card, sum)) = overfull_card(state, node.id) {
                 return Some(format!(
-                    "card {card} of node {} has shares of {sum}: {}",
+                    "card {card} of node {} is over-committed, {sum} in all: {}",
                     node.id,
                     load(state, node.id)
                 ));
@@ -73,7 +73,31 @@ fn load(state: &State, node: NodeId) -> String {
 
 #[cfg(test)]
 mod tests {
+    use model::{AssignedDevice, AssignedTask, Exclusive};
+
     use super::*;
+
+    #[test]
+    fn a_card_with_too_many_shares_on_it_is_found() {
+        let node = testkit::with_gpus(testkit::node(1), 2);
+        let job = Arc::new(testkit::asking_gpu(testkit::job("web"), Some(0.5)));
+        let holder = |number| {
+            let [vendor, device_type, name, id] = ["nvidia", "gpu", "H200", "GPU-0"].map(Name::from);
+            let devices = vec![AssignedDevice { vendor, device_type, name, ids: vec![id], share: None }];
+            let tasks = vec![AssignedTask { task: "web".into(), cores: Vec::new(), cpu_shares: 0, devices }];
+
+            let mut alloc = testkit::alloc(&job, number, &node);
+            alloc.assigned.exclusive = Some(Box::new(Exclusive { tasks }));
+            alloc
+        };
+
+        let excess = |count: u32| {
+            let builder = state::Builder::new().node(node.clone()).job(Arc::clone(&job));
+            let state = builder.allocs((0..count).map(holder)).build();
+            overfull_card(&state, node.id).map(|(_, sum)| sum)
+        };
+        assert_eq!([2, 3].map(excess), [None, Some(1.5)]);
+    }
 
     #[test]
     fn a_node_with_too_much_on_it_is_found() {
