@@ -92,6 +92,12 @@ impl ApiError {
         }
     }
 
+    /// Tells whether the servers have no connection to the node that must answer. The API has no status of its own for that.
+    #[must_use]
+    pub fn is_node_unreachable(&self) -> bool {
+        self.body() == Some("No path to node")
+    }
+
     /// Tells whether nobody listens at the address.
     #[must_use]
     pub fn is_refused(&self) -> bool {
