@@ -47,8 +47,8 @@ impl RestartArgs {
         let client = context.client(&self.global)?;
         let alloc = alloc_or_job(&client, context, &self.id, false, None).await?;
         let task = named.map(|name| choose_task(&alloc, Some(name))).transpose()?;
-        let asked = client.client().restart(&alloc.id, task.as_deref(), self.all_tasks).await;
-        asked.map_err(|error| {
+        let response = client.client().restart(&alloc.id, task.as_deref(), self.all_tasks).await;
+        response.map_err(|error| {
             CommandError::from_api(format!("Failed to restart allocation:\n\n{error}"), &error)
         })?;
         context.ui.document(&json!({ "AllocID": alloc.id, "Task": task, "AllTasks": self.all_tasks }));

@@ -87,8 +87,8 @@ impl SignalArgs {
         let alloc = alloc_or_job(&client, context, &self.id, false, None).await?;
         let named = self.task_flag.as_deref().or(self.task.as_deref());
         let task = named.map(|name| choose_task(&alloc, Some(name))).transpose()?;
-        let asked = client.client().signal(&alloc.id, task.as_deref(), &self.signal).await;
-        asked.map_err(|error| {
+        let response = client.client().signal(&alloc.id, task.as_deref(), &self.signal).await;
+        response.map_err(|error| {
             CommandError::from_api(format!("Failed to signal allocation:\n\n{error}"), &error)
         })?;
         context.ui.document(&json!({ "AllocID": alloc.id, "Task": task, "Signal": self.signal }));

@@ -26,8 +26,8 @@ impl ScalingEventsArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
-        let asked = in_namespace(&client, &job).jobs().scale_status(&job.id).await;
-        let found = asked.map_err(|error| CommandError::request("listing scaling events", &error))?;
+        let response = in_namespace(&client, &job).jobs().scale_status(&job.id).await;
+        let found = response.map_err(|error| CommandError::request("listing scaling events", &error))?;
         context.ui.report(&show::scaling_events(&found.value, context.clock, self.verbose), &found.raw);
         Ok(Exit::OK)
     }

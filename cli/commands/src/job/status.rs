@@ -115,8 +115,8 @@ impl StatusArgs {
         context: &Context<'_>,
         jobs: &[JobStub],
     ) -> CommandResult {
-        let asked = jobs.iter().map(|job| async move { self.ask(&in_namespace(client, job), job).await });
-        let mut answers = futures::stream::iter(asked).buffered(AT_ONCE);
+        let requests = jobs.iter().map(|job| async move { self.ask(&in_namespace(client, job), job).await });
+        let mut answers = futures::stream::iter(requests).buffered(AT_ONCE);
         let (mut kept, mut begun) = (Vec::new(), false);
         while let Some(answer) = answers.next().await
             && !context.ui.is_closed()

@@ -56,8 +56,8 @@ impl ApplyArgs {
         if pool_all_escapes(&namespace["NodePoolConfiguration"]) {
             context.ui.warn(r#"Warning: jobs reach the denied node pools through the pool "all", unless it is denied too"#);
         }
-        let asked = client.namespaces().apply(namespace.clone()).await;
-        asked.map_err(|error| CommandError::request("applying namespace", &error))?;
+        let response = client.namespaces().apply(namespace.clone()).await;
+        response.map_err(|error| CommandError::request("applying namespace", &error))?;
         context.ui.report(&format!("Successfully applied namespace {name:?}!"), &namespace);
         Ok(Exit::OK)
     }

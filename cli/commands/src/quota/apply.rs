@@ -29,8 +29,8 @@ impl ApplyArgs {
         let quota = if self.json { spec::from_json(&self.input, &text)? } else { quota(&self.input, &text)? };
         let name = quota.get("Name").and_then(Value::as_str).unwrap_or_default().to_owned();
         let client = context.client(&self.global)?;
-        let asked = client.quotas().apply(quota.clone()).await;
-        asked.map_err(|error| CommandError::request("applying quota specification", &error))?;
+        let response = client.quotas().apply(quota.clone()).await;
+        response.map_err(|error| CommandError::request("applying quota specification", &error))?;
         context.ui.report(&format!("Successfully applied quota specification {name:?}!"), &quota);
         Ok(Exit::OK)
     }

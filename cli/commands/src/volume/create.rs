@@ -69,8 +69,8 @@ impl CreateArgs {
             Described::Host(volume) => with_id(&client, volume, self.volume_id.as_deref()).await?,
             Described::Csi(volume) => return create_csi(context, &client, volume).await,
         };
-        let asked = client.volumes().create(wanted).await;
-        let answer = asked.map_err(|error| CommandError::request("creating volume", &error))?;
+        let response = client.volumes().create(wanted).await;
+        let answer = response.map_err(|error| CommandError::request("creating volume", &error))?;
         let made = answer.value.volume;
         context.ui.print(&format!("==> Created host volume {} with ID {}", made.name, made.id));
         if self.detach || made.state == "ready" {
@@ -93,14 +93,14 @@ impl RegisterArgs {
             Described::Host(volume) => with_id(&client, volume, self.volume_id.as_deref()).await?,
             Described::Csi(volume) => {
                 let id = text(&volume, "ID");
-                let asked = client.csi().register(&id, volume).await;
-                asked.map_err(|error| CommandError::request("registering volume", &error))?;
+                let response = client.csi().register(&id, volume).await;
+                response.map_err(|error| CommandError::request("registering volume", &error))?;
                 context.ui.report(&format!("Volume {id:?} registered"), &json!({ "ID": id }));
                 return Ok(Exit::OK);
             }
         };
-        let asked = client.volumes().register(wanted).await;
-        let reply = asked.map_err(|error| CommandError::request("registering volume", &error))?;
+        let response = client.volumes().register(wanted).await;
+        let reply = response.map_err(|error| CommandError::request("registering volume", &error))?;
         let made = reply.value.volume;
         context.ui.report(
             &format!("==> Registered host volume {} with ID {}", made.name, made.id),
@@ -147,8 +147,8 @@ async fn create_csi(context: &Context<'_>, client: &Client, volume: Value) -> Co
 /// Waits until a volume is ready, and returns it.
 async fn follow(client: &Client, made: &VolumeView) -> Result<Value, CommandError> {
     for _ in 0..PATIENCE {
-        let asked = client.volumes().info(&made.id, Query::default()).await;
-        let volume = asked.map_err(|error| CommandError::request("reading volume", &error))?;
+        let response = client.volumes().info(&made.id, Query::default()).await;
+        let volume = response.map_err(|error| CommandError::request("reading volume", &error))?;
         match volume.value.state.as_str() {
             "ready" => return Ok(volume.raw),
             "unavailable" => break,

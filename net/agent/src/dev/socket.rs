@@ -152,7 +152,7 @@ mod tests {
             clients: Vec::new(),
             folder: PathBuf::new(),
         });
-        let meant = |port| find(&running, port, |one| one.pid == 2).unwrap().socket();
+        let meant = |port| find(&running, port, |record| record.pid == 2).unwrap().socket();
         assert_eq!(meant(Some(4646)), running[1].socket());
         assert_eq!(meant(None), running[1].socket());
         assert_eq!(meant(Some(5656)), running[2].socket());

@@ -48,8 +48,8 @@ impl ApplyArgs {
         );
         let policy =
             json!({ "Name": self.name, "Description": self.description, "Rules": rules, "JobACL": job });
-        let asked = client.acl().apply_policy(&self.name, policy.clone()).await;
-        asked.map_err(|error| CommandError::request("writing ACL policy", &error))?;
+        let response = client.acl().apply_policy(&self.name, policy.clone()).await;
+        response.map_err(|error| CommandError::request("writing ACL policy", &error))?;
         context.ui.report(&format!("Successfully wrote {:?} ACL policy!", self.name), &policy);
         Ok(Exit::OK)
     }

@@ -275,8 +275,8 @@ impl Restart<'_> {
     async fn restart(&self, alloc: &AllocStub) -> Result<(), CommandError> {
         let (id, group) = (self.length().id(&alloc.id), &alloc.task_group);
         let restart = async |task: Option<&str>| {
-            let asked = self.client.client().restart(&alloc.id, task, self.args.all_tasks).await;
-            asked.map_err(|error| {
+            let response = self.client.client().restart(&alloc.id, task, self.args.all_tasks).await;
+            response.map_err(|error| {
                 CommandError::from_api(format!("Error restarting allocation {id:?}: {error}"), &error)
             })
         };

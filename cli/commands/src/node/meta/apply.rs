@@ -35,8 +35,9 @@ impl ApplyArgs {
         let changes = self.changes()?;
         let client = context.client(&self.global)?;
         let node = node_or_own(&client, self.node_id.as_deref()).await?;
-        let asked = client.client().apply_metadata(&node, &changes).await;
-        let reply = asked.map_err(|error| CommandError::request("applying dynamic node metadata", &error))?;
+        let response = client.client().apply_metadata(&node, &changes).await;
+        let reply =
+            response.map_err(|error| CommandError::request("applying dynamic node metadata", &error))?;
         context.ui.document(&reply.raw);
         Ok(Exit::OK)
     }

@@ -30,8 +30,8 @@ impl ApplyArgs {
             if self.json { spec::from_json(&self.input, &text)? } else { node_pool(&self.input, &text)? };
         let name = pool.get("Name").and_then(serde_json::Value::as_str).unwrap_or_default().to_owned();
         let client = context.client(&self.global)?;
-        let asked = client.node_pools().apply(pool.clone()).await;
-        asked.map_err(|error| CommandError::request("applying node pool", &error))?;
+        let response = client.node_pools().apply(pool.clone()).await;
+        response.map_err(|error| CommandError::request("applying node pool", &error))?;
         context.ui.report(&format!("Successfully applied node pool {name:?}!"), &pool);
         Ok(Exit::OK)
     }

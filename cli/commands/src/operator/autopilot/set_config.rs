@@ -49,15 +49,15 @@ pub(crate) struct SetConfigArgs {
 impl SetConfigArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
-        let asked = client.operator().autopilot().await;
+        let response = client.operator().autopilot().await;
         let known =
-            asked.map_err(|error| CommandError::request("querying Autopilot configuration", &error))?;
+            response.map_err(|error| CommandError::request("querying Autopilot configuration", &error))?;
         let mut config = known.raw;
         self.change(&mut config);
         // Between reading and writing nobody else may change it unseen.
-        let asked = client.operator().set_autopilot(config.clone(), known.value.modify_index).await;
+        let response = client.operator().set_autopilot(config.clone(), known.value.modify_index).await;
         let reply =
-            asked.map_err(|error| CommandError::request("setting Autopilot configuration", &error))?;
+            response.map_err(|error| CommandError::request("setting Autopilot configuration", &error))?;
         if !reply.value {
             let text = "Autopilot configuration could not be atomically updated, please try again";
             return Err(CommandError::conflict(text));

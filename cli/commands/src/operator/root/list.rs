@@ -19,8 +19,8 @@ pub(crate) struct ListArgs {
 impl ListArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
-        let asked = client.operator().root_keys().await;
-        let keys = asked.map_err(|error| CommandError::request("listing root keys", &error))?;
+        let response = client.operator().root_keys().await;
+        let keys = response.map_err(|error| CommandError::request("listing root keys", &error))?;
         context.ui.report(&super::table(context, &keys.value, Length::verbose(self.verbose)), &keys.raw);
         Ok(Exit::OK)
     }

@@ -46,8 +46,8 @@ impl RotateArgs {
             }
         };
         let client = context.client(&self.global)?;
-        let asked = client.operator().rotate_root_key(self.full, publish_time).await;
-        let reply = asked.map_err(|error| CommandError::request("rotating the root key", &error))?;
+        let response = client.operator().rotate_root_key(self.full, publish_time).await;
+        let reply = response.map_err(|error| CommandError::request("rotating the root key", &error))?;
         let table = super::table(context, slice::from_ref(&reply.value.key), Length::verbose(self.verbose));
         context.ui.report(&table, &reply.raw["Key"]);
         Ok(Exit::OK)

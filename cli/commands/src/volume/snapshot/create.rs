@@ -40,8 +40,8 @@ impl CreateArgs {
             "SourceVolumeID": volume, "Name": self.name.clone().unwrap_or_default(),
             "Secrets": self.secrets.secrets()?, "Parameters": pairs(&self.parameter)?,
         });
-        let asked = client.csi().create_snapshot(snapshot).await;
-        let made = asked.map_err(|error| CommandError::request("snapshotting volume", &error))?;
+        let response = client.csi().create_snapshot(snapshot).await;
+        let made = response.map_err(|error| CommandError::request("snapshotting volume", &error))?;
         context.ui.report(&show::csi_snapshots(&made.value.snapshots), &made.raw);
         Ok(Exit::OK)
     }

@@ -39,8 +39,9 @@ impl ListArgs {
         let client = context.client(&self.global)?;
         let query =
             Query { per_page: self.per_page, next_token: self.page_token.clone(), ..Query::default() };
-        let asked = client.csi().snapshots(query.with("plugin_id", plugin), &self.secrets.secrets()?).await;
-        let reply = asked.map_err(|error| CommandError::request("listing snapshots", &error))?;
+        let response =
+            client.csi().snapshots(query.with("plugin_id", plugin), &self.secrets.secrets()?).await;
+        let reply = response.map_err(|error| CommandError::request("listing snapshots", &error))?;
         context.ui.document(&reply.raw);
 
         let found = reply.value;
