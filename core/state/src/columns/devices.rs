@@ -69,7 +69,8 @@ impl FreeDevices {
         let groups = devices.iter().map(|device| {
             // Attributes may be floats, which cannot be hashed directly.
             let attributes = format!("{:?}", device.attributes);
-            let model = digest((&device.vendor, &device.device_type, &device.name, device.is_mig(), attributes));
+            let model =
+                digest((&device.vendor, &device.device_type, &device.name, device.is_mig(), attributes));
             FreeGroup::count(device, model, |_| Share::WHOLE)
         });
         Self { inventory: devices.into(), groups: groups.collect() }
