@@ -10,6 +10,7 @@ use scheduler::DispatchLimit;
 use state::{Applied, Change, Snapshot};
 
 use super::Leader;
+use super::ended_services::ended_while_wanted;
 use crate::blocked_evals::{Made, Room};
 use crate::heartbeat::Pulse;
 use crate::server::Action;
@@ -25,6 +26,7 @@ struct Touched {
     summaries: BTreeSet<JobKey>,
     /// Jobs that are gone, and something of them changed.
     purged: BTreeSet<JobKey>,
+    ended_services: BTreeSet<JobKey>,
     room: BTreeSet<Room>,
     variables: BTreeSet<VariableKey>,
     quotas: BTreeSet<Name>,
@@ -94,6 +96,7 @@ impl Leader {
             self.launcher.note(&snapshot, job);
         }
         self.forget_purged(now, &touched.purged, actions);
+        self.replace_ended_services(now, &touched.ended_services, actions);
         for variable in &touched.variables {
             self.locks.note(now, &snapshot, variable);
         }
@@ -184,6 +187,9 @@ impl Leader {
             if present != Some(alloc.job.create_index) {
                 touched.purged.insert(key);
             }
+        }
+        if by_client && ended_while_wanted(alloc) {
+            touched.ended_services.insert(alloc.job_key());
         }
         if by_client && !alloc.deployment.is_none() {
             touched.deployments.insert(alloc.deployment);

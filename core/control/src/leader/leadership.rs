@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus, Timestamp};
 use state::{Command, Snapshot, Table};
 
+use super::ended_services::services_with_complete_allocs;
 use super::majority::Majority;
 use super::proposals::{Proposals, Purpose};
 use super::retries::Retries;
@@ -155,6 +156,7 @@ impl Leader {
         // What came back shortly before this term may not have been noticed by anybody.
         let open: Vec<NodeId> = snapshot.nodes().filter(|node| node.is_ready()).map(|node| node.id).collect();
         self.evaluate_system_jobs(now, &open, actions);
+        self.replace_ended_services(now, &services_with_complete_allocs(&snapshot), actions);
         for deployment in snapshot.deployments().filter(|deployment| deployment.status.is_active()) {
             self.look_at_deployment(now, deployment.id, actions);
         }

@@ -2,6 +2,7 @@
 //! clients, purged jobs, and timers.
 
 mod changes;
+mod ended_services;
 mod evals;
 mod leadership;
 mod majority;

@@ -12,6 +12,7 @@ mod dependencies;
 mod dependent_updates;
 mod deployments;
 mod drains;
+mod ended_services;
 mod events;
 mod full_nodes;
 mod heartbeats;
