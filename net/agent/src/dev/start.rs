@@ -356,6 +356,8 @@ impl DevCluster {
                 }
                 stopping.join_all().await;
             }
+            // The block takes only the fields that it names, and the fleet needs its threads until here.
+            drop(self.sim_runtime);
             self.tasks.shutdown().await;
             clean(&self.record).await;
         })
