@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 22] = [
+pub(crate) const TOPICS: [Topic; 23] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -32,8 +32,13 @@ pub(crate) const TOPICS: [Topic; 22] = [
     },
     Topic {
         name: "batch",
-        about: "Waiting for results, the queue, concurrency limits, and stopping many jobs",
+        about: "Waiting for results, schedules, concurrency limits, and stopping many jobs",
         text: include_str!("../../docs/batch.md"),
+    },
+    Topic {
+        name: "queue",
+        about: "Who goes next: gangs, holds for large jobs, and fair shares between teams",
+        text: include_str!("../../docs/queue.md"),
     },
     Topic {
         name: "dependencies",

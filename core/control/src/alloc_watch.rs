@@ -170,7 +170,7 @@ fn waits(state: &State, alloc: &Alloc) -> bool {
 }
 
 /// Returns the evicted allocations that still occupy the room of `alloc`. Those that it replaces or evicts may have been waiting for
-/// victims of their own.
+/// victims of their own. A member of a gang may also have the room of any earlier member.
 fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
     fn evicted_by(alloc: &Alloc) -> impl Iterator<Item = AllocId> {
         alloc.rare.iter().flat_map(|rare| rare.preempted.iter().copied())
@@ -182,6 +182,14 @@ fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
 
     let inherited = state.lineage(alloc.previous).flat_map(|previous| evicted_by(previous));
     let mut queue: Vec<AllocId> = evicted_by(alloc).chain(inherited).collect();
+    if let Some(gang) = alloc.gang() {
+        let stopping =
+            state.allocs_on_node(alloc.node).filter(|other| other.desired.is_terminal() && !has_ended(other));
+        let earlier =
+            stopping.filter(|other| other.create_index < alloc.create_index && gang.contains(&other.group));
+        queue.extend(earlier.filter(|other| other.job_key() == alloc.job_key()).map(|other| other.id));
+    }
+
     let (mut seen, mut victims) = (BTreeSet::new(), Vec::new());
     while let Some(id) = queue.pop() {
         if let Some(victim) = state.alloc(id)
@@ -239,6 +247,7 @@ fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) ->
         previous: alloc.previous,
         earlier: state.lineage(alloc.previous).skip(1).map(|earlier| earlier.id).collect(),
         victims: victims(state, alloc),
+        roster: state.roster_of(alloc).filter(|_| !alloc.is_terminal()).cloned(),
         deployment: (!alloc.deployment.is_none()).then(|| alloc.is_canary()),
         no_shutdown_delay: alloc.transition().no_shutdown_delay.unwrap_or(false),
         alloc_modify_index: alloc.alloc_modify_index,

@@ -72,3 +72,18 @@ pub struct GivenUp {
     /// The panic that its last delivery ended in; none when workers were silent or gave it back.
     pub panic: Option<Name>,
 }
+
+/// The stage of an evaluation that the broker has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Progress {
+    /// It waits for a worker.
+    Ready,
+    /// A worker has it, and no plan of it has passed verification whole.
+    Planning,
+    /// Its plan is being committed, and places all that was missing.
+    Placed,
+    /// Its plan is being committed, and it goes on waiting for room.
+    StillBlocked,
+    /// It waits for its time, for a retry or for another evaluation of its job.
+    Stalled,
+}

@@ -15,8 +15,7 @@
 //! An evaluation whose last delivery ended in a panic is quarantined: given up for good, without a follow-up.
 //!
 //! Of one job at most one evaluation is ready or outstanding, so that no two workers plan the same job.
-//! Priority is strict: a higher one always goes first, then the older one ([`Turn`]). Workers plan beside each other, so
-//! the broker also knows to whom new room belongs ([`EvalBroker::ahead`]).
+//! Priority is strict: a higher one always goes first, then those from the queue, then the older one ([`Turn`]).
 //! Limits: [`BrokerOptions::capacity`] evaluations are tracked; those beyond it stay in the state as pending
 //! and are fetched again when there is room ([`EvalBroker::has_forgotten`]).
 
@@ -24,40 +23,27 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Eval, EvalId, JobKey, JobKind, Name, Nanos, Timestamp};
+use model::{Eval, EvalId, JobKey, JobKind, Name, Nanos, QueueRole, Timestamp};
 
-use crate::claims::Claims;
-pub use crate::delivery::{BrokerOptions, Delivery, GivenUp, Nacked, TokenError};
+pub use crate::delivery::{BrokerOptions, Delivery, GivenUp, Nacked, Progress, TokenError};
 use crate::token::{Token, TokenSource};
 use crate::turn::{QueuedEval, Turn};
 
-/// The most times that an evaluation yields to better ones, which happens more when room frees up faster than it can be examined.
-const MAX_POSTPONED: u8 = 8;
-
-/// Whether somebody else has a claim to the room that a plan would take.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ahead {
-    /// Nobody.
-    Nobody,
-    /// One that a worker has: it answers by this time, or loses its claim.
-    Outstanding(Timestamp),
-    /// One that waits for a worker.
-    Ready,
-}
+/// The most times that an evaluation is sent back. Only workers that do not know [`QueueRole::Yield`] come near it.
+const MAX_POSTPONED: u8 = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum QueueState {
     Delayed(Timestamp),
     Ready,
     Pending,
-    Outstanding { token: Token, deadline: Timestamp, paused: bool },
+    Outstanding { token: Token, deadline: Timestamp, progress: Progress },
 }
 
 #[derive(Debug)]
 struct Tracked {
     eval: Arc<Eval>,
     turn: Turn,
-    woken_after: Option<u64>,
     postponed: u8,
     place: QueueState,
     deliveries: u32,
@@ -86,7 +72,8 @@ pub struct EvalBroker {
     jobs: BTreeMap<JobKey, JobSlot>,
     ready: BTreeMap<JobKind, BTreeSet<Turn>>,
     outstanding: usize,
-    claims: Claims,
+    /// New evaluations that are [`Progress::Planning`] on this server.
+    planning: BTreeSet<Turn>,
     delayed: BTreeSet<(Timestamp, EvalId)>,
     deadlines: BTreeSet<(Timestamp, EvalId)>,
     failed: Vec<GivenUp>,
@@ -106,7 +93,7 @@ impl EvalBroker {
             jobs: BTreeMap::new(),
             ready: BTreeMap::new(),
             outstanding: 0,
-            claims: Claims::default(),
+            planning: BTreeSet::new(),
             delayed: BTreeSet::new(),
             deadlines: BTreeSet::new(),
             failed: Vec::new(),
@@ -126,23 +113,17 @@ impl EvalBroker {
             if matches!(known.place, QueueState::Outstanding { .. })
                 && known.eval.modify_index < queued.eval.modify_index
             {
-                if let Some(after) = queued.woken_after {
-                    self.claims.add(now, known.turn, after);
-                }
                 known.again = Some(queued);
             }
             return;
         }
-        if self.tracked.len() >= self.options.capacity {
+        if self.tracked.len() >= self.options.capacity && !queued.turn.is_from_queue() {
             self.forgotten = true;
             return;
         }
-        let QueuedEval { eval, turn, woken_after, postponed } = queued;
-        if let Some(after) = woken_after {
-            self.claims.add(now, turn, after);
-        }
+        let QueuedEval { eval, turn, postponed } = queued;
         let place = QueueState::Pending;
-        let tracked = Tracked { eval, turn, woken_after, postponed, place, deliveries: 0, again: None };
+        let tracked = Tracked { eval, turn, postponed, place, deliveries: 0, again: None };
         self.tracked.insert(id, tracked);
         if is_early(now, until) {
             self.delay(id, until);
@@ -151,16 +132,22 @@ impl EvalBroker {
         }
     }
 
+    /// Returns the place and kind of the best ready evaluation of one of `kinds`.
+    #[must_use]
+    pub fn peek(&self, kinds: &[JobKind]) -> Option<(Turn, JobKind)> {
+        kinds.iter().filter_map(|kind| Some((*self.ready.get(kind)?.first()?, *kind))).min()
+    }
+
     /// Hands out the best ready evaluation of one of `kinds`.
     pub fn dequeue(&mut self, now: Timestamp, kinds: &[JobKind]) -> Option<Delivery> {
         if self.paused {
             return None;
         }
-        let key = kinds.iter().filter_map(|kind| self.ready.get(kind)?.first()).min().copied()?;
+        let (key, _) = self.peek(kinds)?;
         let token = self.tokens.next_token();
         let deadline = now + self.options.nack_timeout;
         let tracked = self.tracked.get_mut(&key.id()).expect("what is ready is tracked");
-        tracked.place = QueueState::Outstanding { token, deadline, paused: false };
+        tracked.place = QueueState::Outstanding { token, deadline, progress: Progress::Planning };
         tracked.deliveries += 1;
         let eval = Arc::clone(&tracked.eval);
         self.forget_ready(eval.kind, &key);
@@ -186,20 +173,25 @@ impl EvalBroker {
         Ok(())
     }
 
-    /// Whether a better evaluation has a claim to room that an outstanding one would take by a plan made on the state of
-    /// `index`.
+    /// Returns the stage of an evaluation; none if it is not tracked.
     #[must_use]
-    pub fn ahead(&self, now: Timestamp, id: EvalId, index: u64) -> Ahead {
-        let turn = self.tracked.get(&id).map(|tracked| tracked.turn);
-        let Some((owner, until)) = turn.and_then(|turn| self.claims.ahead_of(now, &turn, index)) else {
-            return Ahead::Nobody;
-        };
-        match self.tracked.get(&owner.id()).map(|tracked| tracked.place) {
-            Some(QueueState::Outstanding { .. }) => Ahead::Outstanding(until),
-            Some(QueueState::Ready) => Ahead::Ready,
-            // It has to wait itself.
-            Some(QueueState::Delayed(_) | QueueState::Pending) | None => Ahead::Nobody,
-        }
+    pub fn progress(&self, id: EvalId) -> Option<Progress> {
+        self.tracked.get(&id).map(|tracked| match tracked.place {
+            QueueState::Ready if !self.paused => Progress::Ready,
+            QueueState::Outstanding { progress, .. } => progress,
+            QueueState::Ready | QueueState::Delayed(_) | QueueState::Pending => Progress::Stalled,
+        })
+    }
+
+    /// Notes that a worker of this server has taken a new evaluation. Nobody waits for other servers, which may be gone.
+    pub fn plans_here(&mut self, turn: Turn) {
+        self.planning.extend((!turn.is_from_queue()).then_some(turn));
+    }
+
+    /// Whether a new evaluation that comes before `turn` is still being planned on this server.
+    #[must_use]
+    pub fn is_planning_before(&self, turn: Turn) -> bool {
+        self.planning.first().is_some_and(|first| *first < turn)
     }
 
     /// The place of an evaluation; none if it is not tracked.
@@ -208,26 +200,34 @@ impl EvalBroker {
         self.tracked.get(&id).map(|tracked| tracked.turn)
     }
 
-    /// An outstanding evaluation has what there was for it. One that waits for more has a claim to later room from now on,
-    /// also while it is being stored that it waits.
-    pub fn decided(&mut self, now: Timestamp, id: EvalId, waits_since: Option<u64>) {
-        let Some(turn) = self.turn(id) else { return };
-        match waits_since {
-            Some(index) => self.claims.add(now, turn, index),
-            None => self.claims.remove(&turn),
+    /// Records the stage of an outstanding evaluation.
+    pub fn set_progress(&mut self, id: EvalId, stage: Progress) {
+        let Some(Tracked { turn, place: QueueState::Outstanding { progress, .. }, .. }) =
+            self.tracked.get_mut(&id)
+        else {
+            return;
+        };
+        *progress = stage;
+        if stage != Progress::Planning {
+            self.planning.remove(turn);
         }
     }
 
-    /// Has an outstanding evaluation come again in its turn, once its worker is done with it; not too often
-    /// ([`MAX_POSTPONED`]).
+    /// Has an outstanding evaluation come again once its worker is done with it, unless it did too often. A new one that is
+    /// sent back a second time comes again only to join the queue.
     pub fn postpone(&mut self, id: EvalId) -> bool {
-        let Some(tracked) = self.tracked.get_mut(&id) else { return false };
-        let Tracked { turn, woken_after, postponed, .. } = *tracked;
-        if postponed < MAX_POSTPONED {
-            let eval = Arc::clone(&tracked.eval);
-            tracked.again.get_or_insert(QueuedEval { eval, turn, woken_after, postponed: postponed + 1 });
+        let Some(tracked) = self.tracked.get_mut(&id).filter(|tracked| tracked.postponed < MAX_POSTPONED)
+        else {
+            return false;
+        };
+        let Tracked { turn, postponed, .. } = *tracked;
+
+        let mut eval = Arc::clone(&tracked.eval);
+        if postponed > 0 && !turn.is_from_queue() {
+            Arc::make_mut(&mut eval).role = Some(QueueRole::Yield);
         }
-        postponed < MAX_POSTPONED
+        tracked.again.get_or_insert(QueuedEval { eval, turn, postponed: postponed + 1 });
+        true
     }
 
     /// The worker gives the evaluation back, perhaps because the scheduler panicked: it is delivered again after a
@@ -264,9 +264,8 @@ impl EvalBroker {
     pub fn hold(&mut self, now: Timestamp, id: EvalId, hold: bool) {
         let timeout = self.options.nack_timeout;
         let Some(tracked) = self.tracked.get_mut(&id) else { return };
-        let QueueState::Outstanding { deadline, paused, .. } = &mut tracked.place else { return };
+        let QueueState::Outstanding { deadline, .. } = &mut tracked.place else { return };
         self.deadlines.remove(&(*deadline, id));
-        *paused = hold;
         if !hold {
             *deadline = now + timeout;
             self.deadlines.insert((*deadline, id));
@@ -344,10 +343,10 @@ impl EvalBroker {
         self.ready.values().map(BTreeSet::len).sum()
     }
 
-    /// The last one of those in their order.
+    /// Whether nothing is handed out.
     #[must_use]
-    pub fn last_ready(&self) -> Option<Turn> {
-        self.ready.values().filter_map(BTreeSet::last).max().copied()
+    pub const fn is_paused(&self) -> bool {
+        self.paused
     }
 
     /// Evaluations that are with workers.
@@ -407,7 +406,7 @@ impl EvalBroker {
 
     fn release(&mut self, id: EvalId) -> Option<Tracked> {
         let tracked = self.tracked.remove(&id)?;
-        self.claims.remove(&tracked.turn);
+        self.planning.remove(&tracked.turn);
         if let QueueState::Outstanding { deadline, .. } = tracked.place {
             self.deadlines.remove(&(deadline, id));
             self.outstanding -= 1;
@@ -431,7 +430,7 @@ impl EvalBroker {
             Nanos(self.options.later_delay.0.saturating_mul(later))
         };
         if let Some(newer) = tracked.again.take() {
-            tracked.eval = newer.eval;
+            (tracked.eval, tracked.turn) = (newer.eval, newer.turn);
         }
         let until = now + delay;
         // The job stays taken: the order of its evaluations must not depend on a worker's failure.

@@ -8,6 +8,8 @@ use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Eval, EvalId, EvalTrigg
 use scheduler::{GroupExplained, Question, explain_group};
 use state::Snapshot;
 
+use crate::request::priority_of;
+
 /// Groups that are explained in one answer.
 pub const MAX_GROUPS: usize = 16;
 
@@ -139,7 +141,8 @@ fn look_up(state: &Snapshot, subject: &Subject) -> Result<ExplainInput, ExplainE
     match subject {
         Subject::Job(key) => {
             let job = state.job(key).ok_or(ExplainError::JobNotFound)?;
-            let eval = Eval::new(EvalId::NONE, key.clone(), job.kind(), 50, EvalTrigger::JobRegister);
+            let eval =
+                Eval::new(EvalId::NONE, key.clone(), job.kind(), priority_of(job), EvalTrigger::JobRegister);
             Ok(ExplainInput { groups: names(job), eval, ..ExplainInput::of(job) })
         }
         Subject::Eval(id) => {

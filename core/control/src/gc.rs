@@ -4,7 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use model::{Alloc, ClientStatus, Deployment, Eval, GcOptions, JobKey, Nanos, NodeStatus, Timestamp};
+use model::{
+    Alloc, ClientStatus, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeStatus,
+    StopReason, Timestamp,
+};
 use state::apply::{AclCommand, GcBatch};
 use state::{Command, State};
 
@@ -124,7 +127,18 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
         && alloc.next.is_none()
         && !alloc.desired.is_terminal()
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
-    alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention && !is_awaited(state, alloc)
+    let is_old = alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention;
+    is_old && !is_awaited(state, alloc) && !awaits_room(state, alloc)
+}
+
+/// Whether an instance of a service has yet to be replaced. Its record is what exempts the replacement from holds.
+fn awaits_room(state: &State, alloc: &Alloc) -> bool {
+    let is_blocked = || state.evals_of_job(&alloc.job_key()).any(|eval| eval.status == EvalStatus::Blocked);
+    state.config.queue().holds
+        && alloc.job.kind() == JobKind::Service
+        && alloc.next.is_none()
+        && alloc.reason != StopReason::NotNeeded
+        && is_blocked()
 }
 
 /// Whether a replacement that has yet to start needs the allocation: for its disk, or as the link to one that still stops.
@@ -163,8 +177,6 @@ const fn retention_of(eval: &Eval, options: &GcOptions) -> Nanos {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
-
-    use model::EvalStatus;
 
     use super::*;
 

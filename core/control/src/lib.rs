@@ -12,8 +12,6 @@
 
 pub mod alloc_watch;
 pub mod autopilot;
-pub mod blocked_evals;
-pub mod claims;
 pub mod csi;
 pub mod delivery;
 mod dependencies;
@@ -31,7 +29,6 @@ pub mod launcher;
 mod leader;
 mod leader_call;
 pub mod levels;
-pub mod lines;
 pub mod locks;
 pub mod login_claims;
 pub mod notice;

@@ -211,6 +211,9 @@ fn most_common_reason(metric: &AllocMetric) -> String {
     if let Some(limit) = pass.quota_exhausted.first() {
         return format!("quota: {limit}");
     }
+    if let Some(obstacle) = pass.obstacle {
+        return obstacle.to_string();
+    }
     let reasons = if pass.dimension_exhausted.is_empty() {
         &pass.constraint_filtered
     } else {

@@ -11,7 +11,7 @@
 //! group may be lost, come late or come in another order without giving the same room away twice. It is the state that
 //! tells which groups it has; that their commit is reported may come before or after.
 //!
-//! Plans are looked at in the order of their evaluations, and only when no better one has a claim to the same room
+//! Plans are looked at in the order of their evaluations, and only when no job that is ahead wants the same room
 //! ([`Gate`]).
 //!
 //! Limits: [`MAX_IN_FLIGHT`] groups before new plans have to wait, [`PIECES_IN_FLIGHT`] pieces of one large plan before
@@ -19,13 +19,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use model::{Eval, EvalId, EvalStatus, Plan, PlanResult, Timestamp};
+use model::{EvalId, Plan, PlanResult, Timestamp};
 use state::apply::{PlanCommit, PlanGroup};
 use state::{Command, Snapshot};
 
 use crate::plan_queue::{CallId, PlanError, PlanQueue, QueuedPlan};
 use crate::plan_split::{ENTRY_BYTES, size, split};
-use crate::plan_verify::{verify, without_scores};
+use crate::plan_verify::{Verified, verify, without_scores};
+use crate::queue::Judgement;
 
 /// Groups in flight before new plans have to wait.
 pub const MAX_IN_FLIGHT: usize = 2;
@@ -45,33 +46,22 @@ pub struct PlanAnswer {
     pub result: Result<PlanResult, PlanError>,
 }
 
-/// Whether a plan may take room now.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Admission {
-    /// It may.
-    Now,
-    /// A better evaluation may need the room: it answers by this time.
-    Later(Timestamp),
-    /// The worker is needed for a better evaluation, and this one comes again after it.
-    Again,
-}
-
 /// Knows whose turn it is.
 pub trait Gate {
     /// Whether a plan may take room now.
-    fn admit(&mut self, plan: &QueuedPlan) -> Admission;
+    fn admit(&mut self, plan: &QueuedPlan) -> Judgement;
 
-    /// An evaluation got all that its plan asks for. If it waits for more, there was none in the state of this index.
-    fn decided(&mut self, eval: EvalId, waits_since: Option<u64>);
+    /// Hears what was left of an evaluation's plan after verification.
+    fn verified(&mut self, eval: EvalId, verified: &Verified);
 }
 
 /// First come, first served.
 impl Gate for () {
-    fn admit(&mut self, _: &QueuedPlan) -> Admission {
-        Admission::Now
+    fn admit(&mut self, _: &QueuedPlan) -> Judgement {
+        Judgement::Go
     }
 
-    fn decided(&mut self, _: EvalId, _: Option<u64>) {}
+    fn verified(&mut self, _: EvalId, _: &Verified) {}
 }
 
 #[derive(Debug)]
@@ -121,8 +111,6 @@ pub struct PlanApplier {
     seen: u64,
     /// Plans wait for a state of this index: on an older one the next group would be refused like the last.
     resume_at: u64,
-    /// The time of the first retry of a plan that was not admitted.
-    retry_at: Option<Timestamp>,
 }
 
 impl PlanApplier {
@@ -199,7 +187,6 @@ impl PlanApplier {
         let mut commands = Vec::new();
         let mut answers = Vec::new();
         let mut later = Vec::new();
-        self.retry_at = None;
         if snapshot.index < self.resume_at {
             return (commands, answers);
         }
@@ -222,12 +209,6 @@ impl PlanApplier {
         (commands, answers)
     }
 
-    /// Returns the next time at which [`Self::advance`] has work, if nothing happens before.
-    #[must_use]
-    pub const fn next_deadline(&self) -> Option<Timestamp> {
-        self.retry_at
-    }
-
     /// Takes the best plan that may take room now; puts those aside that may not.
     fn next_plan(
         &mut self,
@@ -237,12 +218,9 @@ impl PlanApplier {
     ) -> Option<QueuedPlan> {
         while let Some(plan) = self.queue.pop() {
             match gate.admit(&plan) {
-                Admission::Now => return Some(plan),
-                Admission::Later(until) => {
-                    self.retry_at = Some(self.retry_at.map_or(until, |at| at.min(until)));
-                    later.push(plan);
-                }
-                Admission::Again => {
+                Judgement::Go => return Some(plan),
+                Judgement::Wait => later.push(plan),
+                Judgement::SendBack => {
                     // For its worker it is done, although nothing was stored.
                     let (call, eval) = (plan.call, plan.outcome.eval.id);
                     answers.push(PlanAnswer { call, eval, result: Ok(PlanResult::default()) });
@@ -295,13 +273,8 @@ impl PlanApplier {
         while waiting.len() < GROUP_PLANS {
             let Some(plan) = self.next_plan(gate, later, answers) else { break };
             let (call, eval) = (plan.call, plan.outcome.eval.id);
-            let waits = |eval: &Eval| eval.status == EvalStatus::Blocked;
-            let goes_on = waits(&plan.outcome.eval) || plan.outcome.created.iter().any(waits);
-            let waits_since = goes_on.then_some(plan.outcome.plan.snapshot_index);
             let verified = verify(snapshot, now, &self.plans, *plan.outcome);
-            if !verified.partial {
-                gate.decided(eval, waits_since);
-            }
+            gate.verified(eval, &verified);
             let contains = !verified.commit.plan.is_empty() || !verified.commit.evals.is_empty();
             let wait = Waiting { call, eval, result: verified.result, partial: verified.partial, contains };
             if !contains {
@@ -316,7 +289,10 @@ impl PlanApplier {
                 });
             }
             let full = bytes + piece > ENTRY_BYTES;
-            let mut pieces = split(verified.commit);
+            // The log commits a large command whole or not at all, whereas a new leader would leave pieces half done.
+            let is_gang = verified.commit.plan.all_at_once
+                && snapshot.job(&verified.commit.plan.job).is_some_and(|job| job.has_gangs());
+            let mut pieces = if is_gang { vec![verified.commit] } else { split(verified.commit) };
             self.plans.extend(pieces.iter().map(|piece| without_scores(&piece.plan)));
             let last = pieces.pop();
             groups.extend(

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Outcome, Timestamp};
+use model::Outcome;
 
 use crate::eval_broker::TokenError;
 use crate::token::Token;
@@ -45,8 +45,6 @@ pub struct QueuedPlan {
     pub outcome: Box<Outcome>,
     /// The place of the evaluation.
     pub turn: Turn,
-    /// Its time of arrival.
-    pub since: Timestamp,
 }
 
 /// The queue.

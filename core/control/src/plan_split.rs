@@ -26,6 +26,7 @@ pub fn size(commit: &PlanCommit) -> usize {
                 + 16 * eval.class_eligibility.len()
                 + 16 * eval.nodes.len()
                 + 300 * eval.queued.len()
+                + eval.hold.iter().flat_map(|hold| &hold.nodes).map(held_size).sum::<usize>()
         })
         .sum();
     400 + 160 * plan.stops.len()
@@ -35,6 +36,10 @@ pub fn size(commit: &PlanCommit) -> usize {
         + deployment
         + 200 * plan.deployment_updates.len()
         + evals
+}
+
+fn held_size(room: &model::HeldRoom) -> usize {
+    150 + 80 * room.devices.len() + 3 * room.cores.len() + 130 * room.ports.len()
 }
 
 fn run_size(run: &PlacementRun) -> usize {

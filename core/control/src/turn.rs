@@ -1,56 +1,33 @@
-//! Turns of evaluations: the order in which evaluations get what is free.
-//!
-//! Highest priority first, then the oldest. One that was tried in vain keeps its place: what it left to wait for room is as
-//! old as itself.
+//! Turns: the order in which evaluations get workers, and their plans get room.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use model::{Eval, EvalId, EvalTrigger, Timestamp};
-use state::State;
+use model::{Eval, EvalId, Precedence};
 
-/// Evaluations that are looked at to find the first one of a wait; each failed attempt adds one.
-const MAX_CHAIN: usize = 64;
+/// The share of an evaluation that has not been through the queue.
+const NEW: u64 = u64::MAX;
 
-/// A place in the order; the smallest goes first.
+/// A place in the order: by priority, then fair share, then age. The smallest goes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Turn {
     priority: Reverse<i64>,
-    /// Index and time of the first evaluation of the wait.
-    since: (u64, Timestamp),
+    share: u64,
+    age: (u64, u64),
     id: EvalId,
 }
 
 impl Turn {
-    /// The place of an evaluation by its own age.
+    /// The place of a new evaluation: behind those of its priority that come from the queue.
     #[must_use]
     pub const fn of(eval: &Eval) -> Self {
-        Self {
-            priority: Reverse(eval.priority as i64),
-            since: (eval.create_index, eval.create_time),
-            id: eval.id,
-        }
+        let age = (eval.create_index, eval.create_time.0.unsigned_abs());
+        Self { priority: Reverse(eval.priority as i64), share: NEW, age, id: eval.id }
     }
 
-    /// The place of an evaluation that waits for room: that of the first one which found none.
-    #[must_use]
-    pub fn of_waiting(state: &State, eval: &Eval) -> Self {
-        let mut turn = Self::of(eval);
-        // An evaluation stores priorities up to 255; beyond that, its job knows.
-        if let Some(job) = state.job(&eval.job).filter(|_| eval.priority == u8::MAX) {
-            turn.priority = turn.priority.min(Reverse(job.priority));
-        }
-        let mut last = eval;
-        for _ in 0..MAX_CHAIN {
-            let goes_on = matches!(
-                last.trigger,
-                EvalTrigger::QueuedAllocs | EvalTrigger::MaxPlanAttempts | EvalTrigger::FailedFollowUp
-            );
-            let Some(previous) = state.eval(last.previous).filter(|_| goes_on) else { break };
-            turn.since = turn.since.min((previous.create_index, previous.create_time));
-            last = previous;
-        }
-        turn
+    /// The place of a job in the queue. `share` ranks its namespace, and is 0 without fair shares.
+    pub(crate) const fn in_queue(precedence: Precedence, share: u64, id: EvalId) -> Self {
+        Self { priority: precedence.priority, share, age: precedence.age, id }
     }
 
     /// The evaluation.
@@ -59,35 +36,27 @@ impl Turn {
         self.id
     }
 
-    /// The priority that it waits with.
-    #[must_use]
-    pub const fn priority(&self) -> i64 {
+    pub(crate) const fn priority(&self) -> i64 {
         self.priority.0
     }
 
-    /// Returns the time at which the wait began.
-    #[must_use]
-    pub const fn since(&self) -> Timestamp {
-        self.since.1
+    pub(crate) const fn share(&self) -> u64 {
+        self.share
     }
 
-    /// The same evaluation in the place of one that it replaces, if that is a better one.
-    #[must_use]
-    pub fn instead_of(self, replaced: &Self) -> Self {
-        Self { since: self.since.min(replaced.since), ..self }
+    pub(crate) const fn is_from_queue(&self) -> bool {
+        self.share != NEW
     }
 }
 
-/// An evaluation that wants a worker, and why.
+/// An evaluation that wants a worker.
 #[derive(Debug, Clone)]
 pub struct QueuedEval {
     /// The evaluation.
     pub eval: Arc<Eval>,
     /// Its place among all others.
     pub turn: Turn,
-    /// The last index at which there was no room for it, if it was woken since there may be some.
-    pub woken_after: Option<u64>,
-    /// The number of times that it yielded to better ones after a worker had planned it.
+    /// The number of times that its plan was sent back in favour of jobs that are ahead.
     pub postponed: u8,
 }
 
@@ -95,6 +64,6 @@ impl QueuedEval {
     /// Queues a new evaluation.
     #[must_use]
     pub fn new(eval: Arc<Eval>) -> Self {
-        Self { turn: Turn::of(&eval), eval, woken_after: None, postponed: 0 }
+        Self { turn: Turn::of(&eval), eval, postponed: 0 }
     }
 }

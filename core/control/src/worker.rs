@@ -34,12 +34,12 @@ pub const MAX_ROUNDS: u32 = 100;
 /// Shortest and longest wait after an error.
 const BACKOFF: (Nanos, Nanos) = (Nanos::from_millis(20), Nanos::from_secs(10));
 
-/// Attempts without progress before an evaluation of `kind` is given up.
+/// Attempts without progress before an evaluation is given up. One from the queue expects to meet others, and has more.
 #[must_use]
-pub const fn attempts(kind: JobKind) -> u32 {
-    match kind {
-        JobKind::Service | JobKind::System => 5,
-        JobKind::Batch | JobKind::Sysbatch => 2,
+pub const fn attempts(eval: &Eval) -> u32 {
+    match (eval.kind, eval.status) {
+        (JobKind::Service | JobKind::System, _) | (_, EvalStatus::Blocked) => 5,
+        (JobKind::Batch | JobKind::Sysbatch, _) => 2,
     }
 }
 
@@ -196,7 +196,7 @@ impl Worker {
         } else {
             work.failures += 1;
         }
-        if work.failures >= attempts(work.eval.kind) || work.rounds >= MAX_ROUNDS {
+        if work.failures >= attempts(&work.eval) || work.rounds >= MAX_ROUNDS {
             work.giving_up = true;
             let outcome = Box::new(give_up(now, work));
             return vec![WorkerAction::Submit { token: work.token, outcome }];
@@ -245,12 +245,13 @@ fn give_up(now: Timestamp, work: &Work) -> Outcome {
     blocked.job_modify_index = eval.job_modify_index;
     blocked.class_eligibility.clone_from(&eval.class_eligibility);
     blocked.escaped = eval.escaped;
+    blocked.hold.clone_from(&work.eval.hold);
     blocked.queued.clone_from(&eval.queued);
     blocked.snapshot_index = eval.snapshot_index;
     blocked.create_time = now;
     blocked.modify_time = now;
     eval.status = EvalStatus::Failed;
-    eval.status_description = format!("maximum attempts reached ({})", attempts(eval.kind)).into();
+    eval.status_description = format!("maximum attempts reached ({})", attempts(&work.eval)).into();
     eval.blocked = blocked.id;
     eval.modify_time = now;
     Outcome { plan: Plan::new(&eval, eval.snapshot_index), eval, created: vec![blocked] }

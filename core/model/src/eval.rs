@@ -1,11 +1,14 @@
 //! The evaluation: one look of the scheduler at one job. A hot record.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::word::words;
-use crate::{AllocMetric, DeploymentId, EvalId, JobKey, JobKind, Name, NodeId, NodeSet, Timestamp};
+use crate::{
+    AllocMetric, DeploymentId, EvalId, Hold, JobKey, JobKind, Name, NodeId, NodeSet, QueueRole, Timestamp,
+};
 
 words! {
     /// The status of an evaluation.
@@ -119,6 +122,12 @@ pub struct Eval {
     /// Whether it waits for volumes of storage plugins, too.
     #[serde(default)]
     pub awaits_csi: bool,
+    /// The room that is held for it while it is blocked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold: Option<Arc<Hold>>,
+    /// Its part in the queue; set only on the way to a worker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<QueueRole>,
     /// Whether classes say nothing about it.
     pub escaped: bool,
     /// Allocations still to be placed, by group.
@@ -165,6 +174,8 @@ impl Eval {
             class_eligibility: BTreeMap::new(),
             quota: Name::from(""),
             awaits_csi: false,
+            hold: None,
+            role: None,
             escaped: false,
             queued: BTreeMap::new(),
             annotations: None,
@@ -174,6 +185,12 @@ impl Eval {
             create_time: Timestamp::NEVER,
             modify_time: Timestamp::NEVER,
         }
+    }
+
+    /// Returns the number of allocations that found no node.
+    #[must_use]
+    pub fn unplaced(&self) -> u64 {
+        self.failed.values().map(|metric| u64::from(metric.coalesced_failures) + 1).sum()
     }
 }
 

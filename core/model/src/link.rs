@@ -236,6 +236,9 @@ pub struct Assignment {
     /// Allocations that were evicted to make room for it and still run: it starts once they have ended.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub victims: Vec<AllocId>,
+    /// The members of its gang, if it is in one and is wanted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub roster: Option<Arc<crate::Roster>>,
     /// `None` outside of a deployment; within one, whether it is a canary.
     pub deployment: Option<bool>,
     /// Stops without waiting for the shutdown delay.

@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use crate::Job;
 use crate::link::{AllocPush, Assignment};
+use crate::{Job, Roster};
 
 /// Bytes that an assignment takes in a message, about, beside its job.
 const ASSIGNMENT: usize = 1_024;
@@ -31,7 +31,8 @@ impl AllocPush {
         for assignment in allocs {
             let at = usize::try_from(assignment.job).unwrap_or(usize::MAX);
             let Some((job, size)) = jobs.get(at).zip(sizes.get(at)) else { continue };
-            let added = ASSIGNMENT + if present == Some(at) { 0 } else { *size };
+            let own = ASSIGNMENT + assignment.roster.as_deref().map_or(0, roster_size);
+            let added = own + if present == Some(at) { 0 } else { *size };
             if bytes > 0 && bytes + added > most {
                 pieces.push(std::mem::replace(&mut piece, head()));
                 (bytes, present) = (0, None);
@@ -41,7 +42,7 @@ impl AllocPush {
                 bytes += size;
                 present = Some(at);
             }
-            bytes += ASSIGNMENT;
+            bytes += own;
             let job = u32::try_from(piece.jobs.len() - 1).unwrap_or(u32::MAX);
             piece.allocs.push(Assignment { job, ..assignment });
         }
@@ -61,6 +62,12 @@ impl AllocPush {
     }
 }
 
+/// Estimates the bytes of a roster, upwards.
+fn roster_size(roster: &Roster) -> usize {
+    let ports = roster.peers.iter().flat_map(|peer| &peer.ports);
+    64 * roster.peers.len() + ports.map(|port| 64 + port.label.len()).sum::<usize>()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -77,6 +84,7 @@ mod tests {
             previous: AllocId::NONE,
             earlier: Vec::new(),
             victims: Vec::new(),
+            roster: None,
             deployment: None,
             no_shutdown_delay: false,
             alloc_modify_index: 1,

@@ -258,6 +258,12 @@ impl<'a> Cluster<'a> {
         }
     }
 
+    /// Whether batch work runs on a row.
+    pub(crate) fn has_batch_work(&self, row: usize) -> bool {
+        let slot = self.candidate_set.rows[row].slot as usize;
+        self.snapshot.columns().chunks()[slot / CHUNK].batch_allocs[slot % CHUNK] > 0
+    }
+
     /// Returns a priority that no allocation of a row is below.
     pub(crate) fn priority_floor(&self, row: usize) -> i16 {
         let slot = self.candidate_set.rows[row].slot as usize;

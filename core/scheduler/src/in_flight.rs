@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use model::{AllocId, Assigned, GroupAsk, NodeId, Plan};
+use model::{AllocId, Assigned, Eval, EvalStatus, GroupAsk, Job, NodeId, Plan, Precedence};
 use state::State;
 
 /// The node of a placement, and what it takes there.
@@ -14,7 +14,7 @@ type Reserved = (NodeId, (AllocId, GroupAsk, Assigned));
 #[derive(Debug, Clone, Default)]
 pub struct InFlightPlans {
     /// Shared with copies: every evaluation that is being scheduled holds one.
-    by_plan: Vec<Arc<Vec<Reserved>>>,
+    by_plan: Vec<(Option<Precedence>, Arc<Vec<Reserved>>)>,
 }
 
 /// The handle by which a plan is removed from [`InFlightPlans`].
@@ -33,13 +33,25 @@ impl InFlightPlans {
             added.extend(run.placements.iter().map(|one| (one.node, (one.id, ask, one.assigned.clone()))));
         }
         let added = Arc::new(added);
-        self.by_plan.push(Arc::clone(&added));
+        let precedence = snapshot.job(&plan.job).map(|job| Precedence::of(job, plan.priority));
+        self.by_plan.push((precedence, Arc::clone(&added)));
         PlanHandle(added)
     }
 
     /// Takes the placements of a plan away again.
     pub fn remove(&mut self, handle: &PlanHandle) {
-        self.by_plan.retain(|plan| !Arc::ptr_eq(plan, &handle.0));
+        self.by_plan.retain(|(_, plan)| !Arc::ptr_eq(plan, &handle.0));
+    }
+
+    /// Returns the plans of the jobs that are surely ahead of an evaluation, unless those are all. Only the leader knows
+    /// which are ahead of one from the queue.
+    pub(crate) fn only_ahead_of(&self, job: &Job, eval: &Eval) -> Option<Self> {
+        let own = Some(Precedence::of(job, eval.priority));
+        let is_ahead =
+            |precedence: &Option<Precedence>| eval.status != EvalStatus::Blocked && *precedence < own;
+        let by_plan: Vec<_> =
+            self.by_plan.iter().filter(|(precedence, _)| is_ahead(precedence)).cloned().collect();
+        (by_plan.len() < self.by_plan.len()).then_some(Self { by_plan })
     }
 
     /// The placements that `snapshot` does not hold yet.
@@ -48,7 +60,7 @@ impl InFlightPlans {
         snapshot: &'a State,
     ) -> impl Iterator<Item = (NodeId, &'a (AllocId, GroupAsk, Assigned))> {
         let all =
-            self.by_plan.iter().flat_map(|plan| plan.iter()).map(|(node, placement)| (*node, placement));
+            self.by_plan.iter().flat_map(|(_, plan)| plan.iter()).map(|(node, placement)| (*node, placement));
         all.filter(|(_, placement)| snapshot.alloc(placement.0).is_none())
     }
 }

@@ -9,10 +9,11 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`
+//! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`,
+//!    `evicted_gangs`
 //! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
-//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `cluster`, `device_survey`
-//! 4. `place`, `plan_builder`, `kind`
+//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `cluster`, `device_survey`
+//! 4. `place`, `gang`, `hold_plan`, `plan_builder`, `kind`
 //! 5. `schedule`, `explain`, `verify`
 //!
 //! Must never do: I/O, read a clock, draw random numbers, block; rayon runs loops over nodes, and nothing else.
@@ -28,9 +29,13 @@ mod cluster;
 mod dependency;
 mod device_survey;
 mod dispatch_limit;
+mod evicted_gangs;
 mod explain;
 mod feasible;
 mod fits;
+mod gang;
+mod held_room;
+mod hold_plan;
 mod in_flight;
 mod kind;
 mod lazy_use;
@@ -60,7 +65,7 @@ pub use feasible::{INELIGIBLE, unmet};
 pub use fits::{Misfit, fits};
 pub use in_flight::{InFlightPlans, PlanHandle};
 pub use options::Options;
-pub use place::{Distance, NodeVerdict};
+pub use place::{Distance, NodeVerdict, RUNNERS_UP, may_evict};
 pub use plain::is_plain;
 pub use rank::vector_level;
 pub use reason::Reason;

@@ -14,6 +14,7 @@ pub fn is_plain(state: &State, kind: JobKind, job: &Job) -> bool {
         JobKind::System | JobKind::Sysbatch => true,
     };
     !looks_everywhere
+        && !job.has_gangs()
         && job.constraints.is_empty()
         && job.affinities.is_empty()
         && job.spreads.is_empty()
@@ -47,7 +48,7 @@ mod tests {
         let fields = [Job::fields(), TaskGroup::fields(), Task::fields(), Resources::fields()];
         assert_eq!(
             fields.map(|fields| fields.len()),
-            [39, 24, 31, 10],
+            [40, 25, 31, 10],
             "if the scheduler checks the new field node by node, `is_plain` must look at it; then count it here"
         );
     }

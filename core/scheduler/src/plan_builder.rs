@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocMetric, AllocStop, ClientStatus, DeploymentId, DesiredStatus, DesiredUpdates, Eval, EvalId,
-    EvalStatus, EvalTrigger, InPlaceUpdate, Job, Name, NodeId, Outcome, PassMetrics, Placement,
-    PlacementRare, PlacementRun, Plan, PlanAnnotations, Preemption,
+    EvalStatus, EvalTrigger, Hold, InPlaceUpdate, Job, Name, NodeId, Outcome, PassMetrics, Placement,
+    PlacementRare, PlacementRun, Plan, PlanAnnotations, Preemption, QueueRole,
 };
 use state::State;
 
@@ -25,6 +25,8 @@ pub(crate) struct PlanBuilder<'a> {
     /// The number of allocations that could not be placed, by group.
     pub(crate) queued: BTreeMap<Name, u32>,
     pub(crate) desired: BTreeMap<Name, DesiredUpdates>,
+    /// The room to hold for what could not be placed.
+    pub(crate) hold: Option<Arc<Hold>>,
     /// Quota of the job's namespace; empty without one.
     quota: Name,
     /// Whether the job asks for volumes of storage plugins.
@@ -57,6 +59,7 @@ impl<'a> PlanBuilder<'a> {
             failed: BTreeMap::new(),
             queued,
             desired: BTreeMap::new(),
+            hold: None,
             quota,
             asks_csi,
             last_runs: BTreeMap::new(),
@@ -243,6 +246,7 @@ impl<'a> PlanBuilder<'a> {
             eval.escaped = escaped;
             eval.quota = quota;
             eval.awaits_csi = awaits_csi;
+            eval.hold = self.hold;
         } else {
             eval.status = EvalStatus::Complete;
             eval.status_description = Name::from("");
@@ -257,7 +261,10 @@ impl<'a> PlanBuilder<'a> {
                 blocked.escaped = escaped;
                 blocked.quota = quota;
                 blocked.awaits_csi = awaits_csi;
-                blocked.snapshot_index = self.plan.snapshot_index;
+                blocked.hold = self.hold;
+                // One that yielded has not looked for room, so any room that there is will wake it.
+                let has_looked = self.eval.role != Some(QueueRole::Yield);
+                blocked.snapshot_index = if has_looked { self.plan.snapshot_index } else { 0 };
                 blocked.failed.clone_from(&self.failed);
                 eval.blocked = blocked.id;
             }

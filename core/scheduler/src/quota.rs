@@ -54,6 +54,19 @@ impl<'a> QuotaLedger<'a> {
         held.quota.exceeded(&held.used, &QuotaUse::of(group))
     }
 
+    /// Returns the limits that one more allocation of each of these groups would exceed.
+    pub(crate) fn exceeded_by_all<'g>(&self, groups: impl Iterator<Item = &'g TaskGroup>) -> Vec<Name> {
+        let mut ledger = self.clone();
+        for group in groups {
+            let exceeded = ledger.exceeded(group);
+            if !exceeded.is_empty() {
+                return exceeded;
+            }
+            ledger.take(group);
+        }
+        Vec::new()
+    }
+
     /// Takes what a new allocation of a group counts.
     pub(crate) fn take(&mut self, group: &TaskGroup) {
         if let Some(held) = &mut self.held {

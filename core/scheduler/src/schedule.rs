@@ -3,6 +3,7 @@
 use model::{Eval, EvalStatus, EvalTrigger, JobKind, Name, Outcome, Plan};
 use state::Snapshot;
 
+use crate::evicted_gangs::evict_whole_gangs;
 use crate::kind;
 use crate::options::Options;
 use crate::triggers::accepts;
@@ -50,14 +51,27 @@ pub fn schedule(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Resu
         let (name, count) = (Name::from(group.name.as_str()), group.count);
         return Err(ScheduleError::TooMany { job: eval.job.clone(), group: name, count, limit: MAX_COUNT });
     }
-    let mut outcome = match eval.kind {
+    let mut outcome = run(snapshot, eval, options);
+
+    // Plans of jobs that are behind may lose their room to this one, so they are no reason for it to wait.
+    if let Some((plans, job)) = options.in_flight.zip(job).filter(|_| !outcome.eval.failed.is_empty())
+        && let Some(ahead) = plans.only_ahead_of(job, eval)
+    {
+        outcome = run(snapshot, eval, &Options { in_flight: Some(&ahead), ..*options });
+    }
+
+    evict_whole_gangs(snapshot, &mut outcome.plan);
+    note_held_groups(snapshot, &mut outcome.eval);
+    Ok(outcome)
+}
+
+fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Outcome {
+    match eval.kind {
         JobKind::Service => kind::service(snapshot, eval, options),
         JobKind::Batch => kind::batch(snapshot, eval, options),
         JobKind::System => kind::system(snapshot, eval, options),
         JobKind::Sysbatch => kind::sysbatch(snapshot, eval, options),
-    };
-    note_held_groups(snapshot, &mut outcome.eval);
-    Ok(outcome)
+    }
 }
 
 /// Counts waiting groups as queued, and tells whoever follows the evaluation why they were not placed.

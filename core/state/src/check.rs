@@ -42,6 +42,7 @@ impl State {
         self.check_variables(&mut found);
         self.check_volumes(&mut found);
         self.check_quotas(&mut found);
+        self.check_namespace_uses(&mut found);
         self.check_indexes(&mut found);
         found
     }
@@ -243,6 +244,14 @@ impl State {
             found.require(known, id, "claim is on a volume that is not there");
         }
         found.require(self.counted_csi() == *self.csi(), "uses of CSI volumes", "differ from a recount");
+    }
+
+    fn check_namespace_uses(&self, found: &mut Violations) {
+        let counted = self.counted_namespace_uses();
+        for name in counted.keys().chain(self.namespace_uses.keys()) {
+            let same = self.namespace_use(name).current == counted.get(name).copied().unwrap_or_default();
+            found.require(same, name, "use of the namespace differs from a recount");
+        }
     }
 
     fn check_quotas(&self, found: &mut Violations) {

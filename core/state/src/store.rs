@@ -13,7 +13,9 @@ use crate::Table;
 use crate::alloc_index::AllocIndex;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
-use crate::tables::{AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, Versions};
+use crate::tables::{
+    AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, NamespaceUse, Versions,
+};
 use crate::texts::Texts;
 
 /// Every table of one region at one index.
@@ -49,6 +51,8 @@ pub struct State {
     pub(crate) quotas: OrdMap<Name, Arc<Quota>>,
     /// The allocations' usage of each quota.
     pub(crate) quota_uses: OrdMap<Name, QuotaUse>,
+    /// Empty unless fair shares are on.
+    pub(crate) namespace_uses: OrdMap<Name, NamespaceUse>,
     pub(crate) nodes: OrdMap<NodeId, Arc<Node>>,
     pub(crate) jobs: OrdMap<JobKey, Arc<Job>>,
     /// Jobs that run on every feasible node: each node that comes has them looked at.
@@ -64,6 +68,8 @@ pub struct State {
     pub(crate) job_summaries: OrdMap<JobKey, Arc<JobSummary>>,
     pub(crate) submissions: OrdMap<JobKey, Versions<JobSubmission>>,
     pub(crate) evals: OrdMap<EvalId, Arc<Eval>>,
+    /// Blocked evaluations for which room is held.
+    pub(crate) holding_evals: OrdSet<EvalId>,
     pub(crate) allocs: OrdMap<AllocId, Arc<Alloc>>,
     pub(crate) allocs_by_node: AllocIndex<NodeId>,
     pub(crate) allocs_by_eval: AllocIndex<EvalId>,
@@ -168,6 +174,7 @@ impl State {
             node_pools,
             quotas: OrdMap::new(),
             quota_uses: OrdMap::new(),
+            namespace_uses: OrdMap::new(),
             nodes: OrdMap::new(),
             jobs: OrdMap::new(),
             system_jobs: OrdSet::new(),
@@ -179,6 +186,7 @@ impl State {
             job_summaries: OrdMap::new(),
             submissions: OrdMap::new(),
             evals: OrdMap::new(),
+            holding_evals: OrdSet::new(),
             allocs: OrdMap::new(),
             allocs_by_node: AllocIndex::default(),
             allocs_by_eval: AllocIndex::default(),

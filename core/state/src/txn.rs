@@ -96,7 +96,9 @@ impl<'a> Txn<'a> {
         if eval.status.is_terminal() {
             // It waits for them no more.
             eval.nodes = NodeSet::default();
+            eval.hold = None;
         }
+        eval.role = None;
         let (index, now) = (self.index(), self.now());
         let old = self.state.eval(eval.id);
         eval.create_index = old.map_or(index, |old| old.create_index);

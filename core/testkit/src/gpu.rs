@@ -20,7 +20,7 @@ pub fn with_gpus(mut node: Node, count: u32) -> Node {
         attributes: BTreeMap::new(),
         instances: (0..count).map(instance).collect(),
     });
-    node.announce_shares();
+    node.announce_features();
     node
 }
 

@@ -106,7 +106,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         Networks::describe(&config.network, &config.fingerprints, &mut node).await;
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }
-    node.announce_shares();
+    node.announce_features();
     let shared = Arc::new(Shared::new(Parts {
         config,
         drivers,

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use http_server::SearchLimits;
-use model::{GcOptions, JobKind, JobLimits, RootKeyLifetimes, SchedulerConfig};
+use model::{GcOptions, JobKind, JobLimits, QueueConfig, RootKeyLifetimes, SchedulerConfig};
 use primitives::Nanos;
 
 use super::files::parse_size;
@@ -108,6 +108,26 @@ pub(crate) fn read(block: &mut Section<'_>, server: &mut ServerSection) -> Resul
     block.block("default_scheduler_config", |block| scheduler(block, &mut limits.scheduler))
 }
 
+fn queue(block: &mut Section<'_>, config: &mut QueueConfig) -> Result<(), ConfigError> {
+    let invalid = |problem: String| {
+        ConfigError::Invalid(format!("server.default_scheduler_config.queue_config: {problem}"))
+    };
+    block.choice("holds_enabled", &mut config.holds)?;
+    block.duration("hold_limit", &mut config.hold_limit)?;
+    block.choice("fair_share_enabled", &mut config.fair_share)?;
+    block.duration("fair_share_half_life", &mut config.half_life)?;
+
+    let mut weights = std::collections::BTreeMap::new();
+    block.map("fair_share_weights", &mut weights)?;
+    for (namespace, text) in weights {
+        let weight = text.parse().map_err(|_| {
+            invalid(format!("the weight of namespace {namespace:?} must be a number; got {text:?}"))
+        })?;
+        config.weights.insert(namespace, weight);
+    }
+    config.check().map_err(|error| invalid(error.to_string()))
+}
+
 fn scheduler(block: &mut Section<'_>, config: &mut SchedulerConfig) -> Result<(), ConfigError> {
     let mut said = config.shown();
     block.text("scheduler_algorithm", &mut said.algorithm)?;
@@ -120,6 +140,8 @@ fn scheduler(block: &mut Section<'_>, config: &mut SchedulerConfig) -> Result<()
     block.choice("pause_eval_broker", &mut config.pause_eval_broker)?;
     let nodes = &mut config.node_limit_for_feasibility_checks;
     block.number("node_limit_for_feasibility_checks", COUNT, nodes)?;
+    block
+        .block("queue_config", |block| queue(block, config.queue.get_or_insert_with(QueueConfig::initial)))?;
     block.block("preemption_config", |block| {
         block.choice("system_scheduler_enabled", &mut config.preemption.system)?;
         block.choice("sysbatch_scheduler_enabled", &mut config.preemption.sysbatch)?;

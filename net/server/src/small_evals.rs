@@ -38,6 +38,7 @@ impl RecentLatency {
 /// Whether an evaluation is small.
 pub(crate) fn is_small(state: &State, eval: &Eval) -> bool {
     state.node_count() <= MAX_NODES
+        && eval.role != Some(model::QueueRole::Head)
         && state
             .job(&eval.job)
             .is_some_and(|job| asks_for_few(job) && scheduler::is_plain(state, eval.kind, job))

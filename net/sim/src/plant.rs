@@ -59,11 +59,17 @@ pub enum Plant {
     EarlyReleases,
     /// The release of waiting groups is dropped, and the leader is not told.
     LostReleases,
+    /// A worker loses the last run of a gang's plan.
+    ShortGangs,
+    /// Workers plan new evaluations as if no job was ahead of them.
+    JumpedQueue,
+    /// The leader is not told when a queued job's work ends.
+    LostOpenings,
 }
 
 impl Plant {
     /// Every planted bug by its name.
-    pub const ALL: [(&'static str, Self); 25] = [
+    pub const ALL: [(&'static str, Self); 28] = [
         ("leader-restore", Self::LeaderRestore),
         ("lying-disks", Self::LyingDisks),
         ("unsynced-names", Self::UnsyncedNames),
@@ -89,6 +95,9 @@ impl Plant {
         ("assumed-majority", Self::AssumedMajority),
         ("early-releases", Self::EarlyReleases),
         ("lost-releases", Self::LostReleases),
+        ("short-gangs", Self::ShortGangs),
+        ("jumped-queue", Self::JumpedQueue),
+        ("lost-openings", Self::LostOpenings),
     ];
 
     /// Whether the bug is one of consensus, which the simplest machine finds soonest.

@@ -15,7 +15,7 @@ use crate::chaos::{Chaos, Fault};
 use crate::host::Host;
 use crate::operator::{Operator, is_settled};
 use crate::subject::{Site, Subject};
-use crate::workload::Client;
+use crate::workload::{Client, HEALER};
 use crate::world::Stage;
 use crate::{Counter, Plant, Report, panics};
 
@@ -128,7 +128,7 @@ async fn heal<S: Subject>(site: &Arc<Site<S>>) {
         host.boot(site).await;
     }
     let before = stage.oracle().acknowledgements();
-    drop(SimRuntime::spawn(Client::new(1 << 20, site).run(deadline)));
+    drop(SimRuntime::spawn(Client::new(HEALER, site).run(deadline)));
     while stage.now() < deadline {
         SimRuntime::sleep(Duration::from_millis(50)).await;
         let (fresh, last) = {

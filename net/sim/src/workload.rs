@@ -14,6 +14,16 @@ use crate::observed::command_hash;
 use crate::subject::Site;
 use crate::{Plant, Subject};
 
+/// The number of the client that writes while the group heals.
+pub(crate) const HEALER: u64 = 1 << 20;
+/// The id of a write is its client's number, followed by so many bits that count its writes.
+const COUNT_BITS: u32 = 40;
+
+/// Whether the write with this id is sent while the group heals.
+pub(crate) const fn is_sent_while_healing(id: u64) -> bool {
+    id >> COUNT_BITS == HEALER
+}
+
 /// One client.
 pub(crate) struct Client<S: Subject> {
     number: u64,
@@ -48,7 +58,7 @@ impl<S: Subject> Client<S> {
         let anybody =
             || self.site.stage.random(|random| random.pick(0..self.site.hosts.len() as u64)) as usize;
         let Some((boot, consensus)) = self.site.stage.running(server) else { return anybody() };
-        let command = self.site.stage.random(|random| S::command(random, self.number << 40 | count));
+        let command = self.site.stage.random(|random| S::command(random, self.number << COUNT_BITS | count));
         let hash = command_hash(&command);
         self.site.stage.oracle().sent(hash);
         let begun = self.site.stage.oracle().begin();

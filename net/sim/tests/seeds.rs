@@ -33,6 +33,15 @@ fn found(plant: Plant) -> Report {
     found
 }
 
+/// Like [`found`], for one symptom of a bug that may show others at an earlier seed.
+fn found_with(plant: Plant, symptom: &str) {
+    let shows = |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains(symptom);
+    let seed = (100..=179).find(shows).expect("the symptom is found within eighty seeds");
+
+    let clean = without_plant(seed, plant);
+    assert!(clean.passed(), "without the bug the same seed passes: {clean}");
+}
+
 #[test]
 fn leaders_that_go_on_in_their_old_term_are_found() {
     let text = found(Plant::LeaderRestore).violations.join("\n");
@@ -47,15 +56,7 @@ fn disks_that_lie_about_syncs_are_found() {
 
 #[test]
 fn plans_that_nobody_verifies_are_found() {
-    // This bug has other symptoms too, which an earlier seed may show.
-    let plant = Plant::TrustingApplier;
-    let is_over_committed =
-        |seed: &u64| with_plant(*seed, plant).violations.join("\n").contains("is over-committed");
-    let seed =
-        (100..=179).find(is_over_committed).expect("a node or card is over-committed within eighty seeds");
-
-    let clean = without_plant(seed, plant);
-    assert!(clean.passed(), "without the bug the same seed passes: {clean}");
+    found_with(Plant::TrustingApplier, "is over-committed");
 }
 
 #[test]
@@ -98,6 +99,21 @@ fn groups_that_start_before_their_condition_are_found() {
 fn groups_that_wait_after_their_condition_are_found() {
     let text = found(Plant::LostReleases).violations.join("\n");
     assert!(text.contains("still waits"), "{text}");
+}
+
+#[test]
+fn gangs_that_are_placed_in_part_are_found() {
+    found_with(Plant::ShortGangs, "is placed in part");
+}
+
+#[test]
+fn starts_in_held_room_are_found() {
+    found_with(Plant::JumpedQueue, "started against the order");
+}
+
+#[test]
+fn jobs_that_stay_in_the_queue_are_found() {
+    found_with(Plant::LostOpenings, "is still in the queue");
 }
 
 #[test]

@@ -25,6 +25,7 @@ pub struct Page {
 pub(crate) enum Section {
     Overview,
     Jobs,
+    Queue,
     Services,
     Variables,
     Storage,
@@ -69,7 +70,10 @@ fn sections(state: &State, reader: &Reader<'_>, current: Section) -> Markup {
         div {
             (link(Section::Overview, "", "Overview"))
             (link(Section::Jobs, "jobs", "Jobs"))
-            @if can("read-job") { (link(Section::Services, "services", "Services")) }
+            @if can("read-job") {
+                (link(Section::Queue, "queue", "Queue"))
+                (link(Section::Services, "services", "Services"))
+            }
             (link(Section::Variables, "variables", "Variables"))
             @if can("host-volume-read") || can("csi-list-volume") { (link(Section::Storage, "storage", "Storage")) }
         }

@@ -2,7 +2,8 @@
 
 use api::view::{Metric, NearMiss as NearMissView};
 use api::words;
-use model::{AllocMetric, JobKey, Lack, NearMiss};
+use control::queue::Waiting;
+use model::{AllocMetric, JobKey, Lack, NearMiss, Obstacle};
 use state::State;
 
 use crate::look::with_clients;
@@ -17,6 +18,26 @@ pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
 
 /// Returns the main reason why a group was not placed.
 pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
+    with_clients(&main_reason(group, failed))
+}
+
+/// Returns the main reason why a job of the queue has not started.
+#[must_use]
+pub fn reason_for_waiting(waiting: &Waiting<'_>) -> String {
+    // Only the first of a line is tried again, so the last try of the others may be older than the hold.
+    if waiting.is_behind_hold {
+        return format!("It waits: {}", Obstacle::Hold);
+    }
+
+    let own =
+        waiting.eval.failed.iter().find(|(_, failed)| failed.pass.obstacle != Some(Obstacle::RestOfGang));
+    own.map_or_else(
+        || "Its plans collided with those of other jobs".to_owned(),
+        |(group, failed)| main_reason(group, failed),
+    )
+}
+
+fn main_reason(group: &str, failed: &AllocMetric) -> String {
     let pass = &failed.pass;
     let metric = Metric {
         nodes_evaluated: pass.nodes_evaluated.into(),
@@ -26,10 +47,11 @@ pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
         node_pool: pass.node_pool.to_string(),
         quota_exhausted: pass.quota_exhausted.iter().map(ToString::to_string).collect(),
         nearest_miss: pass.near_misses.iter().map(near_miss).collect(),
+        obstacle: pass.obstacle.map(|obstacle| obstacle.to_string()).unwrap_or_default(),
         ..Metric::default()
     };
     let reason = words::main_reason(&metric);
-    with_clients(&reason.unwrap_or_else(|| words::why_lines(group, &metric).swap_remove(0)))
+    reason.unwrap_or_else(|| words::why_lines(group, &metric).swap_remove(0))
 }
 
 fn near_miss(miss: &NearMiss) -> NearMissView {

@@ -8,6 +8,7 @@ mod debug;
 mod diagnose;
 mod gossip;
 mod metrics;
+mod queue_flags;
 mod raft;
 mod root;
 mod scheduler;

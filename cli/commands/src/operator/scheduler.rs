@@ -7,6 +7,7 @@ use frontend::subcommands;
 use frontend::{CommandError, CommandResult, Exit};
 use serde_json::Value;
 
+use super::queue_flags::QueueFlags;
 use crate::show;
 
 subcommands! {
@@ -78,6 +79,9 @@ pub(crate) struct SetArgs {
     /// Allow sysbatch jobs to preempt allocations of lower priority
     #[arg(long, value_name = "true|false")]
     preempt_sysbatch_scheduler: Option<bool>,
+
+    #[command(flatten)]
+    queue: QueueFlags,
 }
 
 impl GetArgs {
@@ -101,6 +105,7 @@ impl SetArgs {
         // Between reading and writing nobody else may change it unseen.
         let check = self.check_index.or(Some(known.value.scheduler_config.modify_index));
         self.change(&mut config);
+        self.queue.change(&mut config)?;
         let asked = client.operator().set_scheduler(config, check).await;
         let reply =
             asked.map_err(|error| CommandError::request("setting scheduler configuration", &error))?;

@@ -122,6 +122,13 @@ pub fn pool_job_list(jobs: &[JobStub], clock: &Clock) -> String {
 #[must_use]
 pub fn scheduler_config(config: &SchedulerConfigView) -> String {
     let preemption = &config.preemption_config;
+    let queue = config.queue_config.as_ref();
+    let fair = queue.filter(|queue| queue.fair_share_enabled);
+    let weights = queue.filter(|queue| !queue.fair_share_weights.is_empty()).map(|queue| {
+        let weights =
+            queue.fair_share_weights.iter().map(|(namespace, weight)| format!("{namespace}={weight}"));
+        weights.collect::<Vec<_>>().join(", ")
+    });
     KeyValue::new()
         .add("Scheduler Algorithm", &config.scheduler_algorithm)
         .add_some("Binpack Score", Some(&config.binpack_score).filter(|name| !name.is_empty()))
@@ -133,6 +140,14 @@ pub fn scheduler_config(config: &SchedulerConfigView) -> String {
         .add("Preemption Batch Scheduler", preemption.batch_scheduler_enabled)
         .add("Preemption SysBatch Scheduler", preemption.sys_batch_scheduler_enabled)
         .add("Node Limit For Feasibility Checks", config.node_limit_for_feasibility_checks)
+        .add_some("Holds", queue.map(|queue| queue.holds_enabled))
+        .add_some("Hold Limit", queue.map(|queue| frontend::format::go_duration(queue.hold_limit)))
+        .add_some("Fair Share", queue.map(|queue| queue.fair_share_enabled))
+        .add_some(
+            "Fair Share Half-Life",
+            fair.map(|queue| frontend::format::go_duration(queue.fair_share_half_life)),
+        )
+        .add_some("Fair Share Weights", weights)
         .add("Modify Index", config.modify_index)
         .render()
 }

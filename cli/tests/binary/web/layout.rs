@@ -50,6 +50,7 @@ const PAGES: &[(&str, &str)] = &[
     ("servers", "Servers"),
     ("servers/one", "one"),
     ("activity", "Activity"),
+    ("queue", "Queue"),
     ("evaluations", "Evaluations"),
     ("quotas", "Quotas"),
     ("administration", "Administration"),

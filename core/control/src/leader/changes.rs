@@ -11,8 +11,8 @@ use state::{Applied, Change, Snapshot};
 
 use super::Leader;
 use super::ended_services::ended_while_wanted;
-use crate::blocked_evals::{Made, Room};
 use crate::heartbeat::Pulse;
+use crate::queue::Opened;
 use crate::server::Action;
 
 /// The objects that a batch of changes touches, each once.
@@ -20,20 +20,17 @@ use crate::server::Action;
 struct Touched {
     evals: BTreeSet<EvalId>,
     nodes: BTreeSet<NodeId>,
-    removed_nodes: BTreeSet<NodeId>,
     deployments: BTreeSet<DeploymentId>,
     jobs: BTreeSet<JobKey>,
     summaries: BTreeSet<JobKey>,
     /// Jobs that are gone, and something of them changed.
     purged: BTreeSet<JobKey>,
     ended_services: BTreeSet<JobKey>,
-    room: BTreeSet<Room>,
+    opened: Opened,
     variables: BTreeSet<VariableKey>,
-    quotas: BTreeSet<Name>,
     namespaces: BTreeSet<Name>,
     allocs: bool,
     config: bool,
-    csi: bool,
     /// Whether a node may have released a volume.
     publications: bool,
 }
@@ -70,21 +67,20 @@ impl Leader {
         if touched.config {
             self.pause_or_resume_broker();
         }
-        for &node in &touched.removed_nodes {
+        for &node in &touched.opened.removed_nodes {
             self.heartbeats.forget(node);
             self.drainer.note(node, None);
         }
         for &node in &touched.nodes {
-            self.note_node(now, node, &mut touched.room, actions);
+            self.note_node(now, node, &mut touched.opened.nodes, actions);
         }
         for state in [&before, &snapshot] {
             let known = touched.namespaces.iter().filter_map(|name| state.namespace(name));
-            touched.quotas.extend(known.map(|namespace| Name::from(namespace.quota.as_str())));
+            touched.opened.limits.extend(known.map(|namespace| Name::from(namespace.quota.as_str())));
         }
         let jobs = touched.jobs.union(&touched.summaries);
-        touched.quotas.extend(jobs.filter_map(|job| open_limit(&before, &snapshot, job)));
-        let made = Made { time: now, after: before.index, index: snapshot.index };
-        self.unblock(made, &mut touched);
+        touched.opened.limits.extend(jobs.filter_map(|job| open_limit(&before, &snapshot, job)));
+        self.advance_queue(now, &before, &mut touched);
         let open = |state: &Snapshot, id: NodeId| state.node(id).is_some_and(|node| node.is_ready());
         let back: Vec<NodeId> =
             touched.nodes.iter().copied().filter(|id| open(&snapshot, *id) && !open(&before, *id)).collect();
@@ -109,19 +105,16 @@ impl Leader {
         self.clean_broker(now, actions);
     }
 
-    /// Gives evaluations that wait for room, a quota or a volume another try.
-    fn unblock(&mut self, made: Made, touched: &mut Touched) {
+    /// Tells the queue of room, quotas and volumes that may let its jobs start.
+    fn advance_queue(&mut self, now: Timestamp, before: &Snapshot, touched: &mut Touched) {
+        let mut opened = std::mem::take(&mut touched.opened);
         // Whoever waits for no quota is not woken by one.
-        touched.quotas.remove("");
-        if !touched.room.is_empty() {
-            self.blocked.unblock(made, &touched.room);
+        opened.limits.remove("");
+        opened.reshaped |= !touched.nodes.is_empty() || !opened.removed_nodes.is_empty();
+        if touched.config && before.config.queue() != self.snapshot.config.queue() {
+            opened.nodes.extend(self.snapshot.nodes().map(|node| node.id));
         }
-        if !touched.quotas.is_empty() {
-            self.blocked.unblock_quotas(made, &touched.quotas);
-        }
-        if touched.csi {
-            self.blocked.unblock_csi(made);
-        }
+        self.queue.advance(&self.snapshot, now, self.snapshot.index, opened);
     }
 
     fn note(&self, touched: &mut Touched, change: &Change) {
@@ -137,7 +130,7 @@ impl Leader {
                 touched.nodes.insert(*id);
             }
             Change::NodeRemoved(id) => {
-                touched.removed_nodes.insert(*id);
+                touched.opened.removed_nodes.insert(*id);
             }
             Change::Alloc { alloc, by_client } => self.note_alloc(touched, alloc, *by_client),
             Change::Deployment(id) | Change::DeploymentRemoved(id) => {
@@ -157,13 +150,13 @@ impl Leader {
                 touched.summaries.insert(key.clone());
             }
             Change::Quota(name) => {
-                touched.quotas.insert(Name::clone(name));
+                touched.opened.limits.insert(Name::clone(name));
             }
             Change::Namespace(name) => {
                 touched.namespaces.insert(Name::clone(name));
             }
             Change::Config => touched.config = true,
-            Change::CsiVolume(_) => touched.csi = true,
+            Change::CsiVolume(_) => touched.opened.csi = true,
             Change::Table(state::Table::CsiVolumes) => touched.publications = true,
             Change::AllocRemoved { .. }
             | Change::Service(_)
@@ -197,16 +190,18 @@ impl Leader {
         if alloc.is_terminal()
             && let Some(quota) = self.snapshot.quota_of(&alloc.job.namespace)
         {
-            touched.quotas.insert(Name::from(quota.spec.name.as_str()));
+            touched.opened.limits.insert(Name::from(quota.spec.name.as_str()));
         }
-        touched.csi |= alloc.client_terminal()
+        touched.opened.csi |= alloc.client_terminal()
             && alloc.task_group().is_some_and(|group| group.csi_volumes().next().is_some());
         // Only the client's word frees the room of an allocation.
-        if by_client
-            && alloc.client_terminal()
-            && let Some(node) = self.snapshot.node(alloc.node).filter(|node| node.is_ready())
-        {
-            touched.room.insert(Room { node: node.id, class: node.computed_class });
+        if by_client && alloc.client_terminal() {
+            touched.opened.nodes.insert(alloc.node);
+            touched.opened.reshaped |= !alloc.job.kind().is_batch();
+        }
+        // Work that passes a hold may delay its job, or keep it out for good.
+        if !by_client && self.snapshot.holds().any(|held| held.hold.on(alloc.node).is_some()) {
+            touched.opened.nodes.insert(alloc.node);
         }
 
         // A port that is released on a shared host becomes free on all its nodes.
@@ -215,7 +210,7 @@ impl Leader {
             && self.snapshot.node(alloc.node).is_some_and(|node| node.is_on_shared_host())
         {
             let nodes = self.snapshot.nodes().filter(|node| node.is_on_shared_host() && node.is_ready());
-            touched.room.extend(nodes.map(|node| Room { node: node.id, class: node.computed_class }));
+            touched.opened.nodes.extend(nodes.map(|node| node.id));
         }
     }
 
@@ -223,12 +218,12 @@ impl Leader {
         &mut self,
         now: Timestamp,
         id: NodeId,
-        room: &mut BTreeSet<Room>,
+        opened: &mut BTreeSet<NodeId>,
         actions: &mut Vec<Action>,
     ) {
         let Some(node) = self.snapshot.node(id).cloned() else { return };
         if node.is_ready() {
-            room.insert(Room { node: id, class: node.computed_class });
+            opened.insert(id);
         }
         self.drainer.note(id, Some(&node));
         match (node.status, self.heartbeats.pulse(id)) {
@@ -250,18 +245,18 @@ impl Leader {
     fn note_eval(&mut self, now: Timestamp, id: EvalId, actions: &mut Vec<Action>) {
         let Some(eval) = self.snapshot.eval(id).cloned() else {
             self.broker.discard(now, id);
-            self.blocked.forget(id);
+            self.queue.forget(id);
             return;
         };
         match eval.status {
             EvalStatus::Pending => {
-                self.blocked.forget(id);
+                self.queue.forget(id);
                 self.broker.enqueue(now, eval);
             }
             EvalStatus::Blocked => self.block(now, &eval, actions),
             EvalStatus::Complete | EvalStatus::Failed | EvalStatus::Canceled => {
                 self.broker.discard(now, id);
-                self.blocked.forget(id);
+                self.queue.forget(id);
             }
         }
     }

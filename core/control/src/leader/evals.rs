@@ -7,6 +7,7 @@ use state::Command;
 
 use super::Leader;
 use super::leadership::Waiter;
+use super::workers::AtWork;
 use crate::eval_broker::GivenUp;
 use crate::plan_queue::CallId;
 use crate::request::eval_of;
@@ -15,34 +16,47 @@ use crate::token::Token;
 
 /// Evaluations cancelled by one command.
 const CANCEL_BATCH: usize = 728;
-/// Ready evaluations before further ones that wait for room are woken; more than other servers' workers need to get some.
-const MAX_WOKEN: usize = 64;
 /// Shortest wait before a failed evaluation is followed by another, and the longest addition to it.
 const FOLLOW_UP: (Nanos, Nanos) = (Nanos::from_mins(1), Nanos::from_mins(5));
 
 impl Leader {
-    pub(super) fn wait_for_eval(&mut self, call: CallId, waiter: Waiter, actions: &mut Vec<Action>) {
+    pub(super) fn wait_for_eval(
+        &mut self,
+        now: Timestamp,
+        call: CallId,
+        waiter: Waiter,
+        actions: &mut Vec<Action>,
+    ) {
         if self.waiters.len() >= MAX_WAITERS {
             actions.push(Action::AnswerDequeue { call, result: Err(CallError::Busy) });
             return;
         }
+        if self.served.note(now, &waiter) {
+            self.queue.rewind();
+        }
         self.waiters.insert(call, waiter);
     }
 
-    /// Hands those that may have room now to the broker, in their order. No more than workers can look at soon: most
-    /// find nothing left, and new room may come for a better one first.
-    pub(super) fn wake_due(&mut self, now: Timestamp) {
-        while let Some(turn) = self.blocked.next_due() {
-            let is_last = self.broker.last_ready().is_none_or(|last| last < turn);
-            if is_last && self.broker.ready_count() >= MAX_WOKEN {
-                return;
-            }
-            let Some(queued) = self.blocked.take_due(now) else { return };
-            self.broker.take_in(now, queued);
+    /// Hands the evaluations of the queue whose turn it is to the broker.
+    pub(super) fn wake_queue(&mut self, now: Timestamp) {
+        if self.queue.is_empty() || self.broker.is_paused() {
+            return;
+        }
+        if self.snapshot.index >= self.committed_index {
+            self.queue.recover(&self.snapshot, &AtWork { now, broker: &self.broker, served: &self.served });
+        }
+
+        while let Some(woken) = self.queue.wake_next(
+            &self.snapshot,
+            now,
+            &AtWork { now, broker: &self.broker, served: &self.served },
+        ) {
+            self.broker.take_in(now, woken);
         }
     }
 
-    /// Gives what is ready to who waits: the leader's own workers first, others when much is ready.
+    /// Gives what is ready to who waits: the leader's own workers first, others when much is ready. Plans wait for evaluations
+    /// from the queue, so those go to another server only if this one has no worker for them.
     pub(super) fn serve_waiters(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         if self.waiters.is_empty() {
             return;
@@ -53,12 +67,20 @@ impl Leader {
             order.sort_unstable();
         }
         for (remote, call) in order {
-            let kept = if remote { self.remote_threshold } else { 0 };
-            if self.broker.ready_count() <= kept {
+            if self.broker.ready_count() == 0 {
                 break;
             }
             let Some(waiter) = self.waiters.get(&call) else { continue };
+            let Some((turn, kind)) = self.broker.peek(&waiter.kinds) else { continue };
+            let is_kept = turn.is_from_queue() || self.broker.ready_count() <= self.remote_threshold;
+            if remote && is_kept && self.served.here(now, kind) {
+                continue;
+            }
+
             let Some(mut delivery) = self.broker.dequeue(now, &waiter.kinds) else { continue };
+            if !remote {
+                self.broker.plans_here(turn);
+            }
             delivery.wait_index = delivery.wait_index.max(self.committed_index).max(self.snapshot.index);
             self.waiters.remove(&call);
             actions.push(Action::AnswerDequeue { call, result: Ok(Some(delivery)) });

@@ -12,7 +12,7 @@ use super::proposals::{Proposals, Purpose};
 use super::retries::Retries;
 use super::update_pause::UpdatePause;
 use super::updates::Report;
-use crate::blocked_evals::{Blocked, BlockedEvals};
+use super::workers::ServedKinds;
 use crate::dependencies::DependencyWatcher;
 use crate::deployment::DeploymentWatcher;
 use crate::drainer::Drainer;
@@ -20,13 +20,12 @@ use crate::eval_broker::EvalBroker;
 use crate::heartbeat::Heartbeats;
 use crate::launcher::Launcher;
 use crate::leader_call::LeaderCall;
-use crate::lines::LineId;
 use crate::locks::Locks;
 use crate::plan_apply::PlanApplier;
 use crate::plan_queue::CallId;
+use crate::queue::{Blocked, Opened, Queue};
 use crate::server::{Action, CallError, Event, ServerOptions, ServerStats, Start};
 use crate::token::EvalIds;
-use crate::turn::Turn;
 
 /// A worker that waits for an evaluation.
 #[derive(Debug)]
@@ -52,7 +51,8 @@ pub(crate) struct Leader {
     /// The feature level that every server of the group knows.
     pub(crate) known: u8,
     pub(super) waiters: BTreeMap<CallId, Waiter>,
-    pub(super) blocked: BlockedEvals,
+    pub(super) served: ServedKinds,
+    pub(super) queue: Queue,
     pub(super) applier: PlanApplier,
     pub(super) majority: Majority,
     pub(super) heartbeats: Heartbeats,
@@ -98,7 +98,8 @@ impl Leader {
             remote_threshold: options.remote_threshold,
             known: options.known,
             waiters: BTreeMap::new(),
-            blocked: BlockedEvals::default(),
+            served: ServedKinds::default(),
+            queue: Queue::default(),
             applier: PlanApplier::default(),
             majority: Majority::new(now, options.majority_timeout),
             heartbeats: Heartbeats::new(options.heartbeat),
@@ -131,12 +132,26 @@ impl Leader {
         self.next_slow_check = now + super::timers::INTERVAL;
         if snapshot.cluster_id.is_empty() {
             let id = model::cluster_id(now, model::EvalId::derive(&[self.seed, 0x1d]).0);
-            self.insist(now, Command::InitCluster { id }, actions);
+            self.insist(now, Command::InitCluster { id, holds: true }, actions);
         }
         self.publish_tracked_versions(now, actions);
         self.pause_or_resume_broker();
         // What made room before this term is not known: wake what was planned on an older state than that.
-        let room_index = snapshot.indexes.newest(&[Table::Nodes, Table::Allocs]);
+        let room_index = if snapshot.config.queue().holds {
+            snapshot.index
+        } else {
+            snapshot.indexes.newest(&[Table::Nodes, Table::Allocs, Table::Config])
+        };
+        let limits =
+            snapshot.evals().filter(|eval| eval.status == EvalStatus::Blocked && !eval.quota.is_empty());
+        let opened = Opened {
+            nodes: snapshot.nodes().map(|node| node.id).collect(),
+            limits: limits.map(|eval| Name::clone(&eval.quota)).collect(),
+            csi: true,
+            reshaped: true,
+            ..Opened::default()
+        };
+        self.queue.advance(&snapshot, now, room_index, opened);
         for eval in snapshot.evals() {
             match eval.status {
                 EvalStatus::Pending => self.broker.enqueue(now, Arc::clone(eval)),
@@ -144,7 +159,6 @@ impl Leader {
                 EvalStatus::Complete | EvalStatus::Failed | EvalStatus::Canceled => {}
             }
         }
-        self.blocked.wake_older(now, room_index);
         for node in snapshot.nodes() {
             match node.status {
                 NodeStatus::Ready | NodeStatus::Init => self.heartbeats.take_over(now, node.id, true),
@@ -219,7 +233,7 @@ impl Leader {
             Event::Tick => self.run_timers(now, actions),
         }
         self.check_dependencies(now, actions);
-        self.wake_due(now);
+        self.wake_queue(now);
         self.serve_waiters(now, actions);
         self.advance_plans(now, actions);
         if self.update_pause.deadline().is_some() {
@@ -236,7 +250,7 @@ impl Leader {
     fn take_call(&mut self, now: Timestamp, id: CallId, call: LeaderCall, actions: &mut Vec<Action>) {
         match call {
             LeaderCall::Dequeue { kinds, local, until } => {
-                self.wait_for_eval(id, Waiter { kinds, local, until }, actions);
+                self.wait_for_eval(now, id, Waiter { kinds, local, until }, actions);
             }
             LeaderCall::Ack { eval, token } => self.ack(now, id, eval, token, actions),
             LeaderCall::Nack { eval, token, panic } => self.nack(now, id, eval, token, panic, actions),
@@ -255,13 +269,12 @@ impl Leader {
         [
             waiters,
             self.broker.next_deadline(),
-            self.blocked.next_deadline(),
+            self.queue.next_deadline(),
             self.majority.next_check(now, verdicts.into_iter().flatten().min()),
             self.drainer.next_deadline(now),
             self.launcher.next_deadline(),
             self.dependencies.next_deadline(now),
             self.retries.next_deadline(),
-            self.applier.next_deadline(),
             self.update_pause.deadline(),
             Some(self.next_gc),
         ]
@@ -275,7 +288,7 @@ impl Leader {
             ready_evals: self.broker.ready_count(),
             outstanding_evals: self.broker.outstanding_count(),
             tracked_evals: self.broker.len(),
-            blocked_evals: self.blocked.len(),
+            blocked_evals: self.queue.len(),
             queued_plans: self.applier.queued(),
             alive_nodes: self.heartbeats.alive_count(),
             deployments: self.watcher.len(),
@@ -284,11 +297,8 @@ impl Leader {
 
     /// Tracks a blocked evaluation; those that it replaces, or itself if another one replaces it, are cancelled.
     pub(super) fn block(&mut self, now: Timestamp, eval: &Arc<Eval>, actions: &mut Vec<Action>) {
-        let turn = Turn::of_waiting(&self.snapshot, eval);
-        let line =
-            self.snapshot.job(&eval.job).map_or_else(|| LineId::alone(eval), |job| LineId::of(job, eval));
-        let overtaken = match self.blocked.block(now, Arc::clone(eval), turn, line) {
-            Blocked::Waits => return,
+        let overtaken = match self.queue.block(&self.snapshot, eval) {
+            Blocked::Replaces(older) if older.is_empty() => return,
             Blocked::Replaces(older) => older,
             Blocked::Superseded => vec![Arc::clone(eval)],
         };

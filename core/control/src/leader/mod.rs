@@ -15,5 +15,6 @@ mod system_jobs;
 mod timers;
 mod update_pause;
 mod updates;
+mod workers;
 
 pub(crate) use leadership::Leader;

@@ -1,90 +1,67 @@
 //! Plans of workers: queueing, verifying, answering.
 //!
-//! A plan that takes room waits for the answer of better evaluations that were woken for that room, or its evaluation goes
-//! back to the broker when those wait for a worker. Limits: a plan waits for [`PATIENCE`], whatever else happens.
+//! A plan that takes room gives way to the jobs that are ahead of it in the queue. If it takes the last room, it also waits
+//! for the new evaluations that were handed out before its own.
 
-use model::{EvalId, Nanos, Outcome, Plan, Timestamp};
+use model::{EvalId, EvalStatus, Outcome, Plan, Timestamp};
 use state::{Entry, Snapshot};
 
 use super::Leader;
 use super::proposals::Purpose;
-use crate::blocked_evals::BlockedEvals;
-use crate::claims::PATIENCE;
-use crate::eval_broker::{Ahead, EvalBroker};
-use crate::lines::NotWoken;
-use crate::plan_apply::{Admission, Gate, PlanAnswer};
+use super::workers::{AtWork, ServedKinds};
+use crate::eval_broker::{EvalBroker, Progress};
+use crate::plan_apply::{Gate, PlanAnswer};
 use crate::plan_queue::{CallId, PlanError, QueuedPlan};
+use crate::plan_verify::Verified;
+use crate::queue::{Judgement, Queue};
 use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
 use crate::turn::Turn;
 
-/// The time that a plan waits for the leader to see the state that it was made on.
-const CATCH_UP: Nanos = Nanos::from_millis(100);
-
-/// Nodes of a plan that are looked at for new room.
-const MAX_NODES: usize = 4_096;
-
-/// The order of turns, as the broker knows it.
-struct PriorityGate<'a> {
+/// The order of the queue and the broker.
+struct OrderGate<'a> {
     now: Timestamp,
     /// The state on which plans are verified.
     snapshot: &'a Snapshot,
     broker: &'a mut EvalBroker,
-    blocked: &'a BlockedEvals,
+    served: &'a ServedKinds,
+    queue: &'a mut Queue,
 }
 
-impl PriorityGate<'_> {
-    /// Whether a better evaluation has a claim to what became free up to an index.
-    fn ahead(&self, plan: &QueuedPlan, index: u64) -> Ahead {
-        match self.broker.ahead(self.now, plan.outcome.eval.id, index) {
-            Ahead::Nobody => match self.blocked.ahead_of(self.now, &plan.turn, index) {
-                Some(NotWoken { follows: true, until }) => Ahead::Outstanding(until),
-                Some(NotWoken { follows: false, .. }) => Ahead::Ready,
-                None => Ahead::Nobody,
-            },
-            ahead @ (Ahead::Outstanding(_) | Ahead::Ready) => ahead,
+impl Gate for OrderGate<'_> {
+    fn admit(&mut self, queued: &QueuedPlan) -> Judgement {
+        let Outcome { plan, eval, .. } = &*queued.outcome;
+        if plan.placements.is_empty() || self.broker.is_paused() {
+            return Judgement::Go;
+        }
+
+        let is_new = !queued.turn.is_from_queue() && !eval.kind.is_system();
+        if is_new && self.broker.is_planning_before(queued.turn) && takes_last_room(plan) {
+            return Judgement::Wait;
+        }
+
+        let workers = AtWork { now: self.now, broker: self.broker, served: self.served };
+        match self.queue.judge(self.snapshot, self.now, &workers, plan) {
+            Judgement::SendBack if !self.broker.postpone(plan.eval) => Judgement::Go,
+            judgement @ (Judgement::Go | Judgement::Wait | Judgement::SendBack) => judgement,
         }
     }
 
-    /// The newest index at which something became free that a plan may take. What it was made on tells of older room;
-    /// it is verified on a newer state, and may take what became free there since.
-    fn newest_room(&self, plan: &Plan) -> u64 {
-        let placements = plan.placements.iter().flat_map(|run| &run.placements);
-        let nodes = placements.flat_map(|one| one.runners_up.iter().copied().chain([one.node]));
-        let quota = self.snapshot.quota_of(&plan.job.namespace).map(|quota| quota.spec.name.as_str());
-        let limit = scheduler::DispatchLimit::awaited_by(self.snapshot, &plan.job).map(|limit| limit.name());
-        let newest = self.blocked.last_room_of(nodes.take(MAX_NODES), [quota, limit.as_deref()]);
-        newest.max(plan.snapshot_index.min(self.blocked.last_room()))
+    fn verified(&mut self, eval: EvalId, verified: &Verified) {
+        if verified.result.committed > 0 {
+            self.queue.note_start(self.snapshot);
+        }
+        if !verified.partial {
+            let waits = verified.commit.evals.iter().any(|eval| eval.status == EvalStatus::Blocked);
+            self.broker.set_progress(eval, if waits { Progress::StillBlocked } else { Progress::Placed });
+        }
     }
 }
 
-impl Gate for PriorityGate<'_> {
-    fn admit(&mut self, plan: &QueuedPlan) -> Admission {
-        let own = &plan.outcome.plan;
-        let latest = plan.since + PATIENCE;
-        if own.placements.is_empty() || self.now >= latest {
-            return Admission::Now;
-        }
-        // For whom there is room in a newer state cannot be said yet.
-        let known_at = plan.since + CATCH_UP;
-        if own.snapshot_index > self.snapshot.index && self.now < known_at {
-            return Admission::Later(known_at);
-        }
-        // Mostly nobody waits, and it does not matter what the plan takes.
-        if self.ahead(plan, self.blocked.last_room()) == Ahead::Nobody {
-            return Admission::Now;
-        }
-        match self.ahead(plan, self.newest_room(own)) {
-            Ahead::Nobody => Admission::Now,
-            Ahead::Outstanding(until) => Admission::Later(until.min(latest)),
-            Ahead::Ready if self.broker.postpone(own.eval) => Admission::Again,
-            Ahead::Ready => Admission::Now,
-        }
-    }
-
-    fn decided(&mut self, eval: EvalId, waits_since: Option<u64>) {
-        self.broker.decided(self.now, eval, waits_since);
-    }
+/// Whether so few nodes could take the plan's first allocation that it has not got all its runners-up.
+fn takes_last_room(plan: &Plan) -> bool {
+    let first = plan.placements.iter().flat_map(|run| &run.placements).next();
+    first.is_some_and(|placement| placement.runners_up.len() < scheduler::RUNNERS_UP)
 }
 
 impl Leader {
@@ -100,21 +77,24 @@ impl Leader {
         let queued = match self.broker.check(eval, token) {
             Ok(()) => {
                 let turn = self.broker.turn(eval).unwrap_or_else(|| Turn::of(&outcome.eval));
-                self.applier.submit(QueuedPlan { call, token, outcome, turn, since: now })
+                self.applier.submit(QueuedPlan { call, token, outcome, turn })
             }
             Err(error) => Err(PlanError::Token(error)),
         };
         match queued {
-            Ok(()) => self.broker.hold(now, eval, true),
+            Ok(()) => {
+                self.broker.hold(now, eval, true);
+                self.broker.set_progress(eval, Progress::Planning);
+            }
             Err(error) => actions.push(Action::AnswerPlan { call, result: Err(error) }),
         }
     }
 
     /// Verifies what is queued and proposes it.
     pub(super) fn advance_plans(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
-        let Self { applier, proposals, snapshot, broker, blocked, .. } = self;
+        let Self { applier, proposals, snapshot, broker, served, queue, .. } = self;
         let snapshot: &Snapshot = snapshot;
-        let mut gate = PriorityGate { now, snapshot, broker, blocked };
+        let mut gate = OrderGate { now, snapshot, broker, served, queue };
         let next_proposal = || proposals.open(Purpose::Plans);
         let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut gate);
         actions.extend(

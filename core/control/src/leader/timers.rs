@@ -35,7 +35,7 @@ impl Leader {
 
         self.retry_due(now, actions);
         self.broker.tick(now);
-        self.blocked.tick(now);
+        self.queue.tick(now);
         self.clean_broker(now, actions);
         for pulse in self.heartbeats.tick(confirmed) {
             self.pulse(now, pulse, actions);
@@ -51,6 +51,7 @@ impl Leader {
         if self.next_slow_check <= now {
             self.next_slow_check = now + INTERVAL;
             self.give_up_absent_nodes(now, actions);
+            self.queue.prune(now);
         }
         if self.next_gc <= now {
             self.next_gc = now + self.gc.interval;

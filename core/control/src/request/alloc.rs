@@ -130,7 +130,9 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
         return None;
     }
     match update.status {
-        ClientStatus::Failed => may_move(alloc).then_some(EvalTrigger::AllocFailure),
+        ClientStatus::Failed => {
+            (may_move(alloc) || alloc.gang().is_some()).then_some(EvalTrigger::AllocFailure)
+        }
         ClientStatus::Complete => match job.kind() {
             // These have no end of their own: the state that wants them was restored after the task was stopped. The
             // system scheduler refuses evaluations for failures.

@@ -38,5 +38,5 @@ pub use volume::{PlaceVolumeError, place_volume};
 
 pub(crate) use alloc::{may_move, merge_updates};
 pub(crate) use deployment::{fail, follow_up};
-pub(crate) use job::eval_of;
+pub(crate) use job::{eval_of, priority_of};
 pub(crate) use node::{may_come_back, wants_new_nodes};

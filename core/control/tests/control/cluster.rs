@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use control::heartbeat::HeartbeatOptions;
 use control::{
     Action, CallId, Event, LeaderCall, Proposal, ProposalOutcome, Server, ServerOptions, Start, Worker,
     WorkerAction, WorkerEvent,
 };
-use model::{JobKey, JobKind, Nanos, Timestamp, splitmix};
+use model::{Alloc, JobKey, JobKind, Nanos, Timestamp, splitmix};
 use scheduler::{Options, schedule};
-use state::{Command, Entry, Snapshot, State, codec};
+use state::{Change, Command, Entry, Snapshot, State, codec};
 
 /// Steps of one [`Cluster::run`]; more mean that something goes round in circles.
 const MAX_STEPS: usize = 100_000;
@@ -73,12 +74,28 @@ pub(crate) struct Cluster {
     pub(crate) chance: u64,
     /// Commands from other sources that the region commits meanwhile, at random moments.
     pub(crate) meanwhile: VecDeque<Command>,
+    /// Whether the whole state is checked whenever the cluster is at rest, which takes long in a large one.
+    pub(crate) checks_state: bool,
+    /// The allocations that were placed, in that order.
+    pub(crate) placed: Vec<Arc<Alloc>>,
     workers: Vec<Worker>,
     held: Vec<Proposal>,
     steps: VecDeque<Step>,
     wake_at: Option<Timestamp>,
     term: u64,
     next_call: u64,
+}
+
+/// Returns options under which no client counts as silent, however much time passes.
+pub(crate) fn without_heartbeats() -> ServerOptions {
+    let forever = Nanos::from_mins(1_000_000);
+    let heartbeat = HeartbeatOptions {
+        notice_after: forever,
+        grace: forever,
+        failover: forever,
+        ..HeartbeatOptions::default()
+    };
+    ServerOptions { heartbeat, ..ServerOptions::default() }
 }
 
 impl Cluster {
@@ -108,6 +125,8 @@ impl Cluster {
             poison: String::new(),
             chance: 0,
             meanwhile: VecDeque::new(),
+            checks_state: true,
+            placed: Vec::new(),
             workers: (0..workers).map(|_| Worker::default()).collect(),
             steps: VecDeque::new(),
             wake_at: None,
@@ -187,6 +206,13 @@ impl Cluster {
     fn apply(&mut self, entry: &Entry) -> (ProposalOutcome, Step) {
         let mut state = State::clone(&self.state);
         let applied = state.apply(state.index + 1, entry);
+        for change in &applied.changes {
+            if let Change::Alloc { alloc, .. } = change
+                && alloc.create_index == state.index
+            {
+                self.placed.push(Arc::clone(alloc));
+            }
+        }
         self.state = Arc::new(state);
         let outcome = ProposalOutcome::of(Some(&applied), &self.state);
         let event = Event::Applied { snapshot: Arc::clone(&self.state), applied: vec![Arc::new(applied)] };
@@ -215,6 +241,7 @@ impl Cluster {
     pub(crate) fn run(&mut self) {
         for _ in 0..MAX_STEPS {
             match self.next_step() {
+                None if !self.checks_state => return,
                 None => {
                     assert_eq!(self.state.check().0, Vec::<String>::new());
                     assert_eq!(self.state.over_committed(), []);

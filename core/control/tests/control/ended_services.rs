@@ -2,7 +2,7 @@
 
 use control::ServerOptions;
 use model::ClientStatus;
-use state::{Command, State};
+use state::{Command, Entry, State};
 
 use crate::cluster::Cluster;
 use crate::servers::{add_node, counted, register};
@@ -15,13 +15,14 @@ fn a_service_that_ended_during_a_restore_is_replaced() {
         register(&mut cluster, counted("web", 1), 1);
         let ended = cluster.state.allocs().next().unwrap().id;
 
-        if precedes_term {
-            cluster.depose();
-        }
         let updates = vec![testkit::update(ended, ClientStatus::Complete)];
-        cluster.commit(Command::UpdateAllocs { updates, evals: Vec::new() });
+        let command = Command::UpdateAllocs { updates, evals: Vec::new() };
         if precedes_term {
-            cluster = Cluster::on(State::clone(&cluster.state), 1, ServerOptions::default());
+            let mut state = State::clone(&cluster.state);
+            state.apply(state.index + 1, &Entry { now: cluster.now, command });
+            cluster = Cluster::on(state, 1, ServerOptions::default());
+        } else {
+            cluster.commit(command);
         }
 
         let shown = cluster.show("web");

@@ -14,7 +14,7 @@ use crate::servers::register;
 
 /// Nodes of which the first `full` run an allocation that leaves no room for another.
 fn state(nodes: u64, full: u32) -> State {
-    let mut filler = testkit::job("filler");
+    let mut filler = testkit::batch_job("filler");
     filler.status = "running".to_owned();
     for task in filler.task_groups.iter_mut().flat_map(|group| &mut group.tasks) {
         task.resources.get_or_insert_default().cpu = 4_000;

@@ -97,7 +97,7 @@ fn nothing_is_placed_on_a_node_that_is_not_ready() {
 
 fn submit(applier: &mut PlanApplier, call: u64, outcome: Outcome) {
     let (turn, call, token) = (Turn::of(&outcome.eval), CallId(call), Token(call));
-    let plan = QueuedPlan { call, token, outcome: Box::new(outcome), turn, since: NOW };
+    let plan = QueuedPlan { call, token, outcome: Box::new(outcome), turn };
     applier.submit(plan).expect("valid in a test");
 }
 

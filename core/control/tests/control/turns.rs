@@ -10,6 +10,7 @@ use state::apply::JobRegistration;
 use testkit::update;
 
 use crate::cluster::Cluster;
+use crate::farm::{Farm, gpu_job};
 use crate::quotas::{allow, hold};
 use crate::servers::{add_node, register, registration};
 
@@ -93,7 +94,7 @@ fn dispatched_jobs_wait_in_order_for_the_slots_of_their_parent() {
     let names = |cluster: &Cluster| jobs(&running(cluster)).into_iter().collect::<Vec<_>>().join(" ");
     assert_eq!(names(&cluster), "a b");
     let waiting: Vec<_> =
-        queues(&cluster.state).into_values().flatten().map(|one| one.job.id.clone()).collect();
+        queues(&cluster.state, cluster.now).into_values().flatten().map(|one| one.job.id.clone()).collect();
     assert_eq!(waiting, ["urgent", "c", "d", "e"]);
     cluster.elect();
     running(&cluster).iter().for_each(|alloc| cluster.commit(end(alloc)));
@@ -119,8 +120,10 @@ fn workers_that_plan_at_once_stay_within_a_concurrency_limit() {
 }
 
 #[test]
-fn what_does_not_fit_holds_nobody_up_and_keeps_its_place() {
-    let mut cluster = Cluster::new(2);
+fn without_holds_what_does_not_fit_holds_nobody_up_and_keeps_its_place() {
+    let mut farm = Farm::new(&[]);
+    farm.configure_queue(|queue| queue.holds = false);
+    let mut cluster = farm.cluster;
     add_node(&mut cluster, 1);
     let submitted = [("a", 2_000), ("b", 2_000), ("large", 3_500), ("small1", 1_500), ("small2", 1_500)];
     for (number, (id, cpu)) in (1..).zip(submitted) {
@@ -199,4 +202,38 @@ fn room_that_becomes_free_goes_to_whose_turn_it_is() {
 #[test]
 fn what_a_quota_has_left_goes_to_whose_turn_it_is() {
     (1..=20).for_each(|seed| check(seed, true));
+}
+
+#[test]
+fn gpu_jobs_start_in_order_whatever_else_they_ask_for() {
+    for seed in 1..=30 {
+        let mut chance = Chance(seed);
+        let mut farm = Farm::new(&[4, 4]);
+        farm.configure_queue(|queue| queue.holds = seed % 2 == 0);
+        farm.submit(gpu_job("busy", 8, 1));
+
+        let mut waiting = BTreeSet::new();
+        for number in 1..=40 {
+            let mut job =
+                Job { priority: [20, 80][chance.below(2)], ..gpu_job(&format!("job-{number:02}"), 1, 1) };
+            job.task_groups[0].tasks[0].resources.as_mut().expect("a task has resources").cpu +=
+                [0, 1, 2, 3][chance.below(4)];
+            waiting.insert((Reverse(job.priority), job.id.clone()));
+            farm.submit(job);
+        }
+
+        let cluster = &mut farm.cluster;
+        cluster.chance = splitmix(seed).max(1);
+        while !waiting.is_empty() {
+            let before = running(cluster);
+            let count = (1 + chance.below(8)).min(waiting.len());
+            cluster.meanwhile.extend(before.iter().take(count).map(end));
+            cluster.run();
+
+            let next: BTreeSet<String> =
+                (0..count).filter_map(|_| waiting.pop_first()).map(|(_, id)| id).collect();
+            let started = jobs(&running(cluster)).difference(&jobs(&before)).cloned().collect();
+            assert_eq!(next, started, "seed {seed}, {count} ended, {} wait", waiting.len());
+        }
+    }
 }

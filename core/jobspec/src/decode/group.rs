@@ -6,6 +6,7 @@ use model::TaskGroupDraft;
 
 use super::constraint::{affinity, constraint, spread};
 use super::dependency::dependency;
+use super::gang::gang;
 use super::identity::{consul, secret, vault};
 use super::network::network;
 use super::policy::{disconnect, migrate, reschedule, restart, scaling, update};
@@ -24,6 +25,7 @@ pub(super) fn group(reader: &mut Reader<'_>, name: &str) -> TaskGroupDraft {
         constraints: reader.list("constraint", constraint),
         affinities: reader.list("affinity", affinity),
         depends_on: reader.list("depends_on", dependency),
+        gang: reader.single("gang", gang),
         tasks: reader.labelled("task", task),
         spreads: reader.list("spread", spread),
         volumes: volumes.map(|volumes| {

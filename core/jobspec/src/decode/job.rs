@@ -9,6 +9,7 @@ use model::{
 
 use super::constraint::{affinity, constraint, spread};
 use super::dependency::dependency;
+use super::gang::gang;
 use super::group::group;
 use super::identity::{secret, vault};
 use super::policy::{migrate, parameterized, periodic, reschedule, update};
@@ -32,6 +33,7 @@ pub(crate) fn job(reader: &mut Reader<'_>, label: &str) -> JobDraft {
         constraints: reader.list("constraint", constraint),
         affinities: reader.list("affinity", affinity),
         depends_on: reader.list("depends_on", dependency),
+        gang: reader.single("gang", gang),
         spreads: reader.list("spread", spread),
         update: reader.single("update", update),
         reschedule: reader.single("reschedule", reschedule),

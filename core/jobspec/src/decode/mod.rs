@@ -11,6 +11,7 @@ mod dynamic;
 mod field;
 mod file;
 mod free_form;
+mod gang;
 mod gateway;
 mod group;
 mod identity;

@@ -28,6 +28,7 @@ fn assigned(one: u64, changed: u64, desired: DesiredStatus) -> Assignment {
         previous: AllocId::NONE,
         earlier: Vec::new(),
         victims: Vec::new(),
+        roster: None,
         deployment: None,
         no_shutdown_delay: false,
         alloc_modify_index: changed,

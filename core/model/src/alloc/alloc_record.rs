@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Assigned;
 use crate::{
-    AllocId, AllocMetric, AllocTransition, ClientStatus, DeploymentId, DesiredStatus, EvalId, Job, JobKey,
-    Name, NodeId, RescheduleTracker, StopReason, TaskGroup, TaskStates, Timestamp,
+    AllocId, AllocMetric, AllocTransition, ClientStatus, DeploymentId, DesiredStatus, EvalId, GangGroups,
+    Job, JobKey, Name, NodeId, RescheduleTracker, StopReason, TaskGroup, TaskStates, Timestamp,
 };
 
 /// One instance of a task group on one node.
@@ -139,6 +139,12 @@ impl Alloc {
     #[must_use]
     pub fn task_group(&self) -> Option<&TaskGroup> {
         self.job.group(&self.group)
+    }
+
+    /// Its gang in its version of the job.
+    #[must_use]
+    pub fn gang(&self) -> Option<GangGroups<'_>> {
+        self.job.gang_of(&self.group)
     }
 
     /// Whether either side is done with it.

@@ -38,8 +38,42 @@ pub struct PassMetrics {
     pub near_misses: Vec<NearMiss>,
     /// The exceeded limits of the namespace's quota; only for failed placements.
     pub quota_exhausted: Vec<Name>,
+    /// A reason for a failed placement that the counts do not show.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<Obstacle>,
     /// Time taken, in nanoseconds.
     pub allocation_time: u64,
+}
+
+/// A reason for not placing an allocation that lies in other allocations or jobs rather than in the nodes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Obstacle {
+    /// Too few members of its gang fit.
+    Gang {
+        /// The members that fit.
+        fit: u32,
+        /// The members that have to.
+        needed: u32,
+    },
+    /// Another group of its gang does not fit.
+    RestOfGang,
+    /// Room that it could use is held for a job that is ahead in the queue.
+    Hold,
+    /// Jobs that are ahead in the queue get the free room first.
+    Queue,
+}
+
+impl std::fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Gang { fit, needed } => {
+                write!(f, "its gang needs room for {needed} members, and there is room for {fit}")
+            }
+            Self::RestOfGang => f.write_str("another group of its gang does not fit"),
+            Self::Hold => f.write_str("room is held for a job that is ahead in the queue"),
+            Self::Queue => f.write_str("jobs that are ahead in the queue go first"),
+        }
+    }
 }
 
 /// One term of a node's score.

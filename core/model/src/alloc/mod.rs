@@ -13,7 +13,7 @@ mod task_states;
 mod update;
 
 pub use alloc_record::{Alloc, AllocRare, AllocState, DeploymentHealth, NetworkStatus};
-pub use metrics::{AllocMetric, NodeScore, PassMetrics, ScorePart};
+pub use metrics::{AllocMetric, NodeScore, Obstacle, PassMetrics, ScorePart};
 pub use near_miss::{ExhaustedAsk, Lack, NearMiss};
 pub use reschedule::{RescheduleEvent, RescheduleTracker};
 pub use resources::{Assigned, AssignedPort, AssignedTask, Exclusive};

@@ -79,6 +79,8 @@ pub enum StopReason {
         /// That allocation.
         by: crate::AllocId,
     },
+    /// Another member of its gang has failed or has to leave its node.
+    GangBroken,
 }
 
 impl StopReason {
@@ -96,6 +98,7 @@ impl StopReason {
             Self::InPlace => "alloc updating in-place",
             Self::Tainted => "alloc not needed as node is tainted",
             Self::Rescheduled => "alloc was rescheduled because it failed",
+            Self::GangBroken => "alloc is stopped with the rest of its gang",
             Self::Preempted { by } => return format!("Preempted by alloc ID {by}"),
         };
         text.to_owned()

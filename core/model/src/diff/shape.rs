@@ -79,6 +79,7 @@ pub(super) static JOB: Shape = Shape {
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
         child("Affinities", "Affinity", Matching::Equal, &LEAF),
         child("DependsOn", "DependsOn", Matching::Equal, &LEAF),
+        child("Gang", "Gang", Matching::One, &GANG),
         child("Periodic", "Periodic", Matching::One, &PERIODIC),
         child("ParameterizedJob", "ParameterizedJob", Matching::One, &PARAMETERIZED),
         child("Multiregion", "Multiregion", Matching::One, &MULTIREGION),
@@ -86,6 +87,7 @@ pub(super) static JOB: Shape = Shape {
     ],
 };
 
+static GANG: Shape = Shape { ignored: &[], only: &[], defaults: &[("Min", "all")], children: &[] };
 static PERIODIC: Shape = plain(&[strings("Specs")]);
 static PARAMETERIZED: Shape = plain(&[strings("MetaOptional"), strings("MetaRequired")]);
 static UI: Shape = plain(&[child("Links", "Link", Matching::Equal, &LEAF)]);
@@ -103,6 +105,7 @@ pub(super) static GROUP: Shape = Shape {
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
         child("Affinities", "Affinity", Matching::Equal, &LEAF),
         child("DependsOn", "DependsOn", Matching::Equal, &LEAF),
+        child("Gang", "Gang", Matching::One, &GANG),
         child("RestartPolicy", "RestartPolicy", Matching::One, &LEAF),
         child("Migrate", "Migrate", Matching::One, &LEAF),
         child("ReschedulePolicy", "ReschedulePolicy", Matching::One, &LEAF),

@@ -83,9 +83,7 @@ impl Job {
     /// Whether any of its tasks asks for a share of a device.
     #[must_use]
     pub fn has_device_shares(&self) -> bool {
-        let tasks = self.task_groups.iter().flat_map(|group| &group.tasks);
-        let mut devices = tasks.flat_map(|task| &task.resources).flat_map(|resources| &resources.devices);
-        devices.any(|device| device.share.is_some())
+        self.task_groups.iter().flat_map(TaskGroup::device_asks).any(|device| device.share.is_some())
     }
 
     /// Whether it is a template for dispatches (and not one of its children).
@@ -116,6 +114,17 @@ impl Task {
 }
 
 impl TaskGroup {
+    /// Returns the device requests of all its tasks.
+    pub fn device_asks(&self) -> impl Iterator<Item = &crate::DeviceAsk> {
+        self.tasks.iter().flat_map(|task| &task.resources).flat_map(|resources| &resources.devices)
+    }
+
+    /// Returns the sum of the devices that one allocation takes.
+    #[must_use]
+    pub fn total_devices(&self) -> crate::Share {
+        self.device_asks().map(crate::DeviceAsk::total).sum()
+    }
+
     /// The task of that name.
     #[must_use]
     pub fn task(&self, name: &str) -> Option<&Task> {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::document;
 use crate::document::{Any, GoMap};
 use crate::{
-    Affinity, Constraint, ConsulBlock, Dependency, Disconnect, EphemeralDisk, Migrate, Nanos, NetworkAsk,
-    Reschedule, Restart, Service, Spread, Task, Update, VolumeRequest,
+    Affinity, Constraint, ConsulBlock, Dependency, Disconnect, EphemeralDisk, Gang, Migrate, Nanos,
+    NetworkAsk, Reschedule, Restart, Service, Spread, Task, Update, VolumeRequest,
 };
 
 document! {
@@ -22,6 +22,8 @@ document! {
         affinities: Vec<Affinity> = "Affinities" ptr show,
         /// Jobs and groups that it waits for.
         depends_on: Vec<Dependency> = "DependsOn" omit omit,
+        /// Makes its allocations a gang.
+        gang: Option<Gang> = "Gang" omit omit,
         /// The tasks.
         tasks: Vec<Task> = "Tasks" ptr show,
         /// The rules for spreading allocations over nodes.

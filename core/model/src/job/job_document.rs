@@ -2,7 +2,7 @@
 
 use crate::document;
 use crate::document::{GoMap, Shared};
-use crate::{Affinity, Constraint, Dependency, Migrate, Reschedule, Spread, TaskGroup, Update};
+use crate::{Affinity, Constraint, Dependency, Gang, Migrate, Reschedule, Spread, TaskGroup, Update};
 
 document! {
     /// A workload for the cluster to run: groups of tasks, and the rules by which they are placed.
@@ -35,6 +35,8 @@ document! {
         affinities: Vec<Affinity> = "Affinities" ptr show,
         /// Jobs that all its groups wait for.
         depends_on: Vec<Dependency> = "DependsOn" omit omit,
+        /// Makes the allocations of all its groups one gang.
+        gang: Option<Gang> = "Gang" omit omit,
         /// Groups of tasks.
         task_groups: Shared<TaskGroup> = "TaskGroups" ptr show,
         /// The strategy for updating allocations; groups inherit it.

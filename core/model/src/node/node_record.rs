@@ -12,6 +12,8 @@ use crate::{CsiNodePlugin, HostVolume, Name, Nanos, NodeId, Reserved, SecretId, 
 ///
 /// Unlike a new field, an attribute survives a registration through an older server.
 pub const DEVICE_SHARES_ATTRIBUTE: &str = "nomad.device_shares";
+/// The attribute of a client that tells the members of a gang about each other.
+pub const GANGS_ATTRIBUTE: &str = "nomad.gangs";
 /// The attribute of nodes that run on the same host as all others that have it: the clients of a dev cluster.
 const SHARED_HOST_ATTRIBUTE: &str = "nomad.shared_host";
 
@@ -150,9 +152,11 @@ impl Node {
         self.attributes.contains_key(DEVICE_SHARES_ATTRIBUTE)
     }
 
-    /// Records that its client can run tasks on a share of a device.
-    pub fn announce_shares(&mut self) {
-        self.attributes.insert(DEVICE_SHARES_ATTRIBUTE.into(), "true".into());
+    /// Records what its client can run that older clients cannot.
+    pub fn announce_features(&mut self) {
+        for attribute in [DEVICE_SHARES_ATTRIBUTE, GANGS_ATTRIBUTE] {
+            self.attributes.insert(attribute.into(), "true".into());
+        }
     }
 
     /// Takes over the fields that only servers set from the record that they have of this node.

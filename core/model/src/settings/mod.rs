@@ -8,6 +8,7 @@ mod introduction;
 mod job_kind;
 mod job_limits;
 mod node;
+mod queue;
 mod retention;
 mod scheduler;
 
@@ -19,5 +20,6 @@ pub use introduction::{Enforcement, IntroductionRules};
 pub use job_kind::{JobKind, ParseJobKindError};
 pub use job_limits::JobLimits;
 pub use node::{HostNetwork, HostVolume, PortRange, Reserved, VolumeTerms};
+pub use queue::{QueueConfig, QueueConfigDraft, QueueConfigError};
 pub use retention::{ClientGcOptions, GcOptions, RootKeyLifetimes};
 pub use scheduler::{PreemptionConfig, PreemptionConfigDraft, SchedulerConfig, SchedulerConfigDraft};

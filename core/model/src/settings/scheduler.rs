@@ -1,6 +1,6 @@
 //! The configuration of the scheduler.
 
-use crate::document;
+use crate::{QueueConfig, document};
 
 document! {
     /// The cluster's scheduler configuration.
@@ -19,6 +19,8 @@ document! {
         pause_eval_broker: bool = "PauseEvalBroker" val show,
         /// Kept for compatibility: every node is always looked at.
         node_limit_for_feasibility_checks: u64 = "NodeLimitForFeasibilityChecks" val show,
+        /// Holds and fair shares. A configuration that is written without them keeps the stored ones.
+        queue: Option<QueueConfig> = "QueueConfig" omit omit,
         /// Index that created it.
         create_index: u64 = "CreateIndex" val show,
         /// Index that last changed it.
@@ -50,5 +52,11 @@ impl SchedulerConfig {
             node_limit_for_feasibility_checks: 0,
             ..Self::default()
         }
+    }
+
+    /// Returns the settings of the queue that are in force.
+    #[must_use]
+    pub fn queue(&self) -> &QueueConfig {
+        self.queue.as_ref().unwrap_or(QueueConfig::upgraded())
     }
 }

@@ -44,7 +44,7 @@ pub(crate) fn node(i: u32) -> Node {
         mbits: 1_000,
         alias: "default".into(),
     });
-    node.announce_shares();
+    node.announce_features();
     if i.is_multiple_of(8) {
         node.resources.devices.push(gpus(i, "H200", 2));
     }

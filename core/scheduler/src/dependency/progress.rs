@@ -68,8 +68,11 @@ impl GroupProgress {
 
     fn add(&mut self, state: &State, kind: JobKind, alloc: &Alloc) {
         if alloc.desired != DesiredStatus::Run {
-            // Batch work that a drain's deadline ends is not placed again.
-            if kind.is_batch() && alloc.transition().migrate_disable_placement == Some(true) {
+            // Batch work that a drain's deadline ends is not placed again, unless it is a gang.
+            if kind.is_batch()
+                && alloc.transition().migrate_disable_placement == Some(true)
+                && alloc.gang().is_none()
+            {
                 self.failure = Some(AllocFailure::Interrupted(alloc.id));
             }
             return;

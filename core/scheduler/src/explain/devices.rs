@@ -13,7 +13,7 @@ use super::group::NodeExplained;
 use super::trial::Trial;
 use crate::feasible::{is_named, matches_name};
 use crate::fits::amounts_fit;
-use crate::place::{NodeVerdict, SHARE_UNIT, device_asks, free_devices, full_name};
+use crate::place::{NodeVerdict, SHARE_UNIT, free_devices, full_name};
 use crate::reason::Reason;
 use crate::usage::{Amounts, Claim, NodeUse};
 
@@ -34,7 +34,7 @@ pub(super) fn stop_holders(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Option
 
     // A node reports only the first request that it cannot meet.
     let group = &trial.job.task_groups[trial.group];
-    let amount = match device_asks(group).count() {
+    let amount = match group.device_asks().count() {
         1 => missing,
         _ => holders.iter().map(|alloc| held_by(alloc, group)).sum(),
     };
@@ -44,7 +44,7 @@ pub(super) fn stop_holders(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Option
         (Resource::DeviceShare, amount.millionths())
     };
 
-    let requested: Share = device_asks(group).map(model::DeviceAsk::total).sum();
+    let requested: Share = group.total_devices();
     let stopping = holders.iter().map(|alloc| alloc.id).collect();
     Some((Change::Free { resource, by, node: node.node, stopping }, amount.as_f64() / requested.as_f64()))
 }
@@ -59,7 +59,7 @@ pub(super) fn other_models(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Vec<Ch
 
     let mut counts: BTreeMap<(&str, String), u32> = BTreeMap::new();
     for device in devices {
-        for ask in device_asks(group).filter(|ask| !matches_name(&ask.name, device)) {
+        for ask in group.device_asks().filter(|ask| !matches_name(&ask.name, device)) {
             if ask.name.split('/').nth(1) == Some(&*device.device_type) {
                 *counts.entry((&ask.name, full_name(device))).or_default() += 1;
             }
@@ -99,7 +99,7 @@ fn held_by(alloc: &Alloc, group: &TaskGroup) -> Share {
     let tasks = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
     let held = tasks.flat_map(|task| &task.devices).filter(|held| {
         let parts = [&*held.vendor, &*held.device_type, &*held.name];
-        device_asks(group).any(|ask| is_named(&ask.name, parts))
+        group.device_asks().any(|ask| is_named(&ask.name, parts))
     });
     held.map(|held| held.per_instance().times(held.ids.len() as u64)).sum()
 }

@@ -10,7 +10,7 @@ use super::needed::needed;
 use super::trial::Trial;
 use crate::cluster::Cluster;
 use crate::dependency::{DependencyChecker, UnmetDependency};
-use crate::place::{Distance, GroupPass, NodeVerdict, Request, describe_shortage, device_asks};
+use crate::place::{Distance, GroupPass, NodeVerdict, Request, describe_shortage};
 use crate::reason::Reason;
 use crate::usage::Amounts;
 
@@ -150,7 +150,7 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
     let is_held = !metrics.quota_exhausted.is_empty() || !dependencies.is_empty();
     let changes =
         if best.is_some() || placed_everywhere || is_held { Vec::new() } else { needed(&trial, &nodes) };
-    let devices = device_asks(&job.task_groups[group]).cloned().collect();
+    let devices = job.task_groups[group].device_asks().cloned().collect();
     let group = Name::from(question.group);
     Some(GroupExplained { group, ask, devices, nodes, pass: metrics, best, evicted, changes, dependencies })
 }

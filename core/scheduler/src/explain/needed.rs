@@ -14,7 +14,6 @@ use super::closed::{Closed, Missing, Short};
 use super::devices::{other_models, stop_holders};
 use super::group::NodeExplained;
 use super::trial::{Trial, text_of};
-use crate::place::device_asks;
 use crate::reason::Reason;
 
 /// Added to the cost of freeing room: lowering the ask by as much affects nobody else.
@@ -101,7 +100,7 @@ fn candidates(trial: &Trial<'_>, closed: &Closed) -> Vec<Candidate> {
         all.extend(nodes.iter().find_map(|node| free_port(trial, port, *node)));
     }
     if closed.without_devices > 0 {
-        for constraint in device_asks(group).flat_map(|ask| &ask.constraints) {
+        for constraint in group.device_asks().flat_map(|ask| &ask.constraints) {
             let constraint = Name::from(text_of(constraint));
             all.push(whole(Change::Drop { constraint, nodes: 0 }, closed.without_devices));
         }

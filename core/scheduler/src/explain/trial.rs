@@ -43,6 +43,7 @@ impl Trial<'_> {
         for alloc in self.gone {
             placer.stop(alloc);
         }
+        placer.respect_holds(self.job, self.snapshot.now);
         placer
     }
 

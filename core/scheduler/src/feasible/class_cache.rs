@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Job, Name, Node, TaskGroup};
+use model::{Constraint, GANGS_ATTRIBUTE, Job, Name, Node, TaskGroup};
 use state::State;
 
 use super::constraint::Check;
@@ -62,6 +62,7 @@ impl GroupFilter {
         let job_checks = of(&job.constraints);
         let mut checks = of(&group.constraints);
         checks.extend(group.tasks.iter().flat_map(|task| of(&task.constraints)));
+        checks.extend(of(&gang_constraints(job, group)));
         Self {
             job_escaped: job_checks.iter().any(|check| check.unique),
             escaped: checks.iter().any(|check| check.unique),
@@ -188,6 +189,14 @@ impl GroupFilter {
         }
         Feasibility { classes: Arc::new(classes), ..result }
     }
+}
+
+/// A member of a gang needs a client that knows gangs, and a node that has its `same` attribute.
+fn gang_constraints(job: &Job, group: &TaskGroup) -> Vec<Constraint> {
+    let Some(gang) = job.gang.as_ref().or(group.gang.as_ref()) else { return Vec::new() };
+    let targets = [format!("${{attr.{GANGS_ATTRIBUTE}}}"), gang.same.clone()];
+    let is_set = |ltarget| Constraint { ltarget, rtarget: String::new(), operand: "is_set".to_owned() };
+    targets.into_iter().filter(|target| !target.is_empty()).map(is_set).collect()
 }
 
 /// The reason why a node is filtered.

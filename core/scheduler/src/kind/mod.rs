@@ -2,6 +2,7 @@
 
 mod batch;
 mod generic;
+mod hold;
 mod service;
 mod stay;
 mod sysbatch;
@@ -10,6 +11,7 @@ mod system_blocked;
 mod system_diff;
 mod system_health;
 mod system_plan;
+mod writer;
 
 pub(crate) use batch::batch;
 pub(crate) use service::service;

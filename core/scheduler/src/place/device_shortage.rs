@@ -13,11 +13,6 @@ const MAX_GROUPS: usize = 4;
 /// The unit of a missing share. Shortfalls are integers.
 pub(crate) const SHARE_UNIT: &str = "millionths of a device";
 
-/// Returns the device requests of all tasks of a group.
-pub(crate) fn device_asks(group: &TaskGroup) -> impl Iterator<Item = &DeviceAsk> {
-    group.tasks.iter().flat_map(|task| &task.resources).flat_map(|resources| &resources.devices)
-}
-
 /// Returns `vendor/type/model`, the name by which a job asks for exactly this device group.
 pub(crate) fn full_name(device: &NodeDevice) -> String {
     format!("{}/{}/{}", device.vendor, device.device_type, device.name)
@@ -77,7 +72,7 @@ pub(crate) fn describe_shortage(node: &Node, used: &NodeUse, group: &TaskGroup) 
 }
 
 fn is_too_old(node: &Node, group: &TaskGroup) -> bool {
-    device_asks(group).any(|ask| ask.share.is_some()) && !node.supports_shares()
+    group.device_asks().any(|ask| ask.share.is_some()) && !node.supports_shares()
 }
 
 /// Names the rule that keeps a request off all instances of a device group.
@@ -96,7 +91,7 @@ fn mismatch(device: &NodeDevice, unmet: &Unmet<'_>) -> Option<String> {
 
 fn too_few(device: &NodeDevice, group: &TaskGroup) -> String {
     let healthy = device.instances.iter().filter(|instance| instance.healthy).count();
-    let requests = device_asks(group).filter(|ask| matches_name(&ask.name, device));
+    let requests = group.device_asks().filter(|ask| matches_name(&ask.name, device));
     let requested: Share = requests.map(DeviceAsk::total).sum();
 
     if requested > Share::devices(healthy as u64) {

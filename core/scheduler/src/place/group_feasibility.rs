@@ -87,6 +87,7 @@ pub(super) fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) ->
         && groups.0.networks == groups.1.networks
         && groups.0.volumes == groups.1.volumes
         && (groups.0.volumes.is_empty() || jobs.0.namespace == jobs.1.namespace)
+        && (&jobs.0.gang, &groups.0.gang) == (&jobs.1.gang, &groups.1.gang)
         && jobs.0.constraints == jobs.1.constraints
         && jobs.0.affinities == jobs.1.affinities
         && jobs.0.spreads == jobs.1.spreads

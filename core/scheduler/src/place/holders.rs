@@ -33,6 +33,11 @@ pub(crate) fn free_devices(
     Some(victims)
 }
 
+/// Orders victims of one priority: members of gangs go last, and otherwise the youngest job first.
+pub(super) fn dearness(alloc: &Alloc) -> (bool, Reverse<u64>) {
+    (alloc.gang().is_some(), Reverse(alloc.job.job_modify_index))
+}
+
 /// Allocations that make room on some instances if all of them go.
 struct Eviction<'a> {
     allocs: Vec<&'a Arc<Alloc>>,
@@ -71,7 +76,15 @@ fn holders(
     }
 
     evictions.sort_by_key(|eviction| {
-        (eviction.priority(), Reverse(eviction.instances), eviction.allocs.len(), eviction.ids().next())
+        let (is_gang, age) = eviction.allocs.iter().map(|alloc| dearness(alloc)).max().unwrap_or_default();
+        (
+            eviction.priority(),
+            is_gang,
+            Reverse(eviction.instances),
+            eviction.allocs.len(),
+            age,
+            eviction.ids().next(),
+        )
     });
     let evictions = cover(evictions, needed, |eviction| eviction.instances)?;
 
@@ -90,7 +103,7 @@ fn evict_from<'a>(claims: &[UsedDevice], shortfall: Share, open: &[&'a Arc<Alloc
     // Within a priority: the smallest share that is enough by itself, or else the largest.
     allocs.sort_by_cached_key(|alloc| {
         let share = held(alloc);
-        (alloc.job.priority, shortfall.saturating_sub(share), share, alloc.id)
+        (alloc.job.priority, shortfall.saturating_sub(share), share, dearness(alloc), alloc.id)
     });
 
     let allocs = cover(allocs, shortfall.millionths(), |alloc| held(alloc).millionths())?;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use model::{ExhaustedAsk, Lack, Name, NearMiss, Node, PassMetrics, TaskGroup};
 
 use super::GroupPass;
-use super::device_shortage::{describe_shortage, device_asks, shortfall};
+use super::device_shortage::{describe_shortage, shortfall};
 use super::miss_groups::MissGroup;
 use super::tally::Verdict;
 use crate::assign::{free_ports, pick};
@@ -103,7 +103,7 @@ impl GroupPass {
         let mut reasons = Reasons::new();
         let mut classes: BTreeMap<u64, Name> = BTreeMap::new();
         let mut groups = self.miss_groups(cluster, rows);
-        if groups.len() > LOOKED && device_asks(self.task_group()).next().is_some() {
+        if groups.len() > LOOKED && self.task_group().device_asks().next().is_some() {
             groups.sort_by_key(|group| cluster.committed_devices(group.nearest).is_none());
         }
         for (number, group) in groups.into_iter().enumerate() {
@@ -217,7 +217,9 @@ impl GroupPass {
     /// Returns the distance of a row, given all that it lacks.
     pub(crate) fn distance(&self, cluster: &Cluster<'_>, row: usize, lacks: &[(Reason, Lack)]) -> Distance {
         let devices = &cluster.node(row).resources.devices;
-        let other_devices = device_asks(self.task_group())
+        let other_devices = self
+            .task_group()
+            .device_asks()
             .any(|ask| !devices.iter().any(|device| matches_name(&ask.name, device)));
 
         Distance {

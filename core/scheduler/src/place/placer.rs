@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocMetric, Assigned, Eval, Job, JobKind, Name, NodeId, NodePool, NodeScore,
+    Alloc, AllocId, AllocMetric, Assigned, Eval, Job, Name, NodeId, NodePool, NodeScore, Obstacle,
     PassMetrics, SchedulerConfig, TaskGroup,
 };
 use state::State;
 
 use super::change::{Change, ChangeKind, Log};
 use super::group_pass::{GroupPass, PassRules};
-use super::preempt::{Evicted, PreemptingSelection};
+use super::holds::Holds;
+use super::preempt::{Evicted, PreemptingSelection, may_preempt};
 use super::request::Request;
 use super::select::{Detail, Selection};
 use super::tally::Verdict;
@@ -52,18 +53,18 @@ pub(crate) enum Rejection {
 }
 
 /// The growing plan.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Placer<'a> {
-    cluster: Cluster<'a>,
+    pub(super) cluster: Cluster<'a>,
     /// The job's allocations before the plan; read when the first pass is created.
     existing: Option<Log>,
     log: Log,
     /// Boxed, since a pass is large and a map has room for eleven at least.
-    passes: BTreeMap<(u64, usize), Box<GroupPass>>,
+    pub(super) passes: BTreeMap<(u64, usize), Box<GroupPass>>,
     /// The class eligibility found by passes that have been closed.
     closed: Vec<Feasibility>,
     /// Closed passes that other groups may take over, oldest first.
-    spare: Vec<GroupPass>,
+    pub(super) spare: Vec<GroupPass>,
     /// Version of the counts that the last placement of a group was handed out with.
     reported: BTreeMap<(u64, usize), u64>,
     algorithm: Algorithm,
@@ -72,7 +73,8 @@ pub(crate) struct Placer<'a> {
     oversubscribes: bool,
     evicted: Evicted,
     quota: QuotaLedger<'a>,
-    eval: &'a Eval,
+    pub(super) holds: Holds,
+    pub(super) eval: &'a Eval,
     seed: u64,
     placed: usize,
     failed: usize,
@@ -84,16 +86,6 @@ pub(crate) struct Placer<'a> {
 
 /// Classes that an earlier look of the same evaluation ruled out, by group.
 pub(crate) type RuledOut = BTreeMap<String, BTreeSet<u64>>;
-
-/// Whether jobs of a kind may preempt others.
-fn may_preempt(config: &SchedulerConfig, kind: JobKind) -> bool {
-    match kind {
-        JobKind::Service => config.preemption.service,
-        JobKind::Batch => config.preemption.batch,
-        JobKind::System => config.preemption.system,
-        JobKind::Sysbatch => config.preemption.sysbatch,
-    }
-}
 
 /// Whether `memory_max` counts: the pool's word, else the cluster's.
 fn may_oversubscribe(config: &SchedulerConfig, pool: Option<&NodePool>) -> bool {
@@ -124,6 +116,7 @@ impl<'a> Placer<'a> {
             oversubscribes: may_oversubscribe(&snapshot.config, pool),
             evicted: Evicted::default(),
             quota: QuotaLedger::of(snapshot, &eval.job),
+            holds: Holds::default(),
             eval,
             seed,
             placed: 0,
@@ -132,6 +125,23 @@ impl<'a> Placer<'a> {
             ruled_out: RuledOut::new(),
             expected: 0,
         }
+    }
+
+    pub(crate) const fn cluster(&self) -> &Cluster<'a> {
+        &self.cluster
+    }
+
+    pub(crate) const fn snapshot(&self) -> &'a State {
+        self.cluster.snapshot()
+    }
+
+    /// Whether placements may evict others.
+    pub(crate) const fn preempts(&self) -> bool {
+        self.preempts
+    }
+
+    pub(crate) const fn set_preemption(&mut self, preempts: bool) {
+        self.preempts = preempts;
     }
 
     /// Says about how many allocations of a group will be placed next.
@@ -247,20 +257,57 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Result<Placed, Box<AllocMetric>> {
-        if let Some(metric) = self.over_quota(&job.task_groups[group]) {
-            return Err(metric);
+        self.try_place(job, group, request).ok_or_else(|| self.obstructed(job, group, request.index))
+    }
+
+    /// Like [`Self::place`], without the work of explaining a failure.
+    pub(crate) fn try_place(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        request: &mut Request,
+    ) -> Option<Placed> {
+        if !self.quota.exceeded(&job.task_groups[group]).is_empty() {
+            return None;
         }
+
         request.id = self.next_id();
+        let mut placed = self.place_in_free_room(job, group, request);
+        if placed.is_none() && self.holds.exempt(&job.task_groups[group].name, request.index) {
+            placed = self.without_holds(|placer| placer.place_in_free_room(job, group, request));
+        }
+        placed.or_else(|| {
+            let chosen = self.preempt(job, group, request, None)?;
+            let pass = self.report(job, group, request.index);
+            Some(self.commit(job, group, request, chosen, pass))
+        })
+    }
+
+    fn place_in_free_room(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<Placed> {
         let detail = if self.placed < DETAILED { Detail::Full } else { Detail::Own };
         let (pass, cluster) = self.pass(job, group, request.index);
-        let selected = pass.select(cluster, request, detail);
-        let selected = selected.map(|selection| PreemptingSelection { selection, evicted: Vec::new() });
-        let selected = selected.or_else(|| self.preempt(job, group, request, None));
-        let Some(chosen) = selected else {
-            return Err(Box::new(self.failure(job, group, request.index)));
-        };
+        let chosen =
+            PreemptingSelection { selection: pass.select(cluster, request, detail)?, evicted: Vec::new() };
         let pass = self.report(job, group, request.index);
-        Ok(self.commit(job, group, request, chosen, pass))
+        Some(self.commit(job, group, request, chosen, pass))
+    }
+
+    /// Returns the metrics of an allocation that [`Self::try_place`] did not place.
+    pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Box<AllocMetric> {
+        self.over_quota(&job.task_groups[group]).unwrap_or_else(|| {
+            let mut metric = self.failure(job, group, index);
+            if self.is_kept_from_held_room(job, group, index) {
+                Arc::make_mut(&mut metric.pass).obstacle = Some(Obstacle::Hold);
+            }
+            Box::new(metric)
+        })
+    }
+
+    /// Returns the metrics of a group that is not placed whatever the nodes have.
+    pub(crate) fn untried(&mut self, job: &Arc<Job>, group: usize, obstacle: Obstacle) -> AllocMetric {
+        let (pass, cluster) = self.pass(job, group, 0);
+        let pass = PassMetrics { obstacle: Some(obstacle), ..pass.metrics(cluster) };
+        AllocMetric { pass: Arc::new(pass), ..AllocMetric::default() }
     }
 
     /// Returns the metrics of a group that found no node, with near misses for the first [`EXPLAINED`] groups.
@@ -274,7 +321,18 @@ impl<'a> Placer<'a> {
 
     /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
     fn over_quota(&self, group: &TaskGroup) -> Option<Box<AllocMetric>> {
-        let quota_exhausted = self.quota.exceeded(group);
+        self.quota_failure(self.quota.exceeded(group))
+    }
+
+    /// The same for one allocation of each of these groups together.
+    pub(crate) fn over_quota_with<'g>(
+        &self,
+        groups: impl Iterator<Item = &'g TaskGroup>,
+    ) -> Option<Box<AllocMetric>> {
+        self.quota_failure(self.quota.exceeded_by_all(groups))
+    }
+
+    fn quota_failure(&self, quota_exhausted: Vec<Name>) -> Option<Box<AllocMetric>> {
         if quota_exhausted.is_empty() {
             return None;
         }

@@ -1,16 +1,17 @@
 //! Preemption: which allocations of lower priority would have to go so that another fits on a node.
 //!
 //! Lowest priority first; among equals the one whose size is closest to what is still needed. Afterwards those
-//! that turn out not to be needed are spared.
+//! that turn out not to be needed are spared. A member of a gang costs as much as all of them, and between equal choices the
+//! youngest job goes.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, JobKey, Name, NodeId, NodeScore, ScorePart};
+use model::{Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart};
 
-use super::device_shortage::device_asks;
 use super::group_pass::GroupPass;
-use super::holders::{free_bandwidth, free_devices};
+use super::holders::{dearness, free_bandwidth, free_devices};
 use super::request::Request;
 use super::row::After;
 use super::select::{NAMED, Selection};
@@ -27,18 +28,56 @@ use crate::usage::{Amounts, Claim, NodeUse};
 const PRIORITY_GAP: i64 = 10;
 /// Added to the distance for each allocation of a group evicted from the node beyond its `migrate.max_parallel`.
 const PARALLEL_PENALTY: f64 = 50.0;
+/// Members of an evicted gang that count toward the cost; it hardly grows beyond that.
+const COUNTED_MEMBERS: u32 = 256;
+
+/// Whether jobs of a kind may preempt others.
+pub(super) const fn may_preempt(config: &SchedulerConfig, kind: JobKind) -> bool {
+    match kind {
+        JobKind::Service => config.preemption.service,
+        JobKind::Batch => config.preemption.batch,
+        JobKind::System => config.preemption.system,
+        JobKind::Sysbatch => config.preemption.sysbatch,
+    }
+}
+
+/// Whether a job of a kind and priority may evict allocations of the priority `victim`.
+#[must_use]
+pub const fn may_evict(config: &SchedulerConfig, kind: JobKind, priority: i64, victim: i64) -> bool {
+    may_preempt(config, kind) && priority.saturating_sub(victim) >= PRIORITY_GAP
+}
 
 /// The allocations that the plan evicts so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evicted {
     pub(crate) ids: BTreeSet<AllocId>,
     by_group: BTreeMap<(NodeId, JobKey, Name), u32>,
+    gangs: BTreeSet<(JobKey, Name)>,
 }
 
 impl Evicted {
     pub(crate) fn add(&mut self, alloc: &Alloc) {
         self.ids.insert(alloc.id);
         *self.by_group.entry((alloc.node, alloc.job_key(), alloc.group.clone())).or_default() += 1;
+        self.gangs.extend(alloc.gang().map(|gang| (alloc.job_key(), Name::from(gang.name()))));
+    }
+
+    /// Returns the priority of every allocation that would be lost with `victims`.
+    fn priorities(&self, victims: &[Arc<Alloc>]) -> Vec<i32> {
+        let mut gangs = BTreeSet::new();
+        let mut members_lost = |victim: &Alloc| {
+            let Some(gang) = victim.gang() else { return 1 };
+            let key = (victim.job_key(), Name::from(gang.name()));
+            if self.gangs.contains(&key) || !gangs.insert(key) {
+                1
+            } else {
+                gang.size().clamp(1, COUNTED_MEMBERS) as usize
+            }
+        };
+        victims
+            .iter()
+            .flat_map(|victim| std::iter::repeat_n(priority(victim), members_lost(victim)))
+            .collect()
     }
 }
 
@@ -57,6 +96,15 @@ struct Eviction {
     after: After,
 }
 
+impl Eviction {
+    /// The order in which better ones are greater.
+    fn order(&self, other: &Self) -> Ordering {
+        let oldest = |eviction: &Self| eviction.victims.iter().map(|alloc| alloc.job.job_modify_index).min();
+        let by_score = self.key.score.total_cmp(&other.key.score);
+        by_score.then_with(|| oldest(self).cmp(&oldest(other))).then_with(|| self.key.order(&other.key))
+    }
+}
+
 impl GroupPass {
     /// The best row on which others can make room.
     pub(crate) fn select_preempting(
@@ -68,7 +116,7 @@ impl GroupPass {
     ) -> Option<PreemptingSelection> {
         let evaluate = |&(_, row): &(f64, usize)| {
             let (victims, after) = self.victims(cluster, row, request, evicted)?;
-            let priorities: Vec<i32> = victims.iter().map(|alloc| priority(alloc)).collect();
+            let priorities = evicted.priorities(&victims);
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
             let key = Key {
                 score: terms.mean(),
@@ -85,7 +133,7 @@ impl GroupPass {
         while !remaining.is_empty() {
             let (batch, rest) = remaining.split_at(batch_size.min(remaining.len()));
             best.extend(map_costly(batch, evaluate).into_iter().flatten());
-            best.sort_unstable_by(|left, right| right.key.order(&left.key));
+            best.sort_unstable_by(|left, right| right.order(left));
             best.truncate(NAMED);
 
             let to_reach = best.get(NAMED - 1).map_or(f64::NEG_INFINITY, |last| last.key.score);
@@ -113,7 +161,7 @@ impl GroupPass {
         request: &Request,
         rows: std::ops::Range<usize>,
     ) -> Vec<(f64, usize)> {
-        let asks = || device_asks(self.task_group());
+        let asks = || self.task_group().device_asks();
         let has_affinity = asks().flat_map(|ask| &ask.affinities).any(|affinity| affinity.weight != 0);
         let devices = DeviceTerms {
             affinity: has_affinity.then_some(1.0),
@@ -215,7 +263,7 @@ impl GroupPass {
                 && mine.priority - alloc.job.priority >= PRIORITY_GAP
         });
         let mut candidates: Vec<Arc<Alloc>> = allocs.cloned().collect();
-        candidates.sort_by_key(|alloc| (alloc.job.priority, alloc.id));
+        candidates.sort_by_cached_key(|alloc| (alloc.job.priority, dearness(alloc), alloc.id));
         candidates
     }
 
@@ -298,11 +346,11 @@ fn make_room(
         return Some(Vec::new());
     }
     let before = used.clone();
-    let mut groups: BTreeMap<i64, Vec<Candidate<'_>>> = BTreeMap::new();
+    let mut groups: BTreeMap<(i64, bool), Vec<Candidate<'_>>> = BTreeMap::new();
     for alloc in &candidates {
         let candidate =
             Candidate { alloc, claim: Claim::of(alloc), penalty: parallel_penalty(alloc, evicted) };
-        groups.entry(alloc.job.priority).or_default().push(candidate);
+        groups.entry((alloc.job.priority, alloc.gang().is_some())).or_default().push(candidate);
     }
     let mut chosen = Vec::new();
     let mut needed = room.ask;

@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 /// Best nodes that a placement names with their terms.
 pub(super) const NAMED: usize = 5;
 /// Nodes that the plan applier may use instead.
-const RUNNERS_UP: usize = 8;
+pub const RUNNERS_UP: usize = 8;
 
 /// A row that was chosen.
 #[derive(Debug, Clone)]

@@ -1,6 +1,6 @@
 //! Differences between job versions that force a replacement instead of an update in place.
 
-use model::{ConsulBlock, Job, NetworkAsk, Resources, Service, Task, TaskGroup};
+use model::{ConsulBlock, Gang, Job, NetworkAsk, Resources, Service, Task, TaskGroup};
 
 /// Whether a group changed so that its allocations have to be replaced.
 pub(crate) fn needs_replacement(old: &Job, new: &Job, group: &str) -> bool {
@@ -11,6 +11,7 @@ pub(crate) fn needs_replacement(old: &Job, new: &Job, group: &str) -> bool {
     }
     let renders = |group: &TaskGroup| group.restart.as_ref().is_some_and(|restart| restart.render_templates);
     networks_differ(&old_group.networks, &new_group.networks)
+        || place_in_gang(old, group) != place_in_gang(new, group)
         || consul(old_group.consul.as_ref()) != consul(new_group.consul.as_ref())
         || old_group.volumes != new_group.volumes
         || renders(old_group) != renders(new_group)
@@ -22,6 +23,11 @@ pub(crate) fn needs_replacement(old: &Job, new: &Job, group: &str) -> bool {
                     || merged_meta(old, old_group, before) != merged_meta(new, new_group, task)
             })
         })
+}
+
+/// The rules and size of a group's gang and the group's first rank, which its tasks have been told.
+fn place_in_gang<'a>(job: &'a Job, group: &str) -> Option<(&'a Gang, u32, u32)> {
+    job.gang_of(group).map(|gang| (gang.rules, gang.size(), gang.rank(group, 0)))
 }
 
 /// The settings for Consul; a block that says nothing is the same as none.

@@ -128,7 +128,7 @@ pub(crate) fn reconcile_group(
     outcome
 }
 
-fn update_of(group: &TaskGroup) -> Option<&Update> {
+pub(super) fn update_of(group: &TaskGroup) -> Option<&Update> {
     group.update.as_ref().filter(|update| update.max_parallel > 0)
 }
 
@@ -260,7 +260,7 @@ fn stop_lost(
 }
 
 /// Notes on failed allocations which evaluation will move them.
-fn note_later(
+pub(super) fn note_later(
     outcome: &mut GroupOutcome,
     followups: &mut Followups<'_>,
     mut later: Vec<(Timestamp, Arc<Alloc>)>,

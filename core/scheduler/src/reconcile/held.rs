@@ -5,9 +5,10 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Name};
+use model::{Alloc, GangGroups, Job, Name};
 
 use super::followup::Followups;
+use super::gang::reconcile_gang;
 use super::group::{deployment_state, reconcile_group};
 use super::outcome::GroupOutcome;
 use super::scope::Scope;
@@ -29,12 +30,30 @@ pub(crate) fn reconcile_held(
         None => reconcile_group(scope, name, None, allocs, followups, &mut |_, _| true),
     };
 
-    // The deployment lists the group and waits for it. Its progress deadline begins with its first placement.
+    await_in_deployment(scope, &mut outcome);
+    outcome
+}
+
+/// Reconciles a gang of the earlier version `serving`, which goes on running meanwhile.
+pub(crate) fn reconcile_held_gang(
+    scope: &Scope<'_>,
+    serving: &Arc<Job>,
+    gang: GangGroups<'_>,
+    allocs: &[Arc<Alloc>],
+    followups: &mut Followups<'_>,
+) -> Vec<GroupOutcome> {
+    let earlier = Scope { job: serving, held: true, deployment: None, ..scope.clone() };
+    let mut outcomes = reconcile_gang(&earlier, gang, allocs, followups, &mut |_, _| true);
+    outcomes.iter_mut().for_each(|outcome| await_in_deployment(scope, outcome));
+    outcomes
+}
+
+/// Has the deployment list the group and wait for it. Its progress deadline begins with its first placement.
+fn await_in_deployment(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
     let group = scope.job.group(&outcome.group).filter(|_| !scope.batch && scope.deployment.is_none());
     outcome.deployment =
         group.map(|group| deployment_state(scope, group)).filter(|state| state.desired_total > 0);
     outcome.complete = false;
-    outcome
 }
 
 /// Reconciles a group against the earlier version in `scope`.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocState, ClientStatus, DeploymentGroup, DesiredUpdates, EvalId, Job, Name, StopReason,
+    Alloc, AllocState, ClientStatus, DeploymentGroup, DesiredUpdates, EvalId, Job, Name, NodeId, StopReason,
 };
 
 /// An allocation to stop.
@@ -42,6 +42,27 @@ pub(crate) struct PendingPlacement {
     pub(crate) job: Arc<Job>,
 }
 
+/// Members of a gang to place together.
+#[derive(Debug, Clone)]
+pub(crate) struct GangStart {
+    /// The members by rank, each with the position of its group. All are of one job version, and there is at least one.
+    pub(crate) members: Vec<(usize, PendingPlacement)>,
+    /// The number of members, counted from the first, without which none is placed.
+    pub(crate) required: usize,
+    /// Earlier members that are stopped only if the new ones are placed.
+    pub(crate) replaced: Vec<Stop>,
+    /// The member whose failure this answers. All new members inherit its attempts.
+    pub(crate) failed: Option<Arc<Alloc>>,
+    /// The node of a running member that they join.
+    pub(crate) beside: Option<NodeId>,
+}
+
+impl GangStart {
+    pub(crate) fn job(&self) -> &Arc<Job> {
+        &self.members[0].1.job
+    }
+}
+
 /// A change of an allocation that stays.
 #[derive(Debug, Clone)]
 pub(crate) struct Note {
@@ -58,6 +79,8 @@ pub(crate) struct GroupOutcome {
     pub(crate) group: Name,
     pub(crate) stops: Vec<Stop>,
     pub(crate) place: Vec<PendingPlacement>,
+    /// The placements of a gang, in the outcome of its first group.
+    pub(crate) gang: Option<Box<GangStart>>,
     /// Replaced one by one: stopped when their replacement, which gets this number, finds a node.
     pub(crate) destructive: Vec<(u32, Arc<Alloc>)>,
     pub(crate) in_place: Vec<Arc<Alloc>>,
@@ -77,6 +100,7 @@ impl GroupOutcome {
             group,
             stops: Vec::new(),
             place: Vec::new(),
+            gang: None,
             destructive: Vec::new(),
             in_place: Vec::new(),
             surplus: Vec::new(),

@@ -1,27 +1,26 @@
 //! Verifying a plan against a newer state, node by node, with repair through runners-up.
 
+mod prefetch;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::hint::black_box;
 use std::iter::once;
-use std::sync::Arc;
 
 use model::{
     Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, Node, NodeId, Placement, Plan, StopReason, TaskGroup,
 };
-use smallvec::SmallVec;
 use state::State;
-use state::columns::CHUNK;
 use state::tables::CsiTable;
 
+use self::prefetch::{AHEAD, prefetch};
 use crate::cluster::{asks_exclusive, asks_own_volume};
+use crate::evicted_gangs::evict_whole_gangs;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
+use crate::held_room::{BindingHolds, Instances, KeptFree};
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::shared_ports::SharedPorts;
 use crate::usage::Claim;
 
-/// Placements whose nodes are prefetched at once.
-const AHEAD: usize = 32;
 /// Placements from which a plan is first looked at as a whole. For fewer it saves less than a conflict would cost.
 const MANY: usize = 64;
 
@@ -50,7 +49,13 @@ impl Verified {
 /// What a plan replaces and finds no room for goes on, and keeps its room: then the rest is looked at again
 /// with that room taken. Every round keeps at least one more, so there are at most as many as placements.
 #[must_use]
-pub fn verify(state: &State, mut plan: Plan, in_flight: &[Plan]) -> Verified {
+pub fn verify(state: &State, plan: Plan, in_flight: &[Plan]) -> Verified {
+    let mut verified = trim(state, plan, in_flight);
+    evict_whole_gangs(state, &mut verified.plan);
+    verified
+}
+
+fn trim(state: &State, mut plan: Plan, in_flight: &[Plan]) -> Verified {
     let mut kept = BTreeSet::new();
     let placements: usize = plan.placements.iter().map(|run| run.placements.len()).sum();
     if placements >= MANY && Verifier::new(state, &plan, in_flight, &kept).takes_all(placements) {
@@ -153,38 +158,6 @@ impl Round {
     }
 }
 
-/// Reads what the rulings on the first of these placements will. Nodes are rarely in the processor's caches, and in short
-/// loops the waits for them overlap. Each loop follows the pointers that one before it has fetched.
-fn prefetch<'p>(state: &State, placements: impl Iterator<Item = &'p Placement>) {
-    let next: SmallVec<[&Placement; AHEAD]> = placements.take(AHEAD).collect();
-    if next.len() < 2 {
-        return;
-    }
-    let columns = state.columns();
-    let slots: Vec<u32> = next.iter().filter_map(|placement| columns.slot(placement.node)).collect();
-    let nodes: Vec<_> = next.iter().filter_map(|placement| state.node(placement.node)).collect();
-    let held: Vec<_> = next.iter().filter_map(|placement| columns.held(placement.node)).collect();
-    for held in held {
-        black_box(held.ports.first().map(|held| held.port));
-    }
-    for slot in slots {
-        let (chunk, row) = (&columns.chunks()[slot as usize / CHUNK], slot as usize % CHUNK);
-        black_box((chunk.used.at(row), chunk.allocs[row]));
-    }
-    for node in &nodes {
-        let (has, kept) = (&node.resources, &node.reserved);
-        black_box((node.status, node.eligible, node.drain.is_none(), has.cpu_mhz, has.max_allocs));
-        black_box((has.networks.len(), has.host_networks.len(), kept.cpu_mhz, kept.ports.len()));
-    }
-    for node in &nodes {
-        black_box(node.resources.networks.first().map(|network| network.mbits));
-        black_box(node.resources.host_networks.first().map(|host| host.reserved_ports.len()));
-    }
-    for placement in next {
-        black_box(placement.assigned.ports.first().map(|port| Arc::strong_count(&port.host_ip)));
-    }
-}
-
 /// Whether an allocation is stopped only because another takes its place.
 const fn is_for_replacement(stop: &AllocStop) -> bool {
     matches!(stop.reason, StopReason::Updating | StopReason::None)
@@ -204,6 +177,7 @@ struct Verifier<'a> {
     /// Whether the plan has allocations that want a host volume for themselves.
     own_volumes: bool,
     quota: QuotaLedger<'a>,
+    holds: BindingHolds,
     /// The claims on the volumes of storage plugins, including those of earlier plans.
     csi: CsiTable,
     /// Collected for the first static port on a shared host.
@@ -248,6 +222,7 @@ impl<'a> Verifier<'a> {
             used: BTreeMap::new(),
             own_volumes,
             quota,
+            holds: binding_holds(state, plan),
             csi,
             shared_ports: None,
         }
@@ -432,7 +407,7 @@ impl<'a> Verifier<'a> {
     /// Returns the future usage of a node: the allocations that stay, and those that earlier plans add.
     fn node_use(&mut self, id: NodeId) -> &mut LazyUse<'a> {
         let (state, leaving, incoming) = (self.state, &self.leaving, &self.incoming);
-        let own_volumes = self.own_volumes;
+        let (own_volumes, holds) = (self.own_volumes, &self.holds);
         self.used.entry(id).or_insert_with(|| {
             let mut used = Box::new(LazyUse::of(state, id, own_volumes));
             leaving
@@ -443,9 +418,27 @@ impl<'a> Verifier<'a> {
             for one in incoming.get(&id).into_iter().flatten() {
                 used.known.add(&one.claim());
             }
+            for kept in holds.on(id).filter_map(|room| KeptFree::of(state, room)) {
+                used.known.add(&kept.claim());
+            }
             used
         })
     }
+}
+
+/// Returns the holds that a plan has to respect; none if it replaces an instance of a service.
+fn binding_holds(state: &State, plan: &Plan) -> BindingHolds {
+    let Some(job) = state.job(&plan.job) else { return BindingHolds::default() };
+    let holds = BindingHolds::of(state, job, plan.priority, state.now);
+    if holds.is_empty() {
+        return holds;
+    }
+
+    let instances = Instances::of(state, job);
+    let replaces = |run: &model::PlacementRun| {
+        run.placements.iter().any(|one| instances.contains(&run.group, one.index))
+    };
+    if plan.placements.iter().any(replaces) { BindingHolds::default() } else { holds }
 }
 
 /// A placement with what its group asks for.

@@ -1,5 +1,7 @@
 //! Tests of plans that are verified as a whole.
 
+use std::sync::Arc;
+
 use model::{AssignedPort, Namespace, NodeStatus, Quota, QuotaSpecDraft, splitmix};
 use serde_json::json;
 use state::Builder;

@@ -83,7 +83,7 @@ fn of_node(node: &mut Node, key: &str, value: &str) {
             model::PortRange { min: min.parse().unwrap(), max: max.parse().unwrap() };
     } else if let Some(id) = key.strip_prefix("device.") {
         node.resources.devices.push(device(id, value));
-        node.announce_shares();
+        node.announce_features();
     }
 }
 

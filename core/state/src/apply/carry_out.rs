@@ -114,7 +114,7 @@ impl Txn<'_> {
     /// Carries out a command that cannot be refused.
     fn carry_out_surely(&mut self, command: &Command) {
         match command {
-            Command::InitCluster { id } => self.init_cluster(id),
+            Command::InitCluster { id, holds } => self.init_cluster(id, *holds),
             Command::UpsertEvals(evals) => self.store_evals(evals),
             Command::UpdateAllocs { updates, evals } => {
                 self.update_allocs(updates);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{AutopilotConfig, Name, Namespace, NodePool, SchedulerConfig};
+use model::{AutopilotConfig, Name, Namespace, NodePool, QueueConfig, SchedulerConfig};
 
 use super::{ApplyError, Change, Reply, Table};
 use crate::txn::Txn;
@@ -13,9 +13,14 @@ const DEFAULT_NAMESPACE: &str = "default";
 const BUILT_IN_POOLS: [&str; 2] = ["all", "default"];
 
 impl Txn<'_> {
-    pub(super) fn init_cluster(&mut self, id: &Name) {
-        if self.state.cluster_id.is_empty() {
-            self.state.cluster_id = Arc::clone(id);
+    pub(super) fn init_cluster(&mut self, id: &Name, holds: bool) {
+        if !self.state.cluster_id.is_empty() {
+            return;
+        }
+
+        self.state.cluster_id = Arc::clone(id);
+        if holds {
+            Arc::make_mut(&mut self.state.config).queue.get_or_insert_with(QueueConfig::initial);
         }
     }
 
@@ -59,6 +64,7 @@ impl Txn<'_> {
             return Err(ApplyError::NamespaceHasCsiVolumes(Arc::clone(name)));
         }
         self.state.remove_namespace(name);
+        self.state.forget_namespace_use(name);
         self.changes.push(Change::Namespace(Arc::clone(name)));
         Ok(())
     }
@@ -134,7 +140,11 @@ impl Txn<'_> {
         let mut config = config.clone();
         config.create_index = if known.create_index == 0 { index } else { known.create_index };
         config.modify_index = index;
+        config.queue = config.queue.or_else(|| known.queue.clone());
         self.state.config = Arc::new(config);
+        if self.state.config.queue().fair_share != known.queue().fair_share {
+            self.state.reset_namespace_uses();
+        }
         self.state.indexes.set(Table::Config, index);
         self.changes.push(Change::Config);
         if cas.is_some() { Reply::Set(true) } else { Reply::Done }

@@ -107,6 +107,9 @@ pub enum Command {
     InitCluster {
         /// Its id.
         id: Name,
+        /// Whether it begins with the queue settings of a new cluster. Older servers ignore that, and hold no room.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        holds: bool,
     },
     /// Registers a job with its evaluation.
     RegisterJob(Box<JobRegistration>),

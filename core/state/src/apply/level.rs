@@ -46,6 +46,7 @@ impl Command {
                 adoption.versions.iter().map(|version| job_level(&version.job)).fold(1, u8::max)
             }
             Self::SetTrackedVersions(_) | Self::ResolveDependencies(_) => 2,
+            Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
             Self::InitCluster { .. }
             | Self::SkipLaunch { .. }
             | Self::ScaleJob { .. }
@@ -90,7 +91,7 @@ impl JobRegistration {
 
 /// Returns the level that a server needs to store a job without losing any of it.
 fn job_level(job: &Job) -> u8 {
-    if job.has_device_shares() || job.has_dependencies() {
+    if job.has_device_shares() || job.has_dependencies() || job.has_gangs() {
         2
     } else {
         u8::from(job.max_concurrent().is_some())

@@ -26,6 +26,7 @@ mod register_job;
 mod reply;
 mod restore;
 mod root_keys;
+mod rosters;
 mod services;
 mod summaries;
 mod transitions;

@@ -32,6 +32,7 @@ impl Txn<'_> {
         for run in &plan.placements {
             self.place_run(plan, run);
         }
+        self.record_rosters(plan);
     }
 
     fn place_run(&mut self, plan: &Plan, run: &PlacementRun) {

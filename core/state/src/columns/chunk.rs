@@ -80,6 +80,8 @@ pub struct NodeChunk {
     pub generation: [u32; CHUNK],
     /// Allocations that hold room.
     pub allocs: [u32; CHUNK],
+    /// Those of them that are batch work.
+    pub batch_allocs: [u32; CHUNK],
     /// 1 if new allocations may be placed, else 0.
     pub ready: [u8; CHUNK],
     /// No allocation of the node has a lower priority. It rises only after the node was empty, so it may differ between servers.
@@ -99,6 +101,7 @@ impl NodeChunk {
             id: [NodeId::NONE; CHUNK],
             generation: [0; CHUNK],
             allocs: [0; CHUNK],
+            batch_allocs: [0; CHUNK],
             ready: [0; CHUNK],
             priority_floor: [0; CHUNK],
             held: HeldColumns::new(),

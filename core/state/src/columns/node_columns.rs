@@ -179,6 +179,7 @@ impl NodeColumns {
         chunk.id[row] = NodeId::NONE;
         chunk.generation[row] = chunk.generation[row].wrapping_add(1);
         chunk.allocs[row] = 0;
+        chunk.batch_allocs[row] = 0;
         chunk.ready[row] = 0;
         chunk.held.remove_node(row);
         self.free.insert(slot);
@@ -193,6 +194,7 @@ impl NodeColumns {
         let chunk = Arc::make_mut(&mut self.chunks[chunk]);
         chunk.used.add(row, room);
         chunk.allocs[row] += 1;
+        chunk.batch_allocs[row] += u32::from(alloc.job.kind().is_batch());
 
         let priority = i16::try_from(alloc.job.priority).unwrap_or(i16::MIN);
         if chunk.allocs[row] == 1 || priority < chunk.priority_floor[row] {
@@ -219,6 +221,7 @@ impl NodeColumns {
         let chunk = Arc::make_mut(&mut self.chunks[chunk]);
         chunk.used.subtract(row, room);
         chunk.allocs[row] = chunk.allocs[row].saturating_sub(1);
+        chunk.batch_allocs[row] = chunk.batch_allocs[row].saturating_sub(alloc.job.kind().is_batch().into());
         if ExclusiveResources::concerns(alloc)
             && let Some(held) = self.held.get_mut(&alloc.node)
         {

@@ -46,6 +46,13 @@ impl Room {
         }
     }
 
+    /// Converts CPU, memory, disk and bandwidth, in that order.
+    #[must_use]
+    pub fn of_amounts(amounts: [u64; 4]) -> Self {
+        let [cpu_mhz, memory_mb, disk_mb, mbits] = amounts.map(clamp);
+        Self { cpu_mhz, memory_mb, disk_mb, mbits }
+    }
+
     /// The sum of both.
     #[must_use]
     pub const fn plus(&self, other: &Self) -> Self {

@@ -41,6 +41,9 @@ pub(super) struct RootRow {
     /// Left out while it is the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) tracked_versions: Option<usize>,
+    /// Whole, so reading allocations does not count them again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) namespace_uses: Vec<(Name, crate::tables::NamespaceUse)>,
 }
 
 /// A version of a job.

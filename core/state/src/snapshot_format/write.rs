@@ -60,6 +60,11 @@ impl State {
             tracked_versions: Some(self.tracked_versions)
                 .filter(|count| *count != JobLimits::DEFAULT_TRACKED_VERSIONS),
             last_plans: self.last_plans,
+            namespace_uses: self
+                .namespace_uses
+                .iter()
+                .map(|(name, used)| (Name::clone(name), *used))
+                .collect(),
             quotas: self.quotas().cloned().collect(),
             csi_volumes: self.csi().volumes().cloned().collect(),
             csi_details: self.csi().all_details().map(|(key, one)| (key.clone(), Arc::clone(one))).collect(),

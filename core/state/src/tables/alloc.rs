@@ -79,6 +79,7 @@ impl State {
         let old = self.allocs.insert(id, Arc::clone(&alloc));
         self.follow_alloc(old.as_deref(), Some(&alloc));
         self.follow_quota(old.as_deref(), Some(&alloc));
+        self.follow_namespace_use(old.as_deref(), Some(&alloc));
         self.follow_csi(old.as_deref(), Some(&alloc));
         self.follow_failure(old.as_deref(), Some(&alloc));
         match &old {
@@ -130,6 +131,7 @@ impl State {
         self.allocs_by_deployment.insert_all(&mut entries);
         for alloc in filling(allocs) {
             self.follow_quota(None, Some(alloc));
+            self.follow_namespace_use(None, Some(alloc));
             self.follow_csi(None, Some(alloc));
             self.follow_failure(None, Some(alloc));
             self.allocs.insert(alloc.id, Arc::clone(alloc));
@@ -141,6 +143,7 @@ impl State {
         let removed = self.allocs.remove(&id)?;
         self.follow_alloc(Some(&removed), None);
         self.follow_quota(Some(&removed), None);
+        self.follow_namespace_use(Some(&removed), None);
         self.follow_csi(Some(&removed), None);
         self.follow_failure(Some(&removed), None);
         self.allocs_by_node.remove(removed.node, id);

@@ -29,6 +29,7 @@ impl State {
     pub(crate) fn put_eval(&mut self, eval: Eval) {
         let (id, open) = (eval.id, !eval.status.is_terminal());
         let key = eval.job.clone();
+        self.index_hold(&eval);
         let was_open = self.evals.insert(id, Arc::new(eval)).is_some_and(|old| !old.status.is_terminal());
         let links = self.links_mut(&key);
         links.evals.insert(id);
@@ -39,6 +40,7 @@ impl State {
     /// Forgets an evaluation.
     pub(crate) fn remove_eval(&mut self, id: EvalId) -> Option<Arc<Eval>> {
         let removed = self.evals.remove(&id)?;
+        self.holding_evals.remove(&id);
         self.unlink(&removed.job, |links| {
             links.evals.remove(id);
             links.open_evals = links.open_evals.saturating_sub(u32::from(!removed.status.is_terminal()));

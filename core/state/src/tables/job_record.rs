@@ -1,10 +1,10 @@
-//! Records of a job beside its specification: launches, scaling events and held groups.
+//! Records of a job beside its specification: launches, scaling events, held groups and the rosters of gangs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::document::Any;
-use model::{EvalId, JobKey, Name, Timestamp};
+use model::{EvalId, JobKey, Name, Roster, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::HeldGroups;
@@ -26,6 +26,9 @@ pub struct JobRecord {
     /// The groups that `depends_on` holds back.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub held: Option<HeldGroups>,
+    /// The members of each gang, by the name of its first group.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub rosters: BTreeMap<Name, Arc<Roster>>,
 }
 
 /// A change of a group's count, or a remark of an autoscaler about it.

@@ -9,8 +9,8 @@ use crate::world::World;
 #[test]
 fn the_cluster_is_named_once() {
     let mut world = World::new();
-    world.done(Command::InitCluster { id: Name::from("first") });
-    world.done(Command::InitCluster { id: Name::from("second") });
+    world.done(Command::InitCluster { id: Name::from("first"), holds: false });
+    world.done(Command::InitCluster { id: Name::from("second"), holds: true });
     assert_eq!(&*world.state.cluster_id, "first");
 }
 

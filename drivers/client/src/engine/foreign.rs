@@ -84,6 +84,7 @@ impl Engine {
                 previous: runner.previous,
                 earlier: Vec::new(),
                 victims: Vec::new(),
+                roster: None,
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: runner.modify_index,

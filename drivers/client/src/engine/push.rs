@@ -351,6 +351,7 @@ pub(super) fn context(shared: &Shared, assignment: &Assignment, job: &Arc<Job>) 
         group: Name::clone(&assignment.group),
         index: assignment.index,
         assigned: assignment.assigned.clone(),
+        roster: assignment.roster.clone(),
         paths: shared.paths(assignment.id),
         credentials: shared.allocs.credentials(assignment.id),
     }

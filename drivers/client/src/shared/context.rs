@@ -25,6 +25,8 @@ pub(crate) struct AllocContext {
     pub(crate) index: u32,
     /// Ports, cores and devices.
     pub(crate) assigned: Assigned,
+    /// The members of its gang, if it is in one.
+    pub(crate) roster: Option<Arc<model::Roster>>,
     /// The paths of its files; none on a simulated node.
     pub(crate) paths: Option<AllocPaths>,
     /// Identities and secrets of its tasks.

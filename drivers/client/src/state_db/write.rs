@@ -347,6 +347,7 @@ mod tests {
             previous: AllocId::NONE,
             earlier: Vec::new(),
             victims: Vec::new(),
+            roster: None,
             deployment: None,
             no_shutdown_delay: false,
             alloc_modify_index: 3,

@@ -11,9 +11,9 @@ use std::sync::LazyLock;
 use driver::{FsIsolation, Resources, TaskDirs};
 use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 
-use super::AllocContext;
 use super::interpolate::{NO_SECRETS, Scope, clean};
 use super::ports::{known_ports, own_ports};
+use super::{AllocContext, gang_env};
 use crate::devices::{CUDA_DEVICES, variables};
 
 type Env = BTreeMap<String, String>;
@@ -182,6 +182,10 @@ fn who(alloc: &AllocContext, task: &Task, node: &Node, region: &str, env: &mut E
     put("NOMAD_DC", node.datacenter.to_string());
     put("NOMAD_REGION", region.to_owned());
     put("NOMAD_NAMESPACE", alloc.job.namespace.clone());
+
+    if let Some(gang) = alloc.job.gang_of(&alloc.group) {
+        env.extend(gang_env::variables(&gang, gang.rank(&alloc.group, alloc.index), alloc.roster.as_deref()));
+    }
 }
 
 fn limits(inputs: &Inputs<'_>, env: &mut Env) {
@@ -259,7 +263,7 @@ fn add_inner_address(port: &AssignedPort, network: &NetworkStatus, env: &mut Env
     }
 }
 
-fn address(ip: &str, port: u16) -> String {
+pub(super) fn address(ip: &str, port: u16) -> String {
     match ip.parse() {
         Ok(IpAddr::V6(ip)) => format!("[{ip}]:{port}"),
         _ => format!("{ip}:{port}"),

@@ -4,6 +4,7 @@ mod driver_config;
 mod env;
 pub(crate) mod env_file;
 pub(crate) mod file;
+mod gang_env;
 mod interpolate;
 mod long_metadata;
 mod look_up;

@@ -109,6 +109,7 @@ impl Servers {
                 previous,
                 earlier: Vec::new(),
                 victims: Vec::new(),
+                roster: None,
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: state.index,

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::call::{Query, segment};
-use crate::view::{ExplainView, QueuedJob, WhatIfView};
+use crate::view::{ExplainView, NamespaceShareView, QueuedJob, WhatIfView};
 use crate::{ApiError, Client, Reply, Request};
 
 /// Requests about why things are placed, and what would happen.
@@ -39,6 +39,11 @@ impl ExplainApi<'_> {
     /// Lists the jobs that wait, in order.
     pub async fn queue(&self, query: Query) -> Result<Reply<Vec<QueuedJob>>, ApiError> {
         self.client.json(Request::get("/v1/jobs/queue", query)).await
+    }
+
+    /// Lists the fair shares of namespaces; none while they are off.
+    pub async fn queue_shares(&self) -> Result<Reply<Vec<NamespaceShareView>>, ApiError> {
+        self.client.json(Request::get("/v1/jobs/queue/shares", Query::default())).await
     }
 
     /// Asks what would happen.

@@ -90,8 +90,24 @@ view! {
         preemption_config: PreemptionView,
         /// Kept for compatibility.
         node_limit_for_feasibility_checks: u64,
+        /// Holds and fair shares; none from a server that does not have them.
+        queue_config: Option<QueueConfigView>,
         /// Index of the last change.
         modify_index: u64,
+    }
+
+    /// The rules by which waiting jobs get room.
+    QueueConfigView {
+        /// Holds room for the job at the head of the queue.
+        holds_enabled: bool,
+        /// The nanoseconds after which a hold expires.
+        hold_limit: i64,
+        /// Orders jobs of one priority by their namespace's use of the cluster.
+        fair_share_enabled: bool,
+        /// The nanoseconds after which past use counts half.
+        fair_share_half_life: i64,
+        /// The weights of namespaces.
+        fair_share_weights: std::collections::BTreeMap<String, f64>,
     }
 
     /// The job types that may preempt allocations of lower priority.

@@ -39,6 +39,8 @@ view! {
         allocation_time: u64,
         /// Each reason with the node that came closest. Only our agents say it.
         nearest_miss: Vec<NearMiss>,
+        /// A reason that lies in its gang or in the queue rather than in the nodes, as a clause; empty for most.
+        obstacle: String,
     }
 
     /// One reason why nodes were not used, with the node that came closest.

@@ -44,7 +44,7 @@ pub use alloc::{
 pub use autopilot::{AutopilotConfigView, AutopilotHealth, LeadershipTransfer, ServerHealthView};
 pub use cluster::{
     NamespaceCapabilitiesView, NamespaceNodePoolView, NamespaceView, NodePoolSchedulerView, NodePoolView,
-    PreemptionView, SchedulerAnswer, SchedulerConfigView,
+    PreemptionView, QueueConfigView, SchedulerAnswer, SchedulerConfigView,
 };
 pub use csi::{
     CsiCapabilityView, CsiExternalVolumeView, CsiExternalVolumesView, CsiPluginView, CsiPublicationView,
@@ -74,7 +74,7 @@ pub use node::{
 };
 pub use omitted::{ALLOC_FIELDS, EVAL_FIELDS};
 pub use plan::{DiffField, DiffKind, DiffObject, GroupDiff, JobDiff, PlanResponse, TaskDiff};
-pub use queue::{QueuedJob, UnmetDependency};
+pub use queue::{HeldRoomView, HoldView, NamespaceShareView, QueuedJob, UnmetDependency};
 pub use quota::{
     QuotaDeviceView, QuotaLimitView, QuotaResourcesView, QuotaStorageView, QuotaUsageView, QuotaView,
 };

@@ -20,6 +20,53 @@ view! {
         position: u64,
         /// The number of those jobs.
         length: u64,
+        /// The result of its last try, as a sentence.
+        reason: String,
+        /// The room that is held for it.
+        hold: Option<HoldView>,
+    }
+
+    /// Room that is held for the job at the head of a queue.
+    HoldView {
+        /// The time at which the hold expires, in nanoseconds since the epoch.
+        expires: i64,
+        /// The time by which the work in its way has to end; 0 if some of that has no `max_run_duration`.
+        latest_start: i64,
+        /// The room on each node.
+        nodes: Vec<HeldRoomView>,
+    }
+
+    /// The room that a waiting job will take on one node.
+    HeldRoomView {
+        /// The node.
+        #[serde(rename = "NodeID")]
+        node_id: String,
+        /// Its name.
+        node_name: String,
+        /// The number of allocations.
+        allocations: u64,
+        /// CPU in MHz.
+        #[serde(rename = "CPU")]
+        cpu: u64,
+        /// Memory in MiB.
+        #[serde(rename = "MemoryMB")]
+        memory_mb: u64,
+        /// GPUs and other devices.
+        devices: f64,
+    }
+
+    /// A namespace's part of the cluster, as fractions of its dominant resource.
+    NamespaceShareView {
+        /// The namespace.
+        namespace: String,
+        /// Its weight.
+        weight: f64,
+        /// The fraction that its weight gives it among the namespaces that have work.
+        entitled: f64,
+        /// The fraction that it has now.
+        current: f64,
+        /// The fraction that it has had, the recent past counting most.
+        average: f64,
     }
 
     /// A dependency that holds a group back.

@@ -26,6 +26,9 @@ pub fn nowhere(kind: &str, group: &GroupExplainedView) -> String {
     if let Some(quota) = over_quota(metric) {
         return format!("It waits: {quota}");
     }
+    if !metric.obstacle.is_empty() {
+        return format!("It waits: {}", metric.obstacle);
+    }
     if metric.nodes_evaluated == 0 {
         return "No ready node is in its pool and datacenters".to_owned();
     }

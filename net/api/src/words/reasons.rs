@@ -21,9 +21,13 @@ pub fn why_lines(group: &str, metric: &Metric) -> Vec<String> {
     lines
 }
 
-/// Returns the main reason of a failed placement as one sentence; `None` if the agent names no near miss.
+/// Returns the main reason of a failed placement as one sentence; `None` if the agent names none.
 #[must_use]
 pub fn main_reason(metric: &Metric) -> Option<String> {
+    if !metric.obstacle.is_empty() {
+        return Some(format!("It waits: {}", metric.obstacle));
+    }
+
     // Nodes that pass every filter, or fail only one, say most about what would help.
     let rank = |miss: &&NearMiss| (miss.exhausted, miss.only_reason > 0, miss.nodes);
     let miss = metric.nearest_miss.iter().max_by_key(rank)?;
@@ -140,6 +144,9 @@ fn change(miss: &NearMiss) -> Option<String> {
 fn headline(group: &str, metric: &Metric) -> String {
     if let Some(quota) = over_quota(metric) {
         return format!("Group {group:?}: {quota}");
+    }
+    if !metric.obstacle.is_empty() {
+        return format!("Group {group:?}: {}", metric.obstacle);
     }
     let pool = if metric.node_pool.is_empty() { "default" } else { &metric.node_pool };
     if metric.nodes_in_pool == 0 && metric.nodes_evaluated == 0 {

@@ -1,10 +1,10 @@
-//! `/v1/jobs/queue`: the jobs that wait, in order. Nomad has no such endpoint.
+//! `/v1/jobs/queue`: the jobs that wait, in order, and the fair shares of namespaces. Nomad has no such endpoint.
 //!
 //! Limits: positions count the jobs of all namespaces, but only those that the caller may read are named.
 //! Jobs that wait for a dependency are in no queue: they come last, with position 0.
 
-use control::queue::{Awaited, Waiting, queues};
-use model::Job;
+use control::queue::{self, Awaited, NamespaceShare, Waiting};
+use model::{Hold, Job};
 use scheduler::DependencyChecker;
 use serde_json::{Value, json};
 use state::{State, Table};
@@ -17,10 +17,12 @@ use crate::{ApiError, Call, Read, Reply, Route};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 
-/// The endpoint of the queue.
-pub(super) fn route<C: Cluster>() -> Route<C> {
-    let route = Route::of_cluster(Method::Get, "/v1/jobs/queue", READ, Reach::Region, handler(list::<C>));
-    Route { scope: Scope::Namespace, ..route }
+/// The endpoints of the queue.
+pub(super) fn routes<C: Cluster>() -> [Route<C>; 2] {
+    let list = Route::of_cluster(Method::Get, "/v1/jobs/queue", READ, Reach::Region, handler(list::<C>));
+    let shares =
+        Route::of_cluster(Method::Get, "/v1/jobs/queue/shares", READ, Reach::Region, handler(shares::<C>));
+    [list, shares].map(|route| Route { scope: Scope::Namespace, ..route })
 }
 
 /// `GET /v1/jobs/queue?prefix=P`
@@ -32,21 +34,52 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     };
     object(&call, &[Table::Evals], |state| {
         let mut entries = Vec::new();
-        for (awaited, queue) in queues(state) {
-            let waits_for = match awaited {
-                Awaited::Pool(pool) => format!("room in node pool {pool}"),
-                Awaited::Limit(name) if state.quota(name).is_some() => format!("quota {name}"),
-                Awaited::Limit(name) => name.to_owned(),
-            };
-            for (position, Waiting { job, turn }) in (1_u64..).zip(&queue).filter(|(_, waiting)| is_shown(waiting.job)) {
-                entries.push(json!({
-                    "JobID": job.id, "Namespace": job.namespace, "Priority": turn.priority(), "Since": turn.since().0,
-                    "WaitsFor": waits_for, "Position": position, "Length": queue.len(),
-                }));
-            }
+        for (awaited, queue) in queue::queues(state, call.backend.now()) {
+            let shown = (1_u64..).zip(&queue).filter(|(_, waiting)| is_shown(waiting.job));
+            entries.extend(
+                shown.map(|(position, waiting)| entry(state, awaited, waiting, position, queue.len())),
+            );
         }
-entries.extend(awaiting_dependencies(state, &is_shown));
+
+        entries.extend(awaiting_dependencies(state, &is_shown));
         Ok(Read { index: state.indexes.of(Table::Evals), value: Value::Array(entries) })
+    })
+    .await
+}
+
+fn entry(state: &State, awaited: Awaited<'_>, waiting: &Waiting<'_>, position: u64, length: usize) -> Value {
+    let Waiting { job, eval, precedence, .. } = waiting;
+    json!({
+        "JobID": job.id, "Namespace": job.namespace, "Priority": precedence.priority.0, "Since": eval.create_time.0,
+        "WaitsFor": awaited.describe(state), "Position": position, "Length": length,
+        "Reason": web::reason_for_waiting(waiting), "Hold": waiting.hold.map(|hold| hold_view(state, hold)),
+    })
+}
+
+fn hold_view(state: &State, hold: &Hold) -> Value {
+    let nodes = hold.nodes.iter().map(|room| {
+        json!({
+            "NodeID": room.node.to_string(), "NodeName": state.node(room.node).map_or("", |node| &*node.name),
+            "Allocations": room.allocs, "CPU": room.cpu_mhz, "MemoryMB": room.memory_mb, "Devices": room.total_devices().as_f64(),
+        })
+    });
+    json!({
+        "Since": hold.since.0, "Expires": hold.expires(state.config.queue().hold_limit).0,
+        "LatestStart": hold.latest_start.map(|start| start.0), "Nodes": nodes.collect::<Vec<_>>(),
+    })
+}
+
+/// `GET /v1/jobs/queue/shares`: all namespaces that the caller may read, since a share means little by itself.
+async fn shares<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    const TABLES: &[Table] = &[Table::Allocs, Table::Config, Table::Evals];
+
+    object(&call, TABLES, |state| {
+        let shares = queue::shares(state, call.backend.now()).into_iter();
+        let shown = shares.filter(|share| call.authorized.allows(READ[0], On::Namespace(share.namespace)));
+        let entries = shown.map(|NamespaceShare { namespace, weight, entitled, current, average }| {
+            json!({ "Namespace": namespace, "Weight": weight, "Entitled": entitled, "Current": current, "Average": average })
+        });
+        Ok(Read { index: state.indexes.newest(TABLES).max(1), value: entries.collect::<Value>() })
     })
     .await
 }
@@ -63,7 +96,7 @@ fn awaiting_dependencies(state: &State, is_shown: &dyn Fn(&Job) -> bool) -> Vec<
             let awaited = checker.unmet_of_job(&job.key()).into_iter().find(|dependency| !dependency.failed)?;
             Some(json!({
                 "JobID": job.id, "Namespace": job.namespace, "Priority": job.priority, "Since": job.submit_time,
-                "WaitsFor": &*awaited.reason, "Position": 0, "Length": 0,
+                "WaitsFor": &*awaited.reason, "Position": 0, "Length": 0, "Reason": "", "Hold": null,
             }))
         })
         .collect()

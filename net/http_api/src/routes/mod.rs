@@ -133,6 +133,6 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         csi::routes(),
         node_volumes::routes(),
     ];
-    RouteTable::new(groups.into_iter().flatten().chain(events::routes()).chain([job_queue::route()]))
+    RouteTable::new(groups.into_iter().flatten().chain(events::routes()).chain(job_queue::routes()))
         .with_static_files(|path| web::file(path).is_some())
 }

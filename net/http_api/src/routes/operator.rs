@@ -1,5 +1,7 @@
 //! `/v1/operator/scheduler/…`, `/v1/operator/license` and `/v1/system/…`
 
+use std::sync::Arc;
+
 use model::{SchedulerConfig, SchedulerConfigDraft};
 use serde_json::json;
 use state::{Command, Reply as Applied, Table};
@@ -40,9 +42,10 @@ async fn scheduler<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     object(&call, &[Table::Config], |state| {
         let index = state.indexes.of(Table::Config);
         let contact = call.backend.contact();
+        let config = SchedulerConfig { queue: Some(state.config.queue().clone()), ..state.config.shown() };
         let value = json!({
             "Index": index, "KnownLeader": contact.known_leader, "LastContact": contact.last_contact_ms,
-            "NextToken": "", "SchedulerConfig": state.config.shown().to_json(),
+            "NextToken": "", "SchedulerConfig": config.to_json(),
         });
         Ok(Read { index: index.max(1), value })
     })
@@ -52,10 +55,17 @@ async fn scheduler<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `PUT /v1/operator/scheduler/configuration`
 async fn set_scheduler<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
-    let draft =
+    let mut draft =
         SchedulerConfigDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let config = with_defaults(draft.resolve()).stored(&call.backend.snapshot().config);
-    let config = config.map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let known = Arc::clone(&call.backend.snapshot().config);
+    let queue = draft.queue.take().map(|draft| known.queue().changed(draft)).transpose();
+    let queue = queue.map_err(|error| ApiError::bad_request(error.to_string()))?;
+
+    let config = with_defaults(draft.resolve()).stored(&known);
+    let mut config = config.map_err(|error| ApiError::bad_request(error.to_string()))?;
+    // Writing back what was read must not need, or use up, the feature level of the queue's settings.
+    config.queue = queue.filter(|queue| queue != known.queue());
+
     let cas = call.query.raw.get("cas").map(str::parse).transpose();
     let cas = cas.map_err(|_| ApiError::bad_request("Error parsing cas value: not a number"))?;
     let applied = call.backend.propose(Command::SetSchedulerConfig { config: Box::new(config), cas }).await?;

@@ -11,7 +11,7 @@ pub fn metric(metric: &AllocMetric) -> Value {
     metric_on(NodeId::NONE, metric)
 }
 
-/// The API's AllocMetric of an allocation on `node`. `NearestMiss` is ours, and only there where a placement failed.
+/// The API's AllocMetric of an allocation on `node`. `NearestMiss` and `Obstacle` are ours, and only there where a placement failed.
 pub(super) fn metric_on(node: NodeId, metric: &AllocMetric) -> Value {
     let pass = &metric.pass;
     let available: Map<String, Value> =
@@ -34,6 +34,9 @@ pub(super) fn metric_on(node: NodeId, metric: &AllocMetric) -> Value {
         "ScoreMetaData": list(metric.scores.iter().map(|one| score(node, one)).collect()),
         "Scores": null,
     });
+    if let Some(obstacle) = pass.obstacle {
+        json["Obstacle"] = obstacle.to_string().into();
+    }
     if !pass.near_misses.is_empty() {
         json["NearestMiss"] = pass.near_misses.iter().map(near_miss).collect();
     }

@@ -18,6 +18,7 @@ use super::clients::Clients;
 use super::shell::Input;
 use super::watching::Watching;
 use crate::Plant;
+use crate::invariants::queue_order::QueueOrder;
 use crate::invariants::start_order::StartOrder;
 
 /// One of so many entries is skipped where that is planted.
@@ -64,6 +65,8 @@ pub struct ControlPlane {
     pub(super) clients: Clients,
     /// The dependencies that it has never seen met.
     pub(super) start_order: Mutex<StartOrder>,
+    /// The holds that it has last seen.
+    pub(super) queue_order: Mutex<QueueOrder>,
     plant: Plant,
     /// The offset of the server's clock.
     skew: Nanos,
@@ -91,6 +94,7 @@ impl ControlPlane {
             watching: Watching::default(),
             clients: Clients::default(),
             start_order: Mutex::default(),
+            queue_order: Mutex::default(),
             plant,
             skew,
             before: Mutex::default(),
@@ -221,6 +225,7 @@ impl Machine for ControlPlane {
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
         self.working.lock().replace(state);
         *self.start_order.lock() = StartOrder::default();
+        *self.queue_order.lock() = QueueOrder::default();
         Ok(())
     }
 }

@@ -12,6 +12,7 @@
 mod agent;
 mod call;
 mod clients;
+pub(crate) mod crowd;
 pub(crate) mod job;
 mod keeper;
 mod ledger;

@@ -79,7 +79,7 @@ const TROUBLES: [Trouble; 9] = [
 
 impl SimNode {
     pub(super) fn new(site: Arc<Site<ControlPlane>>, number: u64) -> Self {
-        let node = testkit::with_gpus(testkit::node(number), super::job::CARDS);
+        let node = super::crowd::equip(testkit::with_gpus(testkit::node(number), super::job::CARDS), number);
         let mut records = Records::default();
         let agent = Agent::start(&site, node.id, &mut records, false);
         Self { site, node, records, agent, link: None, cut: None, blackouts: 0 }

@@ -18,9 +18,10 @@ use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use raft::{Barrier, Encoded, Leadership, ProposeError, Sequencer};
 use state::apply::{PlanCommit, PlanGroup};
-use state::{Applied, Command, Entry, News, codec};
+use state::{Applied, Change, Command, Entry, News, codec};
 
 use super::call::{Ask, LeaderAnswer};
+use super::crowd::is_queued;
 use super::machine::ControlPlane;
 use super::start::{clock, seed};
 use crate::Plant;
@@ -337,13 +338,16 @@ impl Shell {
 
     fn release(&mut self) {
         self.holding = false;
-        let (news, snapshot) = (std::mem::take(&mut self.held), self.boot.machine.subject().snapshot());
+        let (mut news, snapshot) = (std::mem::take(&mut self.held), self.boot.machine.subject().snapshot());
         self.boot.machine.subject().clients.tell(&snapshot, &news);
         self.boot.machine.subject().events().record(&snapshot, &news);
         let forgets =
             self.planted(Plant::LostWakes) && self.boot.site.stage.random(|random| random.chance(1, MISSED));
         if !forgets {
             self.boot.machine.subject().watching.tell(&snapshot, &news);
+        }
+        if self.planted(Plant::LostOpenings) {
+            hide_ends_of_queued_jobs(&mut news);
         }
         self.handle(if news.incomplete {
             Event::Replaced(self.start())
@@ -413,4 +417,12 @@ async fn propose(boot: &Boot<ControlPlane>, entry: Entry) -> Result<(u64, u64, A
     })?;
     let applied = committed.reply.get::<Applied>().ok_or(LeaderAnswer::Unknown)?;
     Ok((committed.index, hash, applied))
+}
+
+fn hide_ends_of_queued_jobs(news: &mut News) {
+    let is_end =
+        |change: &Change| matches!(change, Change::Alloc { alloc, by_client: true } if is_queued(&alloc.job));
+    for applied in &mut news.applied {
+        Arc::make_mut(applied).changes.retain(|change| !is_end(change));
+    }
 }

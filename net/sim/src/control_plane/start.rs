@@ -18,10 +18,10 @@ use super::node::SimNode;
 use super::person::Person;
 use super::reader::{PARTS, Reader};
 use super::shell::Shell;
-use super::worker;
+use super::{crowd, worker};
 use crate::invariants::{
     accounted, changes_told, evals_end, jobs_kept, jobs_run, node_room, nodes_back, one_each, one_process,
-    start_order,
+    queue_order, start_order, whole_gangs,
 };
 use crate::subject::{Boot, Site, Subject};
 use crate::world::Stage;
@@ -41,6 +41,8 @@ const EPOCH: Timestamp = Timestamp(1_000_000_000_000_000_000);
 const SKEW: Nanos = Nanos::from_millis(250);
 /// Namespaces that plain writes change.
 const NAMESPACES: u64 = 20;
+/// One of so many plain writes changes the scheduler's settings instead.
+const SETTINGS: u64 = 150;
 
 /// Returns what a clock shows that is right.
 pub(super) fn calendar(stage: &Stage) -> Timestamp {
@@ -84,8 +86,14 @@ impl Subject for ControlPlane {
             description: id.to_string(),
             ..model::Namespace::default()
         };
-        let entry = Entry { now: EPOCH, command: Command::UpsertNamespace(Box::new(namespace)) };
-        let bytes = codec::encode(&entry).expect("a namespace is small");
+        // New settings wake the whole queue, which would hide a job that it has overlooked.
+        let command = if random.chance(1, SETTINGS) && !crate::workload::is_sent_while_healing(id) {
+            Command::SetSchedulerConfig { config: Box::new(crowd::settings(random, id)), cas: None }
+        } else {
+            Command::UpsertNamespace(Box::new(namespace))
+        };
+        let entry = Entry { now: EPOCH, command };
+        let bytes = codec::encode(&entry).expect("both are small");
         Encoded::with_decoded(bytes, Arc::new(entry))
     }
 
@@ -104,6 +112,9 @@ impl Subject for ControlPlane {
             if !touched.jobs.is_empty() {
                 found.extend(self.start_order.lock().violations(state, &touched.jobs));
             }
+            found.extend(self.queue_order.lock().violations(state, &touched.jobs));
+            found
+                .extend(whole_gangs::violations(state, touched.jobs.iter().filter_map(|key| state.job(key))));
             if thorough {
                 found.extend(node_room::violations(state, state.nodes()));
                 found.extend(one_each::violations(state, state.jobs()));
@@ -137,6 +148,7 @@ impl Subject for ControlPlane {
             let person = Person::new(Arc::clone(site), number);
             drop(SimRuntime::spawn(person.run(until)));
         }
+        drop(SimRuntime::spawn(crowd::run(Arc::clone(site), until)));
         for stream in STREAMS {
             let listener = Listener::new(Arc::clone(site), stream);
             drop(SimRuntime::spawn(listener.run(end)));
@@ -152,6 +164,7 @@ impl Subject for ControlPlane {
         let mut found = jobs_kept::violations(&state, ledger);
         found.extend(evals_end::unfinished(&state));
         found.extend(start_order::unfinished(&state));
+        found.extend(queue_order::unfinished(&state));
         found.extend(nodes_back::unfinished(&state, NODES));
         found.extend(jobs_run::unfinished(&state));
         found.extend(changes_told::unfinished(&state, self.newest_event(), ledger));

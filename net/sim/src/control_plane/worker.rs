@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use control::{LeaderCall, PlanError, Worker, WorkerAction, WorkerEvent};
-use model::{Eval, JobKind, Nanos, PlanResult, Timestamp};
+use model::{Eval, EvalStatus, JobKind, Nanos, PlanResult, Timestamp};
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 
@@ -118,13 +118,20 @@ impl Crew {
         let snapshot = self.boot.machine.subject().snapshot();
         let stage = &self.boot.site.stage;
         let options = scheduler::Options { now: self.now(), annotate: true, ..scheduler::Options::default() };
-        let outcome = catch_unwind(AssertUnwindSafe(|| scheduler::schedule(&snapshot, eval, &options)));
+        let jumps = self.boot.site.plant == Plant::JumpedQueue && eval.status != EvalStatus::Blocked;
+        let planned = Eval { priority: if jumps { 200 } else { eval.priority }, ..Eval::clone(eval) };
+        let outcome = catch_unwind(AssertUnwindSafe(|| scheduler::schedule(&snapshot, &planned, &options)));
         let about = [self.boot.server as u64, self.number, snapshot.index, eval.id.0 as u64];
         stage.trace("schedule", &about);
         let thinking = stage.random(|random| random.micros(THINKING));
         SimRuntime::sleep(thinking).await;
         match outcome {
-            Ok(Ok(outcome)) => WorkerEvent::Scheduled(Box::new(outcome)),
+            Ok(Ok(mut outcome)) => {
+                if self.boot.site.plant == Plant::ShortGangs && outcome.plan.all_at_once {
+                    outcome.plan.placements.pop();
+                }
+                WorkerEvent::Scheduled(Box::new(outcome))
+            }
             // An evaluation that was given up meanwhile is over on a newer state; the leader refuses it as well.
             Ok(Err(error)) => WorkerEvent::NotScheduled(error),
             Err(_) => {

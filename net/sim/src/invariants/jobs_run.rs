@@ -8,9 +8,11 @@ use std::sync::Arc;
 use model::{Alloc, ClientStatus, DesiredStatus, Job};
 use state::State;
 
+use crate::control_plane::crowd::never_fits;
+
 /// Returns the jobs that have more or less than they want.
 pub(crate) fn unfinished(state: &State) -> Vec<String> {
-    state.jobs().filter_map(|job| shortage(state, job)).collect()
+    state.jobs().filter(|job| !never_fits(job)).filter_map(|job| shortage(state, job)).collect()
 }
 
 fn shortage(state: &State, job: &Job) -> Option<String> {

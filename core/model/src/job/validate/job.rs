@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Problems, Report, admission, bounds, constraint, dependency, group, periodic, warnings};
+use super::{Problems, Report, admission, bounds, constraint, dependency, gang, group, periodic, warnings};
 use crate::{Job, JobKind, JobLimits};
 
 /// Longest description for web interfaces, in characters.
@@ -39,6 +39,7 @@ impl Job {
         constraint::check_spreads(&self.spreads, problems);
         groups(self, kind, limits.max_count, problems);
         dependency::check(self, problems);
+        gang::check(self, kind, problems);
         problems.add_if(!(1..=limits.max_priority).contains(&self.priority), || {
             format!("job priority must be between [1, {}]", limits.max_priority)
         });

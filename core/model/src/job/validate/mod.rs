@@ -8,6 +8,7 @@ mod bounds;
 mod constraint;
 mod dependency;
 mod files;
+mod gang;
 mod group;
 mod identity;
 mod job;

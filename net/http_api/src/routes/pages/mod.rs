@@ -82,6 +82,13 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         page("/v1/ui/services", READ, Namespace, &[Table::Allocs, Table::Services], Lookup(web::services)),
         page("/v1/ui/evaluations", READ, Namespace, WORK, Lookup(web::evaluations)),
         page("/v1/ui/activity", READ, Namespace, WORK, List(web::activity)),
+        page(
+            "/v1/ui/queue",
+            READ,
+            Namespace,
+            &[Table::Evals, Table::Allocs, Table::Config],
+            List(web::queue),
+        ),
         page("/v1/ui/variables", ANY, Open, &[Table::Variables], Lookup(web::variables)),
         page("/v1/ui/storage", VOLUMES, Namespace, ALL, Lookup(web::storage)),
         page("/v1/ui/clients", NODES, Cluster, FLEET, List(web::clients)),

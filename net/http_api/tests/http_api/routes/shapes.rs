@@ -48,8 +48,9 @@ const MAPS: &[&str] = &[
 
 /// The fields that a record omits when they are empty; their presence depends on the record's history.
 const OPTIONAL: &[&str] = &[
-    // A setting of ours.
+    // Settings of ours.
     "**.BinpackScore",
+    "**.QueueConfig",
     "[].BlockedEval",
     "[].DeploymentID",
     "[].FailedTGAllocs",

@@ -93,6 +93,15 @@ async fn no_request_shows_or_changes_what_the_other_team_has() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+#[tokio::test]
+async fn a_team_sees_only_its_own_fair_share() {
+    let cluster = Cluster::new().await;
+    for request in ["GET /v1/jobs/queue/shares", "GET /v1/ui/queue"] {
+        let text = try_out(&cluster, &cluster.alpha.token, request, "*").await.text;
+        assert!(text.contains("alpha") && !text.contains("bravo"), "{request}: {text}");
+    }
+}
+
 /// The entries of `walk.txt`: what the owner gets, and the request.
 fn requests() -> Vec<(String, String)> {
     let split = |entry: &String| {

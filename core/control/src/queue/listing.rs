@@ -1,0 +1,139 @@
+//! The queue as users see it, read from a state: what waits, for what, in which order, and each namespace's share.
+//!
+//! Limits: positions assume that no running work ends, which would change fair shares. One pass over all evaluations.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{Eval, EvalStatus, Hold, Job, Precedence, Timestamp};
+use state::State;
+use state::tables::Weighed;
+
+use super::holders::{Holders, has_hold};
+use super::shares::{Capacity, float, sum, wanted};
+
+/// The resource that the jobs of one queue compete for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Awaited<'a> {
+    /// Room in this node pool.
+    Pool(&'a str),
+    /// This quota or concurrency limit.
+    Limit(&'a str),
+}
+
+impl Awaited<'_> {
+    /// Names it for users.
+    #[must_use]
+    pub fn describe(self, state: &State) -> String {
+        match self {
+            Self::Pool(pool) => format!("room in node pool {pool}"),
+            Self::Limit(name) if state.quota(name).is_some() => format!("quota {name}"),
+            Self::Limit(name) => name.to_owned(),
+        }
+    }
+}
+
+/// A job with allocations that could not be placed yet.
+#[derive(Debug, Clone, Copy)]
+pub struct Waiting<'a> {
+    /// The job.
+    pub job: &'a Job,
+    /// Its blocked evaluation, which says why.
+    pub eval: &'a Eval,
+    /// Its priority and age.
+    pub precedence: Precedence,
+    /// The room that is held for it.
+    pub hold: Option<&'a Hold>,
+    /// Whether room that it could use is held for a job ahead of it.
+    pub is_behind_hold: bool,
+}
+
+/// Every queue with its jobs, the next one first.
+#[must_use]
+pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waiting<'_>>> {
+    let holders = Holders::of(state);
+    let blocked = state.evals().filter(|eval| eval.status == EvalStatus::Blocked).filter_map(|eval| {
+        let job = state.job(&eval.job).filter(|job| !job.stop)?;
+        let precedence = Precedence::of(job, eval.priority);
+        let hold = eval.hold.as_deref().filter(|_| has_hold(eval) && state.config.queue().holds);
+        Some(Waiting { job, eval, precedence, hold, is_behind_hold: holders.is_behind(eval, precedence) })
+    });
+
+    // A system job may have an evaluation for each node.
+    let mut blocked: Vec<Waiting<'_>> = blocked.collect();
+    blocked.sort_unstable_by_key(|waiting| (waiting.precedence, waiting.eval.id));
+    blocked.dedup_by(|one, earlier| one.eval.job == earlier.eval.job);
+
+    let mut queues = BTreeMap::<_, Vec<_>>::new();
+    for waiting in blocked {
+        let (limit, pool) = (&waiting.eval.quota, &waiting.job.node_pool);
+        queues
+            .entry(if limit.is_empty() { Awaited::Pool(pool) } else { Awaited::Limit(limit) })
+            .or_default()
+            .push(waiting);
+    }
+
+    if state.config.queue().fair_share {
+        let capacity = Capacity::of(state);
+        queues.values_mut().for_each(|queue| interleave(state, now, capacity, queue));
+    }
+    queues
+}
+
+/// Reorders jobs that are sorted by precedence as if each one started before the next is chosen.
+fn interleave(state: &State, now: Timestamp, capacity: Capacity, queue: &mut Vec<Waiting<'_>>) {
+    let mut pending = BTreeMap::<&str, Weighed<u64>>::new();
+    let ranked = queue.iter().map(|waiting| {
+        let namespace = waiting.job.namespace.as_str();
+        let pending = pending.entry(namespace).or_default();
+        let share = if waiting.hold.is_some() { 0 } else { capacity.rank(state, now, namespace, *pending) };
+        *pending = sum(*pending, wanted(waiting.job, waiting.eval));
+        (share, *waiting)
+    });
+
+    let mut ranked: Vec<_> = ranked.collect();
+    ranked.sort_by_key(|(share, waiting)| (waiting.precedence.priority, *share));
+    *queue = ranked.into_iter().map(|(_, waiting)| waiting).collect();
+}
+
+/// A namespace's part of the cluster. Fractions are of its dominant resource.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct NamespaceShare<'a> {
+    /// Its name.
+    pub namespace: &'a str,
+    /// Its weight.
+    pub weight: f64,
+    /// The fraction that its weight gives it among the namespaces that run or wait for something; 0 if it does neither.
+    pub entitled: f64,
+    /// The fraction that it has now.
+    pub current: f64,
+    /// The fraction that it has had on average, the recent past counting most.
+    pub average: f64,
+}
+
+/// Returns the share of every namespace, by name; none while fair shares are off.
+#[must_use]
+pub fn shares(state: &State, now: Timestamp) -> Vec<NamespaceShare<'_>> {
+    let config = state.config.queue();
+    if !config.fair_share {
+        return Vec::new();
+    }
+
+    let blocked = state.evals().filter(|eval| eval.status == EvalStatus::Blocked);
+    let waiting: BTreeSet<&str> = blocked.map(|eval| &*eval.job.namespace).collect();
+    let names = || state.namespaces().map(|namespace| namespace.name.as_str());
+    let is_active = |name: &str| waiting.contains(name) || state.namespace_use(name).current != [0; 3];
+    let active_weight: f64 = names().filter(|name| is_active(name)).map(|name| config.weight(name)).sum();
+
+    let capacity = Capacity::of(state);
+    let share = |namespace| {
+        let (used, weight) = (state.namespace_use(namespace), config.weight(namespace));
+        NamespaceShare {
+            namespace,
+            weight,
+            entitled: if is_active(namespace) { weight / active_weight } else { 0.0 },
+            current: capacity.dominant(used.current.map(float)),
+            average: capacity.dominant(used.average(now, config.half_life)),
+        }
+    };
+    names().map(share).collect()
+}

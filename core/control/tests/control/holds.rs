@@ -1,0 +1,225 @@
+//! Room that is held for the job at the head of the queue, and backfill.
+
+use std::convert::identity;
+
+use control::queue::queues;
+use model::{ClientStatus, Job, Nanos};
+
+use crate::farm::{Farm, as_service, gang, gpu_job, lasting};
+use crate::quotas::{allow, hold};
+
+/// One node of four cards, all busy; `large` needs all four and `late1` and `late2` are behind it.
+fn with_large_job_waiting(adapt: impl Fn(Job) -> Job) -> Farm {
+    let mut farm = Farm::new(&[4]);
+    farm.submit_singles("a", 4, adapt);
+    farm.submit(gpu_job("large", 1, 4));
+    farm.submit_singles("late", 2, identity);
+    farm.expect("a1 a2 a3 a4", "large(1) late1 late2");
+    farm
+}
+
+#[test]
+fn freed_room_is_kept_for_the_head_across_a_change_of_leader() {
+    let mut farm = with_large_job_waiting(identity);
+    farm.finish("a1 a2");
+    farm.cluster.elect();
+    farm.finish("a3");
+    farm.submit(gpu_job("new", 1, 1));
+    farm.expect("a4", "large(1) late1 late2 new");
+
+    farm.finish("a4");
+    farm.expect("large", "late1(1) late2 new");
+    farm.finish("large");
+    farm.expect("late1 late2 new", "");
+}
+
+#[test]
+fn room_is_held_on_as_few_nodes_as_needed() {
+    let mut farm = Farm::new(&[2, 2, 2]);
+    farm.submit_singles("a", 6, identity);
+    farm.submit(gpu_job("large", 1, 2));
+    farm.submit_singles("late", 4, identity);
+    let held = queues(&farm.cluster.state, farm.cluster.now)
+        .into_values()
+        .flatten()
+        .next()
+        .unwrap()
+        .hold
+        .unwrap()
+        .nodes[0]
+        .node;
+
+    // A card is freed on each node. The hold may move, but it never takes more than one of them.
+    let state = std::sync::Arc::clone(&farm.cluster.state);
+    let mut nodes: Vec<_> = state.nodes().map(|node| node.id).collect();
+    nodes.sort_by_key(|node| *node != held);
+    for node in nodes {
+        let first = state.allocs().find(|alloc| alloc.node == node).unwrap();
+        farm.finish(&first.job.id);
+    }
+    assert_eq!(farm.waiting(), "large(1) late3 late4");
+}
+
+#[test]
+fn a_higher_priority_passes_a_hold() {
+    let mut farm = with_large_job_waiting(identity);
+    farm.finish("a1");
+    farm.submit(Job { priority: 90, ..gpu_job("urgent", 1, 1) });
+    farm.expect("a2 a3 a4 urgent", "large(1) late1 late2");
+
+    farm.submit(Job { priority: 90, ..gpu_job("pair", 1, 2) });
+    farm.finish("a2");
+    farm.expect("a3 a4 urgent", "pair(1) large late1 late2");
+    farm.finish("a3");
+    farm.expect("a4 pair urgent", "large(1) late1 late2");
+}
+
+#[test]
+fn only_work_that_ends_in_time_backfills() {
+    let mut farm = with_large_job_waiting(|job| lasting(job, 60));
+    farm.pass(Nanos::from_mins(20));
+    farm.finish("a1 a2");
+    farm.submit(lasting(gpu_job("long", 1, 1), 45));
+    farm.submit(lasting(gpu_job("short", 1, 1), 30));
+    farm.expect("a3 a4 short", "large(1) late1 late2 long");
+
+    farm.pass(Nanos::from_mins(20));
+    farm.submit(lasting(gpu_job("too-late", 1, 1), 30));
+    farm.expect("a3 a4 short", "large(1) late1 late2 long too-late");
+}
+
+#[test]
+fn nothing_backfills_while_the_start_is_unknown() {
+    let mut farm = with_large_job_waiting(identity);
+    farm.finish("a1");
+    farm.submit(lasting(gpu_job("short", 1, 1), 1));
+    farm.expect("a2 a3 a4", "large(1) late1 late2 short");
+}
+
+#[test]
+fn a_hold_expires_and_is_renewed_after_as_long_again() {
+    let mut farm = with_large_job_waiting(identity);
+    farm.configure_queue(|queue| queue.hold_limit = Nanos::from_mins(10));
+    farm.finish("a1");
+    farm.pass(Nanos::from_mins(9));
+    farm.expect("a2 a3 a4", "large(1) late1 late2");
+
+    farm.pass(Nanos::from_mins(2));
+    farm.expect("a2 a3 a4 late1", "large late2(1)");
+    farm.pass(Nanos::from_mins(10));
+    farm.finish("a2");
+    farm.expect("a3 a4 late1", "large(1) late2");
+}
+
+#[test]
+fn nothing_is_held_for_a_job_that_services_keep_out() {
+    let mut farm = Farm::new(&[4]);
+    farm.submit(as_service(gpu_job("web", 1, 1)));
+    farm.submit_singles("a", 3, identity);
+    farm.submit(gpu_job("huge", 1, 5));
+    farm.submit(gpu_job("large", 1, 4));
+    farm.submit_singles("late", 2, identity);
+    farm.finish("a1");
+    farm.expect("a2 a3 late1 web", "huge large late2(1)");
+
+    farm.stop("web");
+    farm.expect("a2 a3 late1", "huge large(1) late2");
+}
+
+#[test]
+fn a_hold_does_not_keep_a_service_from_being_replaced() {
+    let mut farm = Farm::new(&[1]);
+    farm.submit(as_service(gpu_job("web", 1, 1)));
+    farm.add_node(testkit::with_gpus(testkit::big_node(2), 4));
+    farm.submit_singles("a", 3, identity);
+    farm.submit(Job { priority: 90, ..gpu_job("large", 1, 4) });
+    farm.submit(as_service(gpu_job("new-service", 1, 1)));
+    farm.expect("a1 a2 a3 web", "large(1) new-service");
+
+    farm.lose_node(1);
+    farm.expect("a1 a2 a3 web", "large new-service(1)");
+    assert_eq!(farm.live("web")[0].node, testkit::node_id(2));
+}
+
+#[test]
+fn a_job_that_waits_for_its_quota_holds_nobody_up() {
+    let mut farm = Farm::new(&[4]);
+    farm.add_namespace("other");
+    farm.submit_singles("a", 2, identity);
+    allow(&mut farm.cluster, 2 * 256);
+    hold(&mut farm.cluster, "team");
+    farm.submit(Job { priority: 90, ..gpu_job("large", 1, 4) });
+    farm.submit(Job { namespace: "other".to_owned(), ..gpu_job("free", 1, 1) });
+    farm.expect("a1 a2 free", "large");
+}
+
+#[test]
+fn stopping_the_head_or_switching_holds_off_releases_the_room() {
+    let mut farm = with_large_job_waiting(identity);
+    farm.finish("a1");
+    farm.stop("large");
+    farm.expect("a2 a3 a4 late1", "late2(1)");
+
+    let mut farm = with_large_job_waiting(identity);
+    farm.finish("a1");
+    farm.configure_queue(|queue| queue.holds = false);
+    farm.obey();
+    farm.expect("a2 a3 a4 late1", "large late2");
+
+    farm.configure_queue(|queue| queue.holds = true);
+    farm.finish("a2");
+    farm.expect("a3 a4 late1", "large(1) late2");
+}
+
+#[test]
+fn a_hold_for_gpus_leaves_the_rest_of_the_node_to_others() {
+    let mut farm = with_large_job_waiting(identity);
+    farm.submit(testkit::batch_job("cpu"));
+    farm.expect("a1 a2 a3 a4 cpu", "large(1) late1 late2");
+}
+
+#[test]
+fn a_gang_collects_room_on_several_nodes() {
+    let mut farm = Farm::new(&[2, 2, 2]);
+    farm.submit_singles("a", 6, identity);
+    farm.submit(gang("train", 3, 2));
+    farm.submit(gpu_job("late", 1, 1));
+    for number in 1..=5 {
+        farm.finish(&format!("a{number}"));
+        assert_eq!(farm.waiting(), "train(3) late");
+    }
+    let last = farm.live("a6");
+    farm.end(&last, ClientStatus::Complete);
+    farm.expect("train×3", "late(1)");
+}
+
+#[test]
+fn a_job_that_starts_in_parts_does_not_wait_for_its_own_allocations() {
+    let mut farm = Farm::new(&[2, 2]);
+    farm.submit_singles("a", 4, identity);
+    farm.submit(gpu_job("large", 2, 2));
+    farm.submit(gpu_job("late", 1, 1));
+    farm.finish("a1 a2 a3");
+    farm.expect("a4 large", "large(1) late");
+
+    farm.finish("a4");
+    farm.expect("large×2", "late(1)");
+}
+
+#[test]
+fn several_jobs_hold_up_to_a_tenth_of_the_nodes() {
+    let mut farm = Farm::new(&[2; 30]);
+    farm.submit_singles("a", 60, identity);
+    (1..=4).for_each(|number| farm.submit(gpu_job(&format!("large{number}"), 1, 2)));
+    assert_eq!(farm.waiting(), "large1(1) large2(1) large3(1) large4");
+
+    let state = std::sync::Arc::clone(&farm.cluster.state);
+    let mut held: Vec<_> = state.holds().map(|held| (held.precedence, held.hold.nodes[0].node)).collect();
+    held.sort();
+    assert!(held[0].1 != held[1].1 && held[1].1 != held[2].1 && held[0].1 != held[2].1, "{held:?}");
+
+    // The first job takes whichever node is free first.
+    let on_third: Vec<_> = state.allocs_on_node(held[2].1).cloned().collect();
+    farm.end(&on_third, ClientStatus::Complete);
+    assert_eq!(farm.waiting(), "large2(1) large3(1) large4(1)");
+}

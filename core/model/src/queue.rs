@@ -1,0 +1,164 @@
+//! Records of the queue: a job's place in it, and the room that is held for the job at its head.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, Share, TaskGroup, Timestamp, splitmix,
+};
+
+/// A job's place in the queue, fair shares apart. The smallest goes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Precedence {
+    /// The priority that it waits with.
+    pub priority: Reverse<i64>,
+    /// The index at which its version was submitted, and a hash of its ID for jobs that share that.
+    pub age: (u64, u64),
+}
+
+impl Precedence {
+    /// Returns the place of a job whose evaluation has `priority`. Evaluations store up to 255; beyond that, the job knows.
+    #[must_use]
+    pub fn of(job: &Job, priority: u8) -> Self {
+        let priority = if priority == u8::MAX { job.priority.max(priority.into()) } else { priority.into() };
+        let name = job.namespace.bytes().chain([0]).chain(job.id.bytes());
+        let tie = name.fold(0, |hash, byte| splitmix(hash ^ u64::from(byte)));
+        Self { priority: Reverse(priority), age: (job.job_modify_index, tie) }
+    }
+
+    /// Whether the hold of a job in this place keeps `other` out.
+    ///
+    /// Fair shares keep reordering the jobs of one priority, so with them a hold is `sticky`: only a higher priority passes it.
+    #[must_use]
+    pub fn binds(&self, other: &Self, sticky: bool) -> bool {
+        self < other || (sticky && self != other && self.priority == other.priority)
+    }
+}
+
+/// The part that the leader gives an evaluation for one run of the scheduler.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum QueueRole {
+    /// It is at the head of the queue: if it does not fit, room is held for it.
+    Head,
+    /// Jobs that are ahead of it want the room that it found: it places nothing, and joins the queue.
+    Yield,
+}
+
+/// Room that other jobs have to leave to a waiting one as it becomes free.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Hold {
+    /// The time at which it began.
+    pub since: Timestamp,
+    /// The `job_modify_index` of the version that it is for.
+    pub job_modify_index: u64,
+    /// The time by which all work in its way has reached its `max_run_duration`; none if some has no such limit.
+    pub latest_start: Option<Timestamp>,
+    /// The room, in the order of node ids. Empty once the hold has expired.
+    pub nodes: Vec<HeldRoom>,
+}
+
+impl Hold {
+    /// Returns the time at which it expires.
+    #[must_use]
+    pub fn expires(&self, limit: Nanos) -> Timestamp {
+        self.since + limit
+    }
+
+    /// Returns the time from which its job may have another. The pause lets others use the room, and have holds of their own.
+    #[must_use]
+    pub fn renewable(&self, limit: Nanos) -> Timestamp {
+        self.since + limit + limit
+    }
+
+    /// Returns the room on a node.
+    #[must_use]
+    pub fn on(&self, node: NodeId) -> Option<&HeldRoom> {
+        self.nodes.binary_search_by_key(&node, |room| room.node).ok().map(|at| &self.nodes[at])
+    }
+
+    /// Whether work that begins `now` and lasts `duration` at most ends before the room is needed.
+    #[must_use]
+    pub fn allows_backfill(&self, now: Timestamp, duration: Option<Nanos>) -> bool {
+        self.latest_start.zip(duration).is_some_and(|(start, duration)| duration <= start.since(now))
+    }
+}
+
+/// The resources that a waiting job will take on one node.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HeldRoom {
+    /// The node.
+    pub node: NodeId,
+    /// The number of allocations.
+    pub allocs: u32,
+    /// CPU in MHz, that of cores included.
+    pub cpu_mhz: u64,
+    /// Memory in MB.
+    pub memory_mb: u64,
+    /// Disk in MB.
+    pub disk_mb: u64,
+    /// Bandwidth in Mbit/s.
+    pub mbits: u64,
+    /// Device instances, each with the part that is held.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub devices: BTreeMap<Name, Share>,
+    /// Ids of cores.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cores: Vec<u16>,
+    /// Static ports.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ports: Vec<AssignedPort>,
+}
+
+impl HeldRoom {
+    /// Returns no room on a node.
+    #[must_use]
+    pub fn empty(node: NodeId) -> Self {
+        Self { node, ..Self::default() }
+    }
+
+    /// Adds the room of one allocation. Dynamic ports are left out: any others will do.
+    pub fn add(&mut self, group: &TaskGroup, assigned: &Assigned) {
+        let ask = GroupAsk::of(group);
+        self.allocs += 1;
+        self.cpu_mhz += ask.cpu_with_cores(assigned.exclusive.as_deref());
+        self.memory_mb += ask.memory_mb;
+        self.disk_mb += ask.disk_mb;
+        self.mbits += ask.mbits;
+        self.ports.extend(assigned.ports.iter().filter(|port| port.reserved).cloned());
+
+        for task in assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks) {
+            self.cores.extend(&task.cores);
+            for device in &task.devices {
+                for id in &device.ids {
+                    *self.devices.entry(Name::clone(id)).or_default() += device.per_instance();
+                }
+            }
+        }
+    }
+
+    /// Returns the part of a device instance that is held.
+    #[must_use]
+    pub fn device(&self, id: &str) -> Share {
+        self.devices.get(id).copied().unwrap_or_default()
+    }
+
+    /// Returns the sum of the devices.
+    #[must_use]
+    pub fn total_devices(&self) -> Share {
+        self.devices.values().copied().sum()
+    }
+}
+
+impl Job {
+    /// Returns the longest that any of its allocations may run; none if a group has no `max_run_duration`.
+    #[must_use]
+    pub fn max_run_duration(&self) -> Option<Nanos> {
+        self.task_groups
+            .iter()
+            .try_fold(Nanos::ZERO, |longest, group| Some(longest.max(group.max_run_duration?)))
+    }
+}

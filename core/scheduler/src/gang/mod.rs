@@ -1,0 +1,156 @@
+//! All-or-nothing placement: the members are tried on a copy of the plan, which replaces the plan if enough of them fit.
+//!
+//! Limits: members are placed greedily, the largest first, so a gang of unlike groups may miss a packing that exists.
+
+mod domain;
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, Obstacle};
+
+pub(crate) use self::domain::{Domain, domains};
+use crate::place::{Placed, Placer, Request};
+
+/// Most values of `same` that are tried, among those that seem to have the room.
+const MAX_DOMAINS: usize = 256;
+
+/// One allocation of a gang.
+#[derive(Debug, Clone)]
+pub(crate) struct Member {
+    /// The position of its group in the job.
+    pub(crate) group: usize,
+    pub(crate) request: Request,
+}
+
+/// Allocations to place together.
+#[derive(Debug)]
+pub(crate) struct GangRequest<'a> {
+    pub(crate) job: &'a Arc<Job>,
+    /// By rank.
+    pub(crate) members: Vec<Member>,
+    /// The number of members, counted from the first, without which none is placed.
+    pub(crate) required: usize,
+    /// Allocations whose room is free if the gang is placed.
+    pub(crate) replaced: Vec<&'a Alloc>,
+    /// The node of a running member, whose value of `same` the others have to share.
+    pub(crate) beside: Option<NodeId>,
+}
+
+impl GangRequest<'_> {
+    /// Returns the positions of the members in the order of placing: the required ones by falling size, then the others by rank.
+    pub(crate) fn order(&self) -> Vec<usize> {
+        let mut order: Vec<usize> = (0..self.members.len()).collect();
+        order[..self.required].sort_by_cached_key(|member| {
+            let group = &self.job.task_groups[self.members[*member].group];
+            let (ask, devices) = (GroupAsk::of(group), group.total_devices());
+            Reverse((devices, ask.cores, ask.cpu_mhz, ask.memory_mb))
+        });
+        order
+    }
+
+    /// Returns the positions of its groups.
+    fn groups(&self) -> impl Iterator<Item = usize> {
+        self.members.chunk_by(|one, next| one.group == next.group).map(|of_group| of_group[0].group)
+    }
+}
+
+/// Members that were placed, by their positions, and the first that was not with its metrics.
+pub(crate) type GangPlacement = (Vec<(usize, Placed)>, Option<(usize, Box<AllocMetric>)>);
+
+/// Places at least the required members, or leaves the plan as it is. The placed ones are always the lowest ranks.
+pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> GangPlacement {
+    // The blocked evaluation has to know every class that could take a member, not only those that are tried.
+    for group in gang.groups() {
+        placer.pass(gang.job, group, 0);
+        placer.close(gang.job, group);
+    }
+
+    let mut base = placer.clone();
+    gang.replaced.iter().for_each(|alloc| base.stop(alloc));
+    let required = gang.members[..gang.required].iter().map(|member| &gang.job.task_groups[member.group]);
+    if let Some(metric) = base.over_quota_with(required) {
+        return (Vec::new(), Some((0, metric)));
+    }
+
+    let domains = domains(&mut base, gang);
+    let mut closest: Option<Trial<'_>> = None;
+    for (domain, preempts) in attempts(&domains, placer.preempts()) {
+        let trial = Trial::run(&base, gang, domain, preempts);
+        if trial.placed.len() >= gang.required {
+            return trial.accept(placer, gang);
+        }
+        if closest.as_ref().is_none_or(|closest| closest.placed.len() < trial.placed.len()) {
+            closest = Some(trial);
+        }
+    }
+    (Vec::new(), closest.and_then(|trial| trial.refuse(gang)))
+}
+
+/// Lists the domains to try: first those with free room, then those in which others could be evicted. If there is none, the
+/// closest is tried for its metrics.
+fn attempts(domains: &[Domain], preempts: bool) -> Vec<(&Domain, bool)> {
+    let free = domains.iter().filter(|domain| domain.may_fit_now).take(MAX_DOMAINS);
+    let occupied = domains.iter().filter(|domain| preempts && domain.may_fit_empty).take(MAX_DOMAINS);
+
+    let mut attempts: Vec<_> =
+        free.map(|domain| (domain, false)).chain(occupied.map(|domain| (domain, true))).collect();
+    if attempts.is_empty() {
+        attempts.extend(domains.first().map(|domain| (domain, false)));
+    }
+    attempts
+}
+
+/// One try to place a gang.
+struct Trial<'a> {
+    placer: Placer<'a>,
+    /// The job as its domain restricts it.
+    job: Arc<Job>,
+    placed: Vec<(usize, Placed)>,
+    /// The member that found no node.
+    stuck: Option<usize>,
+}
+
+impl<'a> Trial<'a> {
+    fn run(base: &Placer<'a>, gang: &GangRequest<'_>, domain: &Domain, preempts: bool) -> Self {
+        let mut trial =
+            Self { placer: base.clone(), job: domain.restrict(gang.job), placed: Vec::new(), stuck: None };
+        trial.placer.set_preemption(preempts);
+        trial.placer.expect(gang.members.len());
+
+        for position in gang.order() {
+            let Member { group, request } = &gang.members[position];
+            let Some(mut placed) = trial.placer.try_place(&trial.job, *group, &mut request.clone()) else {
+                trial.stuck = Some(position);
+                break;
+            };
+            placed.runners_up.retain(|_| domain.is_everywhere());
+            trial.placed.push((position, placed));
+        }
+        trial
+    }
+
+    fn failure(&mut self, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {
+        let position = self.stuck?;
+        let Member { group, request } = &gang.members[position];
+        Some((position, self.placer.obstructed(&self.job, *group, request.index)))
+    }
+
+    fn accept(mut self, placer: &mut Placer<'a>, gang: &GangRequest<'_>) -> GangPlacement {
+        let failure = self.failure(gang);
+        gang.groups().for_each(|group| self.placer.close(&self.job, group));
+        self.placer.set_preemption(placer.preempts());
+        *placer = self.placer;
+        (self.placed, failure)
+    }
+
+    fn refuse(mut self, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {
+        let (position, mut metric) = self.failure(gang)?;
+        if gang.required > 1 {
+            let count = |members: usize| u32::try_from(members).unwrap_or(u32::MAX);
+            let obstacle = Obstacle::Gang { fit: count(self.placed.len()), needed: count(gang.required) };
+            Arc::make_mut(&mut metric.pass).obstacle = Some(obstacle);
+        }
+        Some((position, metric))
+    }
+}

@@ -1,0 +1,135 @@
+//! The holds that bind a job, as claims on nodes.
+//!
+//! A hold names all that its job will take on a node. The part of that which is free counts as in use for the jobs behind it,
+//! so they get only what the holder can do without.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::{
+    AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, Name, NodeId,
+    Precedence, Share, StopReason, Timestamp,
+};
+use state::State;
+
+use crate::lazy_use::LazyUse;
+use crate::usage::{Amounts, Claim};
+
+/// The holder of what is kept free. No allocation has this id.
+const HOLDER: AllocId = AllocId(u128::MAX);
+
+/// The holds that a job has to respect.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct BindingHolds(Vec<Arc<Hold>>);
+
+impl BindingHolds {
+    /// Finds the holds of jobs that are ahead, except those that the job can backfill.
+    pub(crate) fn of(state: &State, job: &Job, priority: u8, now: Timestamp) -> Self {
+        if job.kind().is_system() || state.holds().next().is_none() {
+            return Self::default();
+        }
+
+        let own = Precedence::of(job, priority);
+        let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
+        let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
+        let binding = state.holds().filter(|held| {
+            !is_own(held.job)
+                && held.precedence.binds(&own, sticky)
+                && !held.hold.allows_backfill(now, job.max_run_duration())
+        });
+        Self(binding.map(|held| Arc::clone(held.hold)).collect())
+    }
+
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the room on all nodes.
+    pub(crate) fn rooms(&self) -> impl Iterator<Item = &HeldRoom> {
+        self.0.iter().flat_map(|hold| &hold.nodes)
+    }
+
+    /// Returns the room on one node.
+    pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = &HeldRoom> {
+        self.0.iter().filter_map(move |hold| hold.on(node))
+    }
+}
+
+/// The part of a hold's room that is free.
+#[derive(Debug, Clone)]
+pub(crate) struct KeptFree {
+    ask: GroupAsk,
+    assigned: Assigned,
+}
+
+impl KeptFree {
+    /// Compares held room with its node as the state has it, whatever a plan stops there.
+    pub(crate) fn of(state: &State, room: &HeldRoom) -> Option<Self> {
+        let has = Amounts::of_node(state.node(room.node)?);
+        let mut lazy = LazyUse::of(state, room.node, false);
+        let used = lazy.without_holders(state);
+        let free = has.minus(used.amounts);
+        let ask = GroupAsk {
+            cpu_mhz: room.cpu_mhz.min(free.cpu_mhz),
+            cores: 0,
+            memory_mb: room.memory_mb.min(free.memory_mb),
+            disk_mb: room.disk_mb.min(free.disk_mb),
+            mbits: room.mbits.min(free.mbits),
+        };
+
+        let devices = room.devices.iter().filter_map(|(id, share)| {
+            let share = used.device_left(id).min(*share);
+            let (vendor, device_type, name) = Default::default();
+            (share > Share::ZERO).then(|| AssignedDevice {
+                vendor,
+                device_type,
+                name,
+                ids: vec![Name::clone(id)],
+                share: Some(share),
+            })
+        });
+        let cores = room.cores.iter().copied().filter(|core| used.core_free(*core));
+        let task = AssignedTask {
+            task: Name::default(),
+            cores: cores.collect(),
+            cpu_shares: 0,
+            devices: devices.collect(),
+        };
+        let has_hardware = !task.cores.is_empty() || !task.devices.is_empty();
+        let assigned = Assigned {
+            ports: room
+                .ports
+                .iter()
+                .filter(|port| used.port_free(&port.host_ip, port.value))
+                .cloned()
+                .collect(),
+            exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
+            memory_max: false,
+        };
+        Some(Self { ask, assigned })
+    }
+
+    pub(crate) const fn claim(&self) -> Claim<'_> {
+        Claim { id: HOLDER, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
+    }
+}
+
+/// The instances that a service has had. Holds never keep those from being replaced; they only keep a service from growing.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Instances(BTreeSet<(Name, u32)>);
+
+impl Instances {
+    pub(crate) fn of(state: &State, job: &Job) -> Self {
+        if job.kind().is_batch() {
+            return Self::default();
+        }
+
+        let key = job.key();
+        let wanted = state.allocs_of_job(&key).filter(|alloc| alloc.reason != StopReason::NotNeeded);
+        Self(wanted.map(|alloc| (Name::clone(&alloc.group), alloc.index)).collect())
+    }
+
+    pub(crate) fn contains(&self, group: &str, index: u32) -> bool {
+        !self.0.is_empty() && self.0.contains(&(Name::from(group), index))
+    }
+}

@@ -1,0 +1,260 @@
+//! Planning a hold: the nodes on which a waiting job will fit soonest as batch work ends.
+//!
+//! Allocations take free room first. Each further one goes where the work in its way ends earliest by `max_run_duration`, or
+//! without such limits, where the fewest allocations have to end. Ties go to nodes that are held already.
+//!
+//! Limits: the allocations of [`CANDIDATES`] nodes more than are needed are read, on those that lack the least.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::sync::Arc;
+
+use model::{Alloc, AllocId, GroupAsk, HeldRoom, Hold, Job, NodeId, Share, TaskGroup, Timestamp};
+use state::columns::FreeGroup;
+
+use crate::assign::pick;
+use crate::cluster::Cluster;
+use crate::fits::fits;
+use crate::gang::{Domain, GangRequest, Member, domains};
+use crate::place::{Placed, Placer, Verdict};
+use crate::usage::{Amounts, Claim, NodeUse};
+
+/// Nodes that are compared beyond one for each allocation.
+const CANDIDATES: usize = 32;
+/// Values of `same` that are tried, and the possible ones among them that are compared.
+const DOMAINS: (usize, usize) = (64, 8);
+/// The end of work that has no time limit.
+const UNKNOWN: Timestamp = Timestamp(i64::MAX);
+
+/// Returns the room and the start for a request; none if its required members would not fit after all batch work has ended.
+pub(crate) fn plan_hold(
+    placer: &mut Placer<'_>,
+    request: &GangRequest<'_>,
+    earlier: Option<&Hold>,
+) -> Option<Hold> {
+    let snapshot = placer.snapshot();
+    request.replaced.iter().for_each(|alloc| placer.stop(alloc));
+
+    let held_node = earlier.and_then(|hold| snapshot.node(hold.nodes.first()?.node));
+    let mut domains = domains(placer, request);
+    domains.retain(|domain| domain.may_fit_empty);
+    domains.sort_by_key(|domain| !held_node.is_some_and(|node| domain.contains(node)));
+
+    let (tried, compared) = DOMAINS;
+    let plans =
+        domains.iter().take(tried).filter_map(|domain| Planner::run(placer, request, domain, earlier));
+    let best = plans.take(compared).min_by_key(|plan| (plan.start, plan.gone.len()))?;
+
+    let latest_start = Some(best.start).filter(|start| *start != UNKNOWN && !start.is_never());
+    Some(Hold { latest_start, nodes: best.rooms.into_values().collect(), ..Hold::default() })
+}
+
+/// The wait for one more allocation on a row. The smallest is the best.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Wait {
+    /// Whether one of the job's own allocations has to end, which may never do so before all have started.
+    awaits_sibling: bool,
+    until: Timestamp,
+    count: usize,
+    adds_node: bool,
+    moves_hold: bool,
+    row: usize,
+    allocs: Vec<AllocId>,
+}
+
+/// A plan in which the job is placed as if the work in its way had ended.
+struct Planner<'a, 'p> {
+    placer: Placer<'a>,
+    job: Arc<Job>,
+    earlier: Option<&'p Hold>,
+    /// The allocations whose room the plan counts on.
+    gone: BTreeSet<AllocId>,
+    start: Timestamp,
+    rooms: BTreeMap<NodeId, HeldRoom>,
+}
+
+impl<'a, 'p> Planner<'a, 'p> {
+    fn run(
+        placer: &Placer<'a>,
+        request: &GangRequest<'_>,
+        domain: &Domain,
+        earlier: Option<&'p Hold>,
+    ) -> Option<Self> {
+        let mut planner = Self {
+            placer: placer.clone(),
+            job: domain.restrict(request.job),
+            earlier,
+            gone: request.replaced.iter().map(|alloc| alloc.id).collect(),
+            start: Timestamp::NEVER,
+            rooms: BTreeMap::new(),
+        };
+
+        let members: Vec<&Member> =
+            request.order().into_iter().map(|position| &request.members[position]).collect();
+        let placed: usize = members
+            .chunk_by(|one, next| one.group == next.group)
+            .map(|of_group| planner.place(of_group))
+            .sum();
+        (placed >= request.required).then_some(planner)
+    }
+
+    /// Places members of one group until one finds no node, and returns their number.
+    fn place(&mut self, members: &[&Member]) -> usize {
+        let (job, group) = (Arc::clone(&self.job), members[0].group);
+        let mut waits = None;
+        for (placed, member) in members.iter().enumerate() {
+            let mut request = member.request.clone();
+            let in_free_room =
+                if waits.is_none() { self.placer.try_place(&job, group, &mut request) } else { None };
+            let found = in_free_room.or_else(|| {
+                let waits = waits.get_or_insert_with(|| self.candidates(group, members.len() - placed));
+                self.place_after_wait(member, waits)
+            });
+
+            let Some(found) = found else { return placed };
+            let room = self.rooms.entry(found.node).or_insert_with(|| HeldRoom::empty(found.node));
+            room.add(&job.task_groups[group], &found.assigned);
+            if let Some((waits, row)) = waits.as_mut().zip(self.placer.cluster().row(found.node)) {
+                waits.extend(self.wait_on(row, group).map(Reverse));
+            }
+        }
+        members.len()
+    }
+
+    /// Places a member after the shortest wait on a node that all rules allow.
+    fn place_after_wait(&mut self, member: &Member, waits: &mut BinaryHeap<Reverse<Wait>>) -> Option<Placed> {
+        let snapshot = self.placer.snapshot();
+        while let Some(Reverse(wait)) = waits.pop() {
+            let (pass, cluster) = self.placer.pass(&self.job, member.group, member.request.index);
+            if matches!(pass.verdict(wait.row), Verdict::Filtered(_)) {
+                continue;
+            }
+
+            let node = cluster.id(wait.row);
+            for alloc in wait.allocs.iter().filter_map(|id| snapshot.alloc(*id)) {
+                self.placer.vacate(alloc);
+                self.gone.insert(alloc.id);
+            }
+            if let Ok(placed) =
+                self.placer.place_on(&self.job, member.group, &mut member.request.clone(), node)
+            {
+                self.start = self.start.max(wait.until);
+                return Some(placed);
+            }
+        }
+        None
+    }
+
+    /// Returns the waits on the nodes that are held already, and on those that are closest to taking a member.
+    fn candidates(&mut self, group: usize, members: usize) -> BinaryHeap<Reverse<Wait>> {
+        let held_ahead = self.placer.held_rows();
+        let (pass, cluster) = self.placer.pass(&self.job, group, 0);
+        let ask = Amounts::asked(pass.ask(), pass.ask().cpu_mhz);
+        let devices: Share = pass.task_group().total_devices();
+        let is_held = |row: usize| self.earlier.is_some_and(|hold| hold.on(cluster.id(row)).is_some());
+
+        let full = (0..cluster.len()).filter(|row| {
+            cluster.has_batch_work(*row)
+                && !held_ahead.contains(row)
+                && matches!(pass.verdict(*row), Verdict::Exhausted(_))
+        });
+        let mut rows: Vec<_> = full
+            .filter_map(|row| Some((!is_held(row), shortfall(cluster, row, ask, devices)?, row)))
+            .collect();
+        rows.sort_unstable();
+
+        let most = self.earlier.map_or(0, |hold| hold.nodes.len()) + members + CANDIDATES;
+        rows.into_iter().filter_map(|(.., row)| self.wait_on(row, group)).take(most).map(Reverse).collect()
+    }
+
+    /// Finds the allocations that have to end before a row takes one more member; none if it never does.
+    fn wait_on(&self, row: usize, group: usize) -> Option<Wait> {
+        let cluster = self.placer.cluster();
+        let (node, group) = (cluster.node(row), &self.job.task_groups[group]);
+        let live = cluster
+            .snapshot()
+            .allocs_on_node(node.id)
+            .filter(|alloc| !alloc.client_terminal() && !self.gone.contains(&alloc.id));
+        let mut ending: Vec<_> = live.filter_map(|alloc| Some((expected_end(alloc)?, alloc))).collect();
+        let is_sibling = |alloc: &Alloc| {
+            !alloc.is_terminal() && alloc.job.id == self.job.id && alloc.job.namespace == self.job.namespace
+        };
+        ending.sort_by_key(|(end, alloc)| (is_sibling(alloc), *end, alloc.create_index, alloc.id));
+
+        let mut used = cluster.host_use(row);
+        let mut ending = ending.into_iter();
+        let mut awaited = Vec::new();
+        while !has_room(node, &mut used, group) {
+            let (end, alloc) = ending.next()?;
+            used.remove(&Claim::of(alloc));
+            awaited.push((end, alloc));
+        }
+
+        // The last one was needed. Earlier ones may hold nothing that the member lacks.
+        for at in (0..awaited.len().saturating_sub(1)).rev() {
+            let claim = Claim::of(awaited[at].1);
+            used.add(&claim);
+            if has_room(node, &mut used, group) {
+                awaited.remove(at);
+            } else {
+                used.remove(&claim);
+            }
+        }
+
+        Some(Wait {
+            awaits_sibling: awaited.last().is_some_and(|(_, alloc)| is_sibling(alloc)),
+            until: awaited.iter().map(|(end, _)| *end).max().unwrap_or(Timestamp::NEVER),
+            count: awaited.len(),
+            adds_node: !self.rooms.contains_key(&node.id),
+            moves_hold: self.earlier.is_none_or(|hold| hold.on(node.id).is_none()),
+            row,
+            allocs: awaited.into_iter().map(|(_, alloc)| alloc.id).collect(),
+        })
+    }
+}
+
+/// Returns the time by which an allocation will have ended; none for a service that nobody has stopped.
+fn expected_end(alloc: &Alloc) -> Option<Timestamp> {
+    if alloc.desired.is_terminal() {
+        return Some(alloc.modify_time);
+    }
+
+    let limit =
+        alloc.task_group()?.max_run_duration.and_then(|limit| alloc.create_time.0.checked_add(limit.0));
+    alloc.job.kind().is_batch().then(|| limit.map_or(UNKNOWN, Timestamp))
+}
+
+fn has_room(node: &model::Node, used: &mut NodeUse, group: &TaskGroup) -> bool {
+    let Ok(picked) = pick(node, used, group, AllocId::NONE) else { return false };
+    let claim = Claim {
+        id: AllocId::NONE,
+        ask: GroupAsk::of(group),
+        group: Some(group),
+        assigned: &picked.assigned,
+        index: 0,
+    };
+    used.add(&claim);
+    let has_room = fits(node, used).is_ok();
+    used.remove(&claim);
+    has_room
+}
+
+/// Returns the thousandths of an ask that a row lacks in its scarcest dimension; none if the whole node is too small.
+fn shortfall(cluster: &Cluster<'_>, row: usize, ask: Amounts, devices: Share) -> Option<u64> {
+    let groups = cluster.committed_devices(row).map_or(&[][..], |devices| &devices.groups);
+    let all_devices = Share::devices(groups.iter().map(|group| u64::from(group.healthy)).sum());
+    let free_devices: Share = groups.iter().map(FreeGroup::total).sum();
+    let has = cluster.has(row);
+    let free = has.minus(cluster.used(row));
+
+    let dimensions = [
+        (ask.cpu_mhz, free.cpu_mhz, has.cpu_mhz),
+        (ask.memory_mb, free.memory_mb, has.memory_mb),
+        (ask.disk_mb, free.disk_mb, has.disk_mb),
+        (ask.mbits, free.mbits, has.mbits),
+        (devices.millionths(), free_devices.millionths(), all_devices.millionths()),
+    ];
+    dimensions.into_iter().try_fold(0, |worst, (asked, free, all)| {
+        (asked <= all).then(|| worst.max(asked.saturating_sub(free) * 1_000 / asked.max(1)))
+    })
+}

@@ -1,0 +1,80 @@
+//! The hold of a job that goes on waiting: whether it has one after an evaluation, and for which allocations.
+
+use std::sync::Arc;
+
+use model::{EvalStatus, Hold, QueueRole};
+
+use super::writer::gang_request;
+use crate::cluster::Cluster;
+use crate::gang::{GangRequest, Member};
+use crate::hold_plan::plan_hold;
+use crate::place::{Placer, Request};
+use crate::plan_builder::PlanBuilder;
+use crate::reconcile::{GroupOutcome, Scope};
+
+/// Most allocations of a batch job that room is held for, unless they are a gang. The others follow as those start.
+const MAX_BATCH_ALLOCS: usize = 32;
+
+/// Returns the hold that the job has once the plan is committed.
+pub(super) fn next_hold(
+    scope: &Scope<'_>,
+    builder: &PlanBuilder<'_>,
+    outcomes: &[GroupOutcome],
+) -> Option<Arc<Hold>> {
+    let Scope { snapshot, eval, job, now, .. } = *scope;
+    let config = snapshot.config.queue();
+    // A job that has got something begins anew, with its next try.
+    let has_progressed = !builder.plan.placements.is_empty();
+    if !config.holds || builder.failed.is_empty() || has_progressed || !builder.awaited_quota().is_empty() {
+        return None;
+    }
+
+    let blocked = snapshot.evals_of_job(&eval.job).filter(|eval| eval.status == EvalStatus::Blocked);
+    let earlier = blocked.filter_map(|eval| eval.hold.as_ref()).find(|hold| {
+        hold.job_modify_index == job.job_modify_index && now < hold.renewable(config.hold_limit)
+    });
+    if let Some(hold) = earlier.filter(|hold| hold.nodes.is_empty() || now >= hold.expires(config.hold_limit))
+    {
+        return Some(Arc::new(Hold { nodes: Vec::new(), latest_start: None, ..Hold::clone(hold) }));
+    }
+    if eval.role != Some(QueueRole::Head) {
+        // Only an evaluation from the queue can have lost its place at the head.
+        return earlier.filter(|_| eval.status != EvalStatus::Blocked).cloned();
+    }
+
+    let mut placer = Placer::new(snapshot, Cluster::new(snapshot, job), job, eval, 0);
+    placer.set_preemption(false);
+    placer.respect_holds(job, now);
+    let planned = plan_hold(&mut placer, &wanted(scope, builder, outcomes)?, earlier.map(AsRef::as_ref))?;
+    Some(Arc::new(Hold {
+        since: earlier.map_or(now, |hold| hold.since),
+        job_modify_index: job.job_modify_index,
+        ..planned
+    }))
+}
+
+/// Returns the missing allocations of the first gang or group that waits.
+fn wanted<'a>(
+    scope: &Scope<'_>,
+    builder: &PlanBuilder<'_>,
+    outcomes: &'a [GroupOutcome],
+) -> Option<GangRequest<'a>> {
+    let waits =
+        |outcome: &&GroupOutcome| builder.failed.contains_key(&outcome.group) && !outcome.place.is_empty();
+    let outcome = outcomes.iter().find(|outcome| outcome.gang.is_some() || waits(outcome))?;
+    if let Some(start) = &outcome.gang {
+        let mut gang = gang_request(scope.snapshot, start);
+        gang.members.truncate(gang.required);
+        return Some(gang);
+    }
+
+    let job = &outcome.place[0].job;
+    let group = job.group_position(&outcome.group)?;
+    let most = if scope.batch { MAX_BATCH_ALLOCS } else { usize::MAX };
+    let member = |index| Member { group, request: Request { index, ..Request::default() } };
+    let members: Vec<Member> = outcome.place.iter().take(most).map(|place| member(place.index)).collect();
+
+    // Batch work can run one allocation after another, whereas a service needs room for all.
+    let required = if scope.batch { 1 } else { members.len() };
+    Some(GangRequest { job, members, required, replaced: Vec::new(), beside: None })
+}

@@ -1,0 +1,90 @@
+//! Holds in a growing plan: keeping their room free, and making room in the plan for one.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::{Alloc, Job, Timestamp};
+
+use super::placer::Placer;
+use super::tally::Verdict;
+use crate::held_room::{BindingHolds, Instances, KeptFree};
+
+/// The room that a plan leaves to jobs that are ahead in the queue.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Holds {
+    rows: Arc<[(usize, KeptFree)]>,
+    instances: Arc<Instances>,
+}
+
+impl Holds {
+    /// Whether an allocation may take held room if there is no other.
+    pub(super) fn exempt(&self, group: &str, index: u32) -> bool {
+        self.instances.contains(group, index)
+    }
+}
+
+impl Placer<'_> {
+    /// Counts the free room that is held for jobs ahead of `job` as taken.
+    pub(crate) fn respect_holds(&mut self, job: &Job, now: Timestamp) {
+        let snapshot = self.snapshot();
+        let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
+        let rows = binding
+            .rooms()
+            .filter_map(|room| Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room)?)));
+        let rows: Vec<_> = rows.collect();
+        if !rows.is_empty() {
+            self.holds = Holds { rows: rows.into(), instances: Arc::new(Instances::of(snapshot, job)) };
+            self.keep_free(true);
+        }
+    }
+
+    /// Returns the rows on which room is held for jobs that are ahead.
+    pub(crate) fn held_rows(&self) -> BTreeSet<usize> {
+        self.holds.rows.iter().map(|(row, _)| *row).collect()
+    }
+
+    /// Does something as if no room was held.
+    pub(super) fn without_holds<T>(&mut self, action: impl FnOnce(&mut Self) -> T) -> T {
+        self.keep_free(false);
+        let result = action(self);
+        self.keep_free(true);
+        result
+    }
+
+    /// Whether a group that found no node would find one without the holds.
+    pub(super) fn is_kept_from_held_room(&mut self, job: &Arc<Job>, group: usize, index: u32) -> bool {
+        let rows = Arc::clone(&self.holds.rows);
+        !rows.is_empty()
+            && self.without_holds(|placer| {
+                let (pass, _) = placer.pass(job, group, index);
+                rows.iter().any(|(row, _)| pass.verdict(*row) == Verdict::Open)
+            })
+    }
+
+    /// Frees the room of any job's allocation, as if it had ended.
+    pub(crate) fn vacate(&mut self, alloc: &Alloc) {
+        if alloc.job_key() == self.eval.job {
+            self.stop(alloc);
+        } else if let Some(row) = self.cluster.free(alloc) {
+            self.refresh(row);
+        }
+    }
+
+    fn keep_free(&mut self, is_kept: bool) {
+        for (row, kept) in &*Arc::clone(&self.holds.rows) {
+            if is_kept {
+                self.cluster.add(*row, &kept.claim());
+            } else {
+                self.cluster.remove(*row, &kept.claim());
+            }
+            self.refresh(*row);
+        }
+    }
+
+    /// Has every pass look at a row again, after a change that the plan's log does not have.
+    fn refresh(&mut self, row: usize) {
+        for pass in self.passes.values_mut().map(AsMut::as_mut).chain(&mut self.spare) {
+            pass.refresh(&mut self.cluster, row);
+        }
+    }
+}
