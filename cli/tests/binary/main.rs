@@ -52,6 +52,7 @@ mod pipelines;
 mod plugins;
 mod process;
 mod python_nomad;
+mod queue;
 mod recorded;
 #[path = "../cli/agent.rs"]
 mod recorded_agent;
@@ -188,6 +189,11 @@ const TESTS: &[Test] = &[
     ("who_waits_for_a_job_learns_how_it_ended", batch::ends_are_told),
     ("scripts_get_the_results_of_batch_jobs", batch::scripts_get_results),
     ("a_queue_of_dispatched_jobs_is_shown_and_stopped", batch::queue_is_shown_and_stopped),
+    ("queue_gangs_never_deadlock", queue::trainings_never_deadlock),
+    ("queue_holds_gpus_for_a_large_job", queue::large_jobs_do_not_starve),
+    ("queue_holds_a_node_for_a_high_priority", queue::high_priority_does_not_starve),
+    ("queue_lets_one_job_pass_another_teams_flood", queue::one_team_cannot_flood_another),
+    ("queue_preempts_only_what_helps", queue::preemption_evicts_only_what_helps),
     ("a_pipeline_runs_in_order_on_one_gpu_and_ends_at_a_failure", pipelines::steps_share_one_gpu),
     ("large_plans_survive_their_leader", large_plans::survive_their_leader),
     ("a_simulated_node_is_lost_on_demand", dev::simulated_node_is_lost),
@@ -208,6 +214,7 @@ const TESTS: &[Test] = &[
 
 /// Tests whose tasks are Python's web server.
 const WITH_WEB_SERVERS: &[Test] = &[
+    ("queue_runs_the_manuals_gang_again_after_a_kill", queue::the_manuals_gang_runs_again_after_a_kill),
     ("a_service_lives_through_its_whole_life_in_a_dev_cluster", main_job::whole_life),
     ("a_canary_runs_beside_the_old_version_until_it_is_promoted", rollout::canary_is_promoted),
     ("a_version_whose_check_fails_is_taken_back", rollout::failing_check_is_taken_back),
