@@ -73,6 +73,8 @@ Usage: cargo xtask <tool>
                      processor time per placement on clusters of up to 100,000 nodes, beside the goals
   bench trace DIR [SEEDS] [WORKLOAD ...] [pack|nomad]
                      GPU capacity in use and time per placement on Alibaba's GPU trace, beside the published results
+  bench queue DIR [SEEDS]
+                     GPU use, waits and shares under each rule of the queue, and the cost of a long queue
   bench jobspec      time and memory of parsing job files of four sizes, beside the goals
   bench connections [--count N]
                      memory and times of a server with thousands of clients, beside the goals
@@ -118,6 +120,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["bench", "dev"] => bench::dev()?,
         ["bench", "scheduler", sizes @ ..] => bench::scheduler(sizes)?,
         ["bench", "trace", dir, options @ ..] => bench::trace(dir, options)?,
+        ["bench", "queue", dir, options @ ..] => bench::queue(dir, options)?,
         ["bench", "jobspec"] => bench::jobspec()?,
         ["bench", "connections", rest @ ..] => bench::connections(rest)?,
         [tool, ..] => bail!("no tool {tool:?} with these arguments\n\n{HELP}"),

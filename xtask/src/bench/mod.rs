@@ -26,4 +26,4 @@ pub(crate) use connections::connections;
 pub(crate) use control::control;
 pub(crate) use dev::dev;
 pub(crate) use jobspec::jobspec;
-pub(crate) use scheduler::{scheduler, trace};
+pub(crate) use scheduler::{queue, scheduler, trace};

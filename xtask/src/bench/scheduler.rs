@@ -1,7 +1,7 @@
 //! Benchmark of scheduling decisions, on clusters of 1,000 to 100,000 nodes and on a GPU trace.
 //!
 //! Limits: without the log and without HTTP; measured by the benchmarks of the
-//! `scheduler` crate, which print their tables themselves.
+//! crates `scheduler` and `control`, which print their tables themselves.
 
 use anyhow::{Context, Result};
 
@@ -17,9 +17,18 @@ pub(crate) fn scheduler(wanted: &[&str]) -> Result<()> {
 
 /// Replays the GPU trace in `dir`. `options` may name a number of seeds, workloads and a score.
 pub(crate) fn trace(dir: &str, options: &[&str]) -> Result<()> {
+    with_trace("scheduler", "trace", dir, options)
+}
+
+/// Runs the task shapes of the GPU trace in `dir` through the queue. `options` may name a number of seeds.
+pub(crate) fn queue(dir: &str, options: &[&str]) -> Result<()> {
+    with_trace("control", "queue", dir, options)
+}
+
+fn with_trace(package: &str, bench: &str, dir: &str, options: &[&str]) -> Result<()> {
     // Cargo runs a benchmark in the directory of its crate.
     let dir = std::fs::canonicalize(dir).with_context(|| format!("cannot open the trace directory {dir}"))?;
 
-    let mut command = cargo(&["bench", "--quiet", "--package", "scheduler", "--bench", "trace", "--"]);
-    stage("trace", command.arg(dir).args(options))
+    let mut command = cargo(&["bench", "--quiet", "--package", package, "--bench", bench, "--"]);
+    stage(bench, command.arg(dir).args(options))
 }
