@@ -2,6 +2,7 @@
 //!
 //! Limits: the checks here may promise a try that fails, but never rule out one that would succeed.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use model::{Eval, EvalTrigger, GroupAsk, Job, JobKind, Nanos, Precedence, Share, TaskGroup, Timestamp};
@@ -95,6 +96,44 @@ impl Demand {
             tried: eval.snapshot_index,
             head_try: HeadTry::default(),
             eval,
+        }
+    }
+
+    /// Returns a hash that is equal for demands which want the same nodes and devices, whatever else they ask for. None if more
+    /// than free room decides on its chances.
+    pub(super) fn family(&self) -> Option<u64> {
+        let Eval { class_eligibility, escaped, .. } = &*self.eval;
+        (self.needs_free_room && !self.is_special).then(|| {
+            let mut hasher = DefaultHasher::new();
+            (
+                self.kind,
+                class_eligibility,
+                escaped,
+                self.need.devices,
+                self.need.share.millionths(),
+                self.members,
+            )
+                .hash(&mut hasher);
+            hasher.finish()
+        })
+    }
+
+    /// Returns a demand that has a chance whenever this one has, or another of its family.
+    pub(super) fn least_with(&self, other: Option<Self>) -> Self {
+        let other = other.unwrap_or_else(|| self.clone());
+        Self {
+            eval: if self.eval.snapshot_index < other.eval.snapshot_index {
+                Arc::clone(&self.eval)
+            } else {
+                other.eval
+            },
+            need: self.need.combine(&other.need, Ord::min),
+            job_priority: self.job_priority.max(other.job_priority),
+            max_run_duration: self.max_run_duration.into_iter().chain(other.max_run_duration).min(),
+            respects_holds: self.respects_holds && other.respects_holds,
+            tried: self.tried.min(other.tried),
+            head_try: HeadTry::default(),
+            ..*self
         }
     }
 

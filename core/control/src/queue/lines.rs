@@ -1,7 +1,9 @@
-//! Lines of waiting evaluations that ask for the same, kept in order for each priority and namespace.
+//! Lines of waiting evaluations that ask for the same, kept in order in lanes of similar ones.
 //!
-//! Each such lane has a cursor: the lines before it are known to have no chance. An opening rewinds all cursors, and the
-//! lines are read only as far as the first that may use it. Limits: an opening that nobody can use costs a look at every line.
+//! Each lane has a cursor: the lines before it are known to have no chance. An opening rewinds all cursors, and the lines are
+//! read only as far as the first that may use it. A lane is skipped if not even the least of its demands has a chance.
+//!
+//! Limits: an opening that would serve that least demand, but none of the lines, costs a look at every line of the lane.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,12 +15,17 @@ use state::State;
 use super::demand::Demand;
 use super::holders::has_hold;
 
-/// The evaluations whose order among each other is by age alone.
+/// The number of lines that are read before the least demand of their lane is asked again.
+const PROBE_INTERVAL: usize = 32;
+
+/// Evaluations whose order among each other is by age alone.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct LaneId {
     pub(super) priority: Reverse<i64>,
     /// None for the evaluations that have a hold: no fair share overtakes those.
     pub(super) namespace: Option<Name>,
+    /// See [`Demand::family`].
+    pub(super) family: Option<u64>,
 }
 
 /// A place in a lane.
@@ -39,14 +46,15 @@ enum Shape {
 }
 
 impl LineId {
-    pub(super) fn of(state: &State, job: &Job, eval: &Eval, precedence: Precedence) -> Self {
+    pub(super) fn of(state: &State, job: &Job, demand: &Demand, precedence: Precedence) -> Self {
+        let eval = &*demand.eval;
         let namespace = (!has_hold(eval)).then(|| Name::clone(&eval.job.namespace));
         let shape = if is_unique(state, job, eval) {
             Shape::Alone(eval.id)
         } else {
             Shape::Like(hash_request(job, eval))
         };
-        Self { lane: LaneId { priority: precedence.priority, namespace }, shape }
+        Self { lane: LaneId { priority: precedence.priority, namespace, family: demand.family() }, shape }
     }
 }
 
@@ -104,11 +112,47 @@ struct Line {
     followers: BTreeSet<Place>,
 }
 
+#[derive(Debug, Default)]
+struct Lane {
+    /// Each line under its first place.
+    lines: BTreeMap<Place, Line>,
+    /// A demand that has a chance whenever one of the lines does. None in a lane without a family.
+    least: Option<Demand>,
+}
+
+impl Lane {
+    fn first_with_chance<T>(
+        &mut self,
+        from: Place,
+        chance: &mut impl FnMut(Place, &mut Demand) -> Option<T>,
+    ) -> Option<(Place, T)> {
+        let mut read = 0;
+        for (place, line) in self.lines.range_mut(from..) {
+            if let Some(least) = &mut self.least {
+                // Further back, more holds bind.
+                if read % PROBE_INTERVAL == 0 {
+                    chance(*place, least)?;
+                }
+                line.demand.tried = line.demand.tried.max(least.tried);
+            }
+            if let Some(value) = chance(*place, &mut line.demand) {
+                return Some((*place, value));
+            }
+            read += 1;
+        }
+
+        // The lines that made it so small may have left.
+        if self.least.is_some() && 2 * read >= self.lines.len() {
+            self.least = self.lines.values().fold(None, |least, line| Some(line.demand.least_with(least)));
+        }
+        None
+    }
+}
+
 /// All lines.
 #[derive(Debug, Default)]
 pub(super) struct Lines {
-    /// Each line under its first place.
-    lanes: BTreeMap<LaneId, BTreeMap<Place, Line>>,
+    lanes: BTreeMap<LaneId, Lane>,
     firsts: BTreeMap<LineId, Place>,
     /// The first place that may have a chance, for each lane that has one.
     cursors: BTreeMap<LaneId, Place>,
@@ -123,20 +167,21 @@ impl Lines {
         mut demand: Demand,
         merge: impl FnOnce(&mut Demand, &Demand),
     ) {
-        let lane = self.lanes.entry(id.lane.clone()).or_default();
+        let Lane { lines, least } = self.lanes.entry(id.lane.clone()).or_default();
         let first = self.firsts.get(id).copied();
-        if let Some(line) = first.filter(|first| *first < place).and_then(|first| lane.get_mut(&first)) {
+        if let Some(line) = first.filter(|first| *first < place).and_then(|first| lines.get_mut(&first)) {
             line.followers.insert(place);
             return;
         }
 
         let mut followers = BTreeSet::new();
-        if let Some((first, line)) = first.and_then(|first| lane.remove_entry(&first)) {
+        if let Some((first, line)) = first.and_then(|first| lines.remove_entry(&first)) {
             merge(&mut demand, &line.demand);
             followers = line.followers;
             followers.insert(first);
         }
-        lane.insert(place, Line { demand, followers });
+        *least = id.lane.family.map(|_| demand.least_with(least.take()));
+        lines.insert(place, Line { demand, followers });
         self.firsts.insert(id.clone(), place);
         self.cursors
             .entry(id.lane.clone())
@@ -146,21 +191,21 @@ impl Lines {
 
     /// Removes an evaluation, and returns the demand of its line.
     pub(super) fn leave(&mut self, id: &LineId, place: Place) -> Option<Demand> {
-        let (lane, first) = (self.lanes.get_mut(&id.lane)?, *self.firsts.get(id)?);
+        let (lines, first) = (&mut self.lanes.get_mut(&id.lane)?.lines, *self.firsts.get(id)?);
         if first != place {
-            let line = lane.get_mut(&first)?;
+            let line = lines.get_mut(&first)?;
             return line.followers.remove(&place).then(|| line.demand.clone());
         }
 
-        let mut line = lane.remove(&first)?;
+        let mut line = lines.remove(&first)?;
         let demand = line.demand.clone();
         if let Some(next) = line.followers.pop_first() {
-            lane.insert(next, line);
+            lines.insert(next, line);
             self.firsts.insert(id.clone(), next);
         } else {
             self.firsts.remove(id);
         }
-        if lane.is_empty() {
+        if lines.is_empty() {
             self.lanes.remove(&id.lane);
             self.cursors.remove(&id.lane);
         }
@@ -170,7 +215,7 @@ impl Lines {
     /// Has every line looked at again.
     pub(super) fn rewind(&mut self) {
         let firsts =
-            self.lanes.iter().filter_map(|(id, lane)| Some((id.clone(), *lane.first_key_value()?.0)));
+            self.lanes.iter().filter_map(|(id, lane)| Some((id.clone(), *lane.lines.first_key_value()?.0)));
         self.cursors = firsts.collect();
     }
 
@@ -190,9 +235,8 @@ impl Lines {
                 return true;
             }
 
-            let mut lines = self.lanes.get_mut(id).into_iter().flat_map(|lane| lane.range_mut(*cursor..));
             let Some((place, value)) =
-                lines.find_map(|(place, line)| Some((*place, chance(*place, &mut line.demand)?)))
+                self.lanes.get_mut(id).and_then(|lane| lane.first_with_chance(*cursor, &mut chance))
             else {
                 return false;
             };
@@ -208,12 +252,12 @@ impl Lines {
         &self,
     ) -> impl Iterator<Item = (&LaneId, impl Iterator<Item = (Place, &Demand)>)> {
         self.cursors.iter().map(|(id, cursor)| {
-            let lines = self.lanes.get(id).into_iter().flat_map(|lane| lane.range(*cursor..));
+            let lines = self.lanes.get(id).into_iter().flat_map(|lane| lane.lines.range(*cursor..));
             (id, lines.map(|(place, line)| (*place, &line.demand)))
         })
     }
 
     pub(super) fn demands(&self) -> impl Iterator<Item = &Demand> {
-        self.lanes.values().flat_map(BTreeMap::values).map(|line| &line.demand)
+        self.lanes.values().flat_map(|lane| lane.lines.values()).map(|line| &line.demand)
     }
 }

@@ -133,7 +133,7 @@ impl Queue {
             };
         }
 
-        let line = LineId::of(state, job, eval, precedence);
+        let line = LineId::of(state, job, &demand, precedence);
         let entry = Entry {
             eval: Arc::clone(eval),
             line,
@@ -241,7 +241,7 @@ impl Queue {
         Some(QueuedEval { eval, turn, postponed: 0 })
     }
 
-    /// Ranks the next evaluation of a lane by fair share. It never passes those of its lane that are awake.
+    /// Ranks the next evaluation of a lane by fair share. It never passes those of its priority and namespace that are awake.
     pub(super) fn share_of(&self, state: &State, now: Timestamp, lane: &LaneId) -> u64 {
         let Some(namespace) = lane.namespace.as_ref().filter(|_| state.config.queue().fair_share) else {
             return 0;
@@ -254,7 +254,10 @@ impl Queue {
             of_namespace.map(|awake| awake.wanted).fold([0; 3], sum),
         );
 
-        let of_lane = self.awake.values().filter(|awake| awake.entry.line.lane == *lane);
+        let of_lane = self.awake.values().filter(|awake| {
+            awake.entry.line.lane.priority == lane.priority
+                && awake.entry.line.lane.namespace == lane.namespace
+        });
         of_lane.map(|awake| awake.turn.share()).fold(rank, u64::max)
     }
 

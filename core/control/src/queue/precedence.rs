@@ -97,8 +97,11 @@ impl Queue {
         let own = self.awake.get(&plan.eval).map(|awake| awake.turn);
         let turn = own.unwrap_or_else(|| {
             let precedence = Precedence::of(job, plan.priority);
-            let lane =
-                LaneId { priority: precedence.priority, namespace: Some(Name::clone(&plan.job.namespace)) };
+            let lane = LaneId {
+                priority: precedence.priority,
+                namespace: Some(Name::clone(&plan.job.namespace)),
+                family: None,
+            };
             Turn::in_queue(precedence, self.share_of(state, now, &lane), plan.eval)
         });
         let stake = Stake::of(state, plan, plan.snapshot_index <= self.last_start, own.is_some());
