@@ -102,6 +102,11 @@ pub(crate) fn trainings_never_deadlock() {
         farm.submit(&gang(&format!("a{priority}"), 8, 1));
         farm.submit(&with(gang(&format!("b{priority}"), 8, 1), "Priority", priority));
         assert_eq!(farm.starts(&[first, second]), Vec::<String>::new());
+        let explained = farm.run(&["explain", "job", first]);
+        assert!(
+            explained.contains("It waits: its gang needs room for 8 members, and there is room for 4"),
+            "{explained}"
+        );
 
         farm.stop(&busy);
         farm.cluster.await_running(first, 8);

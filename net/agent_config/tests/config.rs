@@ -114,6 +114,28 @@ fn the_first_algorithm_of_a_cluster_is_binpack_with_a_score() {
     }
 }
 
+#[test]
+fn the_first_settings_of_the_queue_are_read_and_checked() {
+    let file = tempfile::Builder::new().suffix(".hcl").tempfile().expect("a file");
+    let read = |keys: &str| {
+        let text = format!("server {{\ndefault_scheduler_config {{\nqueue_config {{\n{keys}\n}}\n}}\n}}");
+        std::fs::write(&file, text).expect("a file");
+        let mut config = AgentConfig::default();
+        load(&[file.path().to_owned()], &mut config).map(|()| config.server.limits.scheduler.queue().clone())
+    };
+
+    let queue =
+        read("fair_share_enabled = true\nhold_limit = \"6h\"\nfair_share_weights { ci = 0.5 }").unwrap();
+    assert!(queue.holds && queue.fair_share);
+    assert_eq!(
+        (queue.hold_limit.to_string(), queue.weight("ci").to_string()),
+        ("6h0m0s".to_owned(), "0.5".to_owned())
+    );
+
+    let error = read("fair_share_weights { ci = 0 }").unwrap_err().to_string();
+    assert!(error.contains(r#"the weight of namespace "ci" must be between"#), "{error}");
+}
+
 /// The file has each mistake with what is said of it.
 #[test]
 fn every_kind_of_mistake_has_its_message() {

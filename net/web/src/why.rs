@@ -24,13 +24,16 @@ pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
 /// Returns the main reason why a job of the queue has not started.
 #[must_use]
 pub fn reason_for_waiting(waiting: &Waiting<'_>) -> String {
-    // Only the first of a line is tried again, so the last try of the others may be older than the hold.
-    if waiting.is_behind_hold {
-        return format!("It waits: {}", Obstacle::Hold);
-    }
-
     let own =
         waiting.eval.failed.iter().find(|(_, failed)| failed.pass.obstacle != Some(Obstacle::RestOfGang));
+
+    // Only the first of a line is tried again, so the last try of the others may be older than the hold.
+    if waiting.is_behind_hold
+        && waiting.hold.is_none()
+        && own.is_none_or(|(_, failed)| failed.pass.obstacle.is_none())
+    {
+        return format!("It waits: {}", Obstacle::Hold);
+    }
     own.map_or_else(
         || "Its plans collided with those of other jobs".to_owned(),
         |(group, failed)| main_reason(group, failed),

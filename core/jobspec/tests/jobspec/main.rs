@@ -9,6 +9,7 @@
 mod claims;
 mod diagnostics;
 mod expressions;
+mod gangs;
 mod golden;
 mod hostile;
 mod language;

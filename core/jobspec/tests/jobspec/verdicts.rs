@@ -21,7 +21,7 @@ pub(crate) fn admitted(kind: &str, job: &str, group: &str, task: &str) -> Job {
 }
 
 /// Returns a job's errors, one per line, and its warnings.
-fn verdict(job: &Job) -> String {
+pub(crate) fn verdict(job: &Job) -> String {
     let report = job.validate();
     let mut out = String::new();
     for line in report.error_text().unwrap_or_default().lines().filter(|line| line.contains("* ")) {

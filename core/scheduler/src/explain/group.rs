@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, DeviceAsk, Eval, Job, Lack, Name, NodeId, PassMetrics, Share};
+use model::{
+    Alloc, AllocId, DeviceAsk, Eval, EvalStatus, Job, Lack, Name, NodeId, Obstacle, PassMetrics, Share,
+};
 use state::Snapshot;
 
 use super::change::{Change, Resource};
@@ -129,16 +131,23 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
     let mut request = Request { penalty, index, ..Request::default() };
     let (pass, cluster) = placer.pass(job, group, index);
     let ask = *pass.ask();
-    let nodes: Vec<NodeExplained> =
+    let mut nodes: Vec<NodeExplained> =
         (0..cluster.len()).map(|row| node_of(pass, cluster, row, &request)).collect();
     let mut metrics = pass.metrics(cluster);
+    for row in placer.held_rows() {
+        nodes[row]
+            .device_shortage
+            .iter_mut()
+            .for_each(|text| text.push_str(", counting those held for a job ahead"));
+    }
     // An existing allocation is replaced without waiting.
     let dependencies = match question.without {
         Some(_) => Vec::new(),
         None => DependencyChecker::new(snapshot).unmet_of_group(&job.key(), question.group),
     };
+    let of_gang = gang_obstacle(snapshot, question);
     let (best, evicted) = match placer.place(job, group, &mut request) {
-        Ok(_) if !dependencies.is_empty() => (None, Vec::new()),
+        Ok(_) if !dependencies.is_empty() || of_gang.is_some() => (None, Vec::new()),
         Ok(placed) => (Some(placed.node), placed.evicted),
         Err(failed) => {
             metrics = PassMetrics::clone(&failed.pass);
@@ -146,13 +155,24 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         }
     };
     let placed_everywhere = job.kind().is_system() && nodes.iter().any(|node| node.of_group > 0);
-    // No change to a node helps while a quota or a dependency holds the group back.
-    let is_held = !metrics.quota_exhausted.is_empty() || !dependencies.is_empty();
+    metrics.obstacle = of_gang.or(metrics.obstacle);
+    // No change to one node helps while a quota, a dependency, its gang or the queue holds the group back.
+    let is_held =
+        metrics.obstacle.is_some() || !metrics.quota_exhausted.is_empty() || !dependencies.is_empty();
     let changes =
         if best.is_some() || placed_everywhere || is_held { Vec::new() } else { needed(&trial, &nodes) };
     let devices = job.task_groups[group].device_asks().cloned().collect();
     let group = Name::from(question.group);
     Some(GroupExplained { group, ask, devices, nodes, pass: metrics, best, evicted, changes, dependencies })
+}
+
+/// Returns why the group's gang did not fit at its last try, which room for one member does not change.
+fn gang_obstacle(snapshot: &Snapshot, question: &Question<'_>) -> Option<Obstacle> {
+    let key = question.job.key();
+    let blocked = snapshot.evals_of_job(&key).find(|eval| eval.status == EvalStatus::Blocked)?;
+    let obstacle = blocked.failed.get(question.group)?.pass.obstacle?;
+    (question.without.is_none() && matches!(obstacle, Obstacle::Gang { .. } | Obstacle::RestOfGang))
+        .then_some(obstacle)
 }
 
 fn node_of(pass: &GroupPass, cluster: &mut Cluster<'_>, row: usize, request: &Request) -> NodeExplained {

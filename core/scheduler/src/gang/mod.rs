@@ -146,7 +146,8 @@ impl<'a> Trial<'a> {
 
     fn refuse(mut self, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {
         let (position, mut metric) = self.failure(gang)?;
-        if gang.required > 1 {
+        // Where no node is feasible, that is the reason.
+        if gang.required > 1 && (!self.placed.is_empty() || metric.pass.nodes_exhausted > 0) {
             let count = |members: usize| u32::try_from(members).unwrap_or(u32::MAX);
             let obstacle = Obstacle::Gang { fit: count(self.placed.len()), needed: count(gang.required) };
             Arc::make_mut(&mut metric.pass).obstacle = Some(obstacle);

@@ -4,7 +4,7 @@
 //! Jobs that wait for a dependency are in no queue: they come last, with position 0.
 
 use control::queue::{self, Awaited, NamespaceShare, Waiting};
-use model::{Hold, Job};
+use model::{HeldRoom, Hold, Job};
 use scheduler::DependencyChecker;
 use serde_json::{Value, json};
 use state::{State, Table};
@@ -57,9 +57,13 @@ fn entry(state: &State, awaited: Awaited<'_>, waiting: &Waiting<'_>, position: u
 }
 
 fn hold_view(state: &State, hold: &Hold) -> Value {
-    let nodes = hold.nodes.iter().map(|room| {
+    let name = |room: &HeldRoom| state.node(room.node).map_or("", |node| &*node.name);
+    let mut rooms: Vec<&HeldRoom> = hold.nodes.iter().collect();
+    rooms.sort_by_cached_key(|room| name(room));
+
+    let nodes = rooms.into_iter().map(|room| {
         json!({
-            "NodeID": room.node.to_string(), "NodeName": state.node(room.node).map_or("", |node| &*node.name),
+            "NodeID": room.node.to_string(), "NodeName": name(room),
             "Allocations": room.allocs, "CPU": room.cpu_mhz, "MemoryMB": room.memory_mb, "Devices": room.total_devices().as_f64(),
         })
     });
