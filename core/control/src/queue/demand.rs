@@ -5,7 +5,9 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use model::{Eval, EvalTrigger, GroupAsk, Job, JobKind, Nanos, Precedence, Share, TaskGroup, Timestamp};
+use model::{
+    Eval, EvalTrigger, GroupAsk, Job, JobKey, JobKind, Nanos, Precedence, Share, TaskGroup, Timestamp,
+};
 use state::State;
 use state::columns::Room;
 
@@ -120,13 +122,11 @@ impl Demand {
 
     /// Returns a demand that has a chance whenever this one has, or another of its family.
     pub(super) fn least_with(&self, other: Option<Self>) -> Self {
-        let other = other.unwrap_or_else(|| self.clone());
+        // It belongs to no job, since a job's own hold would not bind it.
+        let nameless = || Arc::new(Eval { job: JobKey::new("", ""), ..Eval::clone(&self.eval) });
+        let other = other.unwrap_or_else(|| Self { eval: nameless(), ..*self });
         Self {
-            eval: if self.eval.snapshot_index < other.eval.snapshot_index {
-                Arc::clone(&self.eval)
-            } else {
-                other.eval
-            },
+            eval: if self.eval.snapshot_index < other.eval.snapshot_index { nameless() } else { other.eval },
             need: self.need.combine(&other.need, Ord::min),
             job_priority: self.job_priority.max(other.job_priority),
             max_run_duration: self.max_run_duration.into_iter().chain(other.max_run_duration).min(),
