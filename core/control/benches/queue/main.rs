@@ -35,7 +35,7 @@ use workload::{TEAMS, Workload};
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
-const DEFAULT_SEEDS: u32 = 3;
+const DEFAULT_SEEDS: u32 = 1;
 /// The cluster has every tenth node of the trace.
 const NODE_STEP: usize = 10;
 
