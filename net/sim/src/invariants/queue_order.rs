@@ -35,9 +35,11 @@ impl QueueOrder {
                 .iter()
                 .flat_map(|key| state.allocs_of_job(key))
                 .filter(|alloc| alloc.create_index == state.index);
-            for alloc in
-                started.filter(|alloc| is_behind(&alloc.job, holder) && takes_held_card(state, alloc, hold))
-            {
+            for alloc in started.filter(|alloc| {
+                is_behind(&alloc.job, holder)
+                    && !replaces_service(state, alloc)
+                    && takes_held_card(state, alloc, hold)
+            }) {
                 found.push(format!(
                     "job {} started against the order, in room that is held for job {}",
                     alloc.job.id, holder.id
@@ -50,6 +52,14 @@ impl QueueOrder {
 
 fn is_behind(job: &Job, holder: &Job) -> bool {
     (job.priority, holder.job_modify_index) < (holder.priority, job.job_modify_index)
+}
+
+/// Whether an allocation stands in for an earlier one of a service, which no hold may prevent.
+fn replaces_service(state: &State, alloc: &Alloc) -> bool {
+    let is_earlier = |other: &Arc<Alloc>| {
+        other.create_index < alloc.create_index && other.group == alloc.group && other.index == alloc.index
+    };
+    !alloc.job.kind().is_batch() && state.allocs_of_job(&alloc.job_key()).any(is_earlier)
 }
 
 fn takes_held_card(state: &State, alloc: &Alloc, hold: &Hold) -> bool {
