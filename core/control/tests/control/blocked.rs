@@ -38,8 +38,8 @@ impl Fixture {
 
     /// Builds an evaluation that was decided at index 10, for which the first node's class is eligible, or not, or unknown.
     fn eval(&self, number: u64, job: &str, is_eligible: Option<bool>) -> Eval {
-        let job = self.state.jobs().find(|known| known.id == job).unwrap();
-        let class = self.state.columns().node(node_id(1)).unwrap().class;
+        let job = self.state.jobs().find(|known| known.id == job).expect("one of the fixture");
+        let class = self.state.columns().node(node_id(1)).expect("one of the fixture").class;
         Eval {
             status: EvalStatus::Blocked,
             class_eligibility: is_eligible.map(|is_eligible| (class, is_eligible)).into_iter().collect(),

@@ -25,7 +25,7 @@ pub(crate) struct Farm {
 pub(crate) fn gpu_job(id: &str, count: i64, gpus: u64) -> Job {
     let mut job = asking_gpu(testkit::batch_job(id), None);
     job.task_groups[0].count = count;
-    job.task_groups[0].tasks[0].resources.as_mut().unwrap().devices[0].count = gpus;
+    job.task_groups[0].tasks[0].resources.as_mut().expect("set by the testkit").devices[0].count = gpus;
     job
 }
 
@@ -65,7 +65,8 @@ impl Farm {
 
     pub(crate) fn lose_node(&mut self, number: u64) {
         let Cluster { state, now, .. } = &self.cluster;
-        let command = request::purge_node(state, *now, &mut self.ids, testkit::node_id(number)).unwrap();
+        let command = request::purge_node(state, *now, &mut self.ids, testkit::node_id(number))
+            .expect("the node exists");
         self.cluster.commit(command);
         self.obey();
     }
@@ -142,7 +143,8 @@ impl Farm {
         }
         for (node, updates) in by_node {
             let Cluster { state, now, .. } = &self.cluster;
-            let command = request::update_allocs(state, *now, &mut self.ids, node, updates).unwrap();
+            let command =
+                request::update_allocs(state, *now, &mut self.ids, node, updates).expect("few updates");
             self.cluster.commit(command);
         }
     }
