@@ -53,6 +53,8 @@ fn differs_on_purpose(sequence: &Sequence, earlier: &[Step], action: &str) -> bo
         // A lower count waits for the canaries.
         "scale -1" => has_canaries(sequence) && includes(earlier, "deploy_broken"),
         "revert" => sequence.has("manual-canary") && includes(earlier, "scale +1"),
+        // Stopping a stopped job makes no version.
+        "stop" | "stop_and_run" => earlier.iter().any(|step| step.action == Some("stop")),
         // Nomad refuses these during a deployment.
         "restart" | "restart -all-tasks" => {
             includes(earlier, "deploy_broken placement")
