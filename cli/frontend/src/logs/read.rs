@@ -34,7 +34,7 @@ pub struct Log<'a> {
 pub enum ReadMode {
     /// Its present end.
     Once,
-    /// The end of its task. The first request must succeed.
+    /// The end of its task. The agent must not refuse the first request.
     Follow,
     /// The end of its task, even if its node cannot be reached at first.
     FollowOnceReachable,
@@ -135,7 +135,9 @@ impl Log<'_> {
                     };
                     self.copy(ui, stream, &mut cursor, on_progress).await
                 }
-                Err(error) if mode == ReadMode::Follow && !has_connected => return Err(error),
+                Err(error @ ApiError::Status { .. }) if mode == ReadMode::Follow && !has_connected => {
+                    return Err(error);
+                }
                 Err(error) => Err(error),
             };
             let error = match result {
