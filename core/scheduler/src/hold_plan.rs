@@ -254,7 +254,7 @@ fn shortfall(cluster: &Cluster<'_>, row: usize, ask: Amounts, devices: Share) ->
         (ask.mbits, free.mbits, has.mbits),
         (devices.millionths(), free_devices.millionths(), all_devices.millionths()),
     ];
-    dimensions.into_iter().try_fold(0, |worst, (asked, free, all)| {
-        (asked <= all).then(|| worst.max(asked.saturating_sub(free) * 1_000 / asked.max(1)))
+    dimensions.into_iter().try_fold(0, |worst, (requested, free, all)| {
+        (requested <= all).then(|| worst.max(requested.saturating_sub(free) * 1_000 / requested.max(1)))
     })
 }

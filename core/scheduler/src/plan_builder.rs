@@ -118,6 +118,19 @@ impl<'a> PlanBuilder<'a> {
         self.plan.updates.push(update);
     }
 
+    /// Has an allocation take over a version of its job without a restart.
+    pub(crate) fn update_in_place(&mut self, alloc: &Alloc, job_version: u64, deployment: DeploymentId) {
+        self.update(InPlaceUpdate {
+            id: alloc.id,
+            job_version: Some(job_version),
+            deployment,
+            client: None,
+            state: None,
+            followup: model::EvalId::NONE,
+            reason: model::StopReason::None,
+        });
+    }
+
     /// Adds a new allocation to the run of its group.
     pub(crate) fn place(
         &mut self,

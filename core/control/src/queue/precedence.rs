@@ -45,8 +45,9 @@ struct Stake {
 impl Stake {
     fn of(state: &State, plan: &Plan, is_stale: bool, is_from_queue: bool) -> Self {
         let placements = plan.placements.iter().flat_map(|run| &run.placements);
-        let nodes =
-            placements.flat_map(|one| std::iter::once(one.node).chain(one.runners_up.iter().copied()));
+        let nodes = placements.flat_map(|placement| {
+            std::iter::once(placement.node).chain(placement.runners_up.iter().copied())
+        });
         let nodes: BTreeSet<NodeId> = nodes.take(MAX_NODES).collect();
         let classes =
             nodes.iter().filter_map(|node| state.columns().node(*node)).map(|node| node.class).collect();

@@ -93,8 +93,11 @@ fn dispatched_jobs_wait_in_order_for_the_slots_of_their_parent() {
     }
     let names = |cluster: &Cluster| jobs(&running(cluster)).into_iter().collect::<Vec<_>>().join(" ");
     assert_eq!(names(&cluster), "a b");
-    let waiting: Vec<_> =
-        queues(&cluster.state, cluster.now).into_values().flatten().map(|one| one.job.id.clone()).collect();
+    let waiting: Vec<_> = queues(&cluster.state, cluster.now)
+        .into_values()
+        .flatten()
+        .map(|waiting| waiting.job.id.clone())
+        .collect();
     assert_eq!(waiting, ["urgent", "c", "d", "e"]);
     cluster.elect();
     running(&cluster).iter().for_each(|alloc| cluster.commit(end(alloc)));

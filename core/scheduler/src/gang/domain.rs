@@ -138,13 +138,17 @@ fn devices_of(cluster: &Cluster<'_>, row: usize) -> (Share, Share) {
 }
 
 /// Returns the number of times that an ask fits into some room.
-fn times(room: Amounts, ask: Amounts, devices: Share, asked_devices: Share) -> u64 {
+fn times(room: Amounts, ask: Amounts, devices: Share, requested_devices: Share) -> u64 {
     let dimensions = [
         (room.cpu_mhz, ask.cpu_mhz),
         (room.memory_mb, ask.memory_mb),
         (room.disk_mb, ask.disk_mb),
         (room.mbits, ask.mbits),
-        (devices.millionths(), asked_devices.millionths()),
+        (devices.millionths(), requested_devices.millionths()),
     ];
-    dimensions.into_iter().filter_map(|(has, asked)| has.checked_div(asked)).min().unwrap_or(u64::MAX)
+    dimensions
+        .into_iter()
+        .filter_map(|(available, requested)| available.checked_div(requested))
+        .min()
+        .unwrap_or(u64::MAX)
 }

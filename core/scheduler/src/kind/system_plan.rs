@@ -165,15 +165,7 @@ impl SystemWriter<'_, '_> {
         for (name, replaced, in_place) in sorted {
             self.builder.desired_of(&name).in_place_update += in_place.len() as u64;
             for alloc in &in_place {
-                self.builder.update(InPlaceUpdate {
-                    id: alloc.id,
-                    job_version: Some(self.job.version),
-                    deployment: self.deployment,
-                    client: None,
-                    state: None,
-                    followup: model::EvalId::NONE,
-                    reason: StopReason::None,
-                });
+                self.builder.update_in_place(alloc, self.job.version, self.deployment);
             }
             self.replace(&name, &replaced, unproven.get(&name).copied().unwrap_or(0));
         }

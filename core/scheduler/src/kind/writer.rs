@@ -66,15 +66,7 @@ impl Writer<'_, '_> {
             });
         }
         for alloc in &outcome.in_place {
-            self.builder.update(InPlaceUpdate {
-                id: alloc.id,
-                job_version: Some(self.job.version),
-                deployment: self.deployment,
-                client: None,
-                state: None,
-                followup: model::EvalId::NONE,
-                reason: StopReason::None,
-            });
+            self.builder.update_in_place(alloc, self.job.version, self.deployment);
         }
     }
 
@@ -227,9 +219,11 @@ impl Writer<'_, '_> {
             return self.deployment;
         }
         let deployments = self.snapshot.deployments_of_job(&self.builder.plan.job);
-        let own = deployments
-            .filter(|one| one.job_version == job.version && one.job_create_index == job.create_index);
-        own.max_by_key(|one| one.create_index).map_or(DeploymentId::NONE, |one| one.id)
+        let own = deployments.filter(|deployment| {
+            deployment.job_version == job.version && deployment.job_create_index == job.create_index
+        });
+        own.max_by_key(|deployment| deployment.create_index)
+            .map_or(DeploymentId::NONE, |deployment| deployment.id)
     }
 
     fn rare(&self, place: &PendingPlacement) -> PlacementRare {

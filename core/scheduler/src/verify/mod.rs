@@ -436,7 +436,7 @@ fn binding_holds(state: &State, plan: &Plan) -> BindingHolds {
 
     let instances = Instances::of(state, job);
     let replaces = |run: &model::PlacementRun| {
-        run.placements.iter().any(|one| instances.contains(&run.group, one.index))
+        run.placements.iter().any(|placement| instances.contains(&run.group, placement.index))
     };
     if plan.placements.iter().any(replaces) { BindingHolds::default() } else { holds }
 }
