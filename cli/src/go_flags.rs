@@ -49,7 +49,8 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
         }
         let arg = find(command, name).ok_or_else(|| unknown(command, name))?;
         // A flag that may stand alone takes the next word only if it is a duration.
-        let alone = arg.get_num_args().is_some_and(|count| count.takes_values() && count.min_values() == 0)
+        let alone = takes_value(arg)
+            && arg.get_num_args().is_some_and(|count| count.takes_values() && count.min_values() == 0)
             && rest.as_slice().first().is_none_or(|word| word.parse::<Nanos>().is_err());
         let value = value.or_else(|| alone.then(String::new));
         flags.take(arg, name, value, || rest.next().cloned())?;
@@ -234,9 +235,11 @@ mod tests {
     fn a_flag_that_may_stand_alone_leaves_arguments_alone() {
         let command = Command::new("lock")
             .arg(Arg::new("backoff").long("backoff").num_args(0..=1))
+            .arg(Arg::new("default").long("default").num_args(0..=1).value_parser(clap::value_parser!(bool)))
             .arg(Arg::new("path"));
         for (words, wanted) in [
-            (&["-backoff", "app/lock"][..], "--backoff= -- app/lock"),
+            (&["-default", "app/lock"][..], "--default=true -- app/lock"),
+            (&["-backoff", "app/lock"], "--backoff= -- app/lock"),
             (&["-backoff", "5s", "app/lock"], "--backoff=5s -- app/lock"),
             (&["-backoff=5s", "app/lock"], "--backoff=5s -- app/lock"),
         ] {
