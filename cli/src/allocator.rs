@@ -10,7 +10,13 @@ use std::sync::LazyLock;
 use mimalloc::MiMalloc;
 use rustix::fs::{Mode, OFlags};
 
-const HELPERS: [&str; 3] = [executor::SUBCOMMAND, render::SUBCOMMAND, agent::job_parser::SUBCOMMAND];
+const HELPERS: [&str; 5] = [
+    executor::SUBCOMMAND,
+    mesh::SUBCOMMAND,
+    resolver::SUBCOMMAND,
+    render::SUBCOMMAND,
+    agent::job_parser::SUBCOMMAND,
+];
 
 /// Decided at the first allocation, which may come before `main`.
 static IS_HELPER: LazyLock<bool> = LazyLock::new(is_helper);

@@ -15,6 +15,8 @@ fn main() -> ExitCode {
         Some(executor::SUBCOMMAND) => exit_code(executor::main(args_os())),
         Some(artifact::SUBCOMMAND) => exit_code(artifact::main()),
         Some(render::SUBCOMMAND) => exit_code(render::main()),
+        Some(mesh::SUBCOMMAND) => mesh::main(),
+        Some(resolver::SUBCOMMAND) => resolver::main(),
         Some(agent::job_parser::SUBCOMMAND) => agent::job_parser::main(),
         _ => {
             frontend::format::set_renderer(render::Renderer::new(executor::link::Program::current().path));

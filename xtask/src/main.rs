@@ -75,6 +75,7 @@ Usage: cargo xtask <tool>
                      GPU capacity in use and time per placement on Alibaba's GPU trace, beside the published results
   bench queue DIR [SEEDS]
                      GPU use, waits and shares under each rule of the queue, and the cost of a long queue
+  bench mesh         speed and memory of the proxy, beside Envoy and HAProxy
   bench jobspec      time and memory of parsing job files of four sizes, beside the goals
   bench connections [--count N]
                      memory and times of a server with thousands of clients, beside the goals
@@ -121,6 +122,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["bench", "scheduler", sizes @ ..] => bench::scheduler(sizes)?,
         ["bench", "trace", dir, options @ ..] => bench::trace(dir, options)?,
         ["bench", "queue", dir, options @ ..] => bench::queue(dir, options)?,
+        ["bench", "mesh"] => bench::mesh()?,
         ["bench", "jobspec"] => bench::jobspec()?,
         ["bench", "connections", rest @ ..] => bench::connections(rest)?,
         [tool, ..] => bail!("no tool {tool:?} with these arguments\n\n{HELP}"),

@@ -9,6 +9,7 @@ mod agent_info;
 mod alloc;
 mod answer;
 mod check;
+mod connect;
 mod context;
 mod deployment;
 mod eval;
@@ -88,6 +89,9 @@ subcommands! {
         AgentInfo(agent_info::AgentInfoArgs),
         #[command(hide = true)]
         Check(check::CheckArgs),
+        /// Work with the service mesh
+        #[command(subcommand)]
+        Connect(connect::ConnectCommand),
         /// Save the settings of clusters by name, and switch between them
         #[command(subcommand)]
         Context(context::ContextCommand),

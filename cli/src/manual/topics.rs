@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 23] = [
+pub(crate) const TOPICS: [Topic; 24] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -64,6 +64,11 @@ pub(crate) const TOPICS: [Topic; 23] = [
         name: "secrets",
         about: "Passwords, credentials and certificates from Vault or OpenBao",
         text: include_str!("../../docs/secrets.md"),
+    },
+    Topic {
+        name: "networking",
+        about: "Ports, health, names and the service mesh, with nothing else installed",
+        text: include_str!("../../docs/networking.md"),
     },
     Topic {
         name: "consul",

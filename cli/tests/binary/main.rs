@@ -46,6 +46,7 @@ mod lost_output;
 mod main_job;
 mod moving;
 mod network_paths;
+mod networking;
 mod open;
 mod peers;
 mod pipelines;
@@ -142,6 +143,8 @@ const GROUPS: &[Group] = &[
 
 const DRILL_GROUPS: &[Group] = &[
     (&[], DRILLS),
+    (&[NETWORKS, PYTHON, Isolation, networking::PROGRAMS], networking::TESTS),
+    (&[NETWORKS, PYTHON, DOCKER, PODMAN], networking::WITH_CONTAINERS),
     (&[Root], &[("a_server_with_a_full_disk_goes_on_once_there_is_room", drills::full_disk_of_a_server)]),
     (
         &[NETWORKS],

@@ -160,16 +160,16 @@ struct Target {
 
 impl Target {
     fn new() -> Target {
-        Self::of_program(&binary())
+        Self::of_program(&binary(), "mesh_for_consul_services = true")
     }
 
-    fn of_program(program: &std::path::Path) -> Target {
+    fn of_program(program: &std::path::Path, server_keys: &str) -> Target {
         let dir = WorkDir::new("moving");
         let (http, rpc) = (free_port(), free_port());
         let config = format!(
             "name = \"new\"\nregion = \"eu\"\ndata_dir = \"{}/data\"\nbind_addr = \"127.0.0.1\"\n\
              ports {{ http = {http} rpc = {rpc} }}\ntls {{ insecure = true }}\nacl {{ enabled = true }}\nlog_level = \"error\"\n\
-             server {{ enabled = true bootstrap_expect = 1 }}\n",
+             server {{ enabled = true bootstrap_expect = 1 {server_keys} }}\n",
             dir.path().display()
         );
         let config = dir.write("agent.hcl", &config);
@@ -341,7 +341,7 @@ fn count(target: &Target) -> usize {
 /// A cluster of the release that `NOMADCTL_RELEASED` names is filled with what it accepts, and taken over.
 pub(crate) fn a_released_cluster_is_taken_over() {
     let released = released_binary().unwrap();
-    let (nomad, old, new) = (Nomad::new().start(), Target::of_program(&released), Target::new());
+    let (nomad, old, new) = (Nomad::new().start(), Target::of_program(&released, ""), Target::new());
     old.nomadctl(&["import", "-from", &nomad.address, "-yes"]);
     assert!(count(&old) >= 150, "the release took only {} jobs", count(&old));
     new.import(&old.address, &[], 0);

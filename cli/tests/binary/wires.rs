@@ -80,9 +80,14 @@ impl Wires {
         ip(&format!("-n {}-switch link set cable0 {state}", self.tag));
     }
 
+    /// Returns the path of a host's network namespace.
+    pub(crate) fn namespace(&self, host: &str) -> String {
+        format!("/run/netns/{}-{host}", self.tag)
+    }
+
     /// Starts the binary on a host.
     pub(crate) fn start(&self, host: &str, dir: &Path, args: &[&str]) -> Running {
-        let space = format!("--net=/run/netns/{}-{host}", self.tag);
+        let space = format!("--net={}", self.namespace(host));
         let binary = binary();
         let words: Vec<&str> =
             [space.as_str(), binary.to_str().unwrap()].into_iter().chain(args.iter().copied()).collect();

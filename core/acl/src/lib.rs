@@ -23,4 +23,4 @@ pub use level::Level;
 pub use permit::{Permit, Workload};
 pub use rules::{NamedRule, NamespaceRule, OperatorRule, PathRule, Rules, RulesError};
 pub use secret::SecretHash;
-pub use words::NAMESPACE_CAPABILITIES;
+pub use words::{NAMESPACE_CAPABILITIES, WRITE_INTENTIONS};

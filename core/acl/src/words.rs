@@ -1,5 +1,8 @@
 //! The words of policies: capabilities, and what the short forms stand for.
 
+/// The capability to say who may call the services of a namespace. Servers know it from feature level 2 on.
+pub const WRITE_INTENTIONS: &str = "write-intentions";
+
 /// Everything that can be allowed in a namespace.
 pub const NAMESPACE_CAPABILITIES: &[&str] = &[
     "deny",
@@ -34,6 +37,7 @@ pub const NAMESPACE_CAPABILITIES: &[&str] = &[
     "unblock-deployment",
     "set-alloc-health-deployment",
     "delete-service-registration",
+    WRITE_INTENTIONS,
     "csi-register-plugin",
     "csi-list-volume",
     "csi-read-volume",
@@ -82,6 +86,7 @@ const NAMESPACE_WRITE: &[&str] = &[
     "submit-recommendation",
     "host-volume-create",
     "host-volume-read",
+    WRITE_INTENTIONS,
 ];
 
 const NAMESPACE_SCALE: &[&str] =

@@ -254,6 +254,7 @@ fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) ->
         created: alloc.create_time,
         waits,
         missed: alloc.client == ClientStatus::Unknown,
+        isolated: state.is_isolated(&alloc.job.namespace),
     }
 }
 

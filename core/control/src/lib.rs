@@ -12,6 +12,7 @@
 
 pub mod alloc_watch;
 pub mod autopilot;
+pub mod catalog_watch;
 pub mod csi;
 pub mod delivery;
 mod dependencies;
@@ -31,6 +32,7 @@ mod leader_call;
 pub mod levels;
 pub mod locks;
 pub mod login_claims;
+pub mod mesh_identity;
 pub mod notice;
 pub mod plan_apply;
 pub mod plan_queue;

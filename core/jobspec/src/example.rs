@@ -11,6 +11,8 @@ pub enum ExampleKind {
     Short,
     /// Redis, an API and nginx, which start in that order.
     Stack,
+    /// Two services that talk through the mesh.
+    Connect,
 }
 
 /// Returns an example job file.
@@ -20,5 +22,6 @@ pub fn example(kind: ExampleKind) -> &'static str {
         ExampleKind::Explained => include_str!("example/explained.nomad.hcl"),
         ExampleKind::Short => include_str!("example/short.nomad.hcl"),
         ExampleKind::Stack => include_str!("example/stack.nomad.hcl"),
+        ExampleKind::Connect => include_str!("example/connect.nomad.hcl"),
     }
 }

@@ -11,6 +11,7 @@
 #![warn(missing_docs)]
 
 pub mod alloc;
+mod damping;
 pub mod gc;
 pub mod health;
 pub mod hook_order;

@@ -4,7 +4,9 @@
 //! offered while its allocation runs, a task's while the task does; both are withdrawn before anything is stopped.
 //! [`CheckTrack`] counts what the checks find.
 
-use model::{Name, Nanos, ServiceInstance, Timestamp};
+use model::{Name, Nanos, ServiceHealth, ServiceInstance, Timestamp};
+
+use crate::damping::DampedHealth;
 
 /// A service that an allocation offers while its owner runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,6 +30,8 @@ pub struct CheckRules {
     pub counts: bool,
     /// The rules for restarting tasks when it fails.
     pub restart: Option<CheckRestartRules>,
+    /// Its health before its first result; `None` if the servers are not to know of it.
+    pub initial: Option<ServiceHealth>,
 }
 
 /// The rules for restarting tasks when a check fails.
@@ -52,6 +56,8 @@ pub enum CheckOutcome {
     Warned,
     /// It failed.
     Failed,
+    /// It succeeded, but not yet often enough in a row to pass.
+    Undecided,
 }
 
 /// The results of a check so far.
@@ -59,12 +65,18 @@ pub enum CheckOutcome {
 pub(crate) struct CheckTrack {
     passing: bool,
     failures: u32,
+    health: DampedHealth,
 }
 
 impl CheckTrack {
     /// Whether it passed the last time.
     pub(crate) const fn is_passing(&self) -> bool {
         self.passing
+    }
+
+    /// Returns the health to report; `None` before the first result.
+    pub(crate) const fn health(&self) -> Option<ServiceHealth> {
+        self.health.reported()
     }
 
     /// Notes a result; says whether that is one failure too many. `started` is when the newest task started.
@@ -76,10 +88,17 @@ impl CheckTrack {
         outcome: CheckOutcome,
     ) -> bool {
         self.passing = outcome == CheckOutcome::Passed;
+        match outcome {
+            CheckOutcome::Passed => self.health.note(now, ServiceHealth::Passing),
+            CheckOutcome::Warned => self.health.note(now, ServiceHealth::Warning),
+            CheckOutcome::Failed => self.health.note(now, ServiceHealth::Critical),
+            CheckOutcome::Undecided => {}
+        }
+
         let is_failure = |rules: &&CheckRestartRules| match outcome {
             CheckOutcome::Passed => false,
             CheckOutcome::Warned => !rules.ignore_warnings,
-            CheckOutcome::Failed => true,
+            CheckOutcome::Failed | CheckOutcome::Undecided => true,
         };
         let Some(rules) = rules.filter(is_failure) else {
             self.failures = 0;

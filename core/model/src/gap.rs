@@ -43,12 +43,11 @@ macro_rules! gaps {
 }
 
 gaps! {
-    /// The service mesh: sidecars and gateways.
+    /// The parts of a mesh that take Consul or Envoy.
     CONNECT {
-        feature: "`connect` blocks",
-        effect: "The job is registered with a warning and gets no sidecars or gateways. Its allocations fail \
-                 at once with the reason.",
-        workaround: "Remove the blocks and find services with templates, or leave these jobs on Nomad.",
+        feature: "native mesh services, transparent proxies, mesh gateways and Envoy's own settings",
+        effect: "The job is refused with the key, or registered with a warning where it runs safely without.",
+        workaround: "Use `sidecar_service` with `upstreams`; see `nomadctl help networking`.",
     }
     /// A fallback for networks that block QUIC.
     TCP_TRANSPORT {

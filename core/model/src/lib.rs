@@ -12,6 +12,7 @@
 
 mod alloc;
 mod ask;
+pub mod catalog;
 mod cluster_id;
 mod csi;
 mod deployment;
@@ -25,6 +26,7 @@ mod job_key;
 mod job_records;
 pub mod link;
 pub mod lookup;
+mod mesh;
 mod node;
 mod node_set;
 mod placement_columns;
@@ -54,6 +56,7 @@ pub use governance::*;
 pub use job::*;
 pub use job_key::*;
 pub use job_records::*;
+pub use mesh::*;
 pub use node::*;
 pub use node_set::*;
 pub use plan::*;

@@ -1,7 +1,7 @@
 //! The protocol between clients and servers.
 //!
-//! Each [`ClientMessage`] is a call with one [`ServerMessage`] as its answer, but for `Watch`, whose answers go on
-//! as long as the connection: one push whenever allocations of the node change. Nothing else is spoken.
+//! Each [`ClientMessage`] is a call with one [`ServerMessage`] as its answer, but for `Watch` and `WatchCatalog`, whose
+//! answers go on as long as the connection: one push whenever something changes. Nothing else is spoken.
 //! Messages carry no node id: it is fixed for the connection by registration, which must come first.
 //!
 //! Clients and servers of different releases speak to each other: both say in the registration which versions they know,
@@ -12,14 +12,15 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::catalog::CatalogPush;
 use crate::lookup::{Findings, LookUp};
 use crate::{
-    AllocId, AllocUpdate, Assigned, CsiClaim, DesiredStatus, IdentityName, Job, Name, Nanos, Node, NodeEvent,
-    Secret, SignedIdentity, Timestamp,
+    AllocId, AllocUpdate, Assigned, Blob, CsiClaim, DesiredStatus, IdentityName, Job, MeshCertificate, Name,
+    Nanos, Node, NodeEvent, Secret, SignedIdentity, Timestamp,
 };
 
-/// The newest version of this protocol that this release knows: 1 is commit c7db3fa, 2 the release after it.
-pub const LINK_VERSION: u16 = 2;
+/// The newest version of this protocol that this release knows: 1 is 0.1.0, 2 is 0.2.0.
+pub const LINK_VERSION: u16 = 3;
 /// The oldest version that is still spoken.
 pub const OLDEST_LINK_VERSION: u16 = 1;
 /// The version since which clients join the pieces of a push.
@@ -88,6 +89,17 @@ pub enum ClientMessage {
     },
     /// Asks whether the server has a leader, before any registration.
     HasLeader,
+    /// Asks for the catalog of these namespaces, as far as the node's allocations use them: all of it, then what changes.
+    WatchCatalog(Vec<Name>),
+    /// Asks for the certificates of a mesh proxy that runs here.
+    MeshCertificates {
+        /// The allocation.
+        alloc: AllocId,
+        /// The service that has the `connect` block.
+        service: Name,
+        /// The proxy's public key, as a `SubjectPublicKeyInfo` in DER.
+        public_key: Blob,
+    },
 }
 
 impl ClientMessage {
@@ -105,6 +117,7 @@ impl ClientMessage {
             | Self::LookUp(_)
             | Self::Identities { .. } => 1,
             Self::ClaimVolume { .. } | Self::HasLeader => 2,
+            Self::WatchCatalog(_) | Self::MeshCertificates { .. } => 3,
         }
     }
 }
@@ -166,6 +179,10 @@ pub enum ServerMessage {
     LeaderAgain,
     /// Between pushes: the server has so many clients that this one is to ping every [`SLOW_PING`] from now on.
     SlowDown,
+    /// Changes of the catalog.
+    Catalog(CatalogPush),
+    /// A certificate for each service that a proxy speaks for.
+    MeshCertificates(Vec<MeshCertificate>),
 }
 
 impl ServerMessage {
@@ -182,6 +199,7 @@ impl ServerMessage {
             | Self::Found(_)
             | Self::Goodbye => 1,
             Self::Claim(_) | Self::NoLeader(_) | Self::LeaderAgain | Self::SlowDown => 2,
+            Self::Catalog(_) | Self::MeshCertificates(_) => 3,
         }
     }
 }
@@ -254,6 +272,9 @@ pub struct Assignment {
     /// Whether the servers took it for unknown, since they missed its client.
     #[serde(default, skip_serializing_if = "is_false")]
     pub missed: bool,
+    /// Whether its namespace drops bridge traffic from other namespaces. Later changes come with the catalog.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub isolated: bool,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde hands over a reference")]

@@ -91,6 +91,7 @@ mod tests {
             created: Timestamp::NEVER,
             waits: false,
             missed: false,
+            isolated: false,
         }
     }
 

@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Name;
+use crate::word::words;
 
 /// First characters of the id of every registration; the id of its allocation follows.
 pub const SERVICE_ID_PREFIX: &str = "_nomad-task-";
@@ -13,7 +14,7 @@ pub const SERVICE_ID_PREFIX: &str = "_nomad-task-";
 pub const MAX_SERVICES: usize = 256;
 
 /// A service that an allocation offers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceInstance {
     /// Its id, made of the allocation's, the task or group, the name and the port.
     pub id: Name,
@@ -25,6 +26,70 @@ pub struct ServiceInstance {
     pub address: Name,
     /// Its port; 0 for none.
     pub port: u16,
+    /// The results of its checks. Clients up to 0.2 report none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checks: Vec<CheckReport>,
+    /// The proxy through which the mesh reaches it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mesh: Option<MeshEndpoint>,
+}
+
+impl ServiceInstance {
+    /// Returns the worst result of its checks. An instance without checks is passing.
+    #[must_use]
+    pub fn health(&self) -> ServiceHealth {
+        self.checks.iter().map(|check| check.health).max().unwrap_or(ServiceHealth::Passing)
+    }
+
+    /// Whether both are the same registration, whatever their checks say.
+    #[must_use]
+    pub fn is_registered_as(&self, other: &Self) -> bool {
+        let Self { id, name, tags, address, port, checks: _, mesh } = self;
+        (id, name, tags, address, port, mesh)
+            == (&other.id, &other.name, &other.tags, &other.address, &other.port, &other.mesh)
+    }
+}
+
+words! {
+    /// The health of a check or of a service instance, from best to worst.
+    ServiceHealth {
+        /// It works.
+        Passing = "passing",
+        /// It works, but warns.
+        Warning = "warning",
+        /// There is no result yet.
+        Pending = "pending",
+        /// It fails, or its node cannot be reached.
+        Critical = "critical",
+    }
+}
+
+impl ServiceHealth {
+    /// Whether DNS and upstreams hand out an instance with this health.
+    #[must_use]
+    pub const fn gets_traffic(self) -> bool {
+        matches!(self, Self::Passing | Self::Warning)
+    }
+}
+
+/// A check as the servers know it. Its output stays on the client, since it changes with every run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckReport {
+    /// Its name in the job.
+    pub name: Name,
+    /// Its result.
+    pub health: ServiceHealth,
+}
+
+/// The port at which a sidecar or a terminating gateway accepts mutual TLS.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MeshEndpoint {
+    /// The host's address.
+    pub address: Name,
+    /// The host's port.
+    pub port: u16,
+    /// The services behind it: a sidecar's own, or those that a gateway links.
+    pub services: Vec<Name>,
 }
 
 /// A service as the servers keep it.

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
 use model::{
-    Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Job, JobKey,
-    JobLimits, JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey, RootKeyId,
-    SchedulerConfig, ServiceRegistration, Timestamp, Variable, VariableKey, VolumeClaim,
+    Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Intention, Job,
+    JobKey, JobLimits, JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey,
+    RootKeyId, SchedulerConfig, ServiceKey, ServiceRegistration, Timestamp, Variable, VariableKey,
+    VolumeClaim,
 };
 
 use crate::Table;
@@ -79,6 +80,8 @@ pub struct State {
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) services: OrdMap<AllocId, Arc<Vec<ServiceRegistration>>>,
     pub(crate) services_by_name: OrdSet<NameKey>,
+    /// By destination, then source.
+    pub(crate) intentions: OrdMap<(ServiceKey, ServiceKey), Arc<Intention>>,
     pub(crate) volumes: OrdMap<Name, Arc<DynamicVolume>>,
     pub(crate) volume_claims: OrdMap<Name, Arc<VolumeClaim>>,
     pub(crate) csi: CsiTable,
@@ -195,6 +198,7 @@ impl State {
             deployments: OrdMap::new(),
             services: OrdMap::new(),
             services_by_name: OrdSet::new(),
+            intentions: OrdMap::new(),
             volumes: OrdMap::new(),
             volume_claims: OrdMap::new(),
             csi: CsiTable::default(),

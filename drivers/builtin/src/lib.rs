@@ -9,6 +9,7 @@
 pub mod example;
 pub mod exec;
 pub mod java;
+mod mesh_proxy;
 pub mod mock;
 mod process;
 mod program;
@@ -17,6 +18,7 @@ pub mod raw_exec;
 
 pub use exec::{Exec, ExecOptions, ExecSettings};
 pub use java::java;
+pub use mesh_proxy::{MeshProxyDriver, proxy_directory};
 pub use mock::{Mock, MockOptions};
 pub use process::{ProcessDriver, limits as task_limits};
 pub use qemu::{Qemu, QemuOptions, QemuSettings};

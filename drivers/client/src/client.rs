@@ -437,7 +437,8 @@ impl Client {
             if let Some(parent) = &roots.cgroup_parent {
                 remove_empty_cgroup(parent);
             }
-            Vec::new()
+            let stopped = crate::shared::dns::directory(&roots.state_dir).stop();
+            Vec::from_iter(stopped.err().map(|error| format!("the DNS server: {error}")))
         });
         for left in swept.await.unwrap_or_default() {
             tracing::warn!(left, "not removed");

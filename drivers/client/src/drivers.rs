@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use builtin::{Mock, MockOptions};
+use builtin::{MeshProxyDriver, Mock, MockOptions};
 use driver::signal::Signal;
 use driver::{
     Driver, ExecRequest, ExecSession, Fingerprint, Health, KeepAlloc, TaskError, TaskHandle, TaskId,
     TaskStats,
 };
-use model::{AllocId, DriverInfo, Name};
+use model::{AllocId, DriverInfo, MESH_DRIVER, Name};
 use plugin::Plugins;
 use tokio::sync::watch;
 
-use crate::config::driver_table::{DRIVERS, Offered};
+use crate::config::driver_table::{DRIVERS, Offered, executors_dir, proxies_dir};
 use crate::{Config, NameFilter, clock};
 
 /// Drivers that simulated nodes claim to have; all of them are the mock driver.
@@ -55,6 +55,13 @@ impl Drivers {
             plugins: None,
             filter: config.drivers.filter.clone(),
         }
+    }
+
+    /// Adds the driver of mesh proxies. It has no row in the table, since neither jobs nor operators configure it.
+    pub(crate) fn add_mesh_proxy(&mut self, config: &Config) {
+        let (executors, proxies) = (executors_dir(&config.state_dir), proxies_dir(&config.state_dir));
+        self.by_name
+            .insert(MESH_DRIVER, Arc::new(MeshProxyDriver::new(config.executor.clone(), executors, proxies)));
     }
 
     /// Adds the drivers of external plugins.

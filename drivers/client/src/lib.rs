@@ -10,7 +10,7 @@
 //! 1. `alloc_dir`, `background`, `clock`, `config`, `identity`, `outage`, `progress`, `setup_error`
 //! 2. `message`, `notes`, `downloads`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
-//! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `network`
+//! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `catalog`, `dns`, `network`, `proxies`
 //! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
@@ -24,12 +24,14 @@
 
 mod alloc_dir;
 mod background;
+mod catalog;
 mod client;
 mod clock;
 mod config;
 mod credentials;
 mod csi;
 mod devices;
+mod dns;
 mod downloads;
 mod drivers;
 mod engine;
@@ -49,6 +51,7 @@ mod outage;
 mod permissions;
 mod postponed;
 mod progress;
+mod proxies;
 mod reports;
 mod server_link;
 mod services;
@@ -71,9 +74,9 @@ pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
 pub use config::driver_table::{DRIVERS, DriverRow, Offered};
 pub use config::{
-    AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DriverSettings, FINGERPRINTS,
-    NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus, SimMachine, SimNode,
-    TemplateSettings, VolumeSettings, Withheld, parse_network,
+    AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DnsSettings, DriverSettings,
+    FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus,
+    SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;

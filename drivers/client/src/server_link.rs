@@ -7,10 +7,12 @@ use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use driver::BoxFuture;
+use model::catalog::CatalogPush;
 use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
 use model::{
-    AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, SecretId, SignedIdentity,
+    AllocId, AllocUpdate, Blob, CsiClaim, IdentityName, MeshCertificate, Name, Nanos, Node, NodeEvent,
+    SecretId, SignedIdentity,
 };
 use tokio::net::UnixListener;
 use tokio::sync::mpsc;
@@ -66,6 +68,25 @@ pub trait ServerLink: Send + Sync + 'static {
     fn claim_volume(&self, alloc: AllocId, volume: Name) -> BoxFuture<'_, Result<CsiClaim, LinkError>> {
         let _ = (alloc, volume);
         Box::pin(async { Ok(CsiClaim::Denied("this link has no volumes".to_owned())) })
+    }
+
+    /// Has a proxy's public key signed, once for each service that the proxy of `service` speaks for.
+    fn mesh_certificates(
+        &self,
+        alloc: AllocId,
+        service: Name,
+        public_key: Blob,
+    ) -> BoxFuture<'_, Result<Vec<MeshCertificate>, LinkError>> {
+        let _ = (alloc, service, public_key);
+        Box::pin(async { Err(LinkError::Unavailable("this link signs nothing".to_owned())) })
+    }
+
+    /// Asks for the catalog of some namespaces: all of it first, then what changes. The channel closes with the connection.
+    fn watch_catalog(&self, namespaces: Vec<Name>) -> mpsc::Receiver<CatalogPush> {
+        let (pushes, receiver) = mpsc::channel(1);
+        // A link without a registry has empty namespaces, and the channel has room for that.
+        pushes.try_send(CatalogPush::empty(namespaces)).ok();
+        receiver
     }
 
     /// Serves the API to a task by its own socket, to whoever has a valid token, until it is dropped.

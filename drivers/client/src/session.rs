@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::message::Message;
 use crate::outage::Outage;
 use crate::shared::Shared;
-use crate::{LinkError, Registered, Registration, ServerLink};
+use crate::{LinkError, Registered, Registration, ServerLink, catalog};
 
 const FIRST_WAIT: Duration = Duration::from_millis(50);
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -133,6 +133,7 @@ async fn serve(
         error = ping(shared, registered) => error,
         error = receive(link, engine, on_push) => error,
         error = renew(shared) => error,
+        never = catalog::follow(shared) => match never {},
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
 }

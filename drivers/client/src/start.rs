@@ -21,12 +21,13 @@ use crate::message::Message;
 use crate::node_record::NodeRecord;
 use crate::postponed::remove_postponed;
 use crate::services::consul;
+use crate::shared::dns::Dns;
 use crate::shared::networks::Networks;
 use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, credentials, csi, external, gc, network, node, permissions, session};
+use crate::{Config, ServerLink, credentials, csi, dns, external, gc, network, node, permissions, session};
 
 /// An error from starting a client.
 #[derive(Debug, thiserror::Error)]
@@ -79,6 +80,11 @@ impl Client {
 
 async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
     let mut drivers = Drivers::new(&config);
+    // Without rules, traffic around a proxy could not be dropped.
+    let has_bridge = config.sim.is_none() && network::can_bridge();
+    if has_bridge {
+        drivers.add_mesh_proxy(&config);
+    }
     let (opened, mut node) = match &config.sim {
         Some(sim) => {
             let identity = Identity::simulated(&config.region, sim.index);
@@ -107,6 +113,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }
     node.announce_features();
+    let dns = Dns::new(&config.state_dir, has_bridge && dns::is_enabled(&config, opened.identity.fresh));
     let shared = Arc::new(Shared::new(Parts {
         config,
         drivers,
@@ -115,6 +122,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         link,
         node: NodeRecord::new(node, fixed, dynamic),
         networks,
+        dns,
         may_remove_leftovers: !opened.identity.fresh,
         rebooted: opened.rebooted,
     }));
@@ -146,6 +154,8 @@ fn spawn_loops(
         tasks.spawn(node::devices::run(Arc::clone(shared)).boxed());
         tasks.spawn(external::record_events(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(network::run(Arc::clone(shared)).boxed());
+        tasks.spawn(network::keep_guards(Arc::clone(shared)).boxed());
+        tasks.spawn(dns::run(Arc::clone(shared)).boxed());
         tasks.spawn(consul::run(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(node::vault::run(Arc::clone(shared)).boxed());
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()).boxed());

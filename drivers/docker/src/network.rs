@@ -42,7 +42,8 @@ pub(crate) fn set(
         host["ExtraHosts"] = config.list("extra_hosts").into();
     }
     if !joined.is_some_and(etc_files::replaces_resolvers) {
-        host["Dns"] = config.list("dns_servers").into();
+        let of_client = || client_resolver(task, &mode).map(|address| vec![address.into()]);
+        host["Dns"] = config.list("dns_servers").or_else(of_client).into();
         host["DnsSearch"] = config.list("dns_search_domains").into();
         host["DnsOptions"] = config.list("dns_options").into();
     }
@@ -73,6 +74,13 @@ pub(crate) fn inherited(config: &Config, task: &TaskConfig) -> Option<TaskNetwor
         has_dns_block: true,
         ..TaskNetwork::default()
     })
+}
+
+/// Returns the client's DNS server for a container in the engine's default network. From others, such as a macvlan, the
+/// host may be out of reach.
+pub(crate) fn client_resolver(task: &TaskConfig, mode: &str) -> Option<String> {
+    let resolver = task.network.as_ref()?.resolver?;
+    matches!(mode, "bridge" | "default").then(|| resolver.to_string())
 }
 
 /// Whether a `network_mode` names a network that an operator has created.

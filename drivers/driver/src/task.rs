@@ -78,6 +78,8 @@ pub struct TaskNetwork {
     pub has_dns_block: bool,
     /// The allocation's address in it.
     pub address: Option<std::net::IpAddr>,
+    /// The client's DNS server, for a container that has a network of its engine and no DNS settings.
+    pub resolver: Option<std::net::IpAddr>,
 }
 
 impl TaskNetwork {

@@ -6,7 +6,9 @@
 #![warn(missing_docs)]
 
 mod atomic;
+mod followed;
 mod lock;
 
 pub use atomic::{AtomicFile, PARTIAL_SUFFIX, remove, write_atomic, write_atomic_unsynced};
+pub use followed::Followed;
 pub use lock::{DirLock, LockError};

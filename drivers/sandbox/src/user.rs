@@ -142,6 +142,24 @@ fn groups(name: &CStr, gid: u32) -> Vec<u32> {
     }
 }
 
+/// Makes a process of root one of `nobody` for good. Any other process stays as it is.
+///
+/// # Errors
+/// As `setgroups`, `setresgid` and `setresuid`.
+pub fn give_up_root() -> io::Result<()> {
+    use nix::unistd::{Gid, Uid, setgroups, setresgid, setresuid};
+    const NOBODY: u32 = 65_534;
+
+    if Uid::effective().is_root() {
+        let (user, group) = (Uid::from_raw(NOBODY), Gid::from_raw(NOBODY));
+        setgroups(&[])?;
+        setresgid(group, group, group)?;
+        setresuid(user, user, user)?;
+    }
+    // Other processes of that user must not get at this one's memory or directories.
+    Ok(rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use agent_config::{AgentConfig, TelemetrySection};
 use client::Client;
-use model::{EvalStatus, GroupAsk};
+use model::{EvalStatus, GroupAsk, ServiceHealth};
 use server::Server;
 use state::State;
 use telemetry::metrics::{Gauge, Gauges};
@@ -124,9 +124,33 @@ fn of_blocked(state: &State, all: &mut Gauges) {
     }
 }
 
+/// Adds the instances of each service by health.
+fn of_services(state: &State, all: &mut Gauges) {
+    let mut counts: BTreeMap<(&str, &str), BTreeMap<ServiceHealth, u64>> = BTreeMap::new();
+    for (namespace, name, id) in state.service_names() {
+        let Some(alloc) = state.alloc(id) else { continue };
+        for service in state.services_of_alloc(id).iter().filter(|service| service.instance.name == *name) {
+            let health = state.service_health(alloc, &service.instance);
+            *counts.entry((namespace, name)).or_default().entry(health).or_default() += 1;
+        }
+    }
+
+    for ((namespace, name), counts) in counts {
+        for health in ServiceHealth::ALL {
+            let labels = [("namespace", namespace), ("service", name), ("health", health.as_str())];
+            all.add_of(
+                "nomad.nomad.service.instances",
+                &labels,
+                float(counts.get(health).copied().unwrap_or(0)),
+            );
+        }
+    }
+}
+
 /// Adds the counts of jobs and of their allocations by status.
 fn of_jobs(state: &State, telemetry: &TelemetrySection, all: &mut Gauges) {
     of_blocked(state, all);
+    of_services(state, all);
     for (status, name) in [
         ("pending", "nomad.nomad.job_status.pending"),
         ("running", "nomad.nomad.job_status.running"),

@@ -90,6 +90,8 @@ pub struct AgentConfig {
     pub leave_on_terminate: bool,
     /// Whether tasks end with the agent, and nothing of it stays: it is one for trying things out.
     pub ephemeral: bool,
+    /// Whether it is an agent of `dev` or `agent -dev`, where DNS and the mesh need no setting.
+    pub is_dev: bool,
 }
 
 impl Default for AgentConfig {
@@ -132,6 +134,7 @@ impl Default for AgentConfig {
             leave_on_interrupt: false,
             leave_on_terminate: false,
             ephemeral: false,
+            is_dev: false,
         }
     }
 }
@@ -333,6 +336,10 @@ pub struct NetworkSection {
     pub bridge_subnet_v6: String,
     /// Whether it sends packets back to where they came from.
     pub hairpin_mode: bool,
+    /// Whether tasks get the client's DNS server; unless said, on a new client only.
+    pub service_dns: Option<bool>,
+    /// The servers that it asks for other names, instead of the host's.
+    pub dns_forwarders: Vec<String>,
     /// Whether ports of the default host network are open on every address.
     pub bind_wildcard: bool,
     /// Directories of CNI plugins, separated by colons; `CNI_PATH` or the usual ones when empty.
@@ -348,6 +355,8 @@ impl Default for NetworkSection {
             bridge_subnet: String::new(),
             bridge_subnet_v6: String::new(),
             hairpin_mode: false,
+            service_dns: None,
+            dns_forwarders: Vec::new(),
             bind_wildcard: true,
             cni_path: String::new(),
             cni_config_dir: String::new(),
@@ -458,6 +467,7 @@ impl AgentConfig {
     #[must_use]
     pub fn dev(dir: &Path) -> Self {
         let mut config = Self { data_dir: Some(dir.to_owned()), enable_debug: true, ..Self::default() };
+        config.is_dev = true;
         config.bind_addr = "127.0.0.1".to_owned();
         config.log_level = "DEBUG".to_owned();
         (config.server.enabled, config.server.bootstrap_expect) = (true, 1);

@@ -1,11 +1,13 @@
 //! From the configuration of an agent to that of its client.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 
 use client::DRIVERS;
-use client::{AddressFamily, Config, DriverSettings, NetworkSettings, ResourceSettings, Withheld};
+use client::{
+    AddressFamily, Config, DnsSettings, DriverSettings, NetworkSettings, ResourceSettings, Withheld,
+};
 use fingerprint::gpu::GpuSettings;
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use plugin::PluginConfig;
@@ -81,6 +83,7 @@ pub fn client_config(config: &AgentConfig, data_dir: &Path) -> Result<Config, Co
         client.cgroup_parent = Some(section.cgroup_parent.clone());
     }
     client.network = network(&section.network)?;
+    client.dns = dns(config)?;
     client.resources.host_networks = section
         .host_networks
         .iter()
@@ -186,6 +189,22 @@ fn network(section: &NetworkSection) -> Result<NetworkSettings, ConfigError> {
         settings.cni_config_dir = section.cni_config_dir.as_str().into();
     }
     Ok(settings)
+}
+
+fn dns(config: &AgentConfig) -> Result<DnsSettings, ConfigError> {
+    let network = &config.client.network;
+    Ok(DnsSettings {
+        enabled: network.service_dns.or(config.is_dev.then_some(true)),
+        forwarders: network.dns_forwarders.iter().map(|text| forwarder(text)).collect::<Result<_, _>>()?,
+    })
+}
+
+/// Reads the address of a DNS server, with or without a port.
+fn forwarder(text: &str) -> Result<SocketAddr, ConfigError> {
+    let address = text.parse().or_else(|_| text.parse().map(|ip: IpAddr| SocketAddr::new(ip, 53)));
+    address.map_err(|_| {
+        ConfigError::Invalid(format!("client.service_dns_forwarders: {text:?} is not an IP address"))
+    })
 }
 
 /// Reads `172.26.64.0/20`.

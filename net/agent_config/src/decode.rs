@@ -206,6 +206,10 @@ fn networks(block: &mut Section<'_>, network: &mut NetworkSection) -> Result<(),
     block.text("bridge_network_subnet", &mut network.bridge_subnet)?;
     block.text("bridge_network_subnet_ipv6", &mut network.bridge_subnet_v6)?;
     block.flag("bridge_network_hairpin_mode", &mut network.hairpin_mode)?;
+    block.open_choice("service_dns", &mut network.service_dns)?;
+    if let Some(forwarders) = block.texts("service_dns_forwarders")? {
+        network.dns_forwarders = forwarders;
+    }
     block.choice("bind_wildcard_default_host_network", &mut network.bind_wildcard)?;
     block.text("cni_path", &mut network.cni_path)?;
     block.text("cni_config_dir", &mut network.cni_config_dir)

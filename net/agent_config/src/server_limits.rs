@@ -31,6 +31,10 @@ pub struct ServerLimits {
     pub event_buffer: usize,
     /// The scheduler configuration of a new cluster.
     pub scheduler: SchedulerConfig,
+    /// Whether the cluster has no Consul; unless said, only a dev cluster without a `consul` block has none.
+    pub no_consul: Option<bool>,
+    /// Whether services of the provider `consul` may use the built-in mesh.
+    pub mesh_for_consul_services: bool,
 }
 
 impl Default for ServerLimits {
@@ -45,6 +49,8 @@ impl Default for ServerLimits {
             search: SearchLimits::default(),
             event_buffer: 100,
             scheduler: SchedulerConfig::initial(),
+            no_consul: None,
+            mesh_for_consul_services: false,
         }
     }
 }
@@ -87,6 +93,8 @@ pub(crate) fn read(block: &mut Section<'_>, server: &mut ServerSection) -> Resul
     block.number("job_max_priority", COUNT, &mut jobs.max_priority)?;
     block.number("job_max_count", COUNT, &mut jobs.max_count)?;
     block.amount("job_tracked_versions", COUNT, &mut jobs.tracked_versions)?;
+    block.open_choice("no_consul", &mut limits.no_consul)?;
+    block.choice("mesh_for_consul_services", &mut limits.mesh_for_consul_services)?;
     let mut size = String::new();
     block.text("job_max_source_size", &mut size)?;
     if !size.is_empty() {

@@ -80,7 +80,11 @@ impl AgentConfig {
     /// Returns the settings of the `vault` and `consul` blocks that affect the jobs that a server admits.
     pub fn integrations(&self) -> Integrations {
         let consul = self.consul.as_ref();
+        let limits = &self.server.limits;
+        let no_consul = limits.no_consul.unwrap_or(self.is_dev && consul.is_none());
         Integrations {
+            no_consul,
+            mesh_for_consul: no_consul || self.is_dev || limits.mesh_for_consul_services,
             vault: self.vault.enabled,
             consul: consul.is_some(),
             vault_identity: self.vault.default_identity.clone(),

@@ -26,10 +26,10 @@ pub use client::{Body, Client, ClientConfig, Request, Response};
 pub use connector::Connector;
 pub use endpoint::{
     AclApi, ActionRequest, AgentApi, AllocsApi, ClientApi, CsiApi, CsiSecrets, DeploymentsApi,
-    DispatchRequest, DrainSpec, EvalsApi, ExecRequest, ExplainApi, JobsApi, LockAction, MonitorQuery,
-    NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi, RegisterRequest,
-    ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi, VersionDiff,
-    VolumesApi,
+    DispatchRequest, DrainSpec, EvalsApi, ExecRequest, ExplainApi, IntentionsApi, JobsApi, LockAction,
+    MonitorQuery, NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi,
+    RegisterRequest, ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi,
+    VersionDiff, VolumesApi,
 };
 pub use error::{ApiError, ConnectFailure};
 pub use http::Method;

@@ -20,6 +20,7 @@
 mod authority;
 mod files;
 mod keyring;
+mod mesh_ca;
 mod root;
 mod saved;
 mod sealing_key;

@@ -32,6 +32,7 @@ mod levels;
 mod log_throttle;
 mod look_up;
 mod membership;
+mod mesh_certificates;
 #[cfg(test)]
 mod names;
 mod offline;

@@ -196,8 +196,15 @@ mod tests {
         let one = alloc(&web, 1, &node(1));
         let mut report = update(one.id, ClientStatus::Running);
         let (id, tags) = (Name::from("s1"), Vec::new());
-        report.services =
-            vec![ServiceInstance { id, tags, name: "web".into(), address: "10.0.0.1".into(), port: 80 }];
+        report.services = vec![ServiceInstance {
+            checks: Vec::new(),
+            mesh: None,
+            id,
+            tags,
+            name: "web".into(),
+            address: "10.0.0.1".into(),
+            port: 80,
+        }];
         let mut state = Builder::new().node(node(1)).job(web).allocs([one]).build();
         let command = Command::UpdateAllocs { updates: vec![report], evals: Vec::new() };
         state.apply(state.index + 1, &Entry { now: Timestamp(1), command });

@@ -192,6 +192,8 @@ fn client_context(config: &ServerConfig, calls: &Calls, watchers: &Arc<Watchers>
         grace: config.heartbeat.grace,
         watchers: Arc::clone(watchers),
         pushes: PushWindow::default(),
+        catalogs: crate::clients::CatalogStreams::default(),
+        no_consul: config.integrations.no_consul,
     }
 }
 

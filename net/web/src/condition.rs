@@ -4,7 +4,7 @@
 
 use model::{
     Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobStatus, Nanos, RunState, Service,
-    TaskEventKind, TaskState, Timestamp,
+    ServiceHealth, TaskEventKind, TaskState, Timestamp,
 };
 use scheduler::DependencyChecker;
 use state::State;
@@ -97,6 +97,9 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     if work.allocs().any(|alloc| is_unhealthy(alloc)) {
         return (Mark::Bad, "unhealthy");
     }
+    if work.allocs().any(|alloc| failing_check(state, alloc).is_some()) {
+        return (Mark::Bad, "check failing");
+    }
     if job.job_type == "system" && counts.wanted == 0 && job.status != JobStatus::Pending.as_str() {
         return (Mark::Wait, "waiting for a client");
     }
@@ -173,7 +176,9 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
                 Some(format!("version {}: {}{}", failed.job_version, failed.description, and_held()))
             };
-            failing.find_map(|alloc| trouble(alloc)).or_else(deployment).or_else(held).or_else(dependency)
+            let check = || state.allocs_of_job(&key).find_map(|alloc| failing_check(state, alloc));
+            let failure = failing.find_map(|alloc| trouble(alloc)).or_else(deployment);
+            failure.or_else(held).or_else(check).or_else(dependency)
         }
         Mark::Wait if state.awaits_dependencies(&key) && !state.work_of(job).is_blocked() => dependency(),
         Mark::Wait => why::of_job(state, &key),
@@ -212,6 +217,17 @@ fn is_unhealthy(alloc: &Alloc) -> bool {
     alloc.client == ClientStatus::Running
         && !alloc.desired.is_terminal()
         && alloc.health.is_some_and(|health| health.healthy == Some(false))
+}
+
+/// Names the first check of a running allocation that fails now.
+pub(crate) fn failing_check(state: &State, alloc: &Alloc) -> Option<String> {
+    if alloc.client != ClientStatus::Running || alloc.desired.is_terminal() {
+        return None;
+    }
+    state.services_of_alloc(alloc.id).iter().map(|service| &service.instance).find_map(|instance| {
+        let check = instance.checks.iter().find(|check| check.health == ServiceHealth::Critical)?;
+        Some(format!("check {:?} of service {:?} fails", check.name, instance.name))
+    })
 }
 
 /// The services of an allocation that have health checks.

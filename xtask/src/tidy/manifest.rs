@@ -33,8 +33,10 @@ const DRIVERS: &[&str] = &[
     "fingerprint",
     "grpc",
     "integrations",
+    "mesh",
     "plugin",
     "render",
+    "resolver",
     "sandbox",
 ];
 

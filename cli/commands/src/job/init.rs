@@ -32,8 +32,8 @@ pub(crate) struct InitArgs {
     #[arg(long, conflicts_with_all = ["template", "list_templates"])]
     stack: bool,
 
-    /// Write an example with a service mesh, which is not supported yet
-    #[arg(long)]
+    /// Write an example of two services that talk through the service mesh
+    #[arg(long, conflicts_with_all = ["stack", "template", "list_templates"])]
     connect: bool,
 
     /// Write this template instead of the example
@@ -51,18 +51,14 @@ pub(crate) struct InitArgs {
 
 impl InitArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        if self.connect {
-            return Err(CommandError::new(
-                frontend::ErrorKind::Unsupported,
-                "connect blocks are not supported yet, so there is no example",
-            ));
-        }
         if self.list_templates {
             return self.list(context).await;
         }
         let file = self.file.as_deref().unwrap_or(DEFAULT_FILE);
         let text = match &self.template {
             Some(name) => template(&context.client(&self.global)?, name).await?,
+            None if self.connect && self.short => without_comments(jobspec::example(ExampleKind::Connect)),
+            None if self.connect => jobspec::example(ExampleKind::Connect).to_owned(),
             None if self.stack && self.short => without_comments(jobspec::example(ExampleKind::Stack)),
             None if self.stack => jobspec::example(ExampleKind::Stack).to_owned(),
             None if self.short => jobspec::example(ExampleKind::Short).to_owned(),

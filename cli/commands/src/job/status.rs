@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::find::{find_job, in_namespace};
 use super::launch::next_launch;
 use super::queue::queue_position;
+use crate::service::read_health;
 use crate::show::{self, JobPage};
 use crate::status::DetailArgs;
 
@@ -85,7 +86,14 @@ impl StatusArgs {
 
     async fn show(&self, client: &Client, context: &Context<'_>, found: &JobStub) -> CommandResult {
         let job = client.jobs().info(&found.id, Query::default()).await.map_err(querying)?;
-        let (mut page, raw) = self.ask(client, found).await.map_err(querying)?;
+        let (mut page, mut raw) = self.ask(client, found).await.map_err(querying)?;
+        if raw.is_object()
+            && has_services(&job.raw)
+            && let Some(services) =
+                read_health(client, Query::default(), "job", &found.id).await.map_err(querying)?
+        {
+            (raw["Services"], page.services) = (services.raw, services.value);
+        }
         if self.output.is_machine() {
             return self.output.print_data(context.ui, &json!([raw]));
         }
@@ -172,6 +180,13 @@ impl StatusArgs {
         page.deployment = deployment.value;
         Ok((page, raw))
     }
+}
+
+fn has_services(job: &Value) -> bool {
+    let items = |value: &'_ Value| value.as_array().map_or(0, Vec::len);
+    let groups = job["TaskGroups"].as_array().into_iter().flatten();
+    let mut owners = groups.flat_map(|group| group["Tasks"].as_array().into_iter().flatten().chain([group]));
+    owners.any(|owner| items(&owner["Services"]) > 0)
 }
 
 fn querying(error: ApiError) -> CommandError {

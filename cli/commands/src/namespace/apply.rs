@@ -23,6 +23,10 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "quota")]
     quota: Option<String>,
 
+    /// Drop bridge traffic from other namespaces, except to published ports
+    #[arg(long, value_name = "bool", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    isolate_network: Option<bool>,
+
     /// Read the file as JSON
     #[arg(long = "json", id = "json_input")]
     json: bool,
@@ -52,6 +56,9 @@ impl ApplyArgs {
         if let Some(quota) = &self.quota {
             namespace["Quota"] = quota.as_str().into();
         }
+        if let Some(isolate) = self.isolate_network {
+            namespace["IsolateNetwork"] = isolate.into();
+        }
         let name = namespace.get("Name").and_then(Value::as_str).unwrap_or_default().to_owned();
         if pool_all_escapes(&namespace["NodePoolConfiguration"]) {
             context.ui.warn(r#"Warning: jobs reach the denied node pools through the pool "all", unless it is denied too"#);
@@ -67,7 +74,7 @@ impl ApplyArgs {
 fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
     let file = Spec::parse(file, text)?;
     file.check_names(
-        &["name", "description", "quota"],
+        &["name", "description", "quota", "isolate_network"],
         &["meta", "capabilities", "node_pool_config", "vault", "consul"],
     )?;
     let capabilities = file.block("capabilities")?.map(|block| {
@@ -84,7 +91,7 @@ fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
             "EnabledNetworkModes": modes?, "DisabledNetworkModes": no_modes?,
         }))
     });
-    Ok(json!({
+    let mut namespace = json!({
         "Name": file.text("name")?.unwrap_or_default(),
         "Description": file.text("description")?.unwrap_or_default(),
         "Quota": file.text("quota")?.unwrap_or_default(),
@@ -93,7 +100,11 @@ fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
         "NodePoolConfiguration": allow_list(&file, "node_pool_config")?,
         "VaultConfiguration": allow_list(&file, "vault")?,
         "ConsulConfiguration": allow_list(&file, "consul")?,
-    }))
+    });
+    if let Some(isolate) = file.flag("isolate_network")? {
+        namespace["IsolateNetwork"] = isolate.into();
+    }
+    Ok(namespace)
 }
 
 /// Reads a block with `default`, `allowed` and `denied`; null if the file has none.

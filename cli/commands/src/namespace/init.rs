@@ -11,6 +11,7 @@ name        = "example"
 description = "The jobs of one team"
 
 # quota = "example" # see: nomadctl quota init
+# isolate_network = true # see: nomadctl help networking
 
 meta {
   owner = "team@example.com"

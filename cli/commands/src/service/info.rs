@@ -6,9 +6,10 @@ use frontend::format::{Length, OutputArgs, PageArgs};
 use frontend::{CommandError, CommandResult, Exit};
 
 use super::find::find_service;
+use super::read_health;
 use crate::show;
 
-/// Show the registrations of a service
+/// Show the registrations of a service, and the results of their checks
 #[derive(clap::Args, Debug)]
 pub(crate) struct InfoArgs {
     #[command(flatten)]
@@ -32,8 +33,11 @@ impl InfoArgs {
         self.output.check()?;
         let client = context.client(&self.global)?;
         let name = find_service(&client, &self.name).await?;
-        let asked = client.services().info(&name, self.page.query()).await;
-        let reply = asked.map_err(|error| CommandError::request("querying services", &error))?;
+        let failed = |error| CommandError::request("querying services", &error);
+        let reply = match read_health(&client, self.page.query(), "name", &name).await.map_err(failed)? {
+            Some(reply) => reply,
+            None => client.services().info(&name, self.page.query()).await.map_err(failed)?,
+        };
         if self.output.is_machine() {
             return self.output.print_data(context.ui, &reply.raw);
         }

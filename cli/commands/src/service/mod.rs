@@ -2,10 +2,12 @@
 
 mod delete;
 mod find;
+mod health;
 mod info;
 mod list;
 
 use frontend::subcommands;
+pub(crate) use health::read_health;
 
 subcommands! {
     /// The subcommands of `service`.

@@ -32,6 +32,7 @@ pub fn namespace(namespace: &NamespaceView) -> String {
         .add("Name", &namespace.name)
         .add("Description", &namespace.description)
         .add("Quota", &namespace.quota)
+        .add_some("Isolate Network", namespace.isolate_network.then_some(true))
         .add("Enabled Drivers", all_or(&capabilities.enabled_task_drivers))
         .add("Disabled Drivers", capabilities.disabled_task_drivers.join(","))
         .add("Enabled Network Modes", all_or(&capabilities.enabled_network_modes))

@@ -1,12 +1,15 @@
 //! `job status` of one job.
 
-use api::view::{AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, UnmetDependency};
+use api::view::{
+    AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, ServiceView, UnmetDependency,
+};
 use frontend::follow::{dependency_lines, deployment_block, is_lost};
 use frontend::format::{Clock, KeyValue, Length, Table, metric_lines};
 
 use super::alloc_table;
 use super::eval::failures;
 use super::job_list::status_text;
+use super::service::health_table;
 
 /// Everything that is shown of a job.
 #[derive(Clone, Debug, Default)]
@@ -29,6 +32,8 @@ pub struct JobPage {
     pub queue_position: Option<String>,
     /// The dependencies that hold its groups back.
     pub dependencies: Vec<UnmetDependency>,
+    /// The instances of its services, with their health.
+    pub services: Vec<ServiceView>,
     /// Shows the evaluations.
     pub show_evals: bool,
     /// Shows nothing but the job itself.
@@ -60,6 +65,7 @@ pub fn job_status(page: &JobPage, clock: &Clock, length: Length) -> String {
     sections.extend(placement_failure(&page.evals));
     sections.extend(page.queue_position.as_ref().map(|position| format!("Queue\n{position}")));
     sections.extend(page.deployment.as_ref().map(|deployment| latest(deployment, clock, length)));
+    sections.extend(health_table(&page.services).map(|table| format!("Services\n{table}")));
     sections.extend(actions(&page.job));
     sections.push(format!("Allocations\n{}", newest_first(&page.allocs, clock, length)));
     sections.join("\n\n")

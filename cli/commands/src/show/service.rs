@@ -1,5 +1,7 @@
 //! Services that are registered natively.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use api::view::{NamespaceServicesView, ServiceView};
 use frontend::format::{KeyValue, Length, Table};
 
@@ -50,17 +52,56 @@ pub fn service_info(services: &[ServiceView], length: Length) -> String {
     if length == Length::Full {
         return services.iter().map(block).collect();
     }
-    let mut table = Table::new(&["Job ID", "Address", "Tags", "Node ID", "Alloc ID"]);
+    let columns = if services.iter().any(has_health) { 6 } else { 5 };
+    let mut table = Table::new(&["Job ID", "Address", "Tags", "Node ID", "Alloc ID", "Health"][..columns]);
     for service in services {
-        table.row([
+        let cells = [
             service.job_id.clone(),
             address(service),
             bracketed(&service.tags),
             length.id(&service.node_id).to_owned(),
             length.id(&service.alloc_id).to_owned(),
-        ]);
+            health(service),
+        ];
+        table.row(cells.into_iter().take(columns));
     }
     table.render()
+}
+
+/// Returns how many instances of each service of a job are healthy; `None` if none has checks.
+pub(super) fn health_table(services: &[ServiceView]) -> Option<String> {
+    let mut by_name: BTreeMap<&str, Vec<&ServiceView>> = BTreeMap::new();
+    for service in services {
+        by_name.entry(&service.service_name).or_default().push(service);
+    }
+
+    let mut table = Table::new(&["Name", "Healthy", "Unhealthy", "Checks Not Passing"]);
+    for (name, instances) in by_name {
+        let healthy =
+            instances.iter().filter(|instance| ["passing", "warning"].contains(&&*instance.health)).count();
+        let checks: BTreeSet<&str> = instances.iter().flat_map(|instance| not_passing(instance)).collect();
+        let checks = Vec::from_iter(checks).join(", ");
+        table.row([name.to_owned(), healthy.to_string(), (instances.len() - healthy).to_string(), checks]);
+    }
+    services.iter().any(has_health).then(|| table.render())
+}
+
+/// Whether more is known of an instance than that it is registered.
+fn has_health(service: &ServiceView) -> bool {
+    !service.checks.is_empty() || service.health == "critical"
+}
+
+fn not_passing(service: &ServiceView) -> impl Iterator<Item = &str> {
+    service.checks.iter().filter(|check| check.status != "passing").map(|check| check.name.as_str())
+}
+
+fn health(service: &ServiceView) -> String {
+    match (service.health.as_str(), Vec::from_iter(not_passing(service)).join(", ")) {
+        _ if !has_health(service) => "no checks".to_owned(),
+        ("critical", checks) if checks.is_empty() => "critical (its node is disconnected)".to_owned(),
+        (health, checks) if checks.is_empty() => health.to_owned(),
+        (health, checks) => format!("{health} ({checks})"),
+    }
 }
 
 fn block(service: &ServiceView) -> String {
@@ -74,6 +115,7 @@ fn block(service: &ServiceView) -> String {
         .add("Datacenter", &service.datacenter)
         .add("Address", address(service))
         .add("Tags", bracketed(&service.tags))
+        .add_some("Health", has_health(service).then(|| health(service)))
         .render();
     text + "\n\n"
 }

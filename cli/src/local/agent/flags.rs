@@ -267,6 +267,6 @@ mod tests {
         assert_eq!(config.plugin_dir, Some(PathBuf::from("/plugins")));
         assert_eq!(config.vault.settings.address, "http://127.0.0.1:8200");
         let notes: Vec<String> = args.notes().collect();
-        assert_eq!(notes, ["-dev-connect has no effect: there is no service mesh"]);
+        assert_eq!(notes, ["-dev-connect has no effect: the service mesh is always on with -dev"]);
     }
 }

@@ -30,7 +30,7 @@ impl IgnoredFlags {
 fn reason(name: &str) -> &'static str {
     match name.split_once('-') {
         Some(("consul", _)) => "agents report their own health to Consul",
-        Some(_) | None => "there is no service mesh",
+        Some(_) | None => "the service mesh is always on with -dev",
     }
 }
 

@@ -25,6 +25,7 @@ mod introductions;
 mod launches;
 mod locks;
 mod losses;
+mod mesh;
 mod notices;
 mod outages;
 mod plans;

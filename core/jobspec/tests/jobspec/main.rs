@@ -15,6 +15,7 @@ mod hostile;
 mod language;
 mod layout;
 mod meaning;
+mod mesh;
 mod replay;
 mod round_trip;
 mod verdicts;

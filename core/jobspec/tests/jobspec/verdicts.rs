@@ -227,7 +227,6 @@ fn rules_of_a_group_are_checked() {
         error: CSI volumes must have an attachment mode
         error: volumes with access mode "single-node-reader-only" must be read-only
         service service {  name = "a"  port = "p"  provider = "nomad"  kind = "gateway"  connect {  } }
-        error: Service with provider nomad cannot include Connect blocks
         error: Service kind must be one of api-gateway, ingress-gateway, mesh-gateway, terminating-gateway, not "gateway"
         error: Consul Connect must be exactly one of native, sidecar_service and gateway
         warning: group "g" defines services, but neither the group nor any of its tasks have shutdown_delay set

@@ -1,16 +1,26 @@
 //! Services that are offered now, the checks that run, and the meaning of their results.
 
-use model::{Name, RunState, ServiceInstance, Timestamp};
+use model::{CheckReport, Name, RunState, ServiceInstance, Timestamp};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
-use crate::offer::{CheckOutcome, CheckRules, Offer};
+use crate::offer::{CheckOutcome, CheckRules, CheckTrack, Offer};
 use crate::{Phase, task};
 
 impl AllocMachine {
     /// The services that are offered now.
     pub(super) fn instances(&self) -> Vec<ServiceInstance> {
-        self.offered().filter_map(|offer| offer.instance.clone()).collect()
+        let with_results = |offer: &Offer| {
+            let checks = offer.checks.iter().filter_map(|check| self.check_report(check)).collect();
+            Some(ServiceInstance { checks, ..offer.instance.clone()? })
+        };
+        self.offered().filter_map(with_results).collect()
+    }
+
+    fn check_report(&self, check: &CheckRules) -> Option<CheckReport> {
+        let initial = check.initial?;
+        let health = self.checks.get(&check.id).and_then(CheckTrack::health).unwrap_or(initial);
+        Some(CheckReport { name: Name::clone(&check.name), health })
     }
 
     fn offered(&self) -> impl Iterator<Item = &Offer> {

@@ -1,7 +1,7 @@
 //! The steps between the decision to start a task and its start.
 //!
 //! ```text
-//!  directory ▶ volumes ▶ identities ▶ tokens ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
+//!  directory ▶ volumes ▶ identities ▶ tokens ▶ mesh ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
 //! ```
 //! A task goes through those that it needs, each time it starts; artifacts are fetched once in the life of an allocation,
 //! whatever agent runs it. A step that was cut off by the end of an agent is done again from its beginning.
@@ -19,6 +19,8 @@ pub enum Step {
     Identities,
     /// Logins to Vault and Consul; waits until they answer.
     Tokens,
+    /// The certificates and routes of a mesh proxy; waits for a server.
+    Mesh,
     /// The payload of the dispatch, as a file.
     Payload,
     /// Variables that only it may read; waits until they are there.
@@ -40,6 +42,7 @@ impl Step {
             (Self::Volumes, volumes),
             (Self::Identities, identities),
             (Self::Tokens, task.vault.is_some() || task.has_identity(CONSUL_IDENTITY)),
+            (Self::Mesh, task.is_mesh_proxy()),
             (Self::Payload, payload),
             (Self::Secrets, !task.secrets.is_empty()),
             (Self::Artifacts, !task.artifacts.is_empty()),
@@ -56,6 +59,7 @@ impl Step {
             Self::Volumes
                 | Self::Identities
                 | Self::Tokens
+                | Self::Mesh
                 | Self::Secrets
                 | Self::Artifacts
                 | Self::Templates

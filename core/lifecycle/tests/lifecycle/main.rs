@@ -1,6 +1,7 @@
 //! Drives the machine of an allocation with written events and reads what it does.
 
 mod alloc_order;
+mod check_results;
 mod events;
 mod garbage;
 mod offers;

@@ -8,6 +8,8 @@ use crate::script::{check_offers, check_taken_over, task, with_tasks};
 
 pub(crate) fn offer(task: Option<&str>, name: &str, checks: Vec<CheckRules>) -> Offer {
     let instance = ServiceInstance {
+        checks: Vec::new(),
+        mesh: None,
         id: Name::from(format!("id-{name}")),
         name: Name::from(name),
         tags: Vec::new(),
@@ -18,7 +20,7 @@ pub(crate) fn offer(task: Option<&str>, name: &str, checks: Vec<CheckRules>) -> 
 }
 
 pub(crate) fn up(restart: Option<CheckRestartRules>) -> CheckRules {
-    CheckRules { id: Name::from("up"), name: Name::from("up"), counts: true, restart }
+    CheckRules { initial: None, id: Name::from("up"), name: Name::from("up"), counts: true, restart }
 }
 
 pub(crate) fn delayed(delay: Nanos) -> Job {

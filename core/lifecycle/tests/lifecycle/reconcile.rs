@@ -35,6 +35,7 @@ fn assigned(one: u64, changed: u64, desired: DesiredStatus) -> Assignment {
         created: Timestamp::NEVER,
         waits: false,
         missed: false,
+        isolated: false,
     }
 }
 

@@ -24,6 +24,8 @@ document! {
         optional_claims: Option<Any> = "OptionalExtraClaims" ptr show,
         /// Claims that identities of its jobs have to add; kept as it is.
         required_claims: Option<Any> = "RequiredExtraClaims" ptr show,
+        /// Drops bridge traffic from other namespaces, except to published ports.
+        isolate_network: bool = "IsolateNetwork" omit omit,
         /// Free-form metadata.
         meta: GoMap = "Meta" val show,
         /// Index that created it.

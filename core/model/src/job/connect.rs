@@ -1,4 +1,4 @@
-//! Service mesh: sidecars. Parsed, validated and stored; running such a job says that it is not supported.
+//! Service mesh: sidecars. `mesh` says what becomes of them.
 
 use crate::document::{Any, GoMap};
 use crate::{Gateway, Identity, LogConfig, Nanos, Resources, VolumeMount, document};

@@ -17,6 +17,9 @@ impl Job {
     pub fn gap_warnings(&self) -> Vec<String> {
         let mut warnings: Vec<String> = self.unsupported().iter().map(ToString::to_string).collect();
 
+        let mesh = self.review_mesh(None);
+        warnings.extend(mesh.refusals.into_iter().chain(mesh.warnings));
+
         let mut needs = NodeNeeds::default();
         needs.scan_placement(&self.constraints, &self.affinities, &self.spreads);
         needs.scan_all(self.meta.values());

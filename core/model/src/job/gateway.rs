@@ -1,4 +1,4 @@
-//! Service mesh: gateways. Parsed, validated and stored; running such a job says that it is not supported.
+//! Service mesh: gateways. `mesh` says what becomes of them.
 
 use std::collections::BTreeMap;
 

@@ -17,14 +17,15 @@ impl Task {
 }
 
 impl Job {
-    /// Adds the default identities that it lacks, and keeps its groups off nodes that cannot get their secrets.
+    /// Adds the mesh proxies and default identities that it lacks, and keeps its groups off nodes that cannot get their secrets.
     pub fn integrate(&mut self, integrations: &Integrations) {
         for group in &mut self.task_groups {
+            group.add_mesh_proxies();
             constrain(integrations, group);
             for service in &mut group.services {
                 identify(integrations, service, "");
             }
-            for task in &mut group.tasks {
+            for task in group.tasks.iter_mut().filter(|task| !task.is_mesh_proxy()) {
                 let defaults = [
                     (VAULT_IDENTITY, &integrations.vault_identity, task.vault.is_some()),
                     (

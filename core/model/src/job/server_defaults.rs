@@ -62,6 +62,11 @@ impl Job {
     }
 }
 
+/// Returns the identity of a task whose job says nothing about it.
+pub(super) fn default_identity() -> Identity {
+    Identity { name: "default".to_owned(), audience: vec![AUDIENCE.to_owned()], ..Identity::default() }
+}
+
 /// The names of a job that its groups need.
 struct Names {
     namespace: String,

@@ -56,7 +56,6 @@ impl TaskGroup {
         let rows = [
             (Gap::CONSUL_CLUSTERS, other_consul(self.consul.as_ref(), &self.services)),
             (Gap::CONSUL_NAMESPACES, part_of_consul(self.consul.as_ref())),
-            (Gap::CONNECT, self.services.iter().any(|service| service.connect.is_some())),
         ];
         rows.into_iter().filter(|(_, is_used)| *is_used).map(|(gap, _)| gap.to_string()).collect()
     }
@@ -69,7 +68,6 @@ impl Task {
         let mut identities = self.identity.iter().chain(&self.identities);
         let rows = [
             (Gap::TASK_SCHEDULES, self.schedule.is_some()),
-            (Gap::CONNECT, self.services.iter().any(|service| service.connect.is_some())),
             (Gap::CONSUL_CLUSTERS, other_consul(self.consul.as_ref(), &self.services)),
             (Gap::CONSUL_NAMESPACES, part_of_consul(self.consul.as_ref())),
             (Gap::EXTRA_CLAIMS, identities.any(|identity| !identity.extra_claims.is_empty())),

@@ -8,7 +8,7 @@ mod resources;
 pub use class::{computed_class, offer_class, offers_alike};
 pub use csi_plugin::{ControllerCapability, CsiInstance, CsiNodePlugin, NodeCapability};
 pub use node_record::{
-    DEVICE_SHARES_ATTRIBUTE, DrainNote, DrainStatus, DrainStrategy, DriverInfo, GANGS_ATTRIBUTE, LastDrain,
-    Node, NodeEvent, NodeStatus,
+    DEVICE_SHARES_ATTRIBUTE, DrainNote, DrainStatus, DrainStrategy, DriverInfo, GANGS_ATTRIBUTE,
+    ISOLATION_ATTRIBUTE, LastDrain, Node, NodeEvent, NodeStatus,
 };
 pub use resources::{NodeNetwork, NodeResources};

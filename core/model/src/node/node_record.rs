@@ -14,6 +14,8 @@ use crate::{CsiNodePlugin, HostVolume, Name, Nanos, NodeId, Reserved, SecretId, 
 pub const DEVICE_SHARES_ATTRIBUTE: &str = "nomad.device_shares";
 /// The attribute of a client that tells the members of a gang about each other.
 pub const GANGS_ATTRIBUTE: &str = "nomad.gangs";
+/// The attribute of nodes whose client can isolate the bridge networks of a namespace.
+pub const ISOLATION_ATTRIBUTE: &str = "nomad.network_isolation";
 /// The attribute of nodes that run on the same host as all others that have it: the clients of a dev cluster.
 const SHARED_HOST_ATTRIBUTE: &str = "nomad.shared_host";
 
@@ -154,7 +156,7 @@ impl Node {
 
     /// Records what its client can run that older clients cannot.
     pub fn announce_features(&mut self) {
-        for attribute in [DEVICE_SHARES_ATTRIBUTE, GANGS_ATTRIBUTE] {
+        for attribute in [DEVICE_SHARES_ATTRIBUTE, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE] {
             self.attributes.insert(attribute.into(), "true".into());
         }
     }

@@ -11,6 +11,10 @@ pub struct Integrations {
     pub vault: bool,
     /// Whether there is a `consul` block.
     pub consul: bool,
+    /// Whether the operator says that the cluster has no Consul, so that the registry answers in its place.
+    pub no_consul: bool,
+    /// Whether services of the provider `consul` may use the built-in mesh.
+    pub mesh_for_consul: bool,
     /// For tasks with a `vault` block.
     pub vault_identity: Option<DefaultIdentity>,
     /// For tasks with a `consul` block, their own or their group's.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Constraint, GANGS_ATTRIBUTE, Job, Name, Node, TaskGroup};
+use model::{Constraint, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE, Job, Name, Node, TaskGroup};
 use state::State;
 
 use super::constraint::Check;
@@ -77,9 +77,13 @@ impl GroupFilter {
         }
     }
 
-    /// The same filters, with the volumes that the group holds on to.
+    /// The same filters for a new placement: with the volumes that the group holds on to, and its namespace's isolation.
     pub(crate) fn holding(mut self, state: &State, job: &Job, group: &TaskGroup) -> Self {
         self.volumes.hold(state, job, group);
+        if group.networks.iter().any(|network| network.mode == "bridge") && state.is_isolated(&job.namespace)
+        {
+            self.checks.push(Check::of_constraint(&is_set(format!("${{attr.{ISOLATION_ATTRIBUTE}}}"))));
+        }
         self
     }
 
@@ -195,8 +199,11 @@ impl GroupFilter {
 fn gang_constraints(job: &Job, group: &TaskGroup) -> Vec<Constraint> {
     let Some(gang) = job.gang.as_ref().or(group.gang.as_ref()) else { return Vec::new() };
     let targets = [format!("${{attr.{GANGS_ATTRIBUTE}}}"), gang.same.clone()];
-    let is_set = |ltarget| Constraint { ltarget, rtarget: String::new(), operand: "is_set".to_owned() };
     targets.into_iter().filter(|target| !target.is_empty()).map(is_set).collect()
+}
+
+fn is_set(ltarget: String) -> Constraint {
+    Constraint { ltarget, rtarget: String::new(), operand: "is_set".to_owned() }
 }
 
 /// The reason why a node is filtered.

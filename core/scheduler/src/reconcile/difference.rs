@@ -106,11 +106,14 @@ fn services_differ(old: &[Service], new: &[Service]) -> bool {
 
 fn mesh_differs(old: &Service, new: &Service) -> bool {
     let (Some(old_mesh), Some(new_mesh)) = (&old.connect, &new.connect) else { return true };
-    let port = |mesh: &model::Connect| mesh.sidecar_service.as_ref().map(|sidecar| sidecar.port.clone());
+    // A proxy keeps its listeners, and tasks the addresses of upstreams, for as long as they run.
+    let listeners = |mesh: &model::Connect| {
+        mesh.sidecar_service.as_ref().map(|sidecar| (sidecar.port.clone(), sidecar.proxy.clone()))
+    };
     old.port_label != new.port_label
         || old.cluster != new.cluster
         || old_mesh.native != new_mesh.native
         || old_mesh.gateway != new_mesh.gateway
         || old_mesh.sidecar_task != new_mesh.sidecar_task
-        || port(old_mesh) != port(new_mesh)
+        || listeners(old_mesh) != listeners(new_mesh)
 }

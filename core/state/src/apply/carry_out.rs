@@ -40,6 +40,7 @@ impl State {
 }
 
 impl Txn<'_> {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "`carry_out_surely` names every command")]
     fn carry_out(&mut self, command: &Command) -> Result<Reply, ApplyError> {
         let done = match command {
             Command::RegisterJobs(registrations) => return Ok(self.register_jobs(registrations)),
@@ -95,15 +96,9 @@ impl Txn<'_> {
             Command::Volume(command) => self.change_volumes(command),
             Command::Quota(command) => self.change_quotas(command),
             Command::Csi(command) => self.change_csi(command),
+            Command::Intention(command) => self.change_intentions(command),
             Command::UpsertNamespace(namespace) => self.upsert_namespace(namespace),
-            Command::InitCluster { .. }
-            | Command::UpsertEvals(_)
-            | Command::UpdateAllocs { .. }
-            | Command::Gc(_)
-            | Command::SkipLaunch { .. }
-            | Command::SetTrackedVersions(_)
-            | Command::ResolveDependencies(_)
-            | Command::ReconcileSummaries => {
+            _ => {
                 self.carry_out_surely(command);
                 Ok(())
             }
@@ -130,6 +125,7 @@ impl Txn<'_> {
             Command::RegisterJob(_)
             | Command::AdoptJob(_)
             | Command::Quota(_)
+            | Command::Intention(_)
             | Command::Csi(_)
             | Command::UpsertNamespace(_)
             | Command::RegisterJobs(_)

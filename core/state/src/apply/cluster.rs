@@ -65,6 +65,7 @@ impl Txn<'_> {
         }
         self.state.remove_namespace(name);
         self.state.forget_namespace_use(name);
+        self.forget_intentions_of(name);
         self.changes.push(Change::Namespace(Arc::clone(name)));
         Ok(())
     }

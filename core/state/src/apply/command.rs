@@ -8,8 +8,8 @@ use model::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AclCommand, CsiCommand, DependencyResolution, JobAdoption, KeyringCommand, Piece, QuotaCommand,
-    VariableCommand, VolumeCommand,
+    AclCommand, CsiCommand, DependencyResolution, IntentionCommand, JobAdoption, KeyringCommand, Piece,
+    QuotaCommand, VariableCommand, VolumeCommand,
 };
 use crate::State;
 use crate::tables::ScalingEvent;
@@ -59,11 +59,15 @@ pub enum Table {
     Quotas,
     /// Volumes of storage plugins.
     CsiVolumes,
+    /// Results of the checks of services. They are stored with the services, whose index they leave alone.
+    Checks,
+    /// Intentions of the mesh.
+    Intentions,
 }
 
 impl Table {
     /// The number of tables.
-    pub const COUNT: usize = 21;
+    pub const COUNT: usize = 23;
 
     /// All of them.
     pub const ALL: [Self; Self::COUNT] = [
@@ -88,6 +92,8 @@ impl Table {
         Self::VolumeClaims,
         Self::Quotas,
         Self::CsiVolumes,
+        Self::Checks,
+        Self::Intentions,
     ];
 }
 
@@ -350,6 +356,8 @@ pub enum Command {
     SetTrackedVersions(usize),
     /// Releases or fails groups that wait for dependencies.
     ResolveDependencies(Vec<DependencyResolution>),
+    /// Changes which services may call which.
+    Intention(IntentionCommand),
 }
 
 /// A job to register.

@@ -10,7 +10,7 @@
 //! The level of an entry is its first byte, and that of a state the first byte behind a snapshot's magic number, so that
 //! older servers refuse both by number.
 
-use model::Job;
+use model::{AclPolicy, Job};
 
 use super::{
     AclCommand, Command, CsiCommand, JobRegistration, KeyringCommand, QuotaCommand, VariableCommand,
@@ -45,7 +45,8 @@ impl Command {
             Self::AdoptJob(adoption) => {
                 adoption.versions.iter().map(|version| job_level(&version.job)).fold(1, u8::max)
             }
-            Self::SetTrackedVersions(_) | Self::ResolveDependencies(_) => 2,
+            Self::SetTrackedVersions(_) | Self::ResolveDependencies(_) | Self::Intention(_) => 2,
+            Self::UpsertNamespace(namespace) if namespace.isolate_network => 2,
             Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
             Self::InitCluster { .. }
             | Self::SkipLaunch { .. }
@@ -91,7 +92,7 @@ impl JobRegistration {
 
 /// Returns the level that a server needs to store a job without losing any of it.
 fn job_level(job: &Job) -> u8 {
-    if job.has_device_shares() || job.has_dependencies() || job.has_gangs() {
+    if job.has_device_shares() || job.has_dependencies() || job.has_gangs() || job.has_mesh_proxies() {
         2
     } else {
         u8::from(job.max_concurrent().is_some())
@@ -99,8 +100,11 @@ fn job_level(job: &Job) -> u8 {
 }
 
 impl AclCommand {
-    const fn level(&self) -> u8 {
+    fn level(&self) -> u8 {
+        let is_new = |policy: &AclPolicy| policy.rules.contains(acl::WRITE_INTENTIONS);
         match self {
+            // An older server would grant nothing of a policy with a capability that it does not know.
+            Self::UpsertPolicies(policies) if policies.iter().any(is_new) => 2,
             Self::Bootstrap { .. }
             | Self::UpsertPolicies(_)
             | Self::DeletePolicies(_)

@@ -188,6 +188,15 @@ pub enum ApplyError {
     /// A quota does not exist.
     #[error("quota \"{0}\" not found")]
     QuotaNotFound(Name),
+    /// There is no such intention.
+    #[error("intention not found")]
+    IntentionNotFound,
+    /// An intention with the same source and destination is in the way.
+    #[error("an intention for this source and destination exists already")]
+    IntentionExists,
+    /// A namespace has as many intentions as it may.
+    #[error("a namespace has at most {} intentions", model::MAX_INTENTIONS)]
+    TooManyIntentions,
     /// A namespace is held to a quota.
     #[error("quota \"{quota}\" is in use by namespace \"{namespace}\"")]
     QuotaInUse {

@@ -1,7 +1,8 @@
 //! Services: registered by reports of their allocations, gone with them or with their nodes.
 
 use model::{
-    Alloc, AllocId, MAX_SERVICES, Name, NodeId, SERVICE_ID_PREFIX, ServiceInstance, ServiceRegistration,
+    Alloc, AllocId, MAX_SERVICES, Name, NodeId, SERVICE_ID_PREFIX, ServiceHealth, ServiceInstance,
+    ServiceRegistration,
 };
 
 use super::{ApplyError, Change, ServiceChange, Table};
@@ -12,25 +13,34 @@ impl Txn<'_> {
     pub(crate) fn set_services(&mut self, alloc: &Alloc, instances: &[ServiceInstance]) {
         let instances = if alloc.client.is_terminal() { &[] } else { instances };
         let old = self.state.services_of_alloc(alloc.id);
-        let same = old.len() == instances.len()
-            && old.iter().zip(instances).all(|(old, instance)| old.instance == *instance);
-        if same {
+        if old.is_empty() && instances.is_empty() {
             return;
         }
+
         let index = self.index();
         let register = |instance: &ServiceInstance| {
             let old = old.iter().find(|old| old.instance.id == instance.id);
+            let unchanged = old.filter(|old| old.instance.is_registered_as(instance));
             ServiceRegistration {
-                instance: instance.clone(),
+                instance: with_last_results(instance, unchanged.map(|old| &old.instance)),
                 create_index: old.map_or(index, |old| old.create_index),
-                modify_index: match old {
-                    Some(old) if old.instance == *instance => old.modify_index,
-                    Some(_) | None => index,
-                },
+                modify_index: unchanged.map_or(index, |old| old.modify_index),
             }
         };
-        let services = instances.iter().take(MAX_SERVICES).map(register).collect();
-        self.store_services(alloc, services);
+        let services: Vec<_> = instances.iter().take(MAX_SERVICES).map(register).collect();
+        if services == old {
+            return;
+        }
+
+        let is_same = |(old, new): (&ServiceRegistration, &ServiceRegistration)| {
+            old.instance.is_registered_as(&new.instance)
+        };
+        if old.len() == services.len() && old.iter().zip(&services).all(is_same) {
+            self.state.put_check_results(alloc.id, services);
+            self.changes.push(Change::Table(Table::Checks));
+        } else {
+            self.store_services(alloc, services);
+        }
     }
 
     /// Forgets the services of everything on a node that is gone.
@@ -78,6 +88,17 @@ impl Txn<'_> {
         self.state.put_services(&job.namespace, alloc.id, services);
         self.changes.push(Change::Table(Table::Services));
     }
+}
+
+/// Keeps the known result of each check that is reported as pending, as all are after a restart of their client.
+fn with_last_results(instance: &ServiceInstance, known: Option<&ServiceInstance>) -> ServiceInstance {
+    let mut instance = instance.clone();
+    for (check, last) in instance.checks.iter_mut().zip(known.iter().flat_map(|known| &known.checks)) {
+        if check.health == ServiceHealth::Pending && check.name == last.name {
+            check.health = last.health;
+        }
+    }
+    instance
 }
 
 /// The allocation that the id of a registration names.

@@ -44,6 +44,8 @@ pub(super) struct RootRow {
     /// Whole, so reading allocations does not count them again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) namespace_uses: Vec<(Name, crate::tables::NamespaceUse)>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) intentions: Vec<model::Intention>,
 }
 
 /// A version of a job.

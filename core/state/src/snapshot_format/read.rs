@@ -227,6 +227,7 @@ fn take_root(state: &mut State, root: RootRow) -> Indexes {
     // The tables of a new region are not empty; those of the snapshot are complete.
     state.namespaces.clear();
     state.node_pools.clear();
+    root.intentions.into_iter().for_each(|intention| state.put_intention(intention));
     root.quotas.into_iter().for_each(|quota| state.put_quota(Arc::unwrap_or_clone(quota)));
     root.csi_volumes.into_iter().for_each(|volume| state.put_csi_volume(volume));
     root.csi_details.into_iter().for_each(|(key, details)| state.put_csi_details(key, details));

@@ -65,6 +65,7 @@ impl State {
                 .iter()
                 .map(|(name, used)| (Name::clone(name), *used))
                 .collect(),
+            intentions: self.intentions().cloned().collect(),
             quotas: self.quotas().cloned().collect(),
             csi_volumes: self.csi().volumes().cloned().collect(),
             csi_details: self.csi().all_details().map(|(key, one)| (key.clone(), Arc::clone(one))).collect(),

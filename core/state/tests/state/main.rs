@@ -13,6 +13,7 @@ mod deployments;
 mod excerpt;
 mod garbage;
 mod hostile;
+mod intentions;
 mod jobs;
 mod launches;
 mod nodes;

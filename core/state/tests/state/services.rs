@@ -1,6 +1,6 @@
 //! Services of allocations: registered by reports, gone with what offered them.
 
-use model::{AllocId, ClientStatus, Name, NodeStatus, ServiceInstance};
+use model::{AllocId, CheckReport, ClientStatus, Name, NodeStatus, ServiceHealth, ServiceInstance};
 use state::apply::GcBatch;
 use state::{ApplyError, Command, State, Table};
 use testkit::{job, node_id};
@@ -9,6 +9,8 @@ use crate::world::{World, update};
 
 fn instance(alloc: AllocId, name: &str, port: u16) -> ServiceInstance {
     ServiceInstance {
+        checks: Vec::new(),
+        mesh: None,
         id: Name::from(format!("_nomad-task-{alloc}-group-web-{name}-http")),
         name: Name::from(name),
         tags: vec![Name::from("edge")],
@@ -120,4 +122,30 @@ fn services_are_part_of_snapshots() {
     let read = State::read_snapshot(&mut bytes.as_slice()).unwrap();
     assert_eq!(listed(&read), listed(&world.state));
     assert_eq!((read.hash(), read.indexes), (world.state.hash(), world.state.indexes));
+}
+
+#[test]
+fn check_results_leave_the_registration_and_its_watchers_alone() {
+    let (mut world, [id, _]) = world();
+    let (before, index) = (listed(&world.state), world.state.indexes.of(Table::Services));
+    let mut health_after = |health| {
+        let checks = vec![CheckReport { name: Name::from("alive"), health }];
+        report(
+            &mut world,
+            id,
+            ClientStatus::Running,
+            vec![ServiceInstance { checks, ..instance(id, "web", 8000) }],
+        );
+        world.state.services_of_alloc(id)[0].instance.health()
+    };
+
+    // A client that has restarted knows no result yet.
+    let reported =
+        [ServiceHealth::Pending, ServiceHealth::Critical, ServiceHealth::Passing, ServiceHealth::Pending];
+    let expected =
+        [ServiceHealth::Pending, ServiceHealth::Critical, ServiceHealth::Passing, ServiceHealth::Passing];
+    assert_eq!(reported.map(&mut health_after), expected);
+
+    assert_eq!((listed(&world.state), world.state.indexes.of(Table::Services)), (before, index));
+    assert_eq!((world.state.indexes.of(Table::Checks), world.state.level), (world.state.index - 1, 0));
 }

@@ -125,6 +125,11 @@ pub(crate) fn executors_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("executors")
 }
 
+/// Returns the directory that has one for each mesh proxy.
+pub(crate) fn proxies_dir(state_dir: &Path) -> PathBuf {
+    state_dir.join("proxies")
+}
+
 /// Returns the directory in which containers are remembered.
 fn docker_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("docker")

@@ -20,7 +20,7 @@ use executor::link::Program;
 pub use fingerprints::FINGERPRINTS;
 use integrations::{ConsulSettings, RetryPolicy, VaultSettings};
 use model::ClientGcOptions;
-pub use network::NetworkSettings;
+pub use network::{DnsSettings, NetworkSettings};
 pub use node::NodeSettings;
 pub use resources::{AddressFamily, DeviceSettings, ResourceSettings, parse_network};
 pub use shared_host::SharedHost;
@@ -51,6 +51,8 @@ pub struct Config {
     pub volumes: VolumeSettings,
     /// Networks of allocations.
     pub network: NetworkSettings,
+    /// The DNS server for tasks.
+    pub dns: DnsSettings,
     /// The Consul agent that is told of services; none without one.
     pub consul: Option<ConsulSettings>,
     /// The Vault that tasks log in to; none unless it is enabled.
@@ -103,6 +105,7 @@ impl Config {
             devices: DeviceSettings::default(),
             volumes,
             network: NetworkSettings::default(),
+            dns: DnsSettings { enabled: Some(false), forwarders: Vec::new() },
             consul: None,
             vault: None,
             secret_plugin_dir,

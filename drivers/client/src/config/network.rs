@@ -1,6 +1,6 @@
 //! Settings of allocation networks.
 
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
 /// Settings of networks.
@@ -26,6 +26,15 @@ pub struct NetworkSettings {
     pub cni_config_dir: PathBuf,
 }
 
+/// Settings of the DNS server for tasks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DnsSettings {
+    /// Whether tasks get it. With `None` they do unless an earlier release began the client's state.
+    pub enabled: Option<bool>,
+    /// The servers for other names than those of services; empty means the host's.
+    pub forwarders: Vec<SocketAddr>,
+}
+
 impl Default for NetworkSettings {
     fn default() -> Self {
         Self {
@@ -46,6 +55,11 @@ impl NetworkSettings {
     /// The address of the bridge: the first one that a host can have.
     pub fn gateway(&self) -> Ipv4Addr {
         Ipv4Addr::from(u32::from(self.subnet) + 1)
+    }
+
+    /// Returns the address of the DNS server: the last one that a host can have. Port 53 of the gateway stays the operator's.
+    pub(crate) fn resolver(&self) -> Ipv4Addr {
+        Ipv4Addr::from(self.addresses().1)
     }
 
     /// Returns the address at which an allocation of a private bridge is advertised instead of loopback, which every

@@ -21,6 +21,7 @@ use crate::credentials;
 use crate::csi;
 use crate::message::Message;
 use crate::notes::Notes;
+use crate::proxies;
 use crate::templates;
 
 impl Engine {
@@ -103,6 +104,10 @@ impl Engine {
         if !started && !spec.volume_mounts.is_empty() {
             let repair = csi::repair(Arc::clone(&self.shared), Arc::clone(&context), notes.clone());
             followers.push(self.operations.spawn(repair.boxed()));
+        }
+        if spec.is_mesh_proxy() {
+            let following = proxies::follow(Arc::clone(&self.shared), Arc::clone(&context), notes.clone());
+            followers.push(self.operations.spawn(following.boxed()));
         }
         if !spec.templates.is_empty() || spec.vault.is_some() {
             let following =

@@ -17,7 +17,7 @@ use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::shared::Shared;
 use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
-use crate::{csi, devices, downloads, network, permissions, services, setup};
+use crate::{csi, devices, dns, downloads, network, permissions, proxies, services, setup};
 
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -150,10 +150,19 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     }
 }
 
-/// Asks the driver of a running task for its address, where a service is to be found at it.
+/// Asks the driver of a running task for its address, where a service is to be found at it or it sends DNS queries from it.
 pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task: &Name, driver: &dyn Driver) {
-    let wanted = context.task_group().is_some_and(services::want_addresses_of_drivers);
-    if wanted && let Some(network) = driver.network(&context.task_id(task)).await {
+    let is_advertised = context.task_group().is_some_and(services::want_addresses_of_drivers);
+    let resolves = shared.networks.of(context.id).is_some_and(|network| network.resolves);
+    if !is_advertised && !resolves {
+        return;
+    }
+
+    let Some(network) = driver.network(&context.task_id(task)).await else { return };
+    if resolves {
+        dns::add_container(shared, context, task, network.address);
+    }
+    if is_advertised {
         shared.allocs.show_address(context.id, task, network);
     }
 }
@@ -199,6 +208,7 @@ pub(super) async fn stop(
 /// has ended keeps its handle then, until it is started again or its allocation is removed.
 pub(super) async fn destroy(shared: &Arc<Shared>, context: &AllocContext, task: &Name) {
     context.credentials.close(task);
+    dns::remove_container(shared, &context.task_id(task));
     if shared.db.synced().await.is_ok() || !has_ended(shared, context, task).await {
         forget(shared, context, task).await;
     }
@@ -228,6 +238,7 @@ async fn destroy_with(driver: &dyn Driver, id: &TaskId) {
 /// Removes the volumes, the network and the secrets of an allocation that has ended.
 pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     csi::end_alloc(shared, &context).await;
+    proxies::remove(shared, &context).await;
     network::release(shared, context.id).await;
     if let Some(host) = &shared.config.shared_host {
         host.release(context.id);
@@ -246,6 +257,7 @@ pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
 /// Removes the directory of an allocation, and its network if it still has one.
 pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     network::release(shared, context.id).await;
+    proxies::remove(shared, &context).await;
     let Some(paths) = context.paths.clone() else { return };
     shared.allocs.show_dir(context.id, false);
     if let Err(error) = remove_or_postpone(shared, paths).await {

@@ -123,6 +123,7 @@ impl Engine {
         runner.offers.clone_from(&offers);
         (runner.specs, runner.of_consul) = (specs, of_consul);
         runner.context = Arc::new(context);
+        self.shared.allocs.show_context(&runner.context);
         if updated {
             self.tell(id, Event::Update { job, in_deployment, offers });
         }
@@ -352,6 +353,7 @@ pub(super) fn context(shared: &Shared, assignment: &Assignment, job: &Arc<Job>) 
         index: assignment.index,
         assigned: assignment.assigned.clone(),
         roster: assignment.roster.clone(),
+        isolated: assignment.isolated,
         paths: shared.paths(assignment.id),
         credentials: shared.allocs.credentials(assignment.id),
     }

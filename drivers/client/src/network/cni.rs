@@ -14,7 +14,7 @@ use sandbox::network::INNER;
 use serde_json::{Map, Value, json};
 use tokio::io::AsyncWriteExt;
 
-use super::make::MakeError;
+use super::error::MakeError;
 use crate::NetworkSettings;
 use crate::state_db::{Config, Made, Subject};
 

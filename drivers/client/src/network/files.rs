@@ -29,6 +29,11 @@ pub(super) fn resolvers(dns: &Dns, inherited: Option<String>) -> String {
     DnsOverrides { servers: &dns.servers, searches: &dns.searches, options: &dns.options }.apply(&inherited)
 }
 
+/// Returns the host's `resolv.conf` with one server in place of its own. A second one would be asked for services too.
+pub(super) fn with_resolver(server: Ipv4Addr) -> String {
+    resolvers(&Dns { servers: vec![server.to_string()], ..Dns::default() }, None)
+}
+
 /// Returns other resolvers than the host's for a network of its own, where the host's are only on its loopback: those
 /// that the daemon there asks, else that daemon by way of the bridge, whose rules lead to it.
 pub(super) fn reachable_resolvers(bridge: Option<Ipv4Addr>) -> Option<String> {

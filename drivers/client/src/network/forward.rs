@@ -16,14 +16,18 @@ use super::tools;
 use crate::NetworkSettings;
 
 const FORWARD: &str = "FORWARD";
+const INPUT: &str = "INPUT";
 /// The chain that dockerd provides for exceptions: its own rules come right after, before all others of the host.
 const DOCKER_USER: &str = "DOCKER-USER";
 const FIREWALLD: &str = "firewalld";
 
 /// Has the host's firewall let packets from and to the bridge pass; what does so already stays as it is. Returns what
 /// only an operator can change, as text. Blocks, for milliseconds with most firewalls.
-pub(super) fn open(settings: &NetworkSettings) -> Vec<String> {
+pub(super) fn open(settings: &NetworkSettings, resolves: bool) -> Vec<String> {
     let mut obstacles = Vec::new();
+    if resolves {
+        obstacles.extend(open_resolver(settings).err().map(|error| error.to_string()));
+    }
     for (program, chains) in iptables(settings) {
         for arguments in missing(&settings.bridge, &chains) {
             obstacles.extend(change(&program, &arguments).err().map(|error| error.to_string()));
@@ -46,7 +50,7 @@ pub(super) fn open(settings: &NetworkSettings) -> Vec<String> {
 
 /// Takes the exceptions back. Returns what could not be removed. Blocks, for milliseconds with most firewalls.
 pub(super) fn close(settings: &NetworkSettings) -> io::Result<()> {
-    let mut results = Vec::new();
+    let mut results = vec![close_resolver(settings)];
     for (program, chains) in iptables(settings) {
         for chain in &chains {
             let there = accepts(&settings.bridge).into_iter().filter(|rule| chain.rules.contains(rule));
@@ -58,6 +62,40 @@ pub(super) fn close(settings: &NetworkSettings) -> io::Result<()> {
         results.push(trust(&settings.bridge, "remove"));
     }
     results.into_iter().collect()
+}
+
+/// Lets queries reach the DNS server where iptables filters what comes to the host, as ufw does.
+fn open_resolver(settings: &NetworkSettings) -> io::Result<()> {
+    let Some((program, printed)) = input_chain() else { return Ok(()) };
+    let there = Rules::of(INPUT, &printed).rules;
+    if there.is_empty() && !printed.contains("-P INPUT DROP") {
+        return Ok(());
+    }
+
+    let accept = |protocol| {
+        let (server, mark) = (settings.resolver(), resolver_mark(settings));
+        format!("-d {server}/32 -p {protocol} -m {protocol} --dport {} {mark}", crate::dns::PORT)
+    };
+    let mut missing = ["udp", "tcp"].map(accept).into_iter().filter(|rule| !there.contains(rule));
+    missing.try_for_each(|rule| change(&program, &format!("-I {INPUT} 1 {rule}")))
+}
+
+fn close_resolver(settings: &NetworkSettings) -> io::Result<()> {
+    let Some((program, printed)) = input_chain() else { return Ok(()) };
+    let mut own =
+        Rules::of(INPUT, &printed).rules.into_iter().filter(|rule| rule.ends_with(&resolver_mark(settings)));
+    own.try_for_each(|rule| change(&program, &format!("-D {INPUT} {rule}")))
+}
+
+/// Returns the end of the rules for a bridge's DNS server, by which they are found without knowing its address.
+fn resolver_mark(settings: &NetworkSettings) -> String {
+    format!("-m comment --comment {}-dns -j ACCEPT", settings.bridge)
+}
+
+fn input_chain() -> Option<(PathBuf, String)> {
+    let program = tools::find("iptables")?;
+    let printed = tools::run(&program, &["-w", "5", "-S", INPUT], "").ok()?;
+    Some((program, printed))
 }
 
 /// Has firewalld trust a bridge (`change`), or forget it (`remove`).

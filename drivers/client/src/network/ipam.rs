@@ -8,7 +8,11 @@ use crate::NetworkSettings;
 /// Returns the first free address after the highest one in use, then the lowest free one; nothing when all are taken.
 pub(super) fn free(settings: &NetworkSettings, used: &BTreeSet<Ipv4Addr>) -> Option<Ipv4Addr> {
     let (first, last) = settings.addresses();
-    let newest = used.last().map_or(first, |newest| u32::from(*newest).saturating_add(1).max(first));
+    // The last one may be the DNS server's, which says nothing about the order.
+    let newest = used
+        .range(..Ipv4Addr::from(last))
+        .next_back()
+        .map_or(first, |newest| u32::from(*newest).saturating_add(1).max(first));
     let is_free = |address: &u32| !used.contains(&Ipv4Addr::from(*address));
     (newest..=last).chain(first..newest.min(last + 1)).find(is_free).map(Ipv4Addr::from)
 }

@@ -1,175 +1,25 @@
 //! Making and removing networks, one at a time.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
 use driver::TaskNetwork;
-use model::{AllocId, Name, NetworkStatus, Node, NodeNetwork};
-use sandbox::network::{self as host, Attachment, Attachment6, INNER};
+use model::{AllocId, NetworkStatus};
+use sandbox::network::{self as host, Attachment, Attachment6};
 use serde_json::json;
 
+use super::error::MakeError;
+use super::plan::plan;
 use super::request::{Mode, NetworkRequest};
-use super::{cni, files, forward, ipam, rules};
-use crate::NetworkSettings;
+use super::{cni, files, forward, guard, rules};
 use crate::shared::Shared;
-use crate::shared::networks::{Networks, dir};
+use crate::shared::networks::dir;
 use crate::state_db::{Made, Network, PortMap, Subject};
 use crate::task::AllocContext;
-
-/// An error from creating an allocation's network.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum MakeError {
-    /// There is no such mode.
-    #[error("there is no network mode {0:?}")]
-    Mode(String),
-    /// A port is on something that is no address.
-    #[error("port {0:?}: host address {1:?} is not a valid IP address")]
-    HostAddress(String, String),
-    /// A port is on an address of IPv6, and the bridge does not speak it.
-    #[error(
-        "port {0:?}: host address {1:?} needs a bridge with IPv6: set client.bridge_network_subnet_ipv6 on this node"
-    )]
-    NoIpv6(String, String),
-    /// Every address of the bridge is taken.
-    #[error("all addresses of the bridge network are taken")]
-    NoAddress,
-    /// No file describes the network.
-    #[error("there is no CNI network {0:?} on this node")]
-    NoConfig(String),
-    /// A plugin refuses.
-    #[error("CNI plugin {plugin}: {operation}: {reason}")]
-    Plugin {
-        /// Its type.
-        plugin: String,
-        /// `ADD` or `DEL`.
-        operation: String,
-        /// Its error message.
-        reason: String,
-    },
-    /// A driver that makes networks could not.
-    #[error("the driver cannot make a network: {0}")]
-    Driver(String),
-    /// The system refuses.
-    #[error("cannot make the network: {step}: {source}")]
-    Io {
-        /// The step that failed.
-        step: &'static str,
-        /// The system's answer.
-        source: io::Error,
-    },
-    /// The client cannot record it, or is going away.
-    #[error("the network could not be recorded")]
-    NotRecorded,
-}
-
-impl Networks {
-    /// Adds to a node the modes that its allocations can ask for, and the plugins that are installed.
-    pub(crate) async fn describe(
-        settings: &NetworkSettings,
-        fingerprints: &crate::NameFilter,
-        node: &mut Node,
-    ) {
-        if fingerprints.allows("plugins_cni") {
-            for (plugin, version) in cni::versions(settings).await {
-                node.attributes.insert(format!("plugins.cni.version.{plugin}").into(), version.into());
-            }
-        }
-        let hairpin = Name::from(settings.hairpin.to_string());
-        node.attributes.insert(Name::from("nomad.bridge.hairpin_mode"), hairpin);
-        if let Some(obstacle) = host::missing() {
-            return tracing::debug!(obstacle, "allocations can have no network of their own");
-        }
-        let mut modes = Vec::new();
-        match rules::program() {
-            Some(_) => modes.push("bridge".to_owned()),
-            None => {
-                tracing::info!("network mode \"bridge\" is off: there is no program nft (package nftables)")
-            }
-        }
-        modes.extend(cni::configs(&settings.cni_config_dir).into_keys().map(|name| format!("cni/{name}")));
-        let none = || Name::from("");
-        node.resources.networks.extend(modes.into_iter().map(|mode| NodeNetwork {
-            mode: Name::from(mode),
-            device: none(),
-            ip: none(),
-            cidr: none(),
-            mbits: 0,
-            alias: none(),
-        }));
-    }
-
-    /// Plans the network to create, with an unused address. A network that is already known keeps its address.
-    fn plan(
-        &self,
-        settings: &NetworkSettings,
-        alloc: AllocId,
-        wanted: &NetworkRequest,
-    ) -> Result<Network, MakeError> {
-        let known = self.known.lock();
-        let before = known.get(&alloc);
-        let address = match wanted.mode {
-            Mode::Bridge => {
-                let used: BTreeSet<Ipv4Addr> = known.values().filter_map(|network| network.address).collect();
-                let kept = before.and_then(|before| before.address);
-                Some(kept.or_else(|| ipam::free(settings, &used)).ok_or(MakeError::NoAddress)?)
-            }
-            Mode::Host | Mode::Loopback | Mode::Cni(_) => None,
-        };
-        Ok(Network {
-            namespace: (wanted.mode != Mode::Host).then(|| self.dir.join(alloc.to_string())),
-            hostname: wanted.hostname.clone(),
-            address,
-            ports: address.map(|address| wanted.port_maps(address)).unwrap_or_default(),
-            status: address.map(|address| NetworkStatus {
-                interface: Name::from(INNER),
-                address: Name::from(address.to_string()),
-                address_v6: Name::from(settings.v6_of(address).map(|v6| v6.to_string()).unwrap_or_default()),
-            }),
-            ..Network::default()
-        })
-    }
-
-    /// Writes the rules of every network of the bridge; with the last one goes the bridge. Blocks.
-    fn write_rules(&self, settings: &NetworkSettings) -> io::Result<()> {
-        let ports = self.ports();
-        rules::apply(settings, ports.as_deref())?;
-        if ports.is_some() {
-            return Ok(());
-        }
-        let closed = forward::close(settings);
-        host::remove_link(&settings.bridge).and(closed)
-    }
-
-    /// The ports of every network of the bridge; `None` without any such network.
-    fn ports(&self) -> Option<Vec<PortMap>> {
-        let known = self.known.lock();
-        let bridged = known.values().filter(|network| network.address.is_some());
-        let ports: Vec<&[PortMap]> = bridged.map(|network| network.ports.as_slice()).collect();
-        (!ports.is_empty()).then(|| ports.concat())
-    }
-
-    /// Writes the rules when somebody else has removed them, or `anew`, and has the host's firewall let the bridge
-    /// through. Returns what is in the way. Blocks.
-    pub(super) fn keep_rules(&self, settings: &NetworkSettings, anew: bool) -> io::Result<Vec<String>> {
-        if self.ports().is_none() || !host::has_link(&settings.bridge) {
-            return Ok(Vec::new());
-        }
-        let gone = !rules::are_set(settings);
-        if gone {
-            tracing::warn!(
-                "somebody removed the rules of bridge {}: they are written again",
-                settings.bridge
-            );
-        }
-        if gone || anew {
-            self.write_rules(settings)?;
-        }
-        Ok(forward::open(settings))
-    }
-}
+use crate::{NetworkSettings, dns};
 
 /// Has senders by UDP, who have no connection that could end, find who has these ports now. Blocks.
 fn forget_senders(ports: &[PortMap]) {
@@ -196,17 +46,16 @@ pub(crate) async fn prepare(
 ) -> Result<Option<NetworkStatus>, MakeError> {
     let (settings, alloc) = (&shared.config.network, context.id);
     let Some(group) = context.task_group() else { return Ok(None) };
-    let Some(wanted) =
-        NetworkRequest::of(settings, context, group, &shared.node.current(), &shared.config.region)?
-    else {
+    let wanted = NetworkRequest::of(settings, context, group, &shared.node.current(), &shared.config.region)?;
+    if wanted.is_of_host() && !(wanted.takes_resolver && shared.dns.is_offered) {
         return Ok(None);
-    };
+    }
     let _one_at_a_time = shared.networks.changing.lock().await;
     if let Some(begun) = shared.networks.of(alloc).and_then(|network| network.cni) {
         // By an agent that was killed meanwhile.
         cni::remove(settings, &begun).await;
     }
-    let mut network = shared.networks.plan(settings, alloc, &wanted)?;
+    let mut network = plan(shared, context, &wanted)?;
     let drivers = group.tasks.iter().map(|task| task.driver.as_str()).collect();
     if network.namespace.is_some()
         && let Some(made) = shared
@@ -218,6 +67,13 @@ pub(crate) async fn prepare(
         network.namespace = Some(made);
     }
     keep(shared, alloc, &network);
+    if network.resolves
+        && let Err(error) = dns::publish(shared).await
+    {
+        tracing::error!(%alloc, %error, "the DNS server for tasks cannot start, so the allocation gets the host's resolvers");
+        network.resolves = false;
+        keep(shared, alloc, &network);
+    }
     let recorded = shared.db.synced().await.map_err(|_| MakeError::NotRecorded);
     let made = match recorded {
         Ok(()) => make(shared, context, wanted, network).await,
@@ -237,6 +93,7 @@ pub(crate) async fn prepare(
 
 fn keep(shared: &Shared, alloc: AllocId, network: &Network) {
     shared.networks.known.lock().insert(alloc, network.clone());
+    shared.networks.changes.send_replace(());
     shared.db.put_network(alloc, Some(network));
 }
 
@@ -278,9 +135,8 @@ async fn make(
         let (made, status) = added?;
         (network.cni, network.status) = (Some(made), Some(status));
     }
-    let dir = shared.networks.dir.clone();
-    let bridge = settings.gateway();
-    let written = shared.block(move || write_files(&dir, alloc, &wanted, network, bridge));
+    let owned = Arc::clone(shared);
+    let written = shared.block(move || write_files(&owned, alloc, &wanted, network));
     written
         .await
         .ok_or(MakeError::NotRecorded)?
@@ -292,14 +148,39 @@ fn wire(shared: &Shared, alloc: AllocId, network: Network) -> Result<Network, Ma
     let (settings, networks) = (&shared.config.network, &shared.networks);
     let failed = |step| move |source| MakeError::Io { step, source };
     fs::create_dir_all(&networks.dir).map_err(failed("make its directory"))?;
-    let Some(namespace) = &network.namespace else { return Ok(network) };
-    if namespace.starts_with(&networks.dir) {
+    if let Some(namespace) = network.namespace.as_ref().filter(|path| path.starts_with(&networks.dir)) {
         host::create(namespace).map_err(failed("make a namespace"))?;
     }
-    let Some(address) = network.address else { return Ok(network) };
-    let gateway = settings.gateway();
+    // Before it has a link, so that it is never open. What was in an earlier namespace of it is gone.
+    networks.guards.lock().remove(&alloc);
+    guard::apply(shared, alloc, &network).map_err(failed("set the rules that protect it"))?;
+    if !network.needs_bridge() {
+        return Ok(network);
+    }
+
     let is_first = !host::has_link(&settings.bridge);
-    host::make_bridge(&settings.bridge, gateway, settings.prefix).map_err(failed("make the bridge"))?;
+    host::make_bridge(&settings.bridge, settings.gateway(), settings.prefix)
+        .map_err(failed("make the bridge"))?;
+    if network.resolves {
+        host::add_bridge_address(&settings.bridge, settings.resolver(), settings.prefix)
+            .map_err(failed("give the bridge the address of the DNS server"))?;
+    }
+    attach(settings, alloc, &network)?;
+    networks.write_rules(settings).map_err(failed("set the rules of its ports"))?;
+    forget_senders(&network.ports);
+    let is_first_to_resolve =
+        network.resolves && networks.all().values().filter(|other| other.resolves).count() == 1;
+    if is_first || is_first_to_resolve {
+        // What is in the way is told by whoever looks after the rules.
+        drop(networks.open_firewall(settings));
+    }
+    Ok(network)
+}
+
+/// Links a namespace to the bridge, if it has an address there. Blocks.
+fn attach(settings: &NetworkSettings, alloc: AllocId, network: &Network) -> Result<(), MakeError> {
+    let (Some(namespace), Some(address)) = (&network.namespace, network.address) else { return Ok(()) };
+    let (gateway, failed) = (settings.gateway(), |step| move |source| MakeError::Io { step, source });
     let gateway_v6 = settings.v6_of(gateway).zip(settings.subnet_v6);
     if let Some((gateway, (_, prefix))) = gateway_v6 {
         host::add_bridge_address6(&settings.bridge, gateway, prefix)
@@ -312,29 +193,23 @@ fn wire(shared: &Shared, alloc: AllocId, network: Network) -> Result<Network, Ma
         bridge: &settings.bridge,
         outer: &outer,
         address,
+        mac: network.team.map(|team| guard::mac(team, address)),
         prefix: settings.prefix,
         gateway,
         v6,
         hairpin: settings.hairpin,
     };
-    host::attach(namespace, attachment).map_err(failed("wire it to the bridge"))?;
-    networks.write_rules(settings).map_err(failed("set the rules of its ports"))?;
-    forget_senders(&network.ports);
-    if is_first {
-        // What is in the way is told by whoever looks after the rules.
-        drop(forward::open(settings));
-    }
-    Ok(network)
+    host::attach(namespace, attachment).map_err(failed("wire it to the bridge"))
 }
 
 /// Writes the files about names. Blocks.
 fn write_files(
-    dir: &Path,
+    shared: &Shared,
     alloc: AllocId,
     wanted: &NetworkRequest,
     mut network: Network,
-    bridge: Ipv4Addr,
 ) -> io::Result<Network> {
+    let (dir, settings) = (&shared.networks.dir, &shared.config.network);
     let write = |kind: &str, text: String| {
         let path = dir.join(format!("{alloc}.{kind}"));
         fs::write(&path, text).map(|()| path)
@@ -343,11 +218,12 @@ fn write_files(
         let address = network.status.as_ref().map_or("127.0.1.1", |status| &*status.address);
         network.hosts = Some(write("hosts", files::hosts(address, &hostname(alloc, &network)))?);
     }
-    let bridge = network.address.map(|_| bridge);
+    let bridge = network.address.map(|_| settings.gateway());
     let of_plugins = network.cni.as_ref().and_then(Made::dns);
     let reachable = network.status.as_ref().and_then(|_| files::reachable_resolvers(bridge));
     let resolvers = match wanted.dns.as_ref().or(of_plugins.as_ref()) {
         Some(dns) => Some(files::resolvers(dns, reachable)),
+        None if network.resolves && bridge.is_some() => Some(files::with_resolver(settings.resolver())),
         None => reachable,
     };
     network.resolv_conf = resolvers.map(|text| write("resolv", text)).transpose()?;
@@ -384,6 +260,8 @@ pub(crate) fn has_vanished(shared: &Shared, alloc: AllocId) -> bool {
 
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
     let Some(network) = shared.networks.known.lock().remove(&alloc) else { return };
+    shared.networks.guards.lock().remove(&alloc);
+    shared.networks.changes.send_replace(());
     if let Some(made) = &network.cni {
         cni::remove(&shared.config.network, made).await;
     }
@@ -402,6 +280,8 @@ fn undo(shared: &Shared, alloc: AllocId, network: &Network) -> io::Result<()> {
     let mut results = Vec::new();
     if network.address.is_some() {
         results.push(host::remove_link(&outer(alloc)));
+    }
+    if network.needs_bridge() {
         results.push(networks.write_rules(&shared.config.network));
         forget_senders(&network.ports);
     }
@@ -421,6 +301,7 @@ pub(crate) fn remove_leftovers(state_dir: &Path, bridge: Option<&str>) -> Vec<St
     let mut note = |what: &dyn std::fmt::Display, result: io::Result<()>| {
         left.extend(result.err().map(|error| format!("{what}: {error}")));
     };
+    note(&"the DNS server", crate::shared::dns::directory(state_dir).stop());
     for entry in fs::read_dir(dir(state_dir)).into_iter().flatten().flatten() {
         note(&entry.path().display(), host::remove(&entry.path()));
     }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
-use model::{Dns, Node, TaskGroup};
+use model::{Dns, Node, Task, TaskGroup};
 
-use super::make::MakeError;
+use super::error::MakeError;
 use crate::NetworkSettings;
 use crate::state_db::PortMap;
-use crate::task::{AllocContext, NO_SECRETS, Scope, own_ports, service_environment};
+use crate::task::{AllocContext, NO_SECRETS, Scope, inner_port, published_ports, service_environment};
 
 /// The kind of network that an allocation gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +29,8 @@ pub(super) struct NetworkRequest {
     pub(super) mode: Mode,
     pub(super) hostname: Option<String>,
     pub(super) dns: Option<Dns>,
+    /// Whether its tasks would use the client's DNS server: on the bridge or in containers, without a `dns` block.
+    pub(super) takes_resolver: bool,
     /// Arguments for CNI plugins.
     pub(super) arguments: BTreeMap<String, String>,
     /// Ports as (address on the host, port on the host, port within); no address is every one.
@@ -36,15 +38,16 @@ pub(super) struct NetworkRequest {
 }
 
 impl NetworkRequest {
-    /// Reads it; `None` when the host's network is all that is asked for.
+    /// Reads it.
     pub(super) fn of(
         settings: &NetworkSettings,
         alloc: &AllocContext,
         group: &TaskGroup,
         node: &Node,
         region: &str,
-    ) -> Result<Option<Self>, MakeError> {
-        let Some(ask) = group.networks.first() else { return Ok(None) };
+    ) -> Result<Self, MakeError> {
+        let has_containers = group.tasks.iter().any(is_in_engine_network);
+        let Some(ask) = group.networks.first() else { return Ok(Self::of_host(has_containers)) };
         let env = service_environment(alloc, group, None, node, region);
         let scope = Scope::new(node, region, &env, &NO_SECRETS);
         let texts = |list: &[String]| list.iter().map(|text| scope.text(text)).collect();
@@ -59,7 +62,7 @@ impl NetworkRequest {
         };
         let hostname = Some(scope.text(&ask.hostname)).filter(|name| !name.is_empty());
         if mode == Mode::Host && hostname.is_none() && ask.dns.is_none() {
-            return Ok(None);
+            return Ok(Self::of_host(has_containers));
         }
         let dns = ask.dns.as_ref().map(|dns| Dns {
             servers: texts(&dns.servers),
@@ -70,9 +73,10 @@ impl NetworkRequest {
         let mut arguments: BTreeMap<_, _> =
             arguments.map(|(key, value)| (key.clone(), scope.text(value))).collect();
         arguments.extend(workload_arguments(alloc, region));
-        Ok(Some(Self {
+        Ok(Self {
+            takes_resolver: dns.is_none() && (mode == Mode::Bridge || (mode == Mode::Host && has_containers)),
             ports: if matches!(mode, Mode::Bridge | Mode::Cni(_)) {
-                ports(settings, alloc, group, mode == Mode::Bridge)?
+                ports(settings, alloc, mode == Mode::Bridge)?
             } else {
                 Vec::new()
             },
@@ -80,13 +84,35 @@ impl NetworkRequest {
             hostname,
             dns,
             arguments,
-        }))
+        })
+    }
+
+    const fn of_host(takes_resolver: bool) -> Self {
+        Self {
+            mode: Mode::Host,
+            hostname: None,
+            dns: None,
+            takes_resolver,
+            arguments: BTreeMap::new(),
+            ports: Vec::new(),
+        }
+    }
+
+    /// Whether the host's network is all that is asked for.
+    pub(super) fn is_of_host(&self) -> bool {
+        self.mode == Mode::Host && self.hostname.is_none() && self.dns.is_none()
     }
 
     /// The ports once an address is known.
     pub(super) fn port_maps(&self, address: Ipv4Addr) -> Vec<PortMap> {
         self.ports.iter().map(|&(host, port, to)| PortMap::new(host, port, address, to)).collect()
     }
+}
+
+/// Whether a task outside a group network is a container in its engine's default network.
+fn is_in_engine_network(task: &Task) -> bool {
+    let mode = task.config.as_ref().and_then(|config| config.entries()?.get("network_mode")?.as_str());
+    matches!(&*task.driver, "docker" | "podman") && matches!(mode, None | Some("" | "bridge" | "default"))
 }
 
 /// Returns the arguments that tell CNI plugins whose network they make, except for values that `CNI_ARGS` cannot hold.
@@ -107,7 +133,6 @@ fn workload_arguments(alloc: &AllocContext, region: &str) -> impl Iterator<Item 
 fn ports(
     settings: &NetworkSettings,
     alloc: &AllocContext,
-    group: &TaskGroup,
     bridged: bool,
 ) -> Result<Vec<(Option<IpAddr>, u16, u16)>, MakeError> {
     let port = |port: &model::AssignedPort| {
@@ -124,9 +149,7 @@ fn ports(
             }
             Some(address)
         };
-        Ok((host, port.value, if port.to > 0 { port.to } else { port.value }))
+        Ok((host, port.value, inner_port(port)))
     };
-    let mut all = alloc.assigned.ports_of_group(group);
-    all.extend(group.tasks.iter().flat_map(|task| own_ports(&alloc.assigned, task)));
-    all.iter().map(port).collect()
+    published_ports(alloc).iter().map(port).collect()
 }

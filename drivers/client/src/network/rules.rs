@@ -6,8 +6,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 use super::{files, tools};
-use crate::NetworkSettings;
 use crate::state_db::PortMap;
+use crate::{NetworkSettings, dns};
 
 impl PortMap {
     /// A port of one address of the host, or of every one, that leads to `address` and `to`.
@@ -25,17 +25,31 @@ impl PortMap {
     }
 }
 
+/// What the networks of the bridge need of its rules.
+#[derive(Debug, Default)]
+pub(super) struct Contents {
+    pub(super) ports: Vec<PortMap>,
+    /// The addresses of networks that have a guard.
+    pub(super) guarded: Vec<Ipv4Addr>,
+    /// Whether any task uses the client's DNS server.
+    pub(super) resolves: bool,
+}
+
 /// Returns the program that sets rules; `None` when the host has none.
 pub(super) fn program() -> Option<PathBuf> {
     tools::find("nft")
 }
 
-/// Writes the rules for these ports; without a network removes them all. Blocks for milliseconds.
-pub(super) fn apply(settings: &NetworkSettings, ports: Option<&[PortMap]>) -> io::Result<()> {
+/// Writes the rules; without a network removes them all. Blocks for milliseconds.
+pub(super) fn apply(settings: &NetworkSettings, contents: Option<&Contents>) -> io::Result<()> {
+    load(&text(settings, contents, files::resolver_of_host()))
+}
+
+/// Has the kernel take a text of rules, in the network namespace of this thread. Blocks for milliseconds.
+pub(super) fn load(text: &str) -> io::Result<()> {
     let program =
         program().ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, "there is no program nft"))?;
-    let text = text(settings, ports, files::resolver_of_host());
-    tools::run(&program, &["-f", "-"], &text).map(drop)
+    tools::run(&program, &["-f", "-"], text).map(drop)
 }
 
 /// Whether the rules are there: whoever loads a firewall anew removes those of others, too. Blocks for milliseconds.
@@ -45,14 +59,14 @@ pub(super) fn are_set(settings: &NetworkSettings) -> bool {
 }
 
 /// The resolver is one on the host's loopback, which networks reach by the address of the bridge.
-fn text(settings: &NetworkSettings, ports: Option<&[PortMap]>, resolver: Option<Ipv4Addr>) -> String {
+fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Option<Ipv4Addr>) -> String {
     let bridge = &settings.bridge;
     // A table that is not there cannot be deleted, and one that is there is not made again.
     let mut text = format!("add table ip {bridge}\ndelete table ip {bridge}\n");
     if settings.subnet_v6.is_some() {
         text += &format!("add table ip6 {bridge}\ndelete table ip6 {bridge}\n");
     }
-    let Some(ports) = ports else { return text };
+    let Some(Contents { ports, guarded, resolves }) = contents else { return text };
     text += &v6(settings, ports);
     let subnet = format!("{}/{}", settings.subnet, settings.prefix);
     let mut put = |line: &str| writeln!(text, "{line}").expect("a text takes everything");
@@ -74,6 +88,13 @@ fn text(settings: &NetworkSettings, ports: Option<&[PortMap]>, resolver: Option<
         }
     }
     put("  chain ports {");
+    if *resolves {
+        let server = settings.resolver();
+        put(&format!(
+            "    ip daddr {server} meta l4proto {{ tcp, udp }} th dport 53 dnat to {server}:{}",
+            dns::PORT
+        ));
+    }
     for protocol in ["tcp", "udp"] {
         put(&format!("    dnat to ip daddr . {protocol} dport map @own_{protocol}"));
         put(&format!("    dnat to {protocol} dport map @any_{protocol}"));
@@ -89,6 +110,9 @@ fn text(settings: &NetworkSettings, ports: Option<&[PortMap]>, resolver: Option<
     }
     if let Some(interfaces) = settings.private_to {
         put(&keep_private(bridge, interfaces, ports));
+    }
+    if !guarded.is_empty() {
+        put(&keep_guarded(bridge, guarded));
     }
     put("  chain postrouting { type nat hook postrouting priority 100; policy accept;");
     put(&format!("    ip saddr {subnet} ip daddr != {subnet} masquerade"));
@@ -113,6 +137,18 @@ fn keep_private(bridge: &str, interfaces: &[&str], ports: &[PortMap]) -> String 
         "  chain forward {{ type filter hook forward priority 0; policy accept;
     ct state established,related accept
 {exceptions}    oifname \"{bridge}\" drop
+  }}"
+    )
+}
+
+/// Drops what other networks of the host send straight to guarded addresses. Masquerading would make it look like the host's own.
+fn keep_guarded(bridge: &str, guarded: &[Ipv4Addr]) -> String {
+    let addresses = guarded.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    format!(
+        "  chain guarded {{ type filter hook forward priority 0; policy accept;
+    ct state established,related accept
+    ct status dnat accept
+    iifname != \"{bridge}\" ip daddr {{ {addresses} }} drop
   }}"
     )
 }
@@ -178,7 +214,11 @@ mod tests {
         let address = Ipv4Addr::new(172, 26, 64, 2);
         let any = PortMap::new(None, 8080, address, 80);
         let own = PortMap::new(Some(Ipv4Addr::LOCALHOST.into()), 9090, address, 90);
-        let text = text(&settings, Some(&[any, own]), Some(Ipv4Addr::LOCALHOST));
+        let text = text(
+            &settings,
+            Some(&Contents { ports: vec![any, own], ..Contents::default() }),
+            Some(Ipv4Addr::LOCALHOST),
+        );
         for line in [
             "map any_tcp { type inet_service : ipv4_addr . inet_service; elements = { 8080 : 172.26.64.2 . 80 }",
             "elements = { 127.0.0.1 . 9090 : 172.26.64.2 . 90 }",
@@ -199,7 +239,7 @@ mod tests {
             PortMap::new(None, 8080, address, 80),
             PortMap::new(Some("2001:db8::5".parse().unwrap()), 9090, address, 90),
         ];
-        let text = text(&settings, Some(&ports), None);
+        let text = text(&settings, Some(&Contents { ports: ports.into(), ..Contents::default() }), None);
         let (v6, v4) = text.split_once("table ip nomad {").unwrap();
         assert!(v6.contains("elements = { 2001:db8::5 . 9090 : fd00:1::2 . 90 }"), "{v6}");
         assert!(v6.contains("elements = { 8080 : fd00:1::2 . 80 }"), "{v6}");

@@ -2,7 +2,7 @@
 
 use connector::{Tls, Trust};
 use lifecycle::offer::{CheckRestartRules, CheckRules};
-use model::{Check, CheckRestart, Name, Nanos, ServiceInstance};
+use model::{Check, CheckRestart, Name, Nanos, ServiceHealth, ServiceInstance};
 use sha2::{Digest, Sha256};
 
 use super::check::{CheckKind, CheckSpec};
@@ -56,6 +56,8 @@ impl Owned<'_> {
             name: Name::clone(&spec.name),
             counts: counts && counts_for_health(self.place.alloc, self.task),
             restart: check.check_restart.as_ref().filter(|_| made).and_then(|rules| self.restart(rules)),
+            initial: (made && self.is_with_servers(instance))
+                .then(|| check.initial_status.parse().unwrap_or(ServiceHealth::Pending)),
         };
         (rules, spec)
     }
@@ -121,7 +123,7 @@ impl Owned<'_> {
             Ok(address) => address,
             Err(reason) => return CheckKind::Unsupported(reason),
         };
-        let address = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+        let address = host_and_port(&host, port);
         match check_type.as_str() {
             "tcp" => CheckKind::Tcp(address),
             "http" => {
@@ -187,6 +189,11 @@ impl Owned<'_> {
             warning_passes: self.on_update(check) == "ignore_warnings",
         }
     }
+}
+
+/// Returns `host:port`, with brackets around an IPv6 address.
+pub(crate) fn host_and_port(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 fn id_fields(check: &Check) -> [&str; 6] {

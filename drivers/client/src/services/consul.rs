@@ -50,7 +50,10 @@ impl Consul {
         let (own, native): (Vec<_>, Vec<_>) =
             all.into_iter().partition(|one| of_consul.contains_key(&one.id));
         update.services = native;
-        let with_checks = |instance: ServiceInstance| {
+        update.services.extend(own.iter().filter(|instance| instance.mesh.is_some()).cloned());
+        let with_checks = |mut instance: ServiceInstance| {
+            // Consul has its own results, and a new one is no reason to register again.
+            instance.checks.clear();
             let checks =
                 specs.iter().filter(|spec| spec.instance == instance.id && spec.is_made()).map(wanted_check);
             let rest = of_consul.get(&instance.id).cloned().unwrap_or_default();

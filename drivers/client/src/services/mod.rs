@@ -16,10 +16,12 @@ mod offer;
 mod redirect;
 mod registration;
 mod script;
+mod sidecar;
 mod watch;
 
 pub(crate) use crate::shared::consul::OfConsul;
 pub(crate) use check::CheckSpec;
+pub(crate) use check_spec::host_and_port;
 pub(crate) use offer::{Offered, ServiceContext, notes, offers, want_addresses_of_drivers};
 pub(crate) use registration::report_registration;
 pub(crate) use watch::Watch;

@@ -69,8 +69,14 @@ pub(crate) fn offers(place: &ServiceContext<'_>) -> Offered {
             return;
         }
         if let Ok(instance) = owned.instance() {
-            let checks: Vec<(CheckRules, CheckSpec)> =
-                owned.service.checks.iter().map(|check| owned.check(check, &instance)).collect();
+            let of_proxy = owned.proxy_check();
+            let checks: Vec<(CheckRules, CheckSpec)> = owned
+                .service
+                .checks
+                .iter()
+                .chain(&of_proxy)
+                .map(|check| owned.check(check, &instance))
+                .collect();
             let (rules, made): (Vec<_>, Vec<_>) = checks.into_iter().unzip();
             if owned.is_in_consul() {
                 let mut details = owned.of_consul(&instance);
@@ -184,6 +190,11 @@ impl Owned<'_> {
         self.place.consul && self.service.provider != "nomad"
     }
 
+    /// Whether the servers know it. Those of the mesh they do even if Consul does too.
+    pub(super) fn is_with_servers(&self, instance: &ServiceInstance) -> bool {
+        !self.is_in_consul() || instance.mesh.is_some()
+    }
+
     fn instance(&self) -> Result<ServiceInstance, String> {
         let service = self.service;
         let name = self.scope.text(&service.name);
@@ -216,6 +227,8 @@ impl Owned<'_> {
             tags: tags.iter().map(|tag| Name::from(self.scope.text(tag))).collect(),
             address: Name::from(address),
             port,
+            checks: Vec::new(),
+            mesh: self.mesh_endpoint(),
         })
     }
 

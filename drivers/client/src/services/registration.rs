@@ -35,6 +35,7 @@ pub(super) fn require_registrations(
             name: Name::clone(&instance.name),
             counts: true,
             restart: None,
+            initial: None,
         });
     }
 }

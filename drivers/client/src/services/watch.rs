@@ -83,7 +83,8 @@ impl Watch {
         let outcome = match &result {
             Some(result) if result.passing => CheckOutcome::Passed,
             Some(result) if result.warning => CheckOutcome::Warned,
-            Some(_) | None => CheckOutcome::Failed,
+            Some(_) => CheckOutcome::Failed,
+            None => CheckOutcome::Undecided,
         };
 
         if result.is_some() {

@@ -42,6 +42,7 @@ pub(crate) async fn run(
         Step::Volumes => Box::pin(crate::csi::mount_all(shared, context, notes)).await,
         Step::Identities => or_reuse(Box::pin(fetch_identities(shared, context, notes))).await,
         Step::Tokens => Box::pin(fetch_tokens(shared, context, notes)).await,
+        Step::Mesh => Box::pin(crate::proxies::prepare(shared, context, notes)).await,
         Step::Payload => Box::pin(payload::write(shared, context, task)).await,
         Step::Secrets => or_reuse(Box::pin(fetch_secrets(shared, context, notes))).await,
         Step::Artifacts => Box::pin(artifacts::fetch(shared, context, notes)).await,

@@ -67,7 +67,7 @@ async fn reusable(shared: &Shared, context: &AllocContext, task: &Task, step: St
         // Their values are not recorded, so an agent that took the task over may not have them.
         Step::Secrets => (!context.credentials.secrets(&task.name).is_empty()).then_some("secrets"),
         Step::Templates => templates::are_rendered(shared, context, &task.name).await.then_some("templates"),
-        Step::Directory | Step::Volumes | Step::Tokens | Step::Payload | Step::Artifacts => None,
+        Step::Directory | Step::Volumes | Step::Tokens | Step::Mesh | Step::Payload | Step::Artifacts => None,
     }
 }
 

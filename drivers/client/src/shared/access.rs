@@ -18,6 +18,8 @@ use crate::state_db::StateDb;
 
 /// The access of one task.
 pub(crate) struct Access {
+    /// The task's allocation.
+    pub(crate) alloc: AllocId,
     /// The watchers of the data that its templates read.
     pub(crate) watchers: Watchers,
     /// The memory of what it has read from Consul and Vault.
@@ -71,6 +73,7 @@ impl Access {
     pub(crate) fn load(db: &StateDb, alloc: AllocId, task: &str) -> Arc<Self> {
         let key = format!("{alloc}/{task}");
         Arc::new(Self {
+            alloc,
             watchers: Watchers::default(),
             response_memory: MemoryUsage::default(),
             denied: Notify::new(),

@@ -42,6 +42,11 @@ impl AllocViews {
         self.0.lock().get(&alloc).cloned()
     }
 
+    /// Returns what an allocation runs.
+    pub(crate) fn context(&self, alloc: AllocId) -> Option<Arc<AllocContext>> {
+        self.0.lock().get(&alloc)?.context.clone()
+    }
+
     /// Shows the states of an allocation's tasks.
     pub(crate) fn show_tasks(&self, alloc: AllocId, tasks: &TaskStates) {
         let mut all = self.0.lock();

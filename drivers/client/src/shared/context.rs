@@ -27,6 +27,8 @@ pub(crate) struct AllocContext {
     pub(crate) assigned: Assigned,
     /// The members of its gang, if it is in one.
     pub(crate) roster: Option<Arc<model::Roster>>,
+    /// Whether its namespace was isolated when the servers last sent it.
+    pub(crate) isolated: bool,
     /// The paths of its files; none on a simulated node.
     pub(crate) paths: Option<AllocPaths>,
     /// Identities and secrets of its tasks.

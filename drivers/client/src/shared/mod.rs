@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 mod allocs;
+pub(crate) mod catalog;
 pub(crate) mod checks;
 mod chores;
 pub(crate) mod consul;
@@ -12,6 +13,7 @@ pub(crate) mod context;
 pub(crate) mod credentials;
 pub(crate) mod csi_mounts;
 pub(crate) mod csi_plugins;
+pub(crate) mod dns;
 pub(crate) mod networks;
 pub(crate) mod render_budget;
 mod throttles;
@@ -26,11 +28,13 @@ use model::AllocId;
 use tokio::sync::watch;
 
 use self::allocs::AllocViews;
+use self::catalog::CatalogCache;
 use self::checks::Results;
 use self::consul::Consul;
 use self::contact::Contact;
 use self::csi_mounts::Mounts;
 use self::csi_plugins::Plugins;
+use self::dns::Dns;
 use self::networks::Networks;
 use self::throttles::Throttles;
 use crate::alloc_dir::AllocPaths;
@@ -54,6 +58,7 @@ pub(crate) struct Shared {
     pub(crate) allocs: AllocViews,
     pub(crate) throttles: Throttles,
     pub(crate) checks: Results,
+    pub(crate) catalog: CatalogCache,
     pub(crate) consul: Consul,
     /// Vault, with settings that may be newer than those in `config`.
     pub(crate) vault: Option<VaultServer>,
@@ -62,6 +67,7 @@ pub(crate) struct Shared {
     /// Allocations whose directories are to be removed once nothing is mounted in them.
     pub(crate) postponed: watch::Sender<Vec<AllocPaths>>,
     pub(crate) networks: Networks,
+    pub(crate) dns: Dns,
     /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
     pub(crate) may_remove_leftovers: bool,
     /// Whether the host was started anew since the last agent.
@@ -77,6 +83,7 @@ pub(crate) struct Parts {
     pub(crate) link: Arc<dyn ServerLink>,
     pub(crate) node: NodeRecord,
     pub(crate) networks: Networks,
+    pub(crate) dns: Dns,
     pub(crate) may_remove_leftovers: bool,
     pub(crate) rebooted: bool,
 }
@@ -103,6 +110,8 @@ impl Shared {
             checks: Results::default(),
             consul,
             networks: parts.networks,
+            dns: parts.dns,
+            catalog: CatalogCache::default(),
             may_remove_leftovers: parts.may_remove_leftovers,
             rebooted: parts.rebooted,
         }

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use model::AllocId;
 use parking_lot::Mutex;
+use tokio::sync::watch;
 
 use crate::state_db::{Network, StateDb};
 
@@ -15,18 +17,33 @@ pub(crate) struct Networks {
     pub(crate) known: Mutex<BTreeMap<AllocId, Network>>,
     /// Held to keep others from changing networks meanwhile.
     pub(crate) changing: tokio::sync::Mutex<()>,
+    /// Marked whenever a network or a container's address comes or goes.
+    pub(crate) changes: watch::Sender<()>,
+    /// The guard that this agent has put into each network, and when.
+    pub(crate) guards: Mutex<BTreeMap<AllocId, (String, Instant)>>,
 }
 
 impl Networks {
     /// Those that an earlier agent recorded. Blocks.
     pub(crate) fn read(state_dir: &Path, db: &StateDb) -> Self {
         let known = Mutex::new(db.read_networks());
-        Self { dir: dir(state_dir), known, changing: tokio::sync::Mutex::default() }
+        Self {
+            dir: dir(state_dir),
+            known,
+            changing: tokio::sync::Mutex::default(),
+            changes: watch::Sender::default(),
+            guards: Mutex::default(),
+        }
     }
 
     /// The network of an allocation; `None` when it has the host's as it is.
     pub(crate) fn of(&self, alloc: AllocId) -> Option<Network> {
         self.known.lock().get(&alloc).cloned()
+    }
+
+    /// Returns all networks with their allocations.
+    pub(crate) fn all(&self) -> BTreeMap<AllocId, Network> {
+        self.known.lock().clone()
     }
 
     /// The allocations that have one.

@@ -9,6 +9,8 @@ use model::{NetworkStatus, TaskGroup};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::NetworkSettings;
+
 /// The network of an allocation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -23,12 +25,30 @@ pub(crate) struct Network {
     pub(crate) cni: Option<Made>,
     /// The status that is reported to the servers.
     pub(crate) status: Option<NetworkStatus>,
+    /// Whether its tasks use the client's DNS server.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) resolves: bool,
+    /// The number that the networks of its job's namespace have on this bridge. It is part of their MAC addresses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) team: Option<u16>,
+    /// Whether it drops traffic from other namespaces.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) isolated: bool,
+    /// Whether it drops traffic around its sidecars.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) meshed: bool,
 }
 
 impl Network {
+    /// Whether it needs the bridge, for its link or for the address of the DNS server.
+    pub(crate) const fn needs_bridge(&self) -> bool {
+        self.address.is_some() || self.resolves
+    }
+
     /// As tasks join it.
-    pub(crate) fn of_tasks(&self, group: &TaskGroup) -> TaskNetwork {
+    pub(crate) fn of_tasks(&self, group: &TaskGroup, settings: &NetworkSettings) -> TaskNetwork {
         TaskNetwork {
+            resolver: self.resolves.then(|| settings.resolver().into()),
             namespace: self.namespace.clone(),
             hostname: self.hostname.clone(),
             hosts: self.hosts.clone(),

@@ -354,6 +354,7 @@ mod tests {
             created: model::Timestamp(5),
             waits: false,
             missed: false,
+            isolated: false,
         }
     }
 

@@ -13,6 +13,7 @@ use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 
 use super::interpolate::{NO_SECRETS, Scope, clean};
 use super::ports::{known_ports, own_ports};
+use super::upstream_env::upstream_variables;
 use super::{AllocContext, gang_env};
 use crate::devices::{CUDA_DEVICES, variables};
 
@@ -79,6 +80,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     env.extend(inputs.csi_endpoint.clone().map(|endpoint| ("CSI_ENDPOINT".to_owned(), endpoint)));
     add_ports(inputs.alloc, inputs.group, inputs.task, inputs.network, &mut env);
     metadata(inputs.alloc, inputs.group, inputs.task, (inputs.node, inputs.region), &mut env);
+    env.extend(upstream_variables(inputs.group, &Scope::new(inputs.node, inputs.region, &env, &NO_SECRETS)));
     if inputs.alloc.paths.is_some() && inputs.isolation != FsIsolation::Image {
         let mut inherited = inherit(&HOST, denied, inputs.isolation);
         inherited.extend(env);

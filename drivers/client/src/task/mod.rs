@@ -13,6 +13,7 @@ mod resolve;
 mod signal;
 mod template_error;
 mod unsupported;
+mod upstream_env;
 
 pub(crate) use crate::shared::context::AllocContext;
 pub(crate) use env::{DENIED_ENVIRONMENT, service_environment};
@@ -20,8 +21,9 @@ pub(crate) use file::{Rights, write as write_file};
 pub(crate) use interpolate::{NO_SECRETS, Scope};
 pub(crate) use long_metadata::note_of_long_metadata;
 pub(crate) use look_up::ask;
-pub(crate) use ports::{known_ports, own_ports};
+pub(crate) use ports::{inner_port, known_ports, published_ports};
 pub(crate) use resolve::{ResolveError, Scene, record_service_environment, resolve};
 pub(crate) use signal::send_signal;
 pub(crate) use template_error::TemplateError;
 pub(crate) use unsupported::{unsupported_in_group, unsupported_in_task};
+pub(crate) use upstream_env::upstream_address;

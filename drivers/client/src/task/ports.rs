@@ -8,6 +8,8 @@ use driver::config::{objects, text};
 use model::{Assigned, AssignedPort, Task, TaskGroup};
 use serde_json::Value;
 
+use super::AllocContext;
+
 /// The ports that a task knows by their labels; its own hide those of the group. Without a task, the group's.
 pub(crate) fn known_ports(assigned: &Assigned, group: &TaskGroup, task: Option<&Task>) -> Vec<AssignedPort> {
     let own = task.map(|task| own_ports(assigned, task)).unwrap_or_default();
@@ -46,6 +48,19 @@ fn is_container(task: &Task) -> bool {
 fn mapped<'a>(task: &'a Task, label: &str) -> Option<&'a Value> {
     let config = task.config.as_ref().filter(|_| is_container(task))?.entries()?;
     objects(config.get("port_map")?)?.into_iter().find_map(|map| map.get(label))
+}
+
+/// Returns the ports of an allocation's group and of its tasks.
+pub(crate) fn published_ports(alloc: &AllocContext) -> Vec<AssignedPort> {
+    let Some(group) = alloc.task_group() else { return Vec::new() };
+    let mut all = alloc.assigned.ports_of_group(group);
+    all.extend(group.tasks.iter().flat_map(|task| own_ports(&alloc.assigned, task)));
+    all
+}
+
+/// Returns the number that a port has within an allocation's own network.
+pub(crate) const fn inner_port(port: &AssignedPort) -> u16 {
+    if port.to > 0 { port.to } else { port.value }
 }
 
 #[cfg(test)]

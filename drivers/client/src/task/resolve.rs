@@ -223,7 +223,7 @@ pub(crate) fn resolve(
         cgroup_parent: config.cgroup_parent.clone(),
         mounts,
         devices: block_devices(&shared.csi_mounts, alloc, task),
-        network: network.map(|network| network.of_tasks(group)),
+        network: network.map(|network| network.of_tasks(group, &config.network)),
     };
     if !rendered.is_empty() {
         alloc.credentials.put_interpolated(name, interpolated(rendered, &resolved));

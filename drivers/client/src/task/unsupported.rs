@@ -4,6 +4,11 @@ use model::{Task, TaskGroup};
 
 /// Names what of a group cannot be obeyed; the model has the table.
 pub(crate) fn unsupported_in_group(group: &TaskGroup) -> Option<String> {
+    let has_task_connect =
+        group.tasks.iter().flat_map(|task| &task.services).any(|service| service.connect.is_some());
+    if has_task_connect || !group.has_all_mesh_proxies() {
+        return Some("the job was registered before connect blocks were supported: run it again".to_owned());
+    }
     group.unsupported().into_iter().next()
 }
 

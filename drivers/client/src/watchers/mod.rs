@@ -6,6 +6,7 @@
 mod certificate;
 mod consul;
 mod kv;
+mod registry;
 #[cfg(test)]
 mod tests;
 mod vault;
@@ -130,7 +131,9 @@ fn refusal(shared: &Shared, access: &Access, table: &Table, need: &Need) -> Opti
         _ if table.entries.len() >= MAX_WATCHERS => {
             format!("a task may make at most {MAX_WATCHERS} different queries")
         }
-        (Need::Consul(_), _) if shared.config.consul.is_none() => "this client has no Consul".to_owned(),
+        (Need::Consul(query), _) if shared.config.consul.is_none() && !registry::can_answer(query) => {
+            registry::NO_CONSUL.to_owned()
+        }
         (Need::Vault(_), None) => "this client has no Vault".to_owned(),
         (Need::Vault(_), Some(vault)) if access.vault(vault).is_none() => {
             "the task has no vault block".to_owned()
@@ -164,7 +167,10 @@ struct Watcher {
 impl Watcher {
     async fn run(self, rendered: Option<String>) {
         if let Need::Consul(query) = &self.need {
-            consul::watch(&self, query).await;
+            match self.shared.config.consul {
+                Some(_) => consul::watch(&self, query).await,
+                None => registry::watch(&self, query).await,
+            }
         } else if let Need::Vault(query) = &self.need {
             vault::watch(&self, query, rendered).await;
         }

@@ -128,6 +128,7 @@ fn node() -> (Mock, Arc<Shared>) {
 
     let db = StateDb::none();
     let parts = Parts {
+        dns: crate::shared::dns::Dns::new(&config.state_dir, false),
         drivers: Drivers::new(&config),
         devices: Devices::new(&config.devices, true),
         link: Arc::new(SilentServers),

@@ -116,6 +116,7 @@ impl Servers {
                 created: model::Timestamp::NEVER,
                 waits: false,
                 missed: false,
+                isolated: false,
             };
             state.assignments.insert(*id, (assignment, Arc::clone(job)));
         }

@@ -43,7 +43,9 @@ pub(super) fn set(
     }
     let resolves = !matches!(spec["netns"]["nsmode"].as_str(), Some("container" | "none"));
     if resolves && group.is_none_or(|group| group.resolv_conf.is_none()) {
-        spec["dns_server"] = json!(settings.dns_servers);
+        let of_client = network::client_resolver(task, &mode).filter(|_| settings.dns_servers.is_empty());
+        spec["dns_server"] =
+            of_client.map_or_else(|| json!(settings.dns_servers), |address| json!([address]));
     }
     group.map_or(Ok(Vec::new()), |group| etc_files::binds(config, task, group))
 }

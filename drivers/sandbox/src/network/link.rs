@@ -17,6 +17,7 @@ const NEW_ADDRESS: u16 = 20;
 const NEW_ROUTE: u16 = 24;
 
 /// Attributes of links.
+const HARDWARE_ADDRESS: u16 = 1;
 const NAME: u16 = 3;
 const MASTER: u16 = 10;
 const KIND_INFO: u16 = 18;
@@ -35,6 +36,8 @@ pub struct Attachment<'a> {
     pub outer: &'a str,
     /// Address within the namespace.
     pub address: Ipv4Addr,
+    /// MAC address within the namespace; `None` for a random one.
+    pub mac: Option<[u8; 6]>,
     /// Bits of the network that it shares with the gateway.
     pub prefix: u8,
     /// Address of the bridge.
@@ -74,6 +77,15 @@ pub fn make_bridge(name: &str, address: Ipv4Addr, prefix: u8) -> io::Result<()> 
     fs::write(format!("/proc/sys/net/ipv4/conf/{name}/route_localnet"), "1")
 }
 
+/// Gives a bridge a further address, which is never the source of the host's own packets.
+///
+/// # Errors
+/// What the kernel refuses.
+pub fn add_bridge_address(name: &str, address: Ipv4Addr, prefix: u8) -> io::Result<()> {
+    let socket = Socket::open()?;
+    unless_there(add_address(&socket, name_to_index(&socket, name)?, address.into(), prefix))
+}
+
 /// Gives a bridge an address of IPv6 as well, and has the host forward packets of it.
 ///
 /// # Errors
@@ -108,6 +120,9 @@ pub fn attach(namespace_path: &Path, wanted: Attachment<'_>) -> io::Result<()> {
     let inside = fs::File::open(namespace_path)?;
     let mut peer = link(0, 0, 0).to_vec();
     put(&mut peer, NAME, &text(INNER));
+    if let Some(mac) = wanted.mac {
+        put(&mut peer, HARDWARE_ADDRESS, &mac);
+    }
     put(&mut peer, NAMESPACE, &inside.as_raw_fd().to_ne_bytes());
     let (mut data, mut info) = (Vec::new(), Vec::new());
     put(&mut data, PEER, &peer);

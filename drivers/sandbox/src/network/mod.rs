@@ -13,8 +13,11 @@ mod netlink;
 mod tracked;
 
 pub use join::{Entry, join};
-pub use link::{Attachment, Attachment6, add_bridge_address6, attach, has_link, make_bridge, remove_link};
-pub use namespace::{create, enter_new, exists, remove};
+pub use link::{
+    Attachment, Attachment6, add_bridge_address, add_bridge_address6, attach, has_link, make_bridge,
+    remove_link,
+};
+pub use namespace::{create, enter_new, exists, inside, remove};
 pub use tracked::forget_udp;
 
 /// Name of the interface within a namespace.

@@ -64,11 +64,11 @@ pub fn enter_new() -> io::Result<()> {
     raise_loopback()
 }
 
-/// Does something within a namespace, on a thread of its own.
-pub(super) fn inside<T: Send>(
-    namespace: &File,
-    work: impl FnOnce() -> io::Result<T> + Send,
-) -> io::Result<T> {
+/// Does something within a namespace, on a thread of its own. Programs that it starts are in the namespace too.
+///
+/// # Errors
+/// The namespace cannot be entered, or the work fails.
+pub fn inside<T: Send>(namespace: &File, work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
     on_a_thread(|| {
         move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))?;
         work()

@@ -70,6 +70,7 @@ fn defaults() -> AgentConfig {
         bind_addr: "127.0.0.1".to_owned(),
         log_level: "WARN".to_owned(),
         enable_debug: true,
+        is_dev: true,
         ..AgentConfig::default()
     };
     config.telemetry.prometheus_metrics = true;

@@ -8,9 +8,13 @@ use std::time::Duration;
 
 use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
 use futures::FutureExt as _;
+use model::catalog::CatalogPush;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::lookup::{Findings, LookUp};
-use model::{AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, SignedIdentity};
+use model::{
+    AllocId, AllocUpdate, Blob, CsiClaim, IdentityName, MeshCertificate, Name, Nanos, Node, NodeEvent,
+    SignedIdentity,
+};
 use tokio::net::UnixListener;
 use tokio::sync::mpsc;
 
@@ -19,6 +23,7 @@ use crate::server_link::call_failure::CallFailure;
 
 /// Pushes that may wait to be looked at.
 const PUSHES: usize = 64;
+const CATALOG_PUSHES: usize = 4;
 
 /// The link as a client holds it.
 pub struct Link(pub Arc<QuicLink>);
@@ -110,6 +115,32 @@ impl ServerLink for Link {
                 other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
             }
         })
+    }
+
+    fn mesh_certificates(
+        &self,
+        alloc: AllocId,
+        service: Name,
+        public_key: Blob,
+    ) -> BoxFuture<'_, Result<Vec<MeshCertificate>, LinkError>> {
+        Box::pin(async move {
+            match self.0.call(ClientMessage::MeshCertificates { alloc, service, public_key }).await? {
+                ServerMessage::MeshCertificates(signed) => Ok(signed),
+                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
+            }
+        })
+    }
+
+    fn watch_catalog(&self, namespaces: Vec<Name>) -> mpsc::Receiver<CatalogPush> {
+        let (pushes, receiver) = mpsc::channel(CATALOG_PUSHES);
+        let link = Arc::clone(&self.0);
+        let watch = async move {
+            if let Err(error) = link.watch_catalog(namespaces, pushes).await {
+                tracing::debug!(%error, "cannot watch the catalog");
+            }
+        };
+        tokio::spawn(watch.boxed());
+        receiver
     }
 
     fn serve_api(&self, listener: UnixListener) -> BoxFuture<'static, ()> {

@@ -9,6 +9,7 @@
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
 mod call_failure;
+mod catalog;
 mod clock_check;
 mod dial;
 mod generations;

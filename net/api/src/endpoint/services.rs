@@ -30,6 +30,11 @@ impl ServicesApi<'_> {
         list(self.client, format!("/v1/service/{}", segment(name)), query).await
     }
 
+    /// Lists registrations with their health. The parameters `name` and `job` choose among them.
+    pub async fn health(&self, query: Query) -> Result<Reply<Vec<ServiceView>>, ApiError> {
+        list(self.client, "/v1/health/services".to_owned(), query).await
+    }
+
     /// Deletes one registration of a service.
     pub async fn delete(&self, name: &str, id: &str) -> Result<(), ApiError> {
         let path = format!("/v1/service/{}/{}", segment(name), segment(id));

@@ -13,6 +13,8 @@ view! {
         description: String,
         /// Quota that it is held to.
         quota: String,
+        /// Whether bridge traffic from other namespaces is dropped.
+        isolate_network: bool,
         /// Drivers and network modes that it may use.
         capabilities: Option<NamespaceCapabilitiesView>,
         /// Node pools that it may use.

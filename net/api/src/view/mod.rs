@@ -79,7 +79,9 @@ pub use quota::{
     QuotaDeviceView, QuotaLimitView, QuotaResourcesView, QuotaStorageView, QuotaUsageView, QuotaView,
 };
 pub use search::SearchResponse;
-pub use service::{NamespaceServicesView, ServiceStub, ServiceView};
+pub use service::{
+    IntentionCheckView, IntentionView, NamespaceServicesView, ServiceCheckView, ServiceStub, ServiceView,
+};
 pub use variable::{RootKeyView, RotationAnswer, VariableLockView, VariableView};
 pub use volume::{VolumeAnswer, VolumeCapabilityView, VolumeClaimView, VolumeView};
 pub use what_if::{MoveView, NamedNode, UnplacedView, UtilisationView, WhatIfView};

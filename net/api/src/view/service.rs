@@ -45,5 +45,39 @@ view! {
         port: u32,
         /// Tags.
         tags: Vec<String>,
+        /// `passing`, `warning`, `pending` or `critical`; only from the route for health.
+        health: String,
+        /// Its checks; only from that route.
+        checks: Vec<ServiceCheckView>,
+    }
+
+    /// A check as the servers know it.
+    ServiceCheckView {
+        /// Name.
+        name: String,
+        /// Its result, in the words of `health`.
+        status: String,
+    }
+
+    /// A rule about calls through the mesh.
+    IntentionView {
+        /// The caller, as `namespace/service`.
+        source: String,
+        /// The service that is called.
+        destination: String,
+        /// `allow` or `deny`.
+        action: String,
+        /// A note for people.
+        description: String,
+        /// Its rank among intentions that match.
+        precedence: u8,
+    }
+
+    /// The answer to whether one service may call another.
+    IntentionCheckView {
+        /// Whether it may.
+        allowed: bool,
+        /// The reason, to follow "allowed" or "denied".
+        reason: String,
     }
 }

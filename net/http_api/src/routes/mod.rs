@@ -32,6 +32,7 @@ mod exec;
 mod explain;
 mod files;
 mod forward_agent;
+mod intentions;
 mod job;
 mod job_adoption;
 mod job_history;
@@ -112,6 +113,7 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         explain::routes(),
         search::routes(),
         services::routes(),
+        intentions::routes(),
         scaling::routes(),
         status::routes(),
         agent::routes(),

@@ -1,4 +1,4 @@
-//! `/v1/services`, `/v1/service/…`, and the services of jobs and allocations.
+//! `/v1/services`, `/v1/service/…`, their health, and the services of jobs and allocations.
 //!
 //! Limits: `choose` takes at most as many as there are.
 
@@ -35,6 +35,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         get("/v1/services", Scope::Namespace, Filter::Entries, handler(list::<C>)),
         get("/v1/service/:name", Scope::Namespace, Filter::Entries, handler(named::<C>)),
+        get("/v1/health/services", Scope::Namespace, Filter::Entries, handler(health::<C>)),
         get("/v1/job/*id/services", Scope::Namespace, Filter::None, handler(of_job::<C>)),
         get("/v1/allocation/:id/services", Scope::Object, Filter::None, handler(of_alloc::<C>)),
         Route {
@@ -103,17 +104,55 @@ async fn named<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             if let Some(choice) = &choice {
                 choice.keep(&mut services, |(_, service)| &service.instance.id);
             }
-            let entry = |(alloc, service): (&std::sync::Arc<Alloc>, &ServiceRegistration)| {
-                let view = view(state, alloc, service);
-                let document = if call.query.filter.is_empty() { Value::Null } else { view.clone() };
-                let namespace = alloc.job.namespace.clone();
-                let key =
-                    PageKey::Namespaced { namespace: namespace.clone(), id: service.instance.id.to_string() };
-                Entry { namespace: Some(namespace), key, document, stub: view }
-            };
-            Ok(services.into_iter().map(entry).collect())
+            let entries = services
+                .into_iter()
+                .map(|(alloc, service)| entry(&call, alloc, service, view(state, alloc, service)));
+            Ok(entries.collect())
         })
         .await
+}
+
+/// `GET /v1/health/services`: registrations with their checks; `name` and `job` choose among them.
+async fn health<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    let (name, job) = (call.query.raw.text("name"), call.query.raw.text("job"));
+    let tables = &[Table::Services, Table::Checks, Table::Nodes];
+    let listing = Listing { call: &call, tables, order: Order::of(&call.query) };
+    listing
+        .answer(|state| {
+            let mut entries = Vec::new();
+            for namespace in namespaces(&call, state) {
+                let allocs = state.service_allocs(&namespace).into_iter().filter_map(|id| state.alloc(id));
+                let mut services: Vec<_> = allocs
+                    .filter(|alloc| job.is_empty() || alloc.job.id == job)
+                    .flat_map(|alloc| {
+                        state.services_of_alloc(alloc.id).iter().map(move |service| (alloc, service))
+                    })
+                    .filter(|(_, service)| name.is_empty() || *service.instance.name == *name)
+                    .collect();
+                services.sort_by_key(|(_, service)| &service.instance.id);
+                entries.extend(services.into_iter().map(|(alloc, service)| {
+                    entry(&call, alloc, service, health_view(state, alloc, service))
+                }));
+            }
+            Ok(entries)
+        })
+        .await
+}
+
+fn health_view(state: &Snapshot, alloc: &Alloc, service: &ServiceRegistration) -> Value {
+    let checks =
+        service.instance.checks.iter().map(|check| json!({ "Name": check.name, "Status": check.health }));
+    let mut view = view(state, alloc, service);
+    view["Health"] = json!(state.service_health(alloc, &service.instance));
+    view["Checks"] = checks.collect();
+    view
+}
+
+fn entry<C: Cluster>(call: &Call<C>, alloc: &Alloc, service: &ServiceRegistration, view: Value) -> Entry {
+    let document = if call.query.filter.is_empty() { Value::Null } else { view.clone() };
+    let namespace = alloc.job.namespace.clone();
+    let key = PageKey::Namespaced { namespace: namespace.clone(), id: service.instance.id.to_string() };
+    Entry { namespace: Some(namespace), key, document, stub: view }
 }
 
 /// The namespaces that a query asks for.

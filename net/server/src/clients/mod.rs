@@ -2,6 +2,7 @@
 //!
 //! Limits: at most [`MAX_CLIENTS`] connections.
 
+mod catalog;
 mod duplicates;
 mod push_window;
 mod pusher;
@@ -23,6 +24,7 @@ use wire::Connection;
 use crate::authority::ConnectedClient;
 use crate::forgotten::{NodePresence, Removals};
 use crate::pings::{Signs, quick_places};
+pub(crate) use catalog::CatalogStreams;
 use duplicates::Host;
 pub(crate) use push_window::PushWindow;
 pub(crate) use session::{ClientContext, serve};

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use control::alloc_watch::{AllocWatch, Dirty};
 use futures::future::BoxFuture;
-use model::NodeId;
 use model::link::{ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, ServerMessage};
+use model::{AllocId, IdentityName, NodeId};
 use parking_lot::Mutex;
 use telemetry::metrics;
 use wire::frame::{Handler, Refusal, ResponseSender};
@@ -17,10 +17,11 @@ use wire::{Connection, with_causes};
 
 use super::duplicates::{self, Host};
 use super::pusher::Pusher;
-use super::{Clients, DISPLACED, PushWindow, Registered};
+use super::{CatalogStreams, Clients, DISPLACED, PushWindow, Registered, catalog};
 use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
 use crate::look_up::look_up;
+use crate::mesh_certificates;
 use crate::protocol::{CLIENT_FRAME, FromServer, PeerRequest, PeerResponse, ToServer};
 use crate::store::Store;
 use crate::watchers::Watchers;
@@ -37,6 +38,8 @@ pub(crate) struct ClientContext {
     pub(crate) grace: model::Nanos,
     pub(crate) watchers: Arc<Watchers>,
     pub(crate) pushes: PushWindow,
+    pub(crate) catalogs: CatalogStreams,
+    pub(crate) no_consul: bool,
 }
 
 /// Serves one client until its connection ends.
@@ -86,6 +89,9 @@ impl Handler<ToServer> for Session {
         if message == ClientMessage::Watch {
             return self.watch(answer).await;
         }
+        if let ClientMessage::WatchCatalog(namespaces) = &message {
+            return Box::pin(catalog::stream(&self.context, self.node()?, namespaces, answer)).await;
+        }
         let reply = self.boxed_reply(message).await?;
         answer.send(&FromServer(reply)).await.map_err(|error| Refusal::new(500, error.to_string()))
     }
@@ -122,7 +128,9 @@ impl Session {
                 self.connection.settled();
                 Ok(self.trouble().map_or(ServerMessage::Pong, |why| ServerMessage::NoLeader(why.into())))
             }
-            ClientMessage::Watch => Err(Refusal::new(400, "a watch has many answers")),
+            ClientMessage::Watch | ClientMessage::WatchCatalog(_) => {
+                Err(Refusal::new(400, "a watch has many answers"))
+            }
             // Signs of life are read from the connection; whoever asks learns whether it is registered.
             ClientMessage::Ping => self.node().map(|_| ServerMessage::Pong),
             ClientMessage::Update(updates) => {
@@ -153,16 +161,20 @@ impl Session {
                 let (node, context) = (self.node()?, &self.context);
                 look_up(context, node, &asked).await.map(ServerMessage::Found)
             }
-            ClientMessage::Identities { alloc, wanted } => {
-                let local = self.context.calls.local.clone();
-                match identities::sign(local, self.node()?, alloc, wanted).await {
-                    Ok(signed) => Ok(ServerMessage::Identities(signed)),
-                    Err(error @ SignError::Identity(_)) => {
-                        Ok(ServerMessage::Refused { reason: error.to_string().into() })
-                    }
-                    Err(error) => Err(Refusal::new(503, with_causes(&error))),
-                }
+            ClientMessage::Identities { alloc, wanted } => self.identities(alloc, wanted).await,
+            ClientMessage::MeshCertificates { alloc, service, public_key } => {
+                mesh_certificates::sign(&self.context.calls.local, self.node()?, alloc, &service, &public_key)
             }
+        }
+    }
+
+    async fn identities(&self, alloc: AllocId, wanted: Vec<IdentityName>) -> Result<ServerMessage, Refusal> {
+        match identities::sign(self.context.calls.local.clone(), self.node()?, alloc, wanted).await {
+            Ok(signed) => Ok(ServerMessage::Identities(signed)),
+            Err(error @ SignError::Identity(_)) => {
+                Ok(ServerMessage::Refused { reason: error.to_string().into() })
+            }
+            Err(error) => Err(Refusal::new(503, with_causes(&error))),
         }
     }
 

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use maud::{Markup, Render, html};
 use model::Alloc;
 use serde_json::json;
+use state::State;
 
 use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path};
-use crate::condition::{crashed_task, holdup, trouble};
+use crate::condition::{crashed_task, failing_check, holdup, trouble};
 use crate::{Question, Reader, Record, Right};
 
 /// The subject of the list, which need not be repeated in every row.
@@ -30,14 +31,15 @@ pub(crate) fn newest_first<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> 
 }
 
 /// Describes the problem of an allocation that fails, was restarted or cannot start; none for one that ended normally.
-fn why(alloc: &Alloc, mark: Mark) -> Option<String> {
+fn why(state: &State, alloc: &Alloc, mark: Mark) -> Option<String> {
     let restarted = || alloc.tasks.values().any(|task| task.restarts > 0);
     let concerns = mark == Mark::Bad || (matches!(mark, Mark::Ok | Mark::Busy) && restarted());
-    if concerns { trouble(alloc) } else { holdup(alloc) }
+    if concerns { failing_check(state, alloc).or_else(|| trouble(alloc)) } else { holdup(alloc) }
 }
 
 /// A table of allocations with its pages.
 pub(crate) fn alloc_table(
+    state: &State,
     reader: &Reader<'_>,
     question: &Question,
     of: Of,
@@ -53,12 +55,12 @@ pub(crate) fn alloc_table(
             @if reader.may_read_logs(&alloc.job.namespace) && let Some(task) = main_task(alloc) {
                 " " a .aside href={ (task_path(alloc, task)) "/logs" } { "Logs" }
             }
-            @if let Some(text) = why(alloc, of_alloc(alloc).0) { span .why title=(text) { (text) } }
+            @if let Some(text) = why(state, alloc, of_alloc(state, alloc).0) { span .why title=(text) { (text) } }
         }
     };
     List::new(question, "allocations", allocs, |alloc| alloc.id.to_string())
         .records(reader, |alloc| Record::Alloc(alloc))
-        .status(|alloc| of_alloc(alloc))
+        .status(|alloc| of_alloc(state, alloc))
         .column("Allocation", |alloc| alloc.id.to_string(), |alloc| name(alloc))
         .wide()
         .column("Job", |alloc| &alloc.job.id, |alloc| job_link(&alloc.job_key(), &alloc.job.name))

@@ -23,7 +23,17 @@ pub(crate) fn count(label: &str, name: &str, value: i64) -> Markup {
 }
 
 pub(crate) fn checkbox(label: &str, name: &str) -> Markup {
-    html! { label .check { input type="checkbox" name=(name) data-as="flag"; (label) } }
+    switch(label, name, false)
+}
+
+/// A checkbox that shows a stored setting.
+pub(crate) fn switch(label: &str, name: &str, is_on: bool) -> Markup {
+    html! { label .check { input type="checkbox" name=(name) data-as="flag" checked[is_on]; (label) } }
+}
+
+/// One of a few words.
+pub(crate) fn one_of(label: &str, name: &str, words: &[&str]) -> Markup {
+    html! { label { (label) select name=(name) { @for word in words { option { (word) } } } } }
 }
 
 /// Several lines of code; `encoding` is an entry of `ENCODINGS` in `change.js`.

@@ -119,7 +119,7 @@ impl<'a, T> List<'a, T> {
     }
 
     /// Adds the status column, with its menu.
-    pub(crate) fn status(mut self, of: fn(&'a T) -> (Mark, &'a str)) -> Self {
+    pub(crate) fn status(mut self, of: impl Fn(&'a T) -> (Mark, &'a str) + Copy + 'a) -> Self {
         let rows = self.rows;
         let key = move |at: usize| {
             let (mark, word) = of(&rows[at]);

@@ -1,7 +1,8 @@
 //! Marks of status: a shape, a colour and a word, never one of them alone.
 
 use maud::{Markup, html};
-use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Node, NodeStatus};
+use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Node, NodeStatus, ServiceHealth};
+use state::State;
 
 /// The status category of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,7 +60,7 @@ pub(crate) fn status(mark: Mark, word: &str) -> Markup {
 }
 
 /// Returns the mark and status word of an allocation.
-pub(crate) fn of_alloc(alloc: &Alloc) -> (Mark, &'static str) {
+pub(crate) fn of_alloc(state: &State, alloc: &Alloc) -> (Mark, &'static str) {
     let ends = alloc.desired.is_terminal();
     match alloc.client {
         ClientStatus::Pending if ends => (Mark::Done, "stopped"),
@@ -71,6 +72,9 @@ pub(crate) fn of_alloc(alloc: &Alloc) -> (Mark, &'static str) {
         ClientStatus::Running if alloc.health.is_some_and(|health| health.healthy == Some(false)) => {
             (Mark::Bad, "unhealthy")
         }
+        ClientStatus::Running if crate::condition::failing_check(state, alloc).is_some() => {
+            (Mark::Bad, "check failing")
+        }
         ClientStatus::Running => (Mark::Ok, "running"),
         ClientStatus::Complete if ends => (Mark::Done, "stopped"),
         ClientStatus::Complete => (Mark::Done, "complete"),
@@ -78,6 +82,17 @@ pub(crate) fn of_alloc(alloc: &Alloc) -> (Mark, &'static str) {
         ClientStatus::Lost => (Mark::Lost, "lost"),
         ClientStatus::Unknown => (Mark::Lost, "unknown"),
     }
+}
+
+/// Returns the mark and status word of a service's health.
+pub(crate) const fn of_health(health: ServiceHealth) -> (Mark, &'static str) {
+    let mark = match health {
+        ServiceHealth::Passing => Mark::Ok,
+        ServiceHealth::Warning => Mark::Wait,
+        ServiceHealth::Pending => Mark::Busy,
+        ServiceHealth::Critical => Mark::Bad,
+    };
+    (mark, health.as_str())
 }
 
 /// Returns the mark and status word of a node.

@@ -27,7 +27,7 @@ pub(crate) use link::{
 };
 pub(crate) use list::List;
 pub(crate) use many::many;
-pub(crate) use mark::{Mark, of_alloc, of_deployment, of_node, shape, status};
+pub(crate) use mark::{Mark, of_alloc, of_deployment, of_health, of_node, shape, status};
 pub(crate) use markdown::markdown;
 pub(crate) use order::natural;
 pub(crate) use pager::{cut, pager};

@@ -45,7 +45,7 @@ pub fn allocation(
         _ => return Err(Missing("task")),
     };
     let parts = navigation(state, reader, alloc, tasks, task, tab);
-    let main = html! { div #head { (head(reader, alloc)) (parts) } (body) };
+    let main = html! { div #head { (head(state, reader, alloc)) (parts) } (body) };
     Ok(page(state, reader, Section::Jobs, &alloc.name(), &main))
 }
 
@@ -79,8 +79,8 @@ fn navigation(
     }
 }
 
-fn head(reader: &Reader<'_>, alloc: &Alloc) -> Markup {
-    let (mark, word) = of_alloc(alloc);
+fn head(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
+    let (mark, word) = of_alloc(state, alloc);
     let name = format!("{} in region {:?}", alloc.name(), reader.region);
     let actions = html! {
         @if reader.can("alloc-lifecycle", &alloc.job.namespace) && !alloc.is_terminal() {
@@ -147,7 +147,7 @@ fn facts(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
     }
 }
 
-/// Results of health checks, which only the client has.
+/// Health checks with their output, which only the client has.
 pub(super) fn checks(state: &State, alloc: &Alloc) -> Markup {
     html! {
         @if !state.services_of_alloc(alloc.id).is_empty() {

@@ -71,7 +71,7 @@ fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<N
         }
         (gpus::device_table(&survey, node))
         h2 { "Allocations" }
-        (alloc_table(reader, question, Of::Node, &allocs))
+        (alloc_table(state, reader, question, Of::Node, &allocs))
         @if hidden > 0 { p .muted { (hidden) " more are in namespaces that your token cannot read." } }
         h2 { "Events" }
         (table(&["Time", "Subsystem", "Message"], html! { @for event in node.events.iter().rev() {

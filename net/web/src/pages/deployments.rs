@@ -10,7 +10,7 @@ use serde_json::json;
 use state::State;
 
 use super::{allocation, job_actions, summary, versions};
-use crate::condition::crashed_task;
+use crate::condition::{crashed_task, failing_check};
 use crate::look::{
     Action, Mark, Of, alloc_table, bar, clock, job_path, newest_first, of_alloc, of_deployment, shape,
     status, table, when,
@@ -31,13 +31,13 @@ pub(super) fn deployments(state: &State, reader: &Reader<'_>, question: &Questio
     let version = |number| state.job_version(&shown.job, number);
     html! {
         (card(state, reader, shown, shown.job_version == job.version))
-        (timeline(shown, &allocs))
+        (timeline(state, shown, &allocs))
         @if let Some((old, new)) = shown.job_version.checked_sub(1).and_then(version).zip(version(shown.job_version)) {
             h2 { "Changes since version " (old.version) }
             (versions::difference(old, new))
         }
         h2 { "Allocations" }
-        (alloc_table(reader, question, Of::Job, &allocs))
+        (alloc_table(state, reader, question, Of::Job, &allocs))
         @if all.len() > 1 {
             h2 { "History" }
             (table(&["Status", "Deployment", "Started", "Description"], html! { @for one in all.iter().take(ROWS) {
@@ -56,12 +56,13 @@ pub(super) fn deployments(state: &State, reader: &Reader<'_>, question: &Questio
 pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_current: bool) -> Markup {
     let (mark, word) = of_deployment(one);
     let allocs = newest_first(state.allocs_of_job(&one.job));
-    let failed = allocs.iter().filter(|alloc| alloc.deployment == one.id && health(alloc).0 == Mark::Bad);
+    let failed =
+        allocs.iter().filter(|alloc| alloc.deployment == one.id && health(state, alloc).0 == Mark::Bad);
     // A deployment that hangs on a health check shows no failure until its deadline, and then none that names the check.
     let unproven = allocs.iter().find(|alloc| {
         let runs =
             alloc.deployment == one.id && alloc.client == ClientStatus::Running && !alloc.is_terminal();
-        runs && health(alloc).0 != Mark::Ok
+        runs && health(state, alloc).0 != Mark::Ok
     });
     let waits = state
         .job_summary(&one.job)
@@ -80,7 +81,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
                 (one.description)
                 @if waits && one.status.is_active() { ". " a href={ (job_path(&one.job)) "/placement" } { "Why are allocations waiting?" } }
             }
-            (table(&heads, html! { @for (name, group) in one.groups.iter().take(ROWS) { (row(one, name, group, &allocs)) } }))
+            (table(&heads, html! { @for (name, group) in one.groups.iter().take(ROWS) { (row(state, one, name, group, &allocs)) } }))
             @for alloc in failed.take(MAX_FAILURES) { (summary::failure(state, reader, alloc)) }
             @if let Some(alloc) = unproven { (allocation::checks(state, alloc)) }
         }
@@ -88,25 +89,32 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
 }
 
 /// Returns the mark and word for an allocation's health in its deployment.
-fn health(alloc: &Alloc) -> (Mark, &'static str) {
+fn health(state: &State, alloc: &Alloc) -> (Mark, &'static str) {
     match alloc.health.and_then(|health| health.healthy) {
+        Some(true) if failing_check(state, alloc).is_some() => of_alloc(state, alloc),
         Some(true) => (Mark::Ok, "healthy"),
         Some(false) => (Mark::Bad, "unhealthy"),
         None if crashed_task(alloc).is_some() => (Mark::Bad, "failing"),
-        None if alloc.is_terminal() => of_alloc(alloc),
+        None if alloc.is_terminal() => of_alloc(state, alloc),
         None => (Mark::Busy, "not healthy yet"),
     }
 }
 
-fn row(one: &Deployment, name: &str, group: &DeploymentGroup, allocs: &[&Arc<Alloc>]) -> Markup {
+fn row(
+    state: &State,
+    one: &Deployment,
+    name: &str,
+    group: &DeploymentGroup,
+    allocs: &[&Arc<Alloc>],
+) -> Markup {
     let healthy = u64::from(group.healthy);
     let rest = u64::from(group.desired_total).saturating_sub(healthy + u64::from(group.unhealthy));
-    let marks = |wanted: &dyn Fn(&Alloc) -> bool, how: fn(&Alloc) -> (Mark, &'static str)| {
+    let marks = |wanted: &dyn Fn(&Alloc) -> bool, how: fn(&State, &Alloc) -> (Mark, &'static str)| {
         let mut chosen = allocs.iter().filter(|alloc| &*alloc.group == name && wanted(alloc));
         html! {
             @for alloc in chosen.by_ref().take(MAX_MARKS) {
-                @let title = format!("{} on {}: {}", alloc.name(), alloc.node_name, how(alloc).1);
-                a href={ "/ui/allocations/" (alloc.id) } title=(title) aria-label=(title) { (shape(how(alloc).0)) }
+                @let title = format!("{} on {}: {}", alloc.name(), alloc.node_name, how(state, alloc).1);
+                a href={ "/ui/allocations/" (alloc.id) } title=(title) aria-label=(title) { (shape(how(state, alloc).0)) }
             }
             @if chosen.next().is_some() { "…" }
         }
@@ -130,11 +138,11 @@ fn row(one: &Deployment, name: &str, group: &DeploymentGroup, allocs: &[&Arc<All
 }
 
 /// A mark for each allocation at the moment when its health was decided.
-fn timeline(one: &Deployment, allocs: &[&Arc<Alloc>]) -> Markup {
+fn timeline(state: &State, one: &Deployment, allocs: &[&Arc<Alloc>]) -> Markup {
     let decided = allocs.iter().filter_map(|alloc| {
         Some((
             alloc.health.filter(|health| health.healthy.is_some())?.time.max(one.create_time),
-            health(alloc).0,
+            health(state, alloc).0,
         ))
     });
     let marks: Vec<_> = decided.take(MAX_MARKS).collect();

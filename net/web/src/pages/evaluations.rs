@@ -77,7 +77,7 @@ fn detail(state: &State, reader: &Reader<'_>, question: &Question, eval: &Eval) 
             section .card.wait { h2 { "Group " (group) " was not placed" } p { (why::of_group(group, failed)) } }
         }
         h2 { "Allocations" }
-        (alloc_table(reader, question, Of::Job, &newest_first(state.allocs_of_eval(eval.id))))
+        (alloc_table(state, reader, question, Of::Job, &newest_first(state.allocs_of_eval(eval.id))))
     }
 }
 

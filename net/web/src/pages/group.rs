@@ -41,7 +41,7 @@ pub(super) fn group(
             } } }))
         }
         h2 { "Allocations" }
-        (alloc_table(reader, question, Of::Job, &allocs))
+        (alloc_table(state, reader, question, Of::Job, &allocs))
         @if let Some(events) = events {
             h2 { "Scaling events" }
             (table(&["Time", "Count", "Message"], html! { @for event in events { tr {

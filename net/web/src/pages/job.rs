@@ -65,7 +65,9 @@ pub fn job(
     let body = match tab {
         "" => summary::summary(state, reader, question, job, explained),
         "placement" => placement::placement(reader, question, explained),
-        "allocations" => alloc_table(reader, question, Of::Job, &newest_first(state.allocs_of_job(key))),
+        "allocations" => {
+            alloc_table(state, reader, question, Of::Job, &newest_first(state.allocs_of_job(key)))
+        }
         "deployments" => deployments::deployments(state, reader, question, job),
         "versions" => versions::versions(state, reader, question, key),
         "definition" => versions::definition(state, question, job),

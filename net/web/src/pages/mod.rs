@@ -13,6 +13,7 @@ mod exec;
 mod files;
 mod gpus;
 mod group;
+mod intentions;
 mod job;
 mod job_actions;
 mod jobs;

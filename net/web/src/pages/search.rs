@@ -127,7 +127,7 @@ fn allocations(state: &State, reader: &Reader<'_>, text: &str) -> Vec<Result> {
     let found = state.allocs_from(AllocId(first)).take_while(|alloc| begins(alloc.id));
     let seen = found.filter(|alloc| reader.may(Right::ReadJob(&alloc.job.namespace)));
     let result = |alloc: &Arc<model::Alloc>| {
-        let (mark, word) = of_alloc(alloc);
+        let (mark, word) = of_alloc(state, alloc);
         let href = format!("/ui/allocations/{}", alloc.id);
         Result { href, name: alloc.id.short(), more: alloc.name(), how: status(mark, word) }
     };

@@ -174,7 +174,7 @@ fn volume(state: &State, reader: &Reader<'_>, question: &Question, volume: &Volu
             dt { "Capacity" } dd { (volume.size()) }
         }
         h2 { "Allocations" }
-        (alloc_table(reader, question, Of::Other, &allocs))
+        (alloc_table(state, reader, question, Of::Other, &allocs))
     }
 }
 

@@ -6,7 +6,7 @@ use model::{Alloc, DeploymentStatus, EvalStatus, GroupSummary, Job};
 use state::State;
 
 use super::{dependencies, deployments, group, job_actions, jobs, logs, placement};
-use crate::condition::{crashed_task, trouble};
+use crate::condition::{crashed_task, failing_check, trouble};
 use crate::look::{
     Mark, Of, alloc_link, alloc_table, bar, encode, external_link, job_path, markdown, newest_first,
     of_alloc, shape, table, task_path, when,
@@ -29,7 +29,7 @@ pub(super) fn summary(
         is_open && one.job_version == job.version && !(waits && job.version == 0)
     });
     let failed =
-        allocs.iter().find(|alloc| of_alloc(alloc).0 == Mark::Bad && alloc.job.version == job.version);
+        allocs.iter().find(|alloc| of_alloc(state, alloc).0 == Mark::Bad && alloc.job.version == job.version);
     html! {
         (description(reader, job))
         (dependencies::card(state, job))
@@ -44,7 +44,7 @@ pub(super) fn summary(
             (jobs::children(state, reader, question, &key))
         } @else {
             h2 { "Allocations" }
-            (alloc_table(reader, question, Of::Job, &allocs))
+            (alloc_table(state, reader, question, Of::Job, &allocs))
         }
     }
 }
@@ -77,7 +77,7 @@ pub(super) fn failure(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Mark
         div .title {
             p {
                 (shape(Mark::Bad)) (alloc_link(alloc)) " on " (alloc.node_name) ": "
-                (trouble(alloc).unwrap_or_else(|| of_alloc(alloc).1.to_owned()))
+                (failing_check(state, alloc).or_else(|| trouble(alloc)).unwrap_or_else(|| of_alloc(state, alloc).1.to_owned()))
                 @if let Some(eval) = retry { ". Next attempt " (when(eval.wait_until)) "." }
             }
             @if let Some(task) = task { div .actions { a .button href={ (task_path(alloc, task)) "/logs" } { "Logs" } } }

@@ -67,6 +67,7 @@ fn missing_capabilities(rules: &NamespaceCapabilities, group: &TaskGroup) -> Vec
     let drivers = group
         .tasks
         .iter()
+        .filter(|task| !task.is_mesh_proxy())
         .filter(|task| is_refused(&rules.enabled_task_drivers, &rules.disabled_task_drivers, &task.driver))
         .map(|task| format!("driver {:?} of task {:?}", task.driver, task.name));
     let modes = network_modes(group)

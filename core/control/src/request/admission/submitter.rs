@@ -32,6 +32,9 @@ impl Submitter<'_> {
 
         let mut report = job.validate_within(&JobLimits { memory_oversubscription, ..self.limits.clone() });
         report.warnings.extend(job.unsupported().iter().map(ToString::to_string));
+        if report.is_valid() {
+            report.add_mesh_review(job.review_mesh(Some(&self.limits.integrations)));
+        }
         report
     }
 

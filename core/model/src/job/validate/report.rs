@@ -15,6 +15,12 @@ impl Report {
         self.errors.is_empty()
     }
 
+    /// Adds the outcome of reviewing the job's `connect` blocks.
+    pub fn add_mesh_review(&mut self, review: crate::MeshReview) {
+        self.errors.0.extend(review.refusals);
+        self.warnings.extend(review.warnings);
+    }
+
     /// All errors as one text: a count, then one line each.
     #[must_use]
     pub fn error_text(&self) -> Option<String> {

@@ -70,9 +70,6 @@ fn check_one(service: &Service, owner: Option<&Task>) -> Problems {
     problems.add_if(!["", "require_healthy", "ignore_warnings", "ignore"].contains(&update), || {
         format!("Service on_update must be require_healthy, ignore_warnings or ignore, not {update:?}")
     });
-    problems.add_if(service.provider == "nomad" && service.connect.is_some(), || {
-        "Service with provider nomad cannot include Connect blocks".to_owned()
-    });
     let kinds = ["", "api-gateway", "ingress-gateway", "mesh-gateway", "terminating-gateway"];
     problems.add_if(!kinds.contains(&service.kind.as_str()), || {
         format!("Service kind must be one of {}, not {:?}", kinds[1..].join(", "), service.kind)
@@ -158,13 +155,15 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
         invalid("on_update value \"ignore\" not supported with check_restart")
     });
     if native {
-        check_native(check, problems);
+        check_native(check, service, problems);
     }
 }
 
 /// Reports the features that checks without Consul do not support.
-fn check_native(check: &Check, problems: &mut Problems) {
-    problems.add_if(check.expose, || "expose may only be set for Consul service checks".to_owned());
+fn check_native(check: &Check, service: &Service, problems: &mut Problems) {
+    problems.add_if(check.expose && service.connect.is_none(), || {
+        "expose may only be set for Consul service checks".to_owned()
+    });
     problems.add_if(!check.tls_server_name.is_empty(), || {
         "tls_server_name may only be set for Consul service checks".to_owned()
     });

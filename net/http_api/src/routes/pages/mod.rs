@@ -53,6 +53,7 @@ const WORK: &[Table] =
     &[Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments, Table::Evals, Table::Nodes];
 /// Jobs decide which free GPUs are stranded.
 const FLEET: &[Table] = &[Table::Nodes, Table::Allocs, Table::Jobs];
+const SERVICES: &[Table] = &[Table::Allocs, Table::Services, Table::Nodes, Table::Intentions];
 const ACCESS: &[Table] = &[Table::AclTokens, Table::AclRoles, Table::AclPolicies, Table::AclAuthMethods];
 const ALL: &[Table] = &Table::ALL;
 
@@ -79,7 +80,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         page("/v1/ui/jobs", LIST, Namespace, WORK, Jobs(web::jobs)),
         page("/v1/ui/job/*id", READ, Namespace, ALL, Source::Job),
         page("/v1/ui/allocation/:id", READ, Object, &[Table::Allocs, Table::Services], Source::Allocation),
-        page("/v1/ui/services", READ, Namespace, &[Table::Allocs, Table::Services], Lookup(web::services)),
+        page("/v1/ui/services", READ, Namespace, SERVICES, Lookup(web::services)),
         page("/v1/ui/evaluations", READ, Namespace, WORK, Lookup(web::evaluations)),
         page("/v1/ui/activity", READ, Namespace, WORK, List(web::activity)),
         page(

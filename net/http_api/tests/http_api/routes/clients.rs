@@ -125,7 +125,7 @@ async fn what_clients_cannot_do_is_told_before_a_job_is_registered() {
 }
 
 #[tokio::test]
-async fn a_gateway_without_a_task_is_planned_and_registered_with_a_warning() {
+async fn a_gateway_of_the_provider_consul_is_refused_with_the_setting_that_allows_it() {
     let world = World::one_node();
     let listener = json!({ "Port": 8080, "Protocol": "tcp", "Services": [{ "Name": "a" }] });
     let connect = json!({ "Gateway": { "Ingress": { "Listeners": [listener] } } });
@@ -134,8 +134,8 @@ async fn a_gateway_without_a_task_is_planned_and_registered_with_a_warning() {
     let body = json!({ "Job": { "ID": "gateway", "TaskGroups": [group] } });
     for path in ["/v1/job/gateway/plan", "/v1/jobs"] {
         let answer = world.put(path, &body).await;
-        assert_eq!(answer.status, 200, "{path}: {}", answer.text);
-        assert!(answer.text.contains("connect blocks are not supported yet"), "{path}: {}", answer.text);
+        assert_eq!(answer.status, 500, "{path}: {}", answer.text);
+        assert!(answer.text.contains("mesh_for_consul_services = true"), "{path}: {}", answer.text);
     }
 }
 

@@ -62,7 +62,8 @@ const READS: [&str; 9] = [
     "csi-read-volume",
     "csi-list-volume",
 ];
-const WRITES: [&str; 10] = [
+const WRITES: [&str; 11] = [
+    "write-intentions",
     "submit-job",
     "scale-job",
     "dispatch-job",
@@ -286,7 +287,9 @@ async fn every_route_refuses_every_token_that_the_table_does_not_allow() {
         let path = concrete(route.path, &rig.ids);
         // The stream tells of everything since the beginning; other reads must not wait for an index.
         let since = if route.path == "/v1/event/stream" { "&index=1" } else { "" };
-        let uri = format!("{path}?namespace=secret&task=t&type=stdout&path=x&offset=0{since}");
+        let uri = format!(
+            "{path}?namespace=secret&task=t&type=stdout&path=x&offset=0&source=a&destination=b{since}"
+        );
         let every = methods(route.method)
             .iter()
             .flat_map(|method| rig.tokens.iter().map(move |token| (*method, token)));
@@ -334,6 +337,7 @@ fn body(path: &str) -> Value {
             job("hidden")
         }
         "/v1/node/pools" | "/v1/node/pool/:name" => json!({ "Name": "default" }),
+        "/v1/connect/intentions" => json!({ "Source": "a", "Destination": "secret/b", "Action": "deny" }),
         "/v1/whatif" => json!({ "Lose": { "NodePool": "default" } }),
         "/v1/search" | "/v1/search/fuzzy" => json!({ "Prefix": "", "Text": CANARY, "Context": "all" }),
         "/v1/volume/host/create" | "/v1/volume/host/register" => {

@@ -221,6 +221,8 @@ fn services(alloc: &Alloc) -> Vec<ServiceInstance> {
         let port = alloc.assigned.ports.iter().find(|port| *port.label == *service.port_label);
         let (group, name, label) = (&alloc.group, &service.name, &service.port_label);
         ServiceInstance {
+            checks: Vec::new(),
+            mesh: None,
             id: Name::from(format!("_nomad-task-{}-group-{group}-{name}-{label}", alloc.id)),
             name: Name::from(name.as_str()),
             tags: service.tags.iter().map(|tag| Name::from(tag.as_str())).collect(),

@@ -28,6 +28,7 @@ fn editor(state: &State, name: Option<&str>) -> Option<Editor> {
         @if name.is_none() { (field::required("Name", "Name", "")) }
         (field::optional("Description", "Description", &namespace.description))
         (field::optional("Quota", "Quota", &namespace.quota))
+        (field::switch("Drop bridge traffic from other namespaces", "IsolateNetwork", namespace.isolate_network))
         (field::code("Metadata, as JSON", "Meta", "json", &format!("{:#}", serde_json::json!(namespace.meta))))
     };
     let save = Action::post("Save", "/v1/namespace/{Name}").body(namespace.to_json()).fields(fields);

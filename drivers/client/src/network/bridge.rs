@@ -1,0 +1,100 @@
+//! The bridge of a node: whether there can be one, and its rules as a whole.
+
+use std::io;
+
+use model::{Name, Node, NodeNetwork};
+use sandbox::network as host;
+
+use super::rules::Contents;
+use super::{cni, forward, rules};
+use crate::NetworkSettings;
+use crate::shared::networks::Networks;
+use crate::state_db::Network;
+
+/// Whether this host lets the client make a bridge and set its rules.
+pub(crate) fn can_bridge() -> bool {
+    host::missing().is_none() && rules::program().is_some()
+}
+
+impl Networks {
+    /// Adds to a node the modes that its allocations can ask for, and the plugins that are installed.
+    pub(crate) async fn describe(
+        settings: &NetworkSettings,
+        fingerprints: &crate::NameFilter,
+        node: &mut Node,
+    ) {
+        if fingerprints.allows("plugins_cni") {
+            for (plugin, version) in cni::versions(settings).await {
+                node.attributes.insert(format!("plugins.cni.version.{plugin}").into(), version.into());
+            }
+        }
+        let hairpin = Name::from(settings.hairpin.to_string());
+        node.attributes.insert(Name::from("nomad.bridge.hairpin_mode"), hairpin);
+        if let Some(obstacle) = host::missing() {
+            return tracing::debug!(obstacle, "allocations can have no network of their own");
+        }
+        let mut modes = Vec::new();
+        match rules::program() {
+            Some(_) => modes.push("bridge".to_owned()),
+            None => {
+                tracing::info!("network mode \"bridge\" is off: there is no program nft (package nftables)")
+            }
+        }
+        modes.extend(cni::configs(&settings.cni_config_dir).into_keys().map(|name| format!("cni/{name}")));
+        let none = || Name::from("");
+        node.resources.networks.extend(modes.into_iter().map(|mode| NodeNetwork {
+            mode: Name::from(mode),
+            device: none(),
+            ip: none(),
+            cidr: none(),
+            mbits: 0,
+            alias: none(),
+        }));
+    }
+
+    /// Writes the rules of every network of the bridge; with the last one goes the bridge. Blocks.
+    pub(super) fn write_rules(&self, settings: &NetworkSettings) -> io::Result<()> {
+        let contents = self.contents();
+        rules::apply(settings, contents.as_ref())?;
+        if contents.is_some() {
+            return Ok(());
+        }
+        let closed = forward::close(settings);
+        host::remove_link(&settings.bridge).and(closed)
+    }
+
+    /// Returns what the rules have to say; `None` if no network needs the bridge.
+    pub(super) fn contents(&self) -> Option<Contents> {
+        let known = self.known.lock();
+        let is_guarded = |network: &&Network| network.isolated || network.meshed;
+        known.values().any(Network::needs_bridge).then(|| Contents {
+            ports: known.values().flat_map(|network| network.ports.iter().cloned()).collect(),
+            guarded: known.values().filter(is_guarded).filter_map(|network| network.address).collect(),
+            resolves: known.values().any(|network| network.resolves),
+        })
+    }
+
+    /// Has the host's firewall let the bridge through. Returns what is in the way. Blocks.
+    pub(super) fn open_firewall(&self, settings: &NetworkSettings) -> Vec<String> {
+        forward::open(settings, self.contents().is_some_and(|contents| contents.resolves))
+    }
+
+    /// Writes the rules when somebody else has removed them, or `anew`, and has the host's firewall let the bridge
+    /// through. Returns what is in the way. Blocks.
+    pub(super) fn keep_rules(&self, settings: &NetworkSettings, anew: bool) -> io::Result<Vec<String>> {
+        if self.contents().is_none() || !host::has_link(&settings.bridge) {
+            return Ok(Vec::new());
+        }
+        let gone = !rules::are_set(settings);
+        if gone {
+            tracing::warn!(
+                "somebody removed the rules of bridge {}: they are written again",
+                settings.bridge
+            );
+        }
+        if gone || anew {
+            self.write_rules(settings)?;
+        }
+        Ok(self.open_firewall(settings))
+    }
+}

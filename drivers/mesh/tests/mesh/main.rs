@@ -1,0 +1,40 @@
+//! Proxies as processes, between servers and callers in the test. The test's binary is the proxy too.
+#![expect(clippy::unwrap_used, reason = "without a harness clippy does not know that these are tests")]
+
+mod gateways;
+mod refusals;
+mod relaying;
+mod rig;
+
+use std::process::ExitCode;
+
+use harness::{Need, Suite, Test};
+use rustix::process::{Resource, getrlimit};
+
+const MANY_FILES: Need = Need::Host("a limit of 12,000 open files", || {
+    getrlimit(Resource::Nofile).maximum.is_none_or(|limit| limit >= 12_000)
+});
+
+const TESTS: &[Test] = &[
+    ("bytes_pass_both_ways_and_each_way_ends_alone", relaying::half_closed),
+    ("a_broken_stream_does_not_look_complete", relaying::reset_is_passed_on),
+    ("a_caller_waits_for_its_upstream_and_skips_dead_instances", relaying::search),
+    ("new_routes_and_certificates_cut_no_connection", relaying::files_change),
+    ("an_upstream_listens_on_a_socket", relaying::unix_socket),
+    ("an_intention_refuses_new_connections_and_closes_open_ones", refusals::denied),
+    ("callers_with_bad_certificates_are_refused_and_named", refusals::bad_callers),
+    ("an_instance_with_another_services_certificate_gets_no_byte", refusals::wrong_service),
+    ("only_exposed_paths_pass_also_on_a_kept_connection", gateways::expose),
+    ("ingress_routes_each_request_by_its_host", gateways::ingress),
+    ("ingress_carries_upgrades_and_http2", gateways::other_protocols),
+    ("a_terminating_gateway_speaks_for_each_linked_service", gateways::terminating),
+];
+
+fn main() -> ExitCode {
+    if std::env::args().nth(1).as_deref() == Some(mesh::SUBCOMMAND) {
+        return mesh::main();
+    }
+    sandbox::open_files::raise();
+    let many: &[Test] = &[("ten_thousand_connections_keep_their_bytes_apart", relaying::many_connections)];
+    Suite::new(&[(&[], TESTS), (&[MANY_FILES], many)]).run().exit_code()
+}
