@@ -49,6 +49,12 @@ impl Load {
         self.lines().concat().into_iter().filter(|line| line.starts_with("lost")).collect()
     }
 
+    #[track_caller]
+    fn assert_none_lost(&self) {
+        let logs: Vec<String> = self.0.iter().map(|alloc| alloc.proxy_log("load")).collect();
+        assert_eq!(self.lost(), [""; 0], "{}", logs.concat());
+    }
+
     /// Whether the last 20 answers of every caller are like this.
     fn gets_only(&self, matches: impl Fn(&str) -> bool) -> bool {
         self.lines()
@@ -65,6 +71,9 @@ pub(crate) fn lose_no_request() {
     };
     hosts.submit(&api("v1")).expect(0);
     until(|| is_deployed(0));
+    let bridges =
+        || ["client1", "client2", "client3"].map(|host| hosts.sh(host, "ip -br link show nomad").expect(0));
+    let first_bridges = bridges();
 
     let callers =
         group("load", "", &[EVERYWHERE, &meshed("load", "", &[("api", 8080)], ""), &task(LOAD, "")].concat());
@@ -77,7 +86,9 @@ pub(crate) fn lose_no_request() {
     let has_ended = |stub: &&serde_json::Value| stub["ClientStatus"] == "complete";
     until(|| hosts.get("/v1/job/api/allocations").as_array().unwrap().iter().filter(has_ended).count() == 3);
     until(|| load.gets_only(|line| line.starts_with("v2")));
-    assert_eq!(load.lost(), [""; 0]);
+    load.assert_none_lost();
+
+    assert_eq!(bridges(), first_bridges, "a new MAC address cuts callers off");
 
     let instances = hosts.running("default", "api");
     assert_eq!(instances.iter().map(|alloc| &alloc.host).collect::<std::collections::BTreeSet<_>>().len(), 3);
@@ -87,7 +98,7 @@ pub(crate) fn lose_no_request() {
     until(|| load.0.iter().all(|alloc| alloc.proxy().routes().unwrap().endpoints.len() == 2));
     eprint!("(out of upstreams after {} ms) ", critical.elapsed().as_millis());
     until(|| load.gets_only(|line| !line.contains(&instances[0].id)));
-    assert_eq!(load.lost(), [""; 0]);
+    load.assert_none_lost();
 
     hosts.cli(&format!("alloc signal -s SIGKILL -task app {}", instances[1].id)).expect(0);
     until(|| load.gets_only(|line| line.contains(&instances[2].id)));

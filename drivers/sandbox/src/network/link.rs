@@ -3,7 +3,7 @@
 use std::fs;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsFd as _, AsRawFd};
 use std::path::Path;
 
 use rustix::net::netdevice::name_to_index;
@@ -70,11 +70,34 @@ pub fn make_bridge(name: &str, address: Ipv4Addr, prefix: u8) -> io::Result<()> 
     let request = Request::new(NEW_LINK, CREATE | EXCLUSIVE, &link(0, 0, 0));
     unless_there(socket.ask(request.with_text(NAME, name).with(KIND_INFO, &info)))?;
     let index = name_to_index(&socket, name)?;
+    pin_hardware_address(&socket, name, index)?;
     unless_there(add_address(&socket, index, address.into(), prefix))?;
     set_up(&socket, index)?;
     fs::write("/proc/sys/net/ipv4/ip_forward", "1")?;
     // Ports of loopback lead into namespaces, too.
     fs::write(format!("/proc/sys/net/ipv4/conf/{name}/route_localnet"), "1")
+}
+
+/// Keeps a bridge at the MAC address that it has. It would follow the lowest one of its ports, and whenever that changed,
+/// the other ports would send into the void until their ARP entries expire.
+fn pin_hardware_address(socket: &Socket, name: &str, index: u32) -> io::Result<()> {
+    /// For a bridge that has lost its address with its last port. Locally administered.
+    const FALLBACK: [u8; 6] = [0x02, b'n', b'o', b'm', b'a', b'd'];
+    let mac = Some(hardware_address(socket, name)?).filter(|mac| *mac != [0; 6]).unwrap_or(FALLBACK);
+    socket.ask(Request::new(NEW_LINK, 0, &link(index, 0, 0)).with(HARDWARE_ADDRESS, &mac))
+}
+
+fn hardware_address(socket: &Socket, name: &str) -> io::Result<[u8; 6]> {
+    // A `struct ifreq`: the name, then a `sockaddr` whose data follow two bytes of family.
+    const DATA: usize = libc::IFNAMSIZ + 2;
+    let mut request = [0_u8; size_of::<libc::ifreq>()];
+    request.iter_mut().zip(name.bytes().take(libc::IFNAMSIZ - 1)).for_each(|(place, byte)| *place = byte);
+
+    // SAFETY: the buffer has the size of the struct that the call reads and fills, and outlives the call.
+    if unsafe { libc::ioctl(socket.as_fd().as_raw_fd(), libc::SIOCGIFHWADDR, request.as_mut_ptr()) } < 0 {
+        return Err(io::Error::last_os_error());
+    }
+    Ok(std::array::from_fn(|at| request[DATA + at]))
 }
 
 /// Gives a bridge a further address, which is never the source of the host's own packets.
