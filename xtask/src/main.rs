@@ -76,6 +76,7 @@ Usage: cargo xtask <tool>
   bench queue DIR [SEEDS]
                      GPU use, waits and shares under each rule of the queue, and the cost of a long queue
   bench mesh         speed and memory of the proxy, beside Envoy and HAProxy
+  bench history      size and queries of a million records, and the cost to placement
   bench jobspec      time and memory of parsing job files of four sizes, beside the goals
   bench connections [--count N]
                      memory and times of a server with thousands of clients, beside the goals
@@ -123,6 +124,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["bench", "trace", dir, options @ ..] => bench::trace(dir, options)?,
         ["bench", "queue", dir, options @ ..] => bench::queue(dir, options)?,
         ["bench", "mesh"] => bench::mesh()?,
+        ["bench", "history"] => bench::history()?,
         ["bench", "jobspec"] => bench::jobspec()?,
         ["bench", "connections", rest @ ..] => bench::connections(rest)?,
         [tool, ..] => bail!("no tool {tool:?} with these arguments\n\n{HELP}"),

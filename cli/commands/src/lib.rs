@@ -17,6 +17,7 @@ mod example;
 mod explain;
 mod external_service;
 mod fmt;
+mod history;
 mod id_prefix;
 mod import;
 mod job;
@@ -105,6 +106,7 @@ subcommands! {
         #[command(subcommand)]
         Explain(ExplainCommand),
         Fmt(fmt::FmtArgs),
+        History(history::HistoryArgs),
         /// Show the licence (nomadctl has none)
         #[command(subcommand, hide = true)]
         License(LicenseCommand),

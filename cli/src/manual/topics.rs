@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 24] = [
+pub(crate) const TOPICS: [Topic; 25] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -69,6 +69,11 @@ pub(crate) const TOPICS: [Topic; 24] = [
         name: "networking",
         about: "Ports, health, names and the service mesh, with nothing else installed",
         text: include_str!("../../docs/networking.md"),
+    },
+    Topic {
+        name: "history",
+        about: "What happened and who did it, usage over time, and rolling restarts",
+        text: include_str!("../../docs/history.md"),
     },
     Topic {
         name: "consul",

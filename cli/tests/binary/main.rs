@@ -47,6 +47,7 @@ mod main_job;
 mod moving;
 mod network_paths;
 mod networking;
+mod night;
 mod open;
 mod peers;
 mod pipelines;
@@ -144,6 +145,11 @@ const GROUPS: &[Group] = &[
 const DRILL_GROUPS: &[Group] = &[
     (&[], DRILLS),
     (&[NETWORKS, PYTHON, Isolation, networking::PROGRAMS], networking::TESTS),
+    (&[Isolation], &[("a_night_is_told_after_gc_and_a_change_of_leader", night::is_told_in_the_morning)]),
+    (
+        &[PYTHON],
+        &[("a_rolling_restart_waits_for_checks_and_outlives_agents", night::rolling_restart_outlives_agents)],
+    ),
     (&[NETWORKS, PYTHON, DOCKER, PODMAN], networking::WITH_CONTAINERS),
     (&[Root], &[("a_server_with_a_full_disk_goes_on_once_there_is_room", drills::full_disk_of_a_server)]),
     (

@@ -260,6 +260,7 @@ fn a_stopped_job_is_started_with_its_text() {
     let eval = r#"{"ID":"35ab92e6-0000","JobID":"quick","TriggeredBy":"job-register","Status":"complete"}"#;
     let agent = Agent::start(&[
         stopped,
+        ("PUT /v1/jobs/start", 404, "404 page not found"),
         ("GET /v1/job/quick", 200, r#"{"ID":"quick","Stop":true,"Version":4,"JobModifyIndex":99}"#),
         ("GET /v1/job/quick/submission", 404, "job source not found"),
         ("GET /v1/job/quick/submission", 200, r#"{"Source":"job \"quick\" {}","Format":"hcl2"}"#),
@@ -269,7 +270,7 @@ fn a_stopped_job_is_started_with_its_text() {
     ]);
     let ran = run(&["job", "start", "-address", &agent.address, "quick"]);
     assert_eq!((ran.code, ran.err.as_str()), (0, ""));
-    let registered = &agent.asked()[4];
+    let registered = &agent.asked()[5];
     for part in [r#""Stop":false"#, r#""Source":"job \"quick\" {}""#, r#""JobModifyIndex":99"#] {
         assert!(registered.contains(part), "{part} is not in {registered}");
     }

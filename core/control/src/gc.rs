@@ -233,7 +233,7 @@ mod tests {
             let built = state::Builder::new().node(node.clone()).job(Arc::clone(&job)).eval(eval);
             let mut state = built.deployment(over(1)).deployment(over(2)).alloc(alloc).build();
             for command in collect(&state, now, &GcOptions::default()) {
-                let _applied = state.apply(state.index + 1, &state::Entry { now, command });
+                let _applied = state.apply(state.index + 1, &state::Entry::new(now, command));
             }
             let deployments = [1, 2].map(|number| state.deployment(over(number).id).is_some());
             (state.alloc_count(), state.evals().count(), deployments)

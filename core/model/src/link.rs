@@ -275,6 +275,9 @@ pub struct Assignment {
     /// Whether its namespace drops bridge traffic from other namespaces. Later changes come with the catalog.
     #[serde(default, skip_serializing_if = "is_false")]
     pub isolated: bool,
+    /// The [`request`](crate::AllocRestart::request) of a rolling restart, while it is this allocation's turn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restart: Option<u64>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde hands over a reference")]

@@ -92,6 +92,7 @@ mod tests {
             waits: false,
             missed: false,
             isolated: false,
+            restart: None,
         }
     }
 

@@ -163,7 +163,7 @@ pub fn decode_logged(index: u64, bytes: &[u8]) -> Result<Entry, UnknownEntry> {
 }
 
 /// Commands that are groups of commands.
-const GROUPS: [&str; 6] = ["Acl", "Variables", "Keyring", "Volume", "Quota", "Csi"];
+const GROUPS: [&str; 8] = ["Acl", "Variables", "Keyring", "Volume", "Quota", "Csi", "Intention", "Restart"];
 
 /// The name of the command in an entry of any version; in a group that of its member, too: `Acl.UpsertRoles`.
 fn name_of(bytes: &[u8]) -> String {

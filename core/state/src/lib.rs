@@ -31,7 +31,8 @@ pub mod watch;
 mod working;
 
 pub use apply::{
-    Applied, ApplyError, Cause, Change, Command, Entry, FEATURE_LEVEL, Reply, Table, is_same_specification,
+    Applied, ApplyError, Author, Cause, Change, Command, Entry, FEATURE_LEVEL, Origin, Reply, Table,
+    is_same_specification,
 };
 pub use builder::Builder;
 pub use check::Violations;

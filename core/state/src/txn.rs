@@ -2,7 +2,7 @@
 //!
 //! Summaries and deployments are worked on in copies and stored once; job statuses are derived once per job.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
@@ -24,6 +24,8 @@ pub(crate) struct Txn<'a> {
     pub(crate) joined: Vec<(DeploymentId, Name)>,
     /// Jobs whose status may be another now, and whether something of theirs was forgotten.
     pub(crate) touched: BTreeMap<JobKey, bool>,
+    /// Jobs with a changed allocation that has its turn in a rolling restart.
+    pub(crate) restarting: BTreeSet<JobKey>,
 }
 
 impl<'a> Txn<'a> {
@@ -35,6 +37,7 @@ impl<'a> Txn<'a> {
             deployments: BTreeMap::new(),
             joined: Vec::new(),
             touched: BTreeMap::new(),
+            restarting: BTreeSet::new(),
         }
     }
 
@@ -50,6 +53,7 @@ impl<'a> Txn<'a> {
 
     /// Derives what follows, stores it, and hands out what changed.
     pub(crate) fn finish(mut self) -> Vec<Change> {
+        self.advance_restarts();
         self.flush_deployments();
         self.derive_job_statuses();
         self.flush_summaries();
@@ -74,6 +78,9 @@ impl<'a> Txn<'a> {
         self.changes.push(Change::Alloc { alloc: Arc::clone(&alloc), by_client });
         if alloc.client.is_terminal() {
             self.set_services(&alloc, &[]);
+        }
+        if alloc.restart().is_some() {
+            self.restarting.insert(key.clone());
         }
         let old = self.state.put_alloc(key, Arc::clone(&alloc));
         let changed = old.as_ref().is_none_or(|old| {

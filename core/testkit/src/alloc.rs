@@ -58,6 +58,7 @@ pub fn update(id: AllocId, status: ClientStatus) -> AllocUpdate {
         healthy: None,
         network: None,
         services: Vec::new(),
+        restart: None,
     }
 }
 

@@ -12,7 +12,7 @@ use lifecycle::alloc::Event;
 use lifecycle::task::STOP_MARGIN;
 use model::{
     AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, Job, Name, Nanos, Node, NodeId, RunState,
-    TaskEventKind,
+    TaskEventKind, Timestamp, UsageOf, UsageSeries,
 };
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -28,6 +28,7 @@ use crate::shared::{Shared, SharedAlloc, ShutdownDrain};
 use crate::state_db::NodeVolume;
 use crate::stats::{self, AllocStats, HostStats, Samples};
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
+use crate::usage::UsageFiles;
 use crate::volumes::{self, VolumeError, Volumes};
 use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings, migrate};
 
@@ -204,6 +205,12 @@ impl Client {
     /// Returns the figures of an allocation, or of one of its tasks; `None` when it is not here.
     pub async fn alloc_stats(&self, alloc: AllocId, task: Option<&str>) -> Option<AllocStats> {
         stats::alloc(&self.shared, &self.samples, alloc, task).await
+    }
+
+    /// Returns the recorded usage since a time, of the last day at most. Blocks shortly.
+    #[must_use]
+    pub fn usage(&self, of: &UsageOf, since: Timestamp) -> Vec<UsageSeries> {
+        UsageFiles::in_state_dir(&self.shared.config.state_dir).read(of, since, crate::clock::now())
     }
 
     /// Returns the last results of an allocation's checks, by id.

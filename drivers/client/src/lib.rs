@@ -11,7 +11,7 @@
 //! 2. `message`, `notes`, `downloads`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
 //! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `catalog`, `dns`, `network`, `proxies`
-//! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
+//! 5. `setup`, `postponed`, `stats`, `usage`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
 //! `cargo xtask tidy` refuses an import circle.
@@ -65,6 +65,7 @@ mod stats;
 mod sweep;
 mod task;
 mod templates;
+mod usage;
 mod volumes;
 mod watchers;
 

@@ -27,7 +27,9 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, credentials, csi, dns, external, gc, network, node, permissions, session};
+use crate::{
+    Config, ServerLink, credentials, csi, dns, external, gc, network, node, permissions, session, usage,
+};
 
 /// An error from starting a client.
 #[derive(Debug, thiserror::Error)]
@@ -110,6 +112,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         volumes.describe(&config.fingerprints, &mut node).await;
         credentials::describe_providers(&config, &mut node).await;
         Networks::describe(&config.network, &config.fingerprints, &mut node).await;
+        node.attributes.insert(model::USAGE_HISTORY_ATTRIBUTE.into(), "true".into());
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }
     node.announce_features();
@@ -156,6 +159,7 @@ fn spawn_loops(
         tasks.spawn(network::run(Arc::clone(shared)).boxed());
         tasks.spawn(network::keep_guards(Arc::clone(shared)).boxed());
         tasks.spawn(dns::run(Arc::clone(shared)).boxed());
+        tasks.spawn(usage::run(Arc::clone(shared)).boxed());
         tasks.spawn(consul::run(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(node::vault::run(Arc::clone(shared)).boxed());
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()).boxed());

@@ -56,6 +56,9 @@ pub fn sweep_leftovers(roots: &Roots) -> Vec<String> {
     }
     left.extend(DRIVERS.iter().flat_map(|row| (row.remove_leftovers)(&roots.state_dir)));
     plugin::remove_leftovers(&external_dir(&roots.state_dir));
+    let usage = crate::usage::UsageFiles::in_state_dir(&roots.state_dir);
+    let error = std::fs::remove_dir_all(usage.path()).err().filter(|_| usage.path().exists());
+    left.extend(error.map(|error| format!("{}: {error}", usage.path().display())));
     if let Some(parent) = &roots.cgroup_parent {
         sweep_cgroups(parent, &mut left);
     }

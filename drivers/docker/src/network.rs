@@ -42,7 +42,7 @@ pub(crate) fn set(
         host["ExtraHosts"] = config.list("extra_hosts").into();
     }
     if !joined.is_some_and(etc_files::replaces_resolvers) {
-        let of_client = || client_resolver(task, &mode).map(|address| vec![address.into()]);
+        let of_client = || client_resolver(task, &mode).map(|address| vec![address]);
         host["Dns"] = config.list("dns_servers").or_else(of_client).into();
         host["DnsSearch"] = config.list("dns_search_domains").into();
         host["DnsOptions"] = config.list("dns_options").into();

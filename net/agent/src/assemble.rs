@@ -401,6 +401,7 @@ fn server_config(
         root_keys: config.server.limits.root_keys,
         snapshot_key_file: config.server.limits.snapshot_key_file.clone(),
         event_buffer: config.server.limits.event_buffer,
+        history: config.server.limits.history,
         scheduler: config.server.limits.scheduler.clone(),
         autopilot: config.autopilot.clone(),
         oidc_issuer: Some(config.server.oidc_issuer.clone()).filter(|url| !url.is_empty()),

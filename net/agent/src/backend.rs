@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use agent_config::AgentConfig;
 use axum::extract::Request;
 use axum::response::Response;
-use client::{Client, Registration};
+use client::Client;
 use control::event_ring::Missed;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
@@ -21,18 +21,16 @@ use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
 use http_api::routes::SharedJobIndex;
 use http_api::{ApiError, Backend, Contact, Destination, Position, SearchLimits, Watch, access, forward};
-use model::{JobLimits, Nanos, NodeId, Timestamp};
-use serde_json::json;
+use model::{JobLimits, NodeId, Timestamp};
 use server::{NodePath, Server, WriteError};
 use state::watch::WatchKey;
-use state::{Applied, Command, Snapshot, State};
+use state::{Applied, Command, Origin, Snapshot, State};
 use tokio::time::Instant;
 use trust::Trust;
 use wire::http::ListenerKind;
 use wire::{Endpoint, Http, Pool, Region};
 
 use crate::contact::contact_of;
-use crate::diagnostics::runtime;
 use crate::expiry::Certificates;
 use crate::local_client::ApiClient;
 use crate::new_hosts::NewHosts;
@@ -41,7 +39,7 @@ use crate::server_link::QuicLink;
 use crate::tokens::{self, CHECKED, Tokens};
 
 /// The time that a request waits for a leader before it is refused.
-const LEADER_PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const LEADER_PATIENCE: Duration = Duration::from_secs(5);
 /// Time between two looks for a leader.
 const PAUSE: Duration = Duration::from_millis(20);
 /// Connections to other agents for requests that are passed on.
@@ -361,9 +359,13 @@ impl Cluster for AgentBackend {
         uuid::Uuid::new_v4().as_u128()
     }
 
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>> {
+    fn propose(
+        &self,
+        origin: Option<Origin>,
+        command: Command,
+    ) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>> {
         async move {
-            let written = self.server()?.propose(command).await;
+            let written = self.server()?.propose(origin, command).await;
             written.map_err(|error| match error {
                 WriteError::NotLeader => self.no_leader(),
                 WriteError::Busy => ApiError::new(http::StatusCode::TOO_MANY_REQUESTS, error.to_string()),
@@ -403,54 +405,11 @@ impl Cluster for AgentBackend {
     }
 
     fn agent(&self) -> AgentInfo {
-        let mut stats = json!({ "runtime": runtime() });
-        if let Some(server) = &self.server {
-            let view = server.view();
-            let leader =
-                view.status.live_leader(LEADER_PATIENCE).map_or("", |leader| leader.info.address.as_str());
-            let number = |number: Option<u64>| number.unwrap_or(0).to_string();
-            stats["nomad"] = json!({
-                "server": "true", "leader": view.leading.to_string(), "leader_addr": leader,
-                "bootstrap": "false", "known_regions": self.known_regions().len().to_string(),
-            });
-            stats["raft"] = json!({
-                "num_peers": view.status.members.len().saturating_sub(1).to_string(),
-                "term": view.status.term.to_string(),
-                "last_log_index": number(view.status.last_log),
-                "commit_index": number(view.status.committed),
-                "applied_index": number(view.status.applied),
-                "state": format!("{:?}", view.status.role),
-                "disk_syncs": view.disk_syncs.to_string(),
-            });
-        }
-        if self.gossip.is_some() {
-            let members = self.members();
-            let count = |wanted: &str| members.iter().filter(|one| one.status.as_str() == wanted).count();
-            stats["serf"] = json!({
-                "members": members.len().to_string(), "failed": count("failed").to_string(),
-                "left": count("left").to_string(),
-                "encrypted": (!self.config.server.encrypt.is_empty()).to_string(),
-            });
-        }
-        if let Some(client) = self.client.get() {
-            let allocs = self.local.get().map_or(0, |client| client.allocations().len());
-            let registration = self.local.get().map(|client| client.registration().borrow().clone());
-            let ttl = match registration {
-                Some(Registration::Registered(registered)) => registered.ping_every,
-                Some(Registration::Pending | Registration::Refused(_)) | None => Duration::ZERO,
-            };
-            let heard = self.local.get().and_then(|client| client.last_heartbeat()).unwrap_or_default();
-            stats["client"] = json!({
-                "node_id": client.node().to_string(), "known_servers": self.known_servers().join(","),
-                "num_allocations": allocs.to_string(),
-                "last_heartbeat": Nanos::from(heard).to_string(), "heartbeat_ttl": Nanos::from(ttl).to_string(),
-            });
-        }
         AgentInfo {
             name: self.config.name.clone(),
             datacenter: self.config.datacenter.clone(),
             config: self.reload.shown(&self.config, self.dev),
-            stats,
+            stats: self.figures(),
             version: client::COMPATIBLE_WITH,
         }
     }
@@ -472,6 +431,10 @@ impl Cluster for AgentBackend {
             }
         }
         .boxed()
+    }
+
+    fn history(&self) -> Option<Arc<dyn history::Source>> {
+        Some(self.server.as_ref()?.history()?)
     }
 
     fn volume_locks(&self) -> &VolumeLocks {

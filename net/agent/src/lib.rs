@@ -30,6 +30,7 @@ mod renewal;
 mod replicate;
 mod run;
 mod secrets;
+pub mod self_stats;
 pub mod server_link;
 mod show_stats;
 mod shutdown;

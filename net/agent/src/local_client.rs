@@ -12,7 +12,9 @@ use http_api::TaskCommand;
 use http_api::cluster::{FileInfo, LocalClient, NodeMetadata};
 use http_api::routes::MadeVolume;
 use model::link::AllocPush;
-use model::{AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, NodeId};
+use model::{
+    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, NodeId, Timestamp, UsageOf, UsageSeries,
+};
 use serde_json::Value;
 use wire::with_causes;
 
@@ -60,6 +62,10 @@ impl LocalClient for ApiClient {
             stats.map(|stats| show_stats::alloc(&stats))
         }
         .boxed()
+    }
+
+    fn usage(&self, of: &UsageOf, since: Timestamp) -> Vec<UsageSeries> {
+        self.0.usage(of, since)
     }
 
     fn checks(&self, alloc: AllocId) -> Value {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use history_store::Retention;
 use http_server::SearchLimits;
 use model::{GcOptions, JobKind, JobLimits, QueueConfig, RootKeyLifetimes, SchedulerConfig};
 use primitives::Nanos;
@@ -29,6 +30,8 @@ pub struct ServerLimits {
     pub search: SearchLimits,
     /// Changes kept for event streams that come later; 0 switches the streams off.
     pub event_buffer: usize,
+    /// The bounds of the history; a size of 0 switches it off.
+    pub history: Retention,
     /// The scheduler configuration of a new cluster.
     pub scheduler: SchedulerConfig,
     /// Whether the cluster has no Consul; unless said, only a dev cluster without a `consul` block has none.
@@ -48,6 +51,7 @@ impl Default for ServerLimits {
             jobs: JobLimits::default(),
             search: SearchLimits::default(),
             event_buffer: 100,
+            history: Retention::default(),
             scheduler: SchedulerConfig::initial(),
             no_consul: None,
             mesh_for_consul_services: false,
@@ -113,7 +117,30 @@ pub(crate) fn read(block: &mut Section<'_>, server: &mut ServerSection) -> Resul
         block.number("limit_results", COUNT, &mut search.results)?;
         block.number("min_term_length", COUNT, &mut search.shortest)
     })?;
+    block.block("history", |block| history(block, &mut limits.history))?;
     block.block("default_scheduler_config", |block| scheduler(block, &mut limits.scheduler))
+}
+
+fn history(block: &mut Section<'_>, retention: &mut Retention) -> Result<(), ConfigError> {
+    const SMALLEST: u64 = 1_000_000;
+    block.duration("max_age", &mut retention.max_age)?;
+    if retention.max_age < Nanos::from_mins(1) {
+        let problem = "must be at least \"1m\"; max_size = \"0\" switches the history off";
+        return Err(ConfigError::Invalid(format!("server.history.max_age {problem}")));
+    }
+
+    let mut size = String::new();
+    block.text("max_size", &mut size)?;
+    if !size.is_empty() {
+        let wrong = || {
+            ConfigError::Invalid(format!(
+                "server.history.max_size must be \"0\" or at least \"1MB\"; got {size:?}"
+            ))
+        };
+        retention.max_bytes =
+            parse_size(&size).filter(|bytes| *bytes == 0 || *bytes >= SMALLEST).ok_or_else(wrong)?;
+    }
+    Ok(())
 }
 
 fn queue(block: &mut Section<'_>, config: &mut QueueConfig) -> Result<(), ConfigError> {

@@ -15,11 +15,12 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use model::link::AllocPush;
 use model::{
-    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, EvalId, JobLimits, NodeId, Timestamp,
+    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, EvalId, JobLimits, NodeId, Timestamp, UsageOf,
+    UsageSeries,
 };
 use serde_json::Value;
 use state::watch::WatchKey;
-use state::{Applied, Command, Snapshot};
+use state::{Applied, Command, Origin, Snapshot};
 
 use crate::SearchLimits;
 use crate::access::{AclSettings, Identity};
@@ -97,8 +98,15 @@ pub trait Cluster:
     /// Returns a fresh random id.
     fn random_id(&self) -> u128;
 
-    /// Has the region agree on a command; only on the leader.
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>>;
+    /// Has the region agree on a command; only on the leader. `origin` is the request behind it, if there is one.
+    fn propose(
+        &self,
+        origin: Option<Origin>,
+        command: Command,
+    ) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>>;
+
+    /// Returns this server's history, unless that is switched off. Reading it blocks.
+    fn history(&self) -> Option<Arc<dyn history::Source>>;
 
     /// Returns the servers of this region.
     fn servers(&self) -> Vec<ServerInfo>;
@@ -215,6 +223,9 @@ pub trait LocalClient: Send + Sync {
 
     /// Returns the figures of an allocation or of one of its tasks, as `/v1/client/allocation/:id/stats` shows them.
     fn alloc_stats(&self, alloc: AllocId, task: Option<String>) -> BoxFuture<'_, Option<Value>>;
+
+    /// Returns the usage that it has recorded since a time.
+    fn usage(&self, of: &UsageOf, since: Timestamp) -> Vec<UsageSeries>;
 
     /// Returns the last results of an allocation's checks, as `/v1/client/allocation/:id/checks` shows them.
     fn checks(&self, alloc: AllocId) -> Value;

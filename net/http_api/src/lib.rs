@@ -13,6 +13,7 @@ mod diagnostics;
 mod job_growth;
 mod job_parser;
 mod operations;
+mod propose;
 mod reader;
 pub mod routes;
 mod screen;

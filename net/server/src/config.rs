@@ -48,6 +48,8 @@ pub struct ServerConfig {
     pub snapshot_key_file: Option<PathBuf>,
     /// Changes kept for event streams that come later; 0 for none.
     pub event_buffer: usize,
+    /// The bounds of the history; a size of 0 switches it off.
+    pub history: history_store::Retention,
     /// The initial autopilot configuration of a new cluster.
     pub autopilot: AutopilotConfig,
     /// The initial scheduler configuration of a new cluster.

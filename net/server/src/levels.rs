@@ -133,7 +133,8 @@ async fn ask_all(calls: &Calls) -> Vec<Member> {
     names.zip(answers).map(|(name, level)| Member { name, level }).collect()
 }
 
-async fn ask(calls: &Calls, one: &MemberStatus) -> Option<u8> {
+/// Returns the level that a server knows; none if it does not answer.
+pub(crate) async fn ask(calls: &Calls, one: &MemberStatus) -> Option<u8> {
     if one.member.id == calls.consensus.id() {
         return Some(FEATURE_LEVEL);
     }

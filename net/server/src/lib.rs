@@ -23,6 +23,7 @@ mod config;
 mod csi;
 mod event_log;
 mod forgotten;
+mod history_upkeep;
 mod identities;
 mod introductions;
 mod join;

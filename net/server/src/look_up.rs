@@ -207,7 +207,7 @@ mod tests {
         }];
         let mut state = Builder::new().node(node(1)).job(web).allocs([one]).build();
         let command = Command::UpdateAllocs { updates: vec![report], evals: Vec::new() };
-        state.apply(state.index + 1, &Entry { now: Timestamp(1), command });
+        state.apply(state.index + 1, &Entry::new(Timestamp(1), command));
         let found = |asked: &str| match one_or_all(&state, "default", asked) {
             Finding::Service(found) => found.len(),
             Finding::Services(found) => found.len() * 10,

@@ -12,7 +12,7 @@ use model::{AutopilotConfig, DrainNote, IntroductionRules, Name, Nanos, Schedule
 use raft::{
     Consensus, Encoded, Member, MemberStatus, MembershipError, NodeInfo, ProposeError, ServerId, Status,
 };
-use state::{Applied, Command, Entry, Snapshot, codec};
+use state::{Applied, Command, Entry, Origin, Snapshot, codec};
 use telemetry::metrics;
 use tokio::sync::{oneshot, watch};
 use wire::Connection;
@@ -21,6 +21,7 @@ use wire::frame::{Handler, Refusal, ResponseSender};
 use crate::address_book::AddressBook;
 use crate::authority::{self, AuthorityDesk};
 use crate::clients::Clients;
+use crate::history_upkeep::on_disk;
 use crate::identities::SignsAs;
 use crate::levels::Levels;
 use crate::log_throttle::LogThrottle;
@@ -81,9 +82,18 @@ pub(crate) enum ProposeFailure {
 }
 
 impl Local {
-    /// Has the region agree on a command.
+    /// Has the region agree on a command of its own.
     pub(crate) async fn propose(&self, command: Command) -> Result<Arc<Applied>, ProposeFailure> {
-        let entry = Entry { now: now(), command };
+        self.propose_for(None, command).await
+    }
+
+    /// Has the region agree on a command.
+    pub(crate) async fn propose_for(
+        &self,
+        origin: Option<Origin>,
+        command: Command,
+    ) -> Result<Arc<Applied>, ProposeFailure> {
+        let entry = Entry { now: now(), command, origin: origin.map(Box::new) };
         let bytes = codec::encode(&entry).map_err(|error| ProposeFailure::Encode(error.to_string()))?;
         // A command is refused while some server is too old to apply it.
         self.levels.permit(codec::level_of(&bytes)).await?;
@@ -123,6 +133,10 @@ impl Local {
             }
             PeerRequest::KeepAuthority { sealed } => authority::keep(self, &sealed),
             PeerRequest::Standing => PeerResponse::Standing(self.authority.standing()),
+            PeerRequest::History(holes) => PeerResponse::History(match self.store.history() {
+                Some(history) => on_disk(history, move |history| history.excerpt(&holes)).await.flatten(),
+                None => None,
+            }),
             other if !*self.leading.borrow() => {
                 tracing::debug!(?other, "asked as a leader while not leading");
                 PeerResponse::NotLeader
@@ -187,6 +201,7 @@ impl Local {
             | PeerRequest::RootKey { .. }
             | PeerRequest::Authority { .. }
             | PeerRequest::KeepAuthority { .. }
+            | PeerRequest::History(_)
             | PeerRequest::Standing => unreachable!("every server answers these"),
         }
     }

@@ -3,6 +3,7 @@
 //! Limits: a client's frame has at most [`CLIENT_FRAME`] bytes, a server's [`PEER_FRAME`].
 
 use control::Token;
+use history_store::{Excerpt, Span};
 use model::link::{ClientMessage, ServerMessage};
 use model::{
     AllocUpdate, Blob, Eval, EvalId, JobKind, Name, Nanos, Node, NodeEvent, NodeId, Outcome, PlanResult,
@@ -154,6 +155,8 @@ pub(crate) enum PeerRequest {
     Standing,
     /// Asks which host is connected to this server as a node and answers right now.
     NodeHolder(NodeId),
+    /// Wants the records of the history for any part of these spans of the log.
+    History(Vec<Span>),
 }
 
 /// The answer to a [`PeerRequest`].
@@ -185,6 +188,8 @@ pub(crate) enum PeerResponse {
     Refused(String),
     /// The host that is connected as the node, if any answers.
     NodeHolder(Option<Claimant>),
+    /// Records of the history; none if it has none of the spans.
+    History(Option<Excerpt>),
 }
 
 /// A host that uses a node ID, or wants to.

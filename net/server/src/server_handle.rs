@@ -8,17 +8,19 @@ use control::ServerStats;
 use control::autopilot::GroupHealth;
 use futures::FutureExt as _;
 use gossip::SharedKeys;
+use history_store::HistoryStore;
 use keyring::Keyring;
 use model::{NodeId, Timestamp};
 use raft::{Barrier, Consensus, Leadership, ProposeError, ReadError, RealDisk, Status};
 use state::watch::WatchKey;
-use state::{Applied, Command, Snapshot};
+use state::{Applied, Command, Origin, Snapshot};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use wire::{Accepted, Connection, Region};
 
 use crate::clients::{self, ClientContext, Clients};
 use crate::event_log::EventLog;
+use crate::history_upkeep::on_disk;
 use crate::leader_call::Calls;
 use crate::peers::{self, Local, ProposeFailure};
 use crate::protocol::{PeerRequest, PeerResponse};
@@ -128,6 +130,12 @@ impl Server {
         &self.inner.events
     }
 
+    /// The history, unless it is switched off.
+    #[must_use]
+    pub fn history(&self) -> Option<Arc<HistoryStore>> {
+        self.inner.store.history().cloned()
+    }
+
     /// A picture of the servers of the region.
     #[must_use]
     pub fn view(&self) -> ServerView {
@@ -184,8 +192,12 @@ impl Server {
     ///
     /// # Errors
     /// It was not taken, or its outcome is unknown.
-    pub async fn propose(&self, command: Command) -> Result<Arc<Applied>, WriteError> {
-        self.inner.calls.local.propose(command).await.map_err(|failure| match failure {
+    pub async fn propose(
+        &self,
+        origin: Option<Origin>,
+        command: Command,
+    ) -> Result<Arc<Applied>, WriteError> {
+        self.inner.calls.local.propose_for(origin, command).await.map_err(|failure| match failure {
             ProposeFailure::Encode(reason) => WriteError::Refused(reason),
             ProposeFailure::Level(error) => WriteError::Refused(error.to_string()),
             ProposeFailure::Raft(ProposeError::NotLeader { .. } | ProposeError::Unavailable) => {
@@ -319,5 +331,8 @@ impl Server {
         }
         self.inner.tasks.lock().await.shutdown().await;
         self.inner.consensus.shutdown().await;
+        if let Some(history) = self.inner.store.history() {
+            on_disk(history, |history| history.maintain(crate::seed::now())).await;
+        }
     }
 }

@@ -7,6 +7,7 @@ use control::autopilot::GroupHealth;
 use control::{BrokerOptions, ServerOptions};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use history_store::HistoryStore;
 use keyring::Keyring;
 use raft::{Config, Consensus, NodeInfo, RealDisk, Timing};
 use state::{FEATURE_LEVEL, codec};
@@ -34,7 +35,7 @@ use crate::transport::QuicTransport;
 use crate::watchers::Watchers;
 use crate::worker::WorkerPool;
 use crate::write_batches::WriteBatches;
-use crate::{authority, autopilot, join, keys, levels, pings, quorum, worker};
+use crate::{authority, autopilot, history_upkeep, join, keys, levels, pings, quorum, worker};
 
 /// Name of the cluster in data directories. Regions tell clusters apart.
 const CLUSTER: &str = "nomad";
@@ -96,7 +97,7 @@ impl Server {
     }
 
     async fn assemble(config: ServerConfig, endpoint: Endpoint) -> Result<Self, StartError> {
-        let (region, store) = (Region::new(&config.region)?, Arc::new(Store::default()));
+        let (region, store) = (Region::new(&config.region)?, Arc::new(store(&config)));
         let disk = open(&config.data_dir).await?;
         let (consensus, book) = consensus(&config, &endpoint, &region, &store, Arc::clone(&disk)).await?;
         let (inputs, received) = Shell::queue();
@@ -167,8 +168,16 @@ impl Server {
     }
 }
 
-/// Looks for other servers: to join them, and to say so when no majority answers.
+fn store(config: &ServerConfig) -> Store {
+    let is_kept = config.history.max_bytes > 0;
+    Store::with_history(is_kept.then(|| HistoryStore::new(&config.data_dir.join("history"), config.history)))
+}
+
+/// Looks for other servers: to join them, to copy their history, and to say so when no majority answers.
 fn start_joining(tasks: &mut JoinSet<()>, config: &ServerConfig, calls: &Calls) -> AbortHandle {
+    if let Some(history) = calls.local.store.history() {
+        tasks.spawn(history_upkeep::run(calls.clone(), Arc::clone(history)).boxed());
+    }
     let consensus = calls.local.consensus.clone();
     tasks.spawn(quorum::run(calls.clone(), Seeds::of(config), config.trusted.clone()).boxed());
     tasks.spawn(join::run(consensus, calls.clone(), Seeds::of(config), config.trusted.clone()).boxed())

@@ -8,6 +8,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
+use history::Observation;
+use history_store::HistoryStore;
 use parking_lot::Mutex;
 use raft::{Encoded, Frozen, Machine, Reply};
 use state::{Command, Entry, News, Snapshot, State, Working, codec};
@@ -24,6 +26,7 @@ pub(crate) struct Store {
     news: Mutex<News>,
     arrived: Notify,
     index: watch::Sender<u64>,
+    history: Option<Arc<HistoryStore>>,
 }
 
 impl Default for Store {
@@ -35,11 +38,21 @@ impl Default for Store {
             news: Mutex::default(),
             arrived: Notify::new(),
             index: watch::Sender::new(0),
+            history: None,
         }
     }
 }
 
 impl Store {
+    /// A store that derives a history from the entries.
+    pub(crate) fn with_history(history: Option<HistoryStore>) -> Self {
+        Self { history: history.map(Arc::new), ..Self::default() }
+    }
+
+    pub(crate) const fn history(&self) -> Option<&Arc<HistoryStore>> {
+        self.history.as_ref()
+    }
+
     /// The newest snapshot.
     #[must_use]
     pub(crate) fn snapshot(&self) -> Snapshot {
@@ -76,7 +89,13 @@ impl Machine for Store {
             None => Arc::new(codec::decode_logged(index, &command.bytes).map_err(io::Error::other)?),
         };
         let start = Instant::now();
-        let reply = self.working.lock().apply(index, &entry, codec::level_of(&command.bytes));
+        let mut working = self.working.lock();
+        let observed = self.history().map(|history| (history, Observation::before(working.state(), &entry)));
+        let reply = working.apply(index, &entry, codec::level_of(&command.bytes));
+        if let Some((history, observation)) = observed {
+            history.record(observation.records(working.state(), &reply));
+        }
+        drop(working);
         metrics::time_all(&[name_of(&entry.command), "nomad.raft.fsm.apply"], start);
         Ok(Reply(reply))
     }
@@ -114,6 +133,9 @@ impl Machine for Store {
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let start = Instant::now();
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
+        if let Some(history) = self.history() {
+            history.skip_to(state.index);
+        }
         self.working.lock().replace(state);
         metrics::time("nomad.raft.fsm.restore", start);
         Ok(())

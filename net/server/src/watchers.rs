@@ -135,7 +135,7 @@ mod tests {
     fn apply(store: &Store, id: u128) {
         let job = JobKey::new("default", "web");
         let eval = Eval::new(EvalId(id), job, JobKind::Service, 50, EvalTrigger::JobRegister);
-        let entry = Entry { now: Timestamp(1), command: Command::UpsertEvals(vec![eval]) };
+        let entry = Entry::new(Timestamp(1), Command::UpsertEvals(vec![eval]));
         let bytes = codec::encode(&entry).unwrap();
         store.apply(store.snapshot().index + 1, &Encoded::with_decoded(bytes, Arc::new(entry))).unwrap();
         store.publish();

@@ -12,7 +12,7 @@ fn state() -> State {
     let mut state = State::new();
     for number in 0..3 {
         let command = Command::RegisterNode { node: Box::new(node(number)), evals: Vec::new() };
-        state.apply(number + 1, &Entry { now: Timestamp(7), command });
+        state.apply(number + 1, &Entry::new(Timestamp(7), command));
     }
     state
 }

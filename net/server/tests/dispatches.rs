@@ -46,7 +46,7 @@ fn dispatch(state: &State, key: &JobKey, number: u32) -> Entry {
         eval: EvalId(u128::from(number) + 1),
     };
     let Dispatch::New(_, command) = dispatch_job(state, NOW, request).unwrap() else { panic!("a new child") };
-    codec::decode(&codec::encode(&Entry { now: NOW, command: *command }).unwrap()).unwrap()
+    codec::decode(&codec::encode(&Entry::new(NOW, *command)).unwrap()).unwrap()
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn a_hundred_thousand_pending_dispatches_take_less_than_a_gigabyte_and_a_half() 
     let registration =
         JobRegistration { job, submission: None, enforce_index: None, eval: None, by: RegisteredBy::Caller };
     let command = Command::RegisterJob(Box::new(registration));
-    state.apply(1, &Entry { now: NOW, command }).reply.unwrap();
+    state.apply(1, &Entry::new(NOW, command)).reply.unwrap();
     let mut server = Server::new(ServerOptions::default());
     let _ = server.handle(NOW, Event::Watched { term: 1, leading: true });
     let start = Start { snapshot: Arc::new(state.clone()), seed: 1 };

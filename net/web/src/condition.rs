@@ -3,14 +3,14 @@
 //! Limits: one function decides, and every page uses it, so that no two contradict each other.
 
 use model::{
-    Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobStatus, Nanos, RunState, Service,
+    Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobKey, JobStatus, Nanos, RunState, Service,
     ServiceHealth, TaskEventKind, TaskState, Timestamp,
 };
 use scheduler::DependencyChecker;
 use state::State;
-use state::tables::JobWork;
+use state::tables::{JobWork, Outcome};
 
-use crate::look::Mark;
+use crate::look::{Mark, many};
 use crate::why;
 
 /// The time for which a restart counts as trouble.
@@ -66,8 +66,10 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     if job.stop {
         return if counts.running > 0 { (Mark::Busy, "stopping") } else { (Mark::Done, "stopped") };
     }
-    if last_launch(state, job).is_some_and(|launch| condition(state, launch, now).0 == Mark::Bad) {
-        return (Mark::Bad, "last launch failed");
+    if last_launch(state, job).is_some_and(|launch| condition(state, launch, now).0 == Mark::Bad)
+        || last_failure(state, job).is_some()
+    {
+        return (Mark::Bad, if job.is_periodic() { "last launch failed" } else { "last dispatch failed" });
     }
     if job.is_periodic() || job.is_parameterized() {
         return if counts.children > 0 { (Mark::Ok, "running") } else { (Mark::Ok, "waiting for launch") };
@@ -139,6 +141,16 @@ fn last_launch<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
     state.job(&newest).map(|launch| &**launch)
 }
 
+/// The reason why the newest of a job's children that have ended has failed. It stands until a later one succeeds.
+fn last_failure<'a>(state: &'a State, job: &Job) -> Option<&'a str> {
+    if !job.is_periodic() && !job.is_parameterized() {
+        return None;
+    }
+    let last =
+        state.child_outcomes(&job.key())?.recent.iter().find(|child| child.outcome != Outcome::Stopped)?;
+    if let Outcome::Failed(reason) = &last.outcome { Some(reason) } else { None }
+}
+
 /// Tells whether an allocation that is wanted fails now: it did and was not replaced, or its tasks are restarted.
 fn fails(job: &Job, alloc: &Alloc, now: Timestamp) -> bool {
     if alloc.desired.is_terminal() || !alloc.next.is_none() {
@@ -147,7 +159,7 @@ fn fails(job: &Job, alloc: &Alloc, now: Timestamp) -> bool {
     let restarts = || {
         alloc.tasks.values().any(|task| {
             let waits = task.state == RunState::Pending;
-            task.restarts > 0 && (waits || now.since(task.last_restart) < RECENT) && has_crashed(task)
+            task.restarts > 0 && (waits || now.since(task.last_restart) < RECENT) && task.has_crashed()
         })
     };
     match alloc.client {
@@ -163,6 +175,9 @@ fn fails(job: &Job, alloc: &Alloc, now: Timestamp) -> bool {
 
 /// Returns why a job is as it is, if there is more to say than its word.
 pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> Option<String> {
+    if let Some(reason) = last_failure(state, job).filter(|_| mark == Mark::Bad) {
+        return Some(reason.to_owned());
+    }
     let job = last_launch(state, job).unwrap_or(job);
     let key = job.key();
     let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc).or_else(|| missed_checks(alloc)));
@@ -176,8 +191,8 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
                 Some(format!("version {}: {}{}", failed.job_version, failed.description, and_held()))
             };
-            let check = || state.allocs_of_job(&key).find_map(|alloc| failing_check(state, alloc));
-            let failure = failing.find_map(|alloc| trouble(alloc)).or_else(deployment);
+            let check = || failing_instances(state, &key);
+            let failure = failing.find_map(|alloc| alloc.trouble()).or_else(deployment);
             failure.or_else(held).or_else(check).or_else(dependency)
         }
         Mark::Wait if state.awaits_dependencies(&key) && !state.work_of(job).is_blocked() => dependency(),
@@ -190,7 +205,12 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
             let (healthy, total) = deployment.groups.values().fold((0, 0), |(healthy, total), group| {
                 (healthy + group.healthy, total + group.desired_total)
             });
-            let waits = canaries(deployment);
+            let is_failing =
+                |alloc: &Alloc| failing_check(state, alloc).is_some() || crashed_task(alloc).is_some();
+            let waits = canaries(
+                deployment,
+                state.allocs_of_deployment(deployment.id).any(|alloc| is_failing(alloc)),
+            );
             Some(format!("version {}: {healthy} of {total} healthy{waits}{held}", deployment.job_version))
         }
         Mark::Lost => Some("a client is not responding".to_owned()),
@@ -199,7 +219,7 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
 }
 
 /// Returns a clause on the canaries of a deployment that is not yet promoted.
-fn canaries(deployment: &Deployment) -> &'static str {
+fn canaries(deployment: &Deployment, is_failing: bool) -> &'static str {
     if !deployment.requires_promotion() {
         return "";
     }
@@ -207,6 +227,7 @@ fn canaries(deployment: &Deployment) -> &'static str {
         deployment.groups.values().filter(|group| !group.promoted && group.healthy < group.desired_canaries);
     match unready.map(|group| group.unhealthy).max() {
         None => ", canaries await promotion",
+        Some(0) if is_failing => ", canaries are failing",
         Some(0) => ", canaries are starting",
         Some(_) => ", canaries are unhealthy",
     }
@@ -226,8 +247,21 @@ pub(crate) fn failing_check(state: &State, alloc: &Alloc) -> Option<String> {
     }
     state.services_of_alloc(alloc.id).iter().map(|service| &service.instance).find_map(|instance| {
         let check = instance.checks.iter().find(|check| check.health == ServiceHealth::Critical)?;
-        Some(format!("check {:?} of service {:?} fails", check.name, instance.name))
+        // A check without a name of its own is named after its service.
+        let is_unnamed = check.name.starts_with("service: ");
+        let name = if is_unnamed { "the check".to_owned() } else { format!("check {:?}", check.name) };
+        Some(format!("{name} of service {:?} fails", instance.name))
     })
+}
+
+/// Names a failing check of a job, with the number of the group's instances in which it fails.
+fn failing_instances(state: &State, job: &JobKey) -> Option<String> {
+    let (alloc, check) =
+        state.allocs_of_job(job).find_map(|alloc| Some((alloc, failing_check(state, alloc)?)))?;
+    let instances =
+        || state.allocs_of_job(job).filter(|other| other.group == alloc.group && !other.is_terminal());
+    let failing = instances().filter(|other| failing_check(state, other).as_ref() == Some(&check)).count();
+    Some(format!("{check} in {failing} of {}", many(instances().count() as u64, "instance")))
 }
 
 /// The services of an allocation that have health checks.
@@ -246,20 +280,6 @@ fn missed_checks(alloc: &Alloc) -> Option<String> {
         .then(|| format!("the health checks of {} did not pass in time", alloc.name()))
 }
 
-/// Says what is wrong with an allocation: the last failure of its tasks.
-pub(crate) fn trouble(alloc: &Alloc) -> Option<String> {
-    let (name, task, text) = alloc.tasks.iter().find_map(|(name, task)| {
-        let text = last_failure(task)?;
-        Some((name, task, text))
-    })?;
-    let restarts = match task.restarts {
-        0 => String::new(),
-        1 => " (1 restart)".to_owned(),
-        count => format!(" ({count} restarts)"),
-    };
-    Some(format!("task {name:?} {text}{restarts}"))
-}
-
 /// Says what a task waits for before it starts: the data of a template, a token, an image.
 pub(crate) fn holdup(alloc: &Alloc) -> Option<String> {
     if alloc.is_terminal() {
@@ -276,72 +296,7 @@ pub(crate) fn holdup(alloc: &Alloc) -> Option<String> {
     })
 }
 
-/// Tells whether a task has failed by itself, as opposed to being restarted or stopped on request.
-pub(crate) fn has_crashed(task: &TaskState) -> bool {
-    task.failed || (task.restarts > 0 && last_failure(task).is_some())
-}
-
 /// The first task of an allocation that has crashed.
 pub(crate) fn crashed_task(alloc: &Alloc) -> Option<&str> {
-    alloc.tasks.iter().find(|(_, task)| has_crashed(task)).map(|(name, _)| &**name)
-}
-
-/// The last thing that went wrong with a task. An exit that was asked for is no failure.
-fn last_failure(task: &TaskState) -> Option<String> {
-    let (mut last, mut requested) = (None, false);
-    for kind in task.events.iter().map(|event| &event.kind) {
-        if let TaskEventKind::RestartSignal { reason, .. } = kind {
-            requested = true;
-            last = reason.contains("check").then(|| format!("was restarted: {reason}"));
-        } else if matches!(kind, TaskEventKind::Killing { .. } | TaskEventKind::Started) {
-            requested = *kind != TaskEventKind::Started;
-        } else if matches!(kind, TaskEventKind::Restarting { .. }) && !requested {
-            last = last.or_else(|| Some("exited with code 0".to_owned()));
-        } else if matches!(kind, TaskEventKind::AllocUnhealthy { .. }) {
-            // It follows from an earlier failure, which says more.
-            last = last.or_else(|| failure(kind));
-        } else if !(requested && matches!(kind, TaskEventKind::Terminated { .. })) {
-            last = failure(kind).or(last);
-        }
-    }
-    last
-}
-
-/// Says what a failure was; nothing for other events.
-fn failure(kind: &TaskEventKind) -> Option<String> {
-    match kind {
-        TaskEventKind::Terminated { oom_killed: true, .. } => Some("ran out of memory".to_owned()),
-        TaskEventKind::Terminated { message, .. } if !message.is_empty() => {
-            Some(format!("failed: {message}"))
-        }
-        TaskEventKind::Terminated { exit_code: 0, signal: 0, .. } => None,
-        TaskEventKind::Terminated { signal, .. } if *signal != 0 => {
-            Some(format!("was killed by signal {signal}"))
-        }
-        TaskEventKind::Terminated { exit_code, .. } => Some(format!("exited with code {exit_code}")),
-        TaskEventKind::SetupFailure { message }
-        | TaskEventKind::DriverFailure { message }
-        | TaskEventKind::RestoreFailure { message }
-        | TaskEventKind::ArtifactFailure { message }
-        | TaskEventKind::AllocUnhealthy { message } => Some(format!("failed: {message}")),
-        TaskEventKind::Hook { kind, message, .. } if **kind == *TaskEventKind::FAILED_VALIDATION => {
-            Some(format!("failed: {message}"))
-        }
-        TaskEventKind::Received
-        | TaskEventKind::Setup { .. }
-        | TaskEventKind::Driver { .. }
-        | TaskEventKind::Started
-        | TaskEventKind::Restarting { .. }
-        | TaskEventKind::NotRestarting { .. }
-        | TaskEventKind::RestartSignal { .. }
-        | TaskEventKind::Signaling { .. }
-        | TaskEventKind::Killing { .. }
-        | TaskEventKind::Killed { .. }
-        | TaskEventKind::SiblingFailed { .. }
-        | TaskEventKind::LeaderDead
-        | TaskEventKind::WaitingShutdownDelay { .. }
-        | TaskEventKind::Reattached
-        | TaskEventKind::DownloadingArtifacts
-        | TaskEventKind::Hook { .. } => None,
-    }
+    alloc.tasks.iter().find(|(_, task)| task.has_crashed()).map(|(name, _)| &**name)
 }

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use history::{Source, Viewer};
 use model::{Alloc, Job, Node, TaskEvent, Timestamp};
 use serde_json::Value;
 use state::State;
@@ -81,6 +82,8 @@ pub struct Reader<'a> {
     pub expression: Option<Expression<'a>>,
     /// The index of the snapshot's jobs, if one is kept.
     pub jobs: Option<&'a JobIndex>,
+    /// The history with their rights to it, unless the server keeps none.
+    pub history: Option<(&'a dyn Source, Viewer<'a>)>,
     /// The present.
     pub now: Timestamp,
     /// Says what a task event is, and what happened.
@@ -133,9 +136,13 @@ impl Reader<'_> {
         self.namespace == "*" && state.namespaces().nth(1).is_some()
     }
 
-    /// The namespace in which new things are created.
-    pub(crate) fn home(&self) -> &str {
-        if self.namespace == "*" { "default" } else { self.namespace }
+    /// The namespace in which new things are created: the chosen one, or else one in which they may, `default` first.
+    pub(crate) fn home<'s>(&'s self, state: &'s State, may_create: impl Fn(&str) -> bool) -> &'s str {
+        if self.namespace != "*" {
+            return self.namespace;
+        }
+        let names = state.namespaces().map(|namespace| namespace.name.as_str());
+        std::iter::once("default").chain(names).find(|name| may_create(name)).unwrap_or("default")
     }
 
     /// Tells whether lists show a namespace.

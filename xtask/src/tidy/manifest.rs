@@ -49,6 +49,7 @@ const NET: &[&str] = &[
     "agent_config",
     "api",
     "gossip",
+    "history_store",
     "http_api",
     "http_server",
     "keyring",

@@ -25,6 +25,7 @@ mod start;
 mod status;
 mod stop;
 mod tag;
+mod usage;
 mod validate;
 mod wait;
 
@@ -74,6 +75,7 @@ subcommands! {
         /// Work with tags of job versions
         #[command(subcommand)]
         Tag(tag::TagCommand),
+        Usage(usage::UsageArgs),
         Validate(ValidateArgs),
     }
 }

@@ -1,6 +1,7 @@
 //! `job start`.
 
-use api::{Query, RegisterRequest, Submission};
+use api::view::RegisterResponse;
+use api::{ApiError, Query, RegisterRequest, Reply, Submission};
 use frontend::follow::follow_and_report;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
@@ -34,17 +35,11 @@ impl StartArgs {
         let client = context.client(&self.global)?;
         let found = find_job_where(&client, context, &self.job, "stopped", |job| job.stop).await?;
         let client = in_namespace(&client, &found);
-        let failed = |error| CommandError::request("starting job", &error);
-        let stopped = client.jobs().info(&found.id, Query::default()).await.map_err(failed)?;
-        let mut job = stopped.raw;
-        job["Stop"] = false.into();
-        let request = RegisterRequest {
-            job,
-            submission: submission(&client, &found.id, stopped.value.version).await,
-            check_index: Some(stopped.value.job_modify_index),
-            ..RegisterRequest::default()
+        let started = match client.jobs().start(&found.id).await {
+            Err(ApiError::Status { status: 404 | 405, .. }) => register_again(&client, &found.id).await,
+            other => other,
         };
-        let eval_id = client.jobs().register(&request).await.map_err(failed)?.value.eval_id;
+        let eval_id = started.map_err(|error| CommandError::request("starting job", &error))?.value.eval_id;
 
         let result = json!({ "JobID": found.id, "Namespace": found.namespace, "EvalID": eval_id });
         if self.detach || eval_id.is_empty() {
@@ -57,6 +52,20 @@ impl StartArgs {
         }
         follow_and_report(&client, context, Length::verbose(self.verbose), &eval_id, result).await
     }
+}
+
+/// Starts a job through an agent that cannot do it by itself: one of Nomad, or from before 0.3.
+async fn register_again(client: &api::Client, id: &str) -> Result<Reply<RegisterResponse>, ApiError> {
+    let stopped = client.jobs().info(id, Query::default()).await?;
+    let mut job = stopped.raw;
+    job["Stop"] = false.into();
+    let request = RegisterRequest {
+        job,
+        submission: submission(client, id, stopped.value.version).await,
+        check_index: Some(stopped.value.job_modify_index),
+        ..RegisterRequest::default()
+    };
+    client.jobs().register(&request).await
 }
 
 /// Returns the text that the newest version that has one was made from.

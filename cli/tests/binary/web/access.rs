@@ -34,7 +34,7 @@ pub(super) fn rights() {
         &format!("allocations/{alloc}"),
     ] {
         assert_ne!(browser.open(path), "Sign in");
-        assert_eq!(browser.eval("$$('main :is(button, .primary, .pick)').length"), 0, "{path}");
+        assert_eq!(browser.eval("$$('main :is(button:not(.copy), .primary, .pick)').length"), 0, "{path}");
     }
     let by_hand = format!(
         "fetch('/v1/job/web', {{ method: 'DELETE', headers: {{ 'X-Nomad-Token': {} }} }})",

@@ -192,7 +192,7 @@ impl Browser {
     /// Clicks the control with a name, in the open dialog if there is one.
     #[track_caller]
     pub(super) fn click(&self, name: &str) {
-        let controls = "($('dialog[open]') ? ['dialog[open]'] : ['main', 'body']).flatMap((s) => $$(s + ' :is(a, button, input, label)'))";
+        let controls = "($('dialog[open]') ? ['dialog[open]'] : ['main', 'body']).flatMap((s) => $$(s + ' :is(a, button, input, label, summary)'))";
         let is_it = format!(
             "c.checkVisibility() && !c.disabled && (c.ariaLabel ?? c.textContent.trim()) === {}",
             json!(name)

@@ -137,6 +137,7 @@ pub(super) fn release() {
     await_release(&site, &browser, 1, "running");
     let failing = text(&site.get("/v1/job/web/deployment")["ID"]);
     browser.screenshots("release");
+    assert_eq!(browser.eval("$$('button').some((button) => button.textContent === 'Promote')"), false);
     browser.click("Go back to version 0");
     browser.until("/MinHealthyTime: +\"1m0?s?\" => \"100ms\"/.test($('dialog[open] .diff').textContent)");
     browser.submit();
@@ -209,8 +210,9 @@ pub(super) fn jobs() {
     browser.click("Jobs");
     browser.click("Select web");
     browser.click("Restart");
-    browser.see("nomadctl job restart -region global -namespace team web");
+    browser.see("nomadctl job restart -region global -rolling -namespace team web");
     browser.submit();
+    site.await_value("/v1/jobs/restart?job=web&namespace=team", "/Status", "successful");
     let allocs = site.get("/v1/job/web/allocations?namespace=team");
     assert_eq!(
         allocs.as_array().unwrap().iter().filter(|one| one["TaskStates"]["server"]["Restarts"] == 1).count(),

@@ -61,3 +61,70 @@ pub(super) fn keeps_unsaved_work() {
     browser.until("$('#source').value.includes('nginx') && $('#draft').hidden");
     browser.assert_clean(&[]);
 }
+
+pub(super) fn survives_scaling_and_overrides() {
+    let site = Site::small();
+    let source = format!(
+        "# Ours\nvariable \"tag\" {{}}\n{}",
+        job("web", TICKING, "count = 1\nmeta {\n tag = var.tag\n}", "")
+    );
+    site.cluster.dir.write("job.hcl", &source);
+    site.cluster.dir.write("base.vars", "tag = \"v0\"\n");
+    site.cluster.dir.write("site.vars", "tag = \"v1\"\n");
+    site.cli("job run -var-file base.vars -var-file site.vars -var tag=v2 job.hcl");
+    site.cli("job scale -detach web 2");
+
+    let browser = Browser::start(site.address());
+    browser.open("jobs/run?from=web@default");
+    browser.see("Group \"app\" was scaled to 2; the file says 1.");
+    assert_eq!(browser.eval("[$('#source').value, $('#values').value]"), json!([source, "tag = \"v2\"\n"]));
+
+    browser.fill("#values", "# New\ntag = 1.0.x");
+    browser.click("Plan");
+    browser.see("Line 2 of the values");
+    browser.until(
+        "document.activeElement.id === 'values' && $('.short .problem').textContent === 'tag = 1.0.x'",
+    );
+    browser.screenshots("values");
+    browser.assert_clean(&["/v1/jobs/parse"]);
+
+    browser.fill("#values", "tag = \"v3\"");
+    browser.fill("#source", &source.replace("# Ours", "# Theirs"));
+    browser.click("Plan");
+    browser.until("$$('.diff').at(-1).textContent.includes('- # Ours\\n+ # Theirs')");
+    browser.screenshots("source-diff");
+    browser.click("Run");
+    assert_eq!(site.await_value("/v1/job/web", "/TaskGroups/0/Meta/tag", "v3")["TaskGroups"][0]["Count"], 2);
+    browser.assert_clean(&[]);
+}
+
+pub(super) fn helps_with_the_text() {
+    let site = Site::small();
+    let browser = Browser::start(site.address());
+    let await_source = |text: &str| {
+        let copy = "[...$('.code-field pre').children].map((line) => line.textContent).join('\\n')";
+        browser.until(&format!("$('#source').value === {0} && {copy} === {0}", json!(text)));
+    };
+    browser.open("jobs/run");
+    browser.fill("#source", "job \"a\" ");
+    browser.keys("{\nb = <i>1\n}");
+    await_source("job \"a\" {\n  b = <i>1\n}");
+    let tokens =
+        browser.eval("$$('.code-field span').map((token) => `${token.className} ${token.textContent}`)");
+    assert_eq!(tokens, json!(["code-block job", "code-string \"a\"", "code-key b", "code-literal 1"]));
+
+    // As Windows PowerShell saves it.
+    let saved: Vec<u8> =
+        "\u{feff}job \"b\" {\r\n  # Grüße\r\n}".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    browser.eval(&format!(
+        "(() => {{ const picked = new DataTransfer(); picked.items.add(new File([new Uint8Array({saved:?})], 'b.hcl')); \
+         $('#file').files = picked.files; return $('#file').dispatchEvent(new Event('change')); }})()"
+    ));
+    await_source("job \"b\" {\n  # Grüße\n}");
+    browser.click("Save as a file");
+    assert_eq!(browser.downloaded("b.nomad.hcl"), "job \"b\" {\n  # Grüße\n}".as_bytes());
+    browser.eval("void (window.confirm = () => true)");
+    browser.click("Jobs");
+    browser.until("$('h1').textContent === 'Jobs'");
+    browser.assert_clean(&[]);
+}

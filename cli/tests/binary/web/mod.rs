@@ -15,6 +15,7 @@ mod keyboard;
 mod layout;
 mod live;
 mod load;
+mod morning;
 mod provider;
 mod proxy;
 mod site;
@@ -50,6 +51,10 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_palette_changes_nothing_unasked", keyboard::palette_changes_nothing_unasked),
     ("web_editor_keeps_the_values_of_variables", editor::variables_survive),
     ("web_editor_keeps_unsaved_work", editor::keeps_unsaved_work),
+    ("web_editor_keeps_source_and_count_after_scaling", editor::survives_scaling_and_overrides),
+    ("web_editor_colours_indents_and_opens_files", editor::helps_with_the_text),
+    ("web_history_answers_after_garbage_collection", morning::history_answers),
+    ("web_restart_goes_on_without_the_page", morning::restart_goes_on_without_the_page),
     ("web_access_is_administered", access::administration),
     ("web_settings_of_the_agent_take_effect", proxy::settings),
 ];

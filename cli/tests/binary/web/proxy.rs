@@ -67,7 +67,7 @@ pub(super) fn below_a_prefix() {
         browser.click(&id);
         browser.until(&format!("$('h1').textContent === '{id}'"));
         assert_eq!(browser.reload(), id);
-        browser.click("Logs");
+        browser.eval("$('#rows a.aside').click()");
         let ticks = browser.until("$('.log').textContent.match(/tick/g).length");
         browser.until(&format!("$('.log').textContent.includes('tick ' + ({ticks} + 1))"));
         browser.click("Terminal");

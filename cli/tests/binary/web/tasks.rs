@@ -231,11 +231,13 @@ pub(super) fn terminal() {
     browser.eval("$('[name=region]').focus()");
     browser.keys("w");
     browser.click("web");
+    browser.click("More");
     browser.click("Actions");
     browser.click("Run on all 2");
     browser
         .until("$$('#outputs section').filter((one) => /sum 42.*code 0/s.test(one.innerText)).length === 2");
     browser.screenshots("actions");
+    browser.click("Actions");
     browser.click("Terminal");
     browser.click("Terminal in server");
     use_terminal(&browser);

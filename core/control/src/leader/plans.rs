@@ -100,7 +100,7 @@ impl Leader {
         actions.extend(
             commands
                 .into_iter()
-                .map(|(id, command)| Action::Propose(vec![Proposal { id, entry: Entry { now, command } }])),
+                .map(|(id, command)| Action::Propose(vec![Proposal { id, entry: Entry::new(now, command) }])),
         );
         self.answer_plans(now, answers, actions);
     }

@@ -86,7 +86,7 @@ impl Leader {
         if !self.all_know(&command) {
             return self.proposed(now, id, ProposalOutcome::Lost, actions);
         }
-        actions.push(Action::Propose(vec![Proposal { id, entry: Entry { now, command } }]));
+        actions.push(Action::Propose(vec![Proposal { id, entry: Entry::new(now, command) }]));
     }
 
     /// Goes on after a proposal; what the state refused is as good as done: it would refuse it again.

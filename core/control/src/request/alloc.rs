@@ -107,6 +107,7 @@ fn is_known(state: &State, alloc: &Alloc, update: &AllocUpdate) -> bool {
         && alloc.tasks == update.tasks
         && (update.network.is_none() || network() == update.network.as_ref())
         && update.healthy.is_none_or(|(healthy, _)| health() == Some(healthy))
+        && alloc.restart().zip(update.restart).is_none_or(|(turn, told)| turn == told)
         && services.len() == update.services.len()
         && services.iter().zip(&update.services).all(|(known, told)| known.instance == *told)
 }

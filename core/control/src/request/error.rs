@@ -128,6 +128,9 @@ pub enum RequestError {
     /// A group is not scaled.
     #[error(transparent)]
     Scale(#[from] super::ScaleError),
+    /// A rolling restart is refused.
+    #[error(transparent)]
+    Restart(#[from] super::RestartError),
     /// More reports than one message may carry.
     #[error("{got} allocation reports in one message, at most {limit} are allowed")]
     TooManyUpdates {

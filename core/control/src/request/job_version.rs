@@ -1,10 +1,12 @@
-//! Requests about versions of a job: go back to one, mark one as good.
+//! Requests about versions of a job: go back to one, start a stopped one, mark one as good.
+
+use std::sync::Arc;
 
 use model::{EvalId, Job, JobKey, JobSubmission, Timestamp};
 use state::{Command, State};
 
 use super::job::register_job;
-use super::{Operation, RegisterJob, RequestError, Submitter, admit};
+use super::{AdmittedJob, Operation, RegisterJob, RequestError, Submitter, admit};
 
 /// A job to register once more as it was.
 #[derive(Debug, Clone)]
@@ -37,16 +39,39 @@ pub fn revert_job(
     if *version == current.version {
         return Err(RequestError::RevertToCurrent);
     }
-    let registration = RegisterJob {
-        job: admit(state, version_of(state, key, *version)?.clone(), Operation::Revert(submitter))?,
-        submission: state.submission(key, *version).map(|text| JobSubmission::clone(text)),
+    let job = admit(state, version_of(state, key, *version)?.clone(), Operation::Revert(submitter))?;
+    register_job(state, now, again(job, state.submission(key, *version), current, *eval))
+}
+
+/// The command that registers a stopped job again, with its text; none if the job is not stopped.
+///
+/// # Errors
+/// The job is not there, or is not admitted.
+pub fn start_job(
+    state: &State,
+    now: Timestamp,
+    submitter: &Submitter<'_>,
+    key: &JobKey,
+    eval: EvalId,
+) -> Result<Option<Command>, RequestError> {
+    let current = state.job(key).ok_or_else(|| RequestError::JobNotFound(key.clone()))?;
+    if !current.stop {
+        return Ok(None);
+    }
+    let job = admit(state, Job { stop: false, ..Job::clone(current) }, Operation::Register(submitter))?;
+    register_job(state, now, again(job, state.source_of(current), current, eval)).map(Some)
+}
+
+fn again(job: AdmittedJob, text: Option<&Arc<JobSubmission>>, current: &Job, eval: EvalId) -> RegisterJob {
+    RegisterJob {
+        job,
+        submission: text.map(|text| JobSubmission::clone(text)),
         enforce_index: Some(current.job_modify_index),
         preserve_counts: false,
         preserve_resources: false,
         eval_priority: None,
-        eval: *eval,
-    };
-    register_job(state, now, registration)
+        eval,
+    }
 }
 
 /// The command that marks a version as deployed successfully, or not.

@@ -14,6 +14,7 @@ mod job_version;
 mod launch;
 mod node;
 mod plan;
+mod restart;
 mod scale;
 mod suspend;
 mod volume;
@@ -24,7 +25,7 @@ pub use alloc::{StopAlloc, stop_alloc, update_allocs};
 pub use deployment::{fail_deployment, pause_deployment, promote_deployment, set_alloc_health};
 pub use error::RequestError;
 pub use job::{DeregisterJob, EvaluateJob, RegisterJob, deregister_job, evaluate_job, register_job};
-pub use job_version::{RevertJob, revert_job, set_stability};
+pub use job_version::{RevertJob, revert_job, set_stability, start_job};
 pub use launch::{Dispatch, DispatchJob, LaunchError, MAX_PAYLOAD, dispatch_job, force_launch};
 pub use node::{
     DrainNode, drain_node, evaluate_node, is_registered, purge_node, register_node, set_eligibility,
@@ -32,6 +33,7 @@ pub use node::{
 };
 pub(crate) use node::{has_left, leave};
 pub use plan::{PlanReport, plan_job, planned_state};
+pub use restart::{RestartError, RestartJob, restart_job};
 pub use scale::{ScaleError, ScaleJob, scale_job};
 pub use suspend::{interrupt_batch_work, redeploy_services};
 pub use volume::{PlaceVolumeError, place_volume};

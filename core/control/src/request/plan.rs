@@ -107,7 +107,7 @@ fn with_dependencies_resolved(
 fn with_command(state: &State, now: Timestamp, command: Command) -> Result<Snapshot, RequestError> {
     let mut copy = state.clone();
     let index = copy.index.saturating_sub(copy.base) + 1;
-    if let Err(error) = copy.apply(index, &Entry { now, command }).reply {
+    if let Err(error) = copy.apply(index, &Entry::new(now, command)).reply {
         return Err(RequestError::InvalidJob(error.to_string()));
     }
     Ok(Arc::new(copy))

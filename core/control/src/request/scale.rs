@@ -1,7 +1,7 @@
 //! Scaling: the count of one group, or a remark about it.
 
 use model::document::Any;
-use model::{DeploymentId, EvalId, EvalTrigger, Job, JobKey, JobKind, Name, Timestamp};
+use model::{DeploymentId, EvalId, EvalTrigger, Job, JobKey, JobKind, JobSubmission, Name, Timestamp};
 use state::apply::{JobRegistration, RegisteredBy};
 use state::tables::ScalingEvent;
 use state::{Command, State};
@@ -107,8 +107,8 @@ pub fn scale_job(state: &State, now: Timestamp, request: ScaleJob) -> Result<Com
         let eval = (!job.is_parent()).then(|| eval_of(now, request.eval, &job, EvalTrigger::JobScaling));
         Box::new(JobRegistration {
             enforce_index: Some(job.job_modify_index),
+            submission: state.source_of(&job).map(|source| JobSubmission::clone(source)),
             job,
-            submission: None,
             eval,
             by: RegisteredBy::Caller,
         })

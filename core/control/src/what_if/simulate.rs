@@ -76,7 +76,7 @@ impl<'a> Simulation<'a> {
     /// Sets a change off.
     pub(super) fn cause(&mut self, cause: Cause) {
         let step = match cause {
-            Cause::Command(command) => self.apply(&Entry { now: self.now, command: *command }).1,
+            Cause::Command(command) => self.apply(&Entry::new(self.now, *command)).1,
             Cause::Leaves(node) => Step::Server(Event::Leaving { node, back_in: Nanos::ZERO }),
         };
         self.steps.push_back(step);
@@ -261,5 +261,6 @@ fn report(alloc: &Alloc, status: ClientStatus, now: Timestamp) -> AllocUpdate {
         healthy: running.then_some((true, now)),
         network: None,
         services: Vec::new(),
+        restart: None,
     }
 }

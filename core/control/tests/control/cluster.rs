@@ -166,7 +166,7 @@ impl Cluster {
 
     /// Commits a command as the API would.
     pub(crate) fn commit(&mut self, command: Command) {
-        let (_, applied) = self.apply(&Entry { now: self.now, command });
+        let (_, applied) = self.apply(&Entry::new(self.now, command));
         self.steps.push_back(applied);
         self.run();
     }
@@ -228,7 +228,7 @@ impl Cluster {
         if (self.steps.is_empty() || self.chance.is_multiple_of(8))
             && let Some(command) = self.meanwhile.pop_front()
         {
-            let (_, applied) = self.apply(&Entry { now: self.now, command });
+            let (_, applied) = self.apply(&Entry::new(self.now, command));
             self.steps.push_back(applied);
         }
         let at = usize::try_from(self.chance >> 32).ok()?.checked_rem(self.steps.len())?;

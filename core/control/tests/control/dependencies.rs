@@ -311,7 +311,7 @@ fn a_cycle_is_refused_with_its_path_even_if_its_jobs_were_admitted_together() {
 
     let command = Command::RegisterJob(Box::new(JobRegistration { job: closing, ..registration(1, 1) }));
     assert_eq!(command.level(), 2, "older servers would drop the block");
-    let applied = State::clone(&cluster.state).apply(1_000, &Entry { now: cluster.now, command });
+    let applied = State::clone(&cluster.state).apply(1_000, &Entry::new(cluster.now, command));
     assert_eq!(applied.reply.unwrap_err().to_string(), expected);
 }
 

@@ -19,7 +19,7 @@ fn a_service_that_ended_during_a_restore_is_replaced() {
         let command = Command::UpdateAllocs { updates, evals: Vec::new() };
         if precedes_term {
             let mut state = State::clone(&cluster.state);
-            state.apply(state.index + 1, &Entry { now: cluster.now, command });
+            state.apply(state.index + 1, &Entry::new(cluster.now, command));
             cluster = Cluster::on(state, 1, ServerOptions::default());
         } else {
             cluster.commit(command);

@@ -11,7 +11,7 @@ use state::apply::{KeyringCommand, VariableCommand};
 use state::{Command, Entry, State};
 
 fn apply(state: &mut State, now: Timestamp, command: Command) {
-    let applied = state.apply(state.index + 1, &Entry { now, command });
+    let applied = state.apply(state.index + 1, &Entry::new(now, command));
     assert!(applied.reply.is_ok(), "{:?}", applied.reply);
 }
 

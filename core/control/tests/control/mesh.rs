@@ -32,7 +32,7 @@ fn state() -> (State, Vec<Alloc>) {
 }
 
 fn apply(state: &mut State, command: Command) {
-    state.apply(state.index + 1, &Entry { now: Timestamp(1), command });
+    state.apply(state.index + 1, &Entry::new(Timestamp(1), command));
 }
 
 fn random_change(allocs: &[Alloc], random: u64) -> Command {

@@ -160,7 +160,7 @@ impl Log {
     /// Commits a command and lets the applier see the state; returns the index if the state took it.
     fn commit(&mut self, command: Command) -> Result<u64, u64> {
         let index = self.state.index + 1;
-        let applied = self.state.apply(index, &state::Entry { now: NOW, command });
+        let applied = self.state.apply(index, &state::Entry::new(NOW, command));
         self.applier.applied(&Arc::new(self.state.clone()));
         assert_eq!(self.state.over_committed(), []);
         applied.reply.map(|_| index).map_err(|_| index)
@@ -276,7 +276,7 @@ fn the_pieces_of_a_plan_of_many_groups_each_fit_into_one_entry() {
     assert_eq!(pieces.iter().map(|piece| piece.plan.placements.len()).sum::<usize>(), 3_000);
     for piece in pieces {
         let command = Command::ApplyPlans(PlanGroup { id: 2, after: 1, commits: vec![piece] });
-        let encoded = state::codec::encode(&state::Entry { now: NOW, command }).expect("valid in a test");
+        let encoded = state::codec::encode(&state::Entry::new(NOW, command)).expect("valid in a test");
         assert_eq!(state::codec::level_of(&encoded), 0, "{} bytes", encoded.len());
     }
 }
@@ -324,7 +324,7 @@ fn further_pieces_of_a_very_large_plan_follow_those_in_flight_and_go_with_a_lost
         for (id, group) in open {
             groups += 1;
             let index = state.index + 1;
-            let entry = state::Entry { now: NOW, command: Command::ApplyPlans(group) };
+            let entry = state::Entry::new(NOW, Command::ApplyPlans(group));
             state.apply(index, &entry).reply.expect("each follows the one before");
             applier.applied(&Arc::new(state.clone()));
             answered.extend(applier.committed(id, index, NOW).into_iter().map(|answer| answer.call.0));
@@ -352,10 +352,8 @@ fn the_estimate_of_a_commit_is_not_below_its_encoding() {
     let outcome = outcome(&job, 1, &[1; 1_000]);
     let commit = PlanCommit { plan: outcome.plan, evals: vec![outcome.eval] };
     let estimate = size(&commit);
-    let entry = state::Entry {
-        now: NOW,
-        command: Command::ApplyPlans(PlanGroup { id: 2, after: 1, commits: vec![commit] }),
-    };
+    let entry =
+        state::Entry::new(NOW, Command::ApplyPlans(PlanGroup { id: 2, after: 1, commits: vec![commit] }));
     let encoded = state::codec::encode(&entry).expect("valid in a test").len();
     assert!(encoded <= estimate, "{encoded} bytes were estimated as {estimate}");
 }

@@ -50,7 +50,7 @@ fn world<const N: usize>(mode: &str, nodes: [u64; N]) -> (State, [Alloc; N]) {
 }
 
 fn apply(state: &mut State, command: Command) -> Result<(), ApplyError> {
-    state.apply(state.index + 1, &Entry { now: NOW, command }).reply.map(drop)
+    state.apply(state.index + 1, &Entry::new(NOW, command)).reply.map(drop)
 }
 
 fn record(node: NodeId, publication: Option<CsiPublication>) -> Command {

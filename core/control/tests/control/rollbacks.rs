@@ -64,7 +64,7 @@ fn a_version_that_was_registered_meanwhile_is_not_taken_back() {
         .build();
     let command = fail(&earlier);
     assert!(matches!(&command, Command::SetDeploymentStatus { job: Some(_), .. }));
-    let _applied = state.apply(state.index + 1, &state::Entry { now: Timestamp(1), command });
+    let _applied = state.apply(state.index + 1, &state::Entry::new(Timestamp(1), command));
     assert_eq!(state.job(&version(0, true).key()).expect("the job").version, 2);
 }
 

@@ -4,6 +4,7 @@
 //! `heredoc.rs` and `flush.rs` make up for how it reads heredocs, `explain.rs` and `mistake.rs` say what a syntax error
 //! is about. Limits: no evaluation, no schema; both readers bound the depth of nesting.
 
+mod assignments;
 mod explain;
 mod flush;
 mod heredoc;
@@ -16,6 +17,7 @@ mod read;
 mod split;
 mod tree;
 
+pub use assignments::last_assignments;
 pub use json_blocks::json_blocks;
 pub use read::read_body;
 pub use tree::{Attribute, Block, Body, Expr, ExprKind, ForExpr, Label, ObjectItem, Part, Step, Syntax};

@@ -1,6 +1,6 @@
 //! A coarse scan of HCL text that does not parse: words, brackets, strings, lines.
 //!
-//! Limits: used after a syntax error only, to find where items end and what is not closed. It knows
+//! Limits: finds where items end and what is not closed, also after a syntax error. It knows
 //! strings, templates, heredocs and comments, and nothing of grammar.
 
 use std::ops::Range;

@@ -143,6 +143,9 @@ impl Assigner<'_> {
                 }
                 continue;
             };
+            // What the environment has supplied is overridden, and must not win when the job is read again.
+            self.found.supplied.simple.remove(&**name);
+            self.found.supplied.complex.remove(&**name);
             let value = self.constant(&attribute.expr);
             self.assign(name, declaration, value, attribute.expr.span_with_quotes(), Origin::File);
         }

@@ -57,6 +57,13 @@ pub enum Event {
         /// The reason for the restart.
         reason: Name,
     },
+    /// It has its turn in a rolling restart of its job. The servers may say so more than once.
+    RollingRestart {
+        /// The restart.
+        request: u64,
+        /// False if an earlier agent was told already, so that only its health is left to judge.
+        is_new: bool,
+    },
     /// The servers had taken it for unknown, since they missed its client.
     Reconnected,
     /// The client lost its servers (`true`), or found them again.

@@ -8,6 +8,7 @@ use model::{
     TaskState, TaskStates, Timestamp,
 };
 
+use super::rolling::Turn;
 use super::stopping::{Hold, stop};
 use super::{Action, AllocRules, Event};
 use crate::Phase;
@@ -33,6 +34,8 @@ pub struct AllocMachine {
     pub(super) stage: Stage,
     pub(super) tasks: Vec<TaskMachine>,
     health: Option<HealthMachine>,
+    /// Its last turn in a rolling restart.
+    pub(super) turn: Option<Box<Turn>>,
     network: Option<NetworkStatus>,
     failure: Option<Name>,
     pub(super) stop: Option<bool>,
@@ -107,6 +110,7 @@ impl AllocMachine {
             stage,
             tasks,
             health,
+            turn: None,
             network: None,
             failure: None,
             stop: None,
@@ -181,6 +185,7 @@ impl AllocMachine {
             Event::Restart { task, revive, reason } => {
                 self.restart(now, task.as_ref(), revive, &reason, &mut actions);
             }
+            Event::RollingRestart { request, is_new } => self.take_turn(now, request, is_new, &mut actions),
             Event::Checked { check, outcome } => self.checked(now, &check, outcome, &mut actions),
             Event::Reconnected => {
                 let message = Name::from("Client reconnected");
@@ -250,7 +255,7 @@ impl AllocMachine {
         }
     }
 
-    fn restart(
+    pub(super) fn restart(
         &mut self,
         now: Timestamp,
         task: Option<&Name>,
@@ -345,6 +350,7 @@ impl AllocMachine {
             restarts: self.tasks.iter().map(|task| task.state().restarts).sum(),
             checks_pass: self.checks_pass(),
         };
+        self.judge_turn(now, input);
         let Some(health) = &mut self.health else { return };
         let Some(why) = health.look(now, input) else { return };
         let rules = health.rules();
@@ -401,6 +407,7 @@ impl AllocMachine {
             healthy: self.health.as_ref().and_then(HealthMachine::decided),
             network: self.network.clone(),
             services: self.instances(),
+            restart: self.turn.as_deref().map(Turn::report),
         };
         if self.reported.as_ref() != Some(&update) {
             self.reported = Some(update.clone());
@@ -424,15 +431,13 @@ impl AllocMachine {
     }
 
     fn wake(&mut self, actions: &mut Vec<Action>) {
-        let health = self
-            .health
-            .as_ref()
+        let health = (self.health.iter().chain(self.turn.as_ref().map(|turn| &turn.health)))
             .filter(|_| self.stop.is_none() && self.stage == Stage::Running)
-            .and_then(HealthMachine::wake_at);
+            .filter_map(HealthMachine::wake_at);
         let stop = self.stop_after().filter(|_| self.stop.is_none());
         let end = self.rules.runs_until().filter(|_| self.stop.is_none() && !self.is_over());
         let hold = if let Hold::Until(at) = self.hold { Some(at) } else { None };
-        let waits = health.into_iter().chain(stop).chain(hold).chain(end);
+        let waits = health.chain(stop).chain(hold).chain(end);
         let next = self.tasks.iter().filter_map(TaskMachine::wake_at).chain(waits).min();
         if let Some(at) = next
             && self.wake_at != Some(at)

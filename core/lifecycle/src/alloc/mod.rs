@@ -17,6 +17,7 @@
 mod event;
 mod machine;
 mod offering;
+mod rolling;
 mod rules;
 mod stopping;
 

@@ -59,4 +59,18 @@ impl AllocRules {
         };
         Some(HealthMachine::new(now, rules?))
     }
+
+    /// The rules of its deployments, unless a person decides there; then those of a move.
+    pub(super) fn health_after_restart(&self) -> HealthRules {
+        const DEFAULT: HealthRules = HealthRules {
+            min_healthy: Nanos::from_secs(10),
+            deadline: Nanos::from_mins(5),
+            manual: false,
+            with_checks: true,
+        };
+        let Some(group) = self.task_group() else { return DEFAULT };
+        let mut all =
+            group.update.iter().map(HealthRules::from).chain(group.migrate.iter().map(HealthRules::from));
+        all.find(|rules| !rules.manual && rules.deadline > Nanos::ZERO).unwrap_or(DEFAULT)
+    }
 }

@@ -36,6 +36,7 @@ fn assigned(one: u64, changed: u64, desired: DesiredStatus) -> Assignment {
         waits: false,
         missed: false,
         isolated: false,
+        restart: None,
     }
 }
 

@@ -81,6 +81,18 @@ pub struct AllocRare {
     pub states: Vec<AllocState>,
     /// Its network as the client reports it.
     pub network: Option<NetworkStatus>,
+    /// Its turn in a rolling restart, while that lasts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restart: Option<AllocRestart>,
+}
+
+/// The turn of an allocation in a rolling restart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AllocRestart {
+    /// The index at which the restart of its job began.
+    pub request: u64,
+    /// Whether it was healthy again in time, once its client has decided.
+    pub healthy: Option<bool>,
 }
 
 /// A change of client status that the server recorded.
@@ -173,6 +185,12 @@ impl Alloc {
     #[must_use]
     pub fn transition(&self) -> AllocTransition {
         self.rare.as_ref().map_or_else(AllocTransition::default, |rare| rare.transition)
+    }
+
+    /// Its turn in a rolling restart, while that lasts.
+    #[must_use]
+    pub fn restart(&self) -> Option<AllocRestart> {
+        self.rare.as_ref()?.restart
     }
 
     /// Its earlier moves.

@@ -1,6 +1,7 @@
 //! The allocation: one instance of a task group on one node. A hot record.
 
 mod alloc_record;
+mod failure;
 mod metrics;
 mod near_miss;
 mod ports;
@@ -12,7 +13,7 @@ mod task_state;
 mod task_states;
 mod update;
 
-pub use alloc_record::{Alloc, AllocRare, AllocState, DeploymentHealth, NetworkStatus};
+pub use alloc_record::{Alloc, AllocRare, AllocRestart, AllocState, DeploymentHealth, NetworkStatus};
 pub use metrics::{AllocMetric, NodeScore, Obstacle, PassMetrics, ScorePart};
 pub use near_miss::{ExhaustedAsk, Lack, NearMiss};
 pub use reschedule::{RescheduleEvent, RescheduleTracker};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::NetworkStatus;
+use super::{AllocRestart, NetworkStatus};
 use crate::{AllocId, ClientStatus, Name, ServiceInstance, TaskStates, Timestamp};
 
 /// A client's report on one allocation. It replaces the last report.
@@ -25,4 +25,7 @@ pub struct AllocUpdate {
     /// The services that it offers now, at most [`crate::MAX_SERVICES`].
     #[serde(default)]
     pub services: Vec<ServiceInstance>,
+    /// Its last turn in a rolling restart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restart: Option<AllocRestart>,
 }

@@ -106,6 +106,12 @@ impl Job {
 }
 
 impl Task {
+    /// The image that its `config` names, as that of a container does.
+    #[must_use]
+    pub fn image(&self) -> Option<&str> {
+        self.config.as_ref()?.0.get("image")?.as_str()
+    }
+
     /// The deprecated `network` block in its `resources`.
     #[must_use]
     pub fn own_network(&self) -> Option<&NetworkAsk> {

@@ -8,6 +8,11 @@ use super::NodeResources;
 use crate::word::words;
 use crate::{CsiNodePlugin, HostVolume, Name, Nanos, NodeId, Reserved, SecretId, Timestamp};
 
+/// The attribute of clients that take part in rolling restarts.
+pub const ROLLING_RESTART_ATTRIBUTE: &str = "nomad.rolling_restart";
+/// The attribute of clients that keep the resource usage of the last day.
+pub const USAGE_HISTORY_ATTRIBUTE: &str = "nomad.usage_history";
+
 /// The attribute of nodes whose client can run tasks on a share of a device.
 ///
 /// Unlike a new field, an attribute survives a registration through an older server.
@@ -156,7 +161,9 @@ impl Node {
 
     /// Records what its client can run that older clients cannot.
     pub fn announce_features(&mut self) {
-        for attribute in [DEVICE_SHARES_ATTRIBUTE, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE] {
+        for attribute in
+            [DEVICE_SHARES_ATTRIBUTE, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE, ROLLING_RESTART_ATTRIBUTE]
+        {
             self.attributes.insert(attribute.into(), "true".into());
         }
     }

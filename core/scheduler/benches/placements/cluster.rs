@@ -127,7 +127,7 @@ pub(crate) fn with_job(snapshot: &Snapshot, job: &Job) -> Snapshot {
 pub(crate) fn committed(before: &Snapshot, outcome: Outcome) -> Snapshot {
     let commit = PlanCommit { plan: outcome.plan, evals: vec![outcome.eval] };
     let command = Command::ApplyPlans(PlanGroup::on(before, vec![commit]));
-    let entry = Entry { now: model::Timestamp(5), command };
+    let entry = Entry::new(model::Timestamp(5), command);
     let mut state = (**before).clone();
     let index = state.index + 1;
     state.apply(index, &entry).reply.unwrap();

@@ -72,7 +72,7 @@ fn arrivals<T>(tasks: &[T], seed: u64) -> impl Iterator<Item = &T> {
 fn registered(snapshot: &Snapshot, job: Job) -> Snapshot {
     let registration =
         JobRegistration { job, submission: None, enforce_index: None, eval: None, by: RegisteredBy::Caller };
-    let entry = Entry { now: Timestamp(5), command: Command::RegisterJob(Box::new(registration)) };
+    let entry = Entry::new(Timestamp(5), Command::RegisterJob(Box::new(registration)));
 
     let mut state = State::clone(snapshot);
     state.apply(snapshot.index + 1, &entry).reply.unwrap();

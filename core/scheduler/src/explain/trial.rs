@@ -118,7 +118,7 @@ impl Trial<'_> {
         let mut copy = State::clone(self.snapshot);
         for command in commands {
             let index = copy.index.saturating_sub(copy.base) + 1;
-            let entry = Entry { now: copy.now, command };
+            let entry = Entry::new(copy.now, command);
             if copy.apply(index, &entry).reply.is_err() {
                 return Vec::new();
             }

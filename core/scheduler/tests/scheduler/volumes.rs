@@ -44,7 +44,7 @@ impl World {
     pub(crate) fn apply(&mut self, command: Command) {
         let index = self.0.index + 1;
         let now = Timestamp(i64::try_from(index).unwrap() * 1_000_000_000);
-        Arc::make_mut(&mut self.0).apply(index, &Entry { now, command }).reply.unwrap();
+        Arc::make_mut(&mut self.0).apply(index, &Entry::new(now, command)).reply.unwrap();
     }
 
     /// Registers a job and plans it.

@@ -53,6 +53,13 @@ impl Txn<'_> {
         {
             alloc.rare_mut().network = Some(network.clone());
         }
+        if alloc
+            .restart()
+            .zip(update.restart)
+            .is_some_and(|(turn, reported)| turn.request == reported.request)
+        {
+            alloc.rare_mut().restart = update.restart;
+        }
         if let Some((healthy, time)) = update.healthy {
             self.decide_health(&mut alloc, healthy, time);
         }

@@ -97,6 +97,7 @@ impl Txn<'_> {
             Command::Quota(command) => self.change_quotas(command),
             Command::Csi(command) => self.change_csi(command),
             Command::Intention(command) => self.change_intentions(command),
+            Command::Restart(command) => self.change_restart(command),
             Command::UpsertNamespace(namespace) => self.upsert_namespace(namespace),
             _ => {
                 self.carry_out_surely(command);
@@ -126,6 +127,7 @@ impl Txn<'_> {
             | Command::AdoptJob(_)
             | Command::Quota(_)
             | Command::Intention(_)
+            | Command::Restart(_)
             | Command::Csi(_)
             | Command::UpsertNamespace(_)
             | Command::RegisterJobs(_)

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AclCommand, CsiCommand, DependencyResolution, IntentionCommand, JobAdoption, KeyringCommand, Piece,
-    QuotaCommand, VariableCommand, VolumeCommand,
+    QuotaCommand, RestartCommand, VariableCommand, VolumeCommand,
 };
 use crate::State;
 use crate::tables::ScalingEvent;
@@ -95,15 +95,6 @@ impl Table {
         Self::Checks,
         Self::Intentions,
     ];
-}
-
-/// One entry of the log: a command and the leader's time.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Entry {
-    /// The leader's clock. `apply` never lets time go back.
-    pub now: Timestamp,
-    /// The change to apply.
-    pub command: Command,
 }
 
 /// Every write there is.
@@ -358,6 +349,8 @@ pub enum Command {
     ResolveDependencies(Vec<DependencyResolution>),
     /// Changes which services may call which.
     Intention(IntentionCommand),
+    /// Begins or cancels the rolling restart of a job.
+    Restart(RestartCommand),
 }
 
 /// A job to register.

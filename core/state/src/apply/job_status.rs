@@ -10,6 +10,7 @@
 use model::{Job, JobKey, JobStatus};
 
 use crate::State;
+use crate::tables::{ChildOutcome, parent_of};
 use crate::txn::Txn;
 
 impl State {
@@ -66,6 +67,23 @@ impl Txn<'_> {
         let old = std::mem::replace(&mut job.status, status.as_str().to_owned());
         job.modify_index = self.index();
         self.count_child(key, &job, Some(&old), Some(status.as_str()));
+        if status == JobStatus::Dead {
+            self.note_outcome(key, &job);
+        }
         self.replace_version(key, job);
+    }
+
+    /// Has the parent of a job that has ended keep its outcome.
+    fn note_outcome(&mut self, key: &JobKey, job: &Job) {
+        let Some(parent) = parent_of(key, job).filter(|parent| self.state.job(parent).is_some()) else {
+            return;
+        };
+        let child = ChildOutcome {
+            id: key.id.clone(),
+            create_index: job.create_index,
+            time: self.now(),
+            outcome: self.state.outcome_of(key, job),
+        };
+        self.state.change_record(&parent, |record| record.children.get_or_insert_default().add(child));
     }
 }

@@ -45,7 +45,10 @@ impl Command {
             Self::AdoptJob(adoption) => {
                 adoption.versions.iter().map(|version| job_level(&version.job)).fold(1, u8::max)
             }
-            Self::SetTrackedVersions(_) | Self::ResolveDependencies(_) | Self::Intention(_) => 2,
+            Self::SetTrackedVersions(_)
+            | Self::ResolveDependencies(_)
+            | Self::Intention(_)
+            | Self::Restart(_) => 2,
             Self::UpsertNamespace(namespace) if namespace.isolate_network => 2,
             Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
             Self::InitCluster { .. }

@@ -104,6 +104,12 @@ pub enum ApplyError {
     /// No allocation offers a service of that id.
     #[error("service registration {0} not found")]
     ServiceNotFound(Name),
+    /// A job is being restarted already.
+    #[error("a rolling restart of job {0} is in progress")]
+    RestartInProgress(JobKey),
+    /// A job is not being restarted.
+    #[error("no rolling restart of job {0} is in progress")]
+    NoRestartInProgress(JobKey),
     /// A node does not exist.
     #[error("node {0} not found")]
     NodeNotFound(NodeId),

@@ -28,6 +28,7 @@ fn logs_and_snapshots_of_every_release_can_be_read() {
         .of::<PassMetrics>()
         .in_order::<AllocRow>()
         .with_trailing_field("AssignedDevice", "share: number?")
+        .with_trailing_field("AllocRare", "restart: AllocRestart?")
         .of::<ServicesRow>()
         .of::<AclRow>()
         .of::<Variable>()

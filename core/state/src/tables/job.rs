@@ -51,6 +51,18 @@ impl State {
         self.submissions.get(key)?.get(version)
     }
 
+    /// The text that a version was made from. One that a stop or an automatic revert has made has that of the version which it repeats.
+    #[must_use]
+    pub fn source_of(&self, job: &Job) -> Option<&Arc<JobSubmission>> {
+        let key = job.key();
+        self.submission(&key, job.version).or_else(|| {
+            let running = Job { stop: false, ..job.clone() };
+            let earlier = self.job_versions(&key).rev().filter(|earlier| earlier.version < job.version);
+            let mut repeated = earlier.filter(|earlier| crate::is_same_specification(&running, earlier));
+            repeated.find_map(|earlier| self.submission(&key, earlier.version))
+        })
+    }
+
     /// Stores a job as the current version. Indexes on the document are the caller's.
     pub(crate) fn put_job(&mut self, job: Arc<Job>) {
         let key = self.key_of(&job);

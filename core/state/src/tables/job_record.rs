@@ -1,4 +1,5 @@
-//! Records of a job beside its specification: launches, scaling events, held groups and the rosters of gangs.
+//! Records of a job beside its specification: launches and their outcomes, scaling events, held groups, the rosters of gangs and
+//! the last rolling restart.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +8,7 @@ use model::document::Any;
 use model::{EvalId, JobKey, Name, Roster, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::HeldGroups;
+use super::{ChildOutcomes, HeldGroups, RollingRestart};
 use crate::{State, Table};
 
 /// Scaling events that are kept of a group; the oldest go first.
@@ -29,6 +30,12 @@ pub struct JobRecord {
     /// The members of each gang, by the name of its first group.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub rosters: BTreeMap<Name, Arc<Roster>>,
+    /// The outcomes of its children.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub children: Option<Box<ChildOutcomes>>,
+    /// Its last rolling restart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restart: Option<Box<RollingRestart>>,
 }
 
 /// A change of a group's count, or a remark of an autoscaler about it.

@@ -63,7 +63,7 @@ fn the_configuration_is_compared_and_set() {
 fn neither_index_nor_time_goes_back() {
     let mut state = State::new();
     state.base = 100;
-    let entry = |now| Entry { now: Timestamp(now), command: Command::ReconcileSummaries };
+    let entry = |now| Entry::new(Timestamp(now), Command::ReconcileSummaries);
     state.apply(5, &entry(50));
     assert_eq!((state.index, state.now), (105, Timestamp(50)));
     state.apply(6, &entry(40));

@@ -7,7 +7,7 @@ use state::{Command, Entry};
 use testkit::{eval, job, node, node_id};
 
 fn entry(command: Command) -> Entry {
-    Entry { now: Timestamp(7), command }
+    Entry::new(Timestamp(7), command)
 }
 
 fn plan_of(placements: u64) -> Entry {

@@ -49,7 +49,7 @@ fn intentions_survive_a_snapshot_and_go_with_a_namespace_that_they_name() {
 fn a_full_namespace_can_still_change_its_intentions() {
     let mut state = State::new();
     let mut apply =
-        |command| state.apply(state.index + 1, &state::Entry { now: model::Timestamp(1), command }).reply;
+        |command| state.apply(state.index + 1, &state::Entry::new(model::Timestamp(1), command)).reply;
     for number in 0..MAX_INTENTIONS {
         apply(put(&format!("caller-{number}"), "db", false)).unwrap();
     }

@@ -51,7 +51,7 @@ fn children_share_the_groups_of_their_parent_in_memory_and_in_snapshots() {
     for number in 0..100 {
         let command = dispatch(&mut world, &parent, &format!("resize/dispatch-{number}"), "");
         // As a follower has it: decoded, with groups of its own.
-        let bytes = state::codec::encode(&state::Entry { now: SLOT, command }).unwrap();
+        let bytes = state::codec::encode(&state::Entry::new(SLOT, command)).unwrap();
         world.done(state::codec::decode(&bytes).unwrap().command);
     }
     let sharing = |state: &State| {

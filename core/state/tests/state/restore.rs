@@ -25,7 +25,7 @@ fn apply(state: &mut State, commands: &[Command]) -> Result<Reply, ApplyError> {
     let mut last = Ok(Reply::Done);
     for command in commands {
         let raft_index = state.index - state.base + 1;
-        last = state.apply(raft_index, &Entry { now: Timestamp(5), command: command.clone() }).reply;
+        last = state.apply(raft_index, &Entry::new(Timestamp(5), command.clone())).reply;
     }
     last
 }
@@ -52,14 +52,14 @@ fn indexes_go_on_behind_the_higher_of_both_logs() {
         let saved = saved();
         let mut state = State::new();
         for number in 0..steps {
-            state.apply(number + 1, &Entry { now: Timestamp(1), command: Command::ReconcileSummaries });
+            state.apply(number + 1, &Entry::new(Timestamp(1), Command::ReconcileSummaries));
         }
         let raft_index = state.index + 2;
         let before = state.index.max(saved.index);
         apply(&mut state, &saved.restore_commands(1).unwrap()).unwrap();
         assert!(state.index > before);
         let restored = state.index;
-        let entry = Entry { now: Timestamp(1), command: Command::ReconcileSummaries };
+        let entry = Entry::new(Timestamp(1), Command::ReconcileSummaries);
         let applied = state.apply(raft_index + 1, &entry);
         assert_eq!(applied.index, restored + 1, "the next entry has the next index");
     }
@@ -114,7 +114,7 @@ fn pieces_that_come_again_are_kept_once_and_late_ones_are_dropped() {
     let piece = |number| Command::RestorePiece { id: 1, number, piece: Piece(vec![1; PIECE_BYTES].into()) };
     apply(&mut state, &[piece(0), piece(0), piece(1)]).unwrap();
     let with_pieces = state.hash();
-    let later = Entry { now: Timestamp(700_000_000_000), command: Command::ReconcileSummaries };
+    let later = Entry::new(Timestamp(700_000_000_000), Command::ReconcileSummaries);
     state.apply(state.index + 1, &later);
     assert_ne!(state.hash(), with_pieces);
     let refused = apply(&mut state, &[Command::RestoreCommit { id: 1, pieces: 2 }]).unwrap_err();

@@ -53,7 +53,7 @@ fn a_state_that_is_read_goes_on_like_the_one_that_was_written() {
     let id = world.state.allocs().next().unwrap().id;
     let command =
         Command::UpdateAllocs { updates: vec![update(id, ClientStatus::Failed)], evals: Vec::new() };
-    let entry = state::Entry { now: model::Timestamp(1), command: command.clone() };
+    let entry = state::Entry::new(model::Timestamp(1), command.clone());
     read.apply(world.state.index + 1, &entry);
     world.done(command);
     read.now = world.state.now;

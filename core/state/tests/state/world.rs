@@ -32,7 +32,7 @@ impl World {
     pub(crate) fn apply(&mut self, command: Command) -> Applied {
         self.raft_index += 1;
         let now = Timestamp(i64::try_from(self.raft_index).unwrap() * 1_000_000_000);
-        let applied = self.state.apply(self.raft_index, &Entry { now, command });
+        let applied = self.state.apply(self.raft_index, &Entry::new(now, command));
         let violations = self.state.check().0;
         assert!(violations.is_empty(), "{violations:#?}");
         applied

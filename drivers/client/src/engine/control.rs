@@ -1,12 +1,21 @@
 //! Manual control of a running allocation.
 
 use lifecycle::alloc::Event;
+use model::link::Assignment;
 use model::{AllocId, Name, RunState};
 
 use super::run::Engine;
 use crate::message::ControlError;
 
 impl Engine {
+    /// Tells an allocation if it has its turn in a rolling restart.
+    pub(super) fn follow_rolling_restart(&mut self, assignment: &Assignment) {
+        if let Some((request, runner)) = assignment.restart.zip(self.runners.get_mut(&assignment.id)) {
+            let is_new = runner.restart.replace(request) != Some(request);
+            self.tell(assignment.id, Event::RollingRestart { request, is_new });
+        }
+    }
+
     /// Restarts one task, or all that run.
     pub(super) fn restart(
         &mut self,

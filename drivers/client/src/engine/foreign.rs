@@ -83,6 +83,7 @@ impl Engine {
                 assigned: assigned.clone(),
                 previous: runner.previous,
                 earlier: Vec::new(),
+                restart: None,
                 victims: Vec::new(),
                 roster: None,
                 deployment: None,

@@ -134,6 +134,7 @@ impl Engine {
         {
             self.shared.consul.take(&mut reported.clone(), &runner.of_consul, &runner.specs);
         }
+        self.follow_rolling_restart(assignment);
     }
 
     /// Works the services of an allocation out again, now that it has a network.
@@ -204,6 +205,7 @@ impl Engine {
             self.act(id, actions);
         }
         self.note_services(id, |context, task| !services_await_start(context, task));
+        self.follow_rolling_restart(assignment);
     }
 
     /// Takes an allocation on.
@@ -233,6 +235,7 @@ impl Engine {
             created: assignment.created,
             foreign: false,
             waits: assignment.waits,
+            restart: assignment.restart,
         };
         self.runners.insert(assignment.id, runner);
     }

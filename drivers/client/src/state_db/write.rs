@@ -355,6 +355,7 @@ mod tests {
             waits: false,
             missed: false,
             isolated: false,
+            restart: None,
         }
     }
 

@@ -117,6 +117,7 @@ impl Servers {
                 waits: false,
                 missed: false,
                 isolated: false,
+                restart: None,
             };
             state.assignments.insert(*id, (assignment, Arc::clone(job)));
         }

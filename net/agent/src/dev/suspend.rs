@@ -33,7 +33,7 @@ async fn commit(servers: &[&Server], request: Request) {
             let Some(command) = request(&leader.snapshot(), SystemTime::now().into(), &mut ids) else {
                 return;
             };
-            if leader.propose(command).await.is_ok_and(|applied| applied.reply.is_ok()) {
+            if leader.propose(None, command).await.is_ok_and(|applied| applied.reply.is_ok()) {
                 return;
             }
         }

@@ -110,7 +110,7 @@ async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> R
     if let Command::Quota(QuotaCommand::Upsert(quota)) = &mut command {
         quota.region = Name::from(backend.region());
     }
-    let applied = backend.propose(command).await.map_err(|error| error.to_string())?;
+    let applied = backend.propose(None, command).await.map_err(|error| error.to_string())?;
     if let Err(missing @ ApplyError::QuotaNotFound(_)) = &applied.reply {
         // Quotas are followed apart from the namespaces that are held to them, and come soon.
         return Err(missing.to_string());
@@ -233,7 +233,7 @@ mod tests {
 
     fn apply(state: &mut State, command: Command) {
         let index = state.index + 1;
-        assert!(state.apply(index, &Entry { now: model::Timestamp(1), command }).reply.is_ok());
+        assert!(state.apply(index, &Entry::new(model::Timestamp(1), command)).reply.is_ok());
     }
 
     #[test]

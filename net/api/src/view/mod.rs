@@ -17,6 +17,7 @@ mod devices;
 mod eval;
 mod explain;
 mod files;
+mod history;
 mod job;
 mod metric;
 mod node;
@@ -59,6 +60,7 @@ pub use explain::{
     StoppedView,
 };
 pub use files::FileInfo;
+pub use history::{Amounts, HistoryRecord, JobUsage, RestartView, TaskUsageView, UsedView};
 pub use job::{
     ActionView, ChildrenSummary, DispatchResponse, GroupScaleView, GroupSummary, JobStub, JobSummary,
     JobView, LifecycleView, ParameterizedView, PeriodicView, RegisterResponse, ReschedulePolicyView,

@@ -33,6 +33,9 @@ pub fn main_reason(metric: &Metric) -> Option<String> {
     let miss = metric.nearest_miss.iter().max_by_key(rank)?;
     let nodes = match (miss.nodes, metric.nodes_evaluated) {
         (1, _) => format!("node {}", miss.node_name),
+        (some, all) if some < all && miss.exhausted => {
+            format!("{some} nodes, and other obstacles on the remaining {}", all - some)
+        }
         (some, all) if some < all => format!("{some} of {all} nodes"),
         (all, _) => format!("all {all} nodes"),
     };
@@ -279,7 +282,7 @@ mod tests {
         let room = r#"{"Reason":"cpu","Exhausted":true,"Nodes":2,"NodeName":"a","Short":5,"Unit":"MHz"}"#;
         assert_eq!(
             main(&format!("{room},{driver}")).unwrap(),
-            "Not enough CPU on 2 of 3 nodes; a is 5 MHz short"
+            "Not enough CPU on 2 nodes, and other obstacles on the remaining 1; a is 5 MHz short"
         );
         let empty = r#"{"Reason":"${node.class} = big","Nodes":3,"NodeName":"a","Has":""}"#;
         assert!(main(empty).unwrap().ends_with("; a has no value for it"));

@@ -121,6 +121,6 @@ async fn record<C: Cluster>(
 ) -> Result<(), ApiError> {
     let command =
         CsiCommand::SetPublication { volume: volume.clone(), node, publication: publication.map(Arc::new) };
-    let applied = backend.propose(Command::Csi(command)).await?;
+    let applied = backend.propose(None, Command::Csi(command)).await?;
     applied.reply.as_ref().map(drop).map_err(|error| ApiError::internal(error.to_string()))
 }

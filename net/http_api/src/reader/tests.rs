@@ -37,6 +37,10 @@ impl LocalClient for Files {
         unreachable!("only files are asked for")
     }
 
+    fn usage(&self, _: &model::UsageOf, _: Timestamp) -> Vec<model::UsageSeries> {
+        unreachable!("only files are asked for")
+    }
+
     fn knows(&self, _: AllocId) -> bool {
         unreachable!("only files are asked for")
     }

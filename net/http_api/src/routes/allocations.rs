@@ -11,6 +11,7 @@ use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -112,7 +113,7 @@ async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         eval,
     };
     let command = request::stop_alloc(&state, call.backend.now(), request).map_err(refused)?;
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     let body = json!({ "EvalID": eval.to_string(), "Index": applied.index });
     Ok(Reply::json(&body)?.with_meta(Meta::write(applied.index)))

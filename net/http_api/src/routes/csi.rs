@@ -19,6 +19,7 @@ use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Order, PageKey, Read, Reply, Route, views};
 
@@ -108,7 +109,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// Commits a command and returns its index.
 pub(super) async fn commit<C: Cluster>(call: &Call<C>, command: CsiCommand) -> Result<u64, ApiError> {
-    let applied = call.backend.propose(Command::Csi(command)).await?;
+    let applied = call.propose(Command::Csi(command)).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(applied.index)
 }

@@ -13,6 +13,7 @@ use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -135,7 +136,7 @@ async fn fail<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         Command::SetDeploymentStatus { job: Some(job), .. } => Some(job.version),
         _ => None,
     };
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     changed(&call, id, applied.index, Follows { eval: Some(eval), reverted })
 }
@@ -217,7 +218,7 @@ async fn commit<C: Cluster>(
     command: Command,
     eval: Option<model::EvalId>,
 ) -> Result<Reply, ApiError> {
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     changed(call, id, applied.index, Follows { eval, reverted: None })
 }

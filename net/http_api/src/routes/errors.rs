@@ -17,6 +17,7 @@ pub(crate) fn refused(error: RequestError) -> ApiError {
         RequestError::EvalPriority
         | RequestError::NoJobId
         | RequestError::Volume(_)
+        | RequestError::Restart(_)
         | RequestError::ChildChanged { .. } => ApiError::bad_request(text),
         RequestError::PermissionDenied => ApiError::permission_denied(),
         RequestError::RegistrationRejected

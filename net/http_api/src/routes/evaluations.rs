@@ -13,6 +13,7 @@ use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -133,7 +134,7 @@ async fn delete<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     };
     let mut index = state.index;
     for ids in ids.chunks(MAX_DELETED) {
-        let applied = call.backend.propose(Command::DeleteEvals(ids.to_vec())).await?;
+        let applied = call.propose(Command::DeleteEvals(ids.to_vec())).await?;
         applied.reply.as_ref().map_err(not_applied)?;
         index = applied.index;
     }

@@ -16,6 +16,7 @@ use super::derived::derived;
 use super::errors::not_applied;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Reply, Route};
 
@@ -137,7 +138,7 @@ fn authorize<C: Cluster>(call: &Call<C>, destination: &ServiceKey) -> Result<(),
 }
 
 async fn commit<C: Cluster>(call: &Call<C>, command: IntentionCommand) -> Result<u64, ApiError> {
-    let applied = call.backend.propose(Command::Intention(command)).await?;
+    let applied = call.propose(Command::Intention(command)).await?;
     let Err(error) = &applied.reply else { return Ok(applied.index) };
 
     let status = match error {

@@ -19,6 +19,7 @@ use super::node_volumes::answer_of_node;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
 
@@ -52,7 +53,7 @@ async fn adopt<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let refusal = match command {
             Err(error) => Some(error.to_string()),
             Ok(_) if dry_run => None,
-            Ok(command) => backend.propose(command).await?.reply.as_ref().err().map(ToString::to_string),
+            Ok(command) => call.propose(command).await?.reply.as_ref().err().map(ToString::to_string),
         };
         rows.push(json!({
             "Namespace": &*key.namespace, "JobID": &*key.id, "Allocations": allocs, "Refusal": refusal.unwrap_or_default(),

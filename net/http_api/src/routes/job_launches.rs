@@ -14,6 +14,7 @@ use super::errors::{not_applied, refused};
 use super::reading::job_key;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Reply, Route};
 
@@ -47,7 +48,7 @@ async fn force<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let state = call.backend.snapshot();
     let launch = request::force_launch(&state, call.backend.now(), &job_key(&call), eval);
     let (_, command) = launch.map_err(refused)?;
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     let (id, create_index) = eval_made(&call, eval);
     let body = json!({ "EvalCreateIndex": create_index, "EvalID": id, "Index": applied.index });
@@ -105,7 +106,7 @@ async fn propose_child<C: Cluster>(
     command: Command,
     eval: EvalId,
 ) -> Result<Reply, ApiError> {
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     match &applied.reply {
         Err(ApplyError::DispatchedAlready(first)) => existing(call, first),
         Err(other) => Err(not_applied(other)),

@@ -2,7 +2,10 @@
 //!
 //! Limits: the size of a diff depends on the stored job, which the memory of the request's body does not cover, so diffs take turns.
 
+use std::sync::Arc;
+
 use control::request::{self, Operation};
+use model::JobSubmission;
 use model::diff::{JobDiff, job_diff};
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -11,7 +14,7 @@ use super::body::field;
 use super::errors::refused;
 use super::job_writes::{job_draft, join_warnings, submitter, take_job, with_defaults};
 use super::{explain, job_region};
-use crate::authorize::On;
+use crate::authorize::{Capability, On};
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, Meta, Reply, views};
 
@@ -31,6 +34,9 @@ pub(super) struct PlanAnswer {
     explained: Option<Value>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     dependencies: Vec<Value>,
+    /// The source of the stored job, if the caller may read it, and the one that came with the request.
+    #[serde(skip)]
+    pub(super) sources: Option<(Arc<JobSubmission>, String)>,
 }
 
 /// `PUT /v1/job/*id/plan`
@@ -75,6 +81,10 @@ pub(super) async fn plan_with<C: Cluster>(
         None
     };
 
+    let may_read = call.authorized.allows(Capability::Namespace("read-job"), On::Namespace(&job.namespace));
+    let stored = old.as_ref().filter(|_| may_read).and_then(|old| state.source_of(old)).cloned();
+    let sent = field(&body, "Submission").and_then(|sent| field(sent, "Source")?.as_str());
+
     let failed = report.failed.iter().map(|(group, metric)| (group.to_string(), views::metric(metric)));
     let answer = PlanAnswer {
         annotations: report.annotations.as_ref().map(views::annotations),
@@ -87,6 +97,7 @@ pub(super) async fn plan_with<C: Cluster>(
         warnings: join_warnings(job.warnings()),
         explained,
         dependencies: report.dependencies.iter().map(views::unmet_dependency).collect(),
+        sources: stored.zip(sent.map(str::to_owned)),
     };
 
     let reply = if with_diff {

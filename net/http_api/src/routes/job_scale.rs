@@ -12,7 +12,7 @@ use state::{Snapshot, Table};
 use super::body::field;
 use super::derived::derived;
 use super::errors::refused;
-use super::job_writes::commit;
+use super::job_writes::{commit, fit};
 use super::reading::{found, job_key};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
@@ -125,7 +125,7 @@ async fn scale<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         RequestError::Scale(error) => ApiError::bad_request(error.to_string()),
         other => refused(other),
     })?;
-    let answer = commit(&call, command, &key, eval).await?;
+    let answer = commit(&call, fit(&call, command).0, &key, eval).await?;
     let mut body = answer.body();
     body["KnownLeader"] = call.backend.contact().known_leader.into();
     body["Warnings"] = "".into();

@@ -3,14 +3,15 @@
 use control::request::{self, RevertJob};
 use model::{JobKey, Name, VersionTag};
 use serde_json::{Value, json};
-use state::Command;
+use state::{Command, Origin};
 
 use super::body::field;
 use super::errors::{not_applied, refused};
-use super::job_writes::{commit, submitter};
+use super::job_writes::{commit_for, submitter};
 use super::reading::job_key;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Contact, Meta, Reply, Route};
 
@@ -55,7 +56,8 @@ async fn revert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     };
     let state = call.backend.snapshot();
     let command = request::revert_job(&state, call.backend.now(), &submitter(&call), &request);
-    let answer = commit(&call, command.map_err(refused)?, &key, eval).await?;
+    let origin = Origin { reverts_to: Some(version), ..call.origin() };
+    let answer = commit_for(&call, origin, command.map_err(refused)?, &key, eval).await?;
     let mut body = answer.body();
     body["Warnings"] = "".into();
     let contact = Contact { known_leader: false, last_contact_ms: 0 };
@@ -133,7 +135,7 @@ fn number(body: &Value, name: &str) -> Result<Option<u64>, ApiError> {
 }
 
 async fn propose<C: Cluster>(call: &Call<C>, command: Command) -> Result<u64, ApiError> {
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(applied.index)
 }

@@ -7,7 +7,7 @@ use control::request::{self, DeregisterJob, EvaluateJob, Operation, RegisterJob,
 use http::StatusCode;
 use model::{EvalId, Job, JobDraft, JobKey, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
 use serde_json::{Value, json};
-use state::{Command, Entry, codec};
+use state::{Command, Entry, Origin, codec};
 
 use super::body::field;
 use super::errors::{not_applied, refused};
@@ -15,6 +15,7 @@ use super::job_region;
 use super::reading::job_key;
 use crate::authorize::On;
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::query::parse_bool;
 use crate::{ApiError, Call, Meta, Reply};
 
@@ -58,7 +59,7 @@ pub(super) async fn register<C: Cluster>(
     };
     let now = call.backend.now();
     let command = request::register_job(&state, now, request).map_err(refused)?;
-    let (command, too_large) = fit(Entry { now, command }, call.backend.feature_level());
+    let (command, too_large) = fit(call, command);
     let warnings = [warnings, source_warning, too_large].concat();
     let answer = commit(call, command, &key, eval).await?;
     let mut body = answer.body();
@@ -144,7 +145,17 @@ pub(super) async fn commit<C: Cluster>(
     key: &JobKey,
     eval: EvalId,
 ) -> Result<CommittedWrite, ApiError> {
-    let applied = call.backend.propose(command).await?;
+    commit_for(call, call.origin(), command, key, eval).await
+}
+
+pub(super) async fn commit_for<C: Cluster>(
+    call: &Call<C>,
+    origin: Origin,
+    command: Command,
+    key: &JobKey,
+    eval: EvalId,
+) -> Result<CommittedWrite, ApiError> {
+    let applied = call.backend.propose(Some(origin), command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     let state = call.backend.snapshot();
     let job_modify_index = state.job(key).map_or(applied.index, |job| job.job_modify_index);
@@ -249,20 +260,28 @@ fn submission(
 
 /// Leaves the text out of a registration that needs a higher feature level with it than servers know: those of the first
 /// release keep no entry that is as large as that.
-fn fit(entry: Entry, known: u8) -> (Command, Vec<String>) {
+pub(super) fn fit<C: Cluster>(call: &Call<C>, command: Command) -> (Command, Vec<String>) {
     /// Texts that are never worth a look, in bytes.
     const SHORT: usize = 64 << 10;
-    let length = match &entry.command {
-        Command::RegisterJob(one) => one.submission.as_ref().map_or(0, |text| text.source.len()),
-        _ => 0,
-    };
+    fn submission(command: &mut Command) -> Option<&mut Option<JobSubmission>> {
+        match command {
+            Command::RegisterJob(registration)
+            | Command::ScaleJob { registration: Some(registration), .. } => {
+                Some(&mut registration.submission)
+            }
+            _ => None,
+        }
+    }
+
+    let mut entry = Entry { now: call.backend.now(), command, origin: Some(Box::new(call.origin())) };
+    let length =
+        submission(&mut entry.command).and_then(|text| text.as_ref()).map_or(0, |text| text.source.len());
+    let known = call.backend.feature_level();
     if length <= SHORT || codec::encode(&entry).is_ok_and(|bytes| codec::level_of(&bytes) <= known) {
         return (entry.command, Vec::new());
     }
     let mut command = entry.command;
-    if let Command::RegisterJob(registration) = &mut command {
-        registration.submission = None;
-    }
+    submission(&mut command).and_then(Option::take);
     let warning = format!(
         "job source size of {length} bytes is too much beside the job for the oldest server and will be discarded"
     );

@@ -10,6 +10,7 @@ use super::errors::not_applied;
 use super::reading::object;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::query::{parse_bool, parse_int};
 use crate::route::{Method, Reach, handler};
 use crate::secrets::Rotation;
@@ -79,7 +80,7 @@ async fn remove<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: RootKeyId =
         call.param("id").parse().map_err(|error| ApiError::bad_request(format!("invalid key: {error}")))?;
     let command = Command::Keyring(Box::new(KeyringCommand::Remove { id, force }));
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(|error| match error {
         ApplyError::RootKeyNotFound(_) => ApiError::not_found(error.to_string()),
         other => not_applied(other),

@@ -32,11 +32,13 @@ mod exec;
 mod explain;
 mod files;
 mod forward_agent;
+mod history;
 mod intentions;
 mod job;
 mod job_adoption;
 mod job_history;
 mod job_launches;
+mod job_operations;
 mod job_parse;
 mod job_plan;
 mod job_queue;
@@ -71,6 +73,7 @@ mod status;
 mod trust;
 mod ui;
 mod unlicensed;
+mod usage;
 mod variables;
 mod volume_paths;
 mod volumes;
@@ -94,6 +97,7 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         job::routes(),
         job_adoption::routes(),
         job_launches::routes(),
+        job_operations::routes(),
         job_scale::routes(),
         job_statuses::routes(),
         job_versions::routes(),
@@ -111,6 +115,8 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         evaluations::routes(),
         deployments::routes(),
         explain::routes(),
+        history::routes(),
+        usage::routes(),
         search::routes(),
         services::routes(),
         intentions::routes(),

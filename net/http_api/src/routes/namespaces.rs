@@ -9,6 +9,7 @@ use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -133,7 +134,7 @@ fn uses(state: &State, name: &str, region: &str) -> Vec<String> {
 }
 
 async fn commit<C: Cluster>(call: &Call<C>, command: Command) -> Result<Reply, ApiError> {
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(Reply::empty().with_meta(Meta::write(applied.index)))
 }

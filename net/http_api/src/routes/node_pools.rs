@@ -11,6 +11,7 @@ use super::nodes;
 use super::reading::{Entry, Listing, found, in_namespace, object, read_durations};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -194,7 +195,7 @@ fn check(pool: &NodePool) -> Result<(), ApiError> {
 }
 
 async fn commit<C: Cluster>(call: &Call<C>, command: Command) -> Result<Reply, ApiError> {
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(Reply::empty().with_meta(Meta::write(applied.index)))
 }

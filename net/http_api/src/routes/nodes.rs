@@ -15,6 +15,7 @@ use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::{Cluster, ServerInfo, leader_address};
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -247,7 +248,7 @@ async fn commit<C: Cluster>(
     let mut ids = EvalIds::new(call.backend.random_id());
     let command = request(&state, call.backend.now(), &mut ids).map_err(refused)?;
     let evals: Vec<String> = evals_of(&command).iter().map(|eval| eval.id.to_string()).collect();
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     let body = json!({
         "EvalCreateIndex": if evals.is_empty() { 0 } else { applied.index },

@@ -10,6 +10,7 @@ use super::errors::not_applied;
 use super::reading::object;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Read, Reply, Route};
 
@@ -68,7 +69,7 @@ async fn set_scheduler<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError>
 
     let cas = call.query.raw.get("cas").map(str::parse).transpose();
     let cas = cas.map_err(|_| ApiError::bad_request("Error parsing cas value: not a number"))?;
-    let applied = call.backend.propose(Command::SetSchedulerConfig { config: Box::new(config), cas }).await?;
+    let applied = call.propose(Command::SetSchedulerConfig { config: Box::new(config), cas }).await?;
     let updated = match applied.reply.as_ref().map_err(not_applied)? {
         Applied::Set(done) => *done,
         Applied::Done | Applied::Each(_) | Applied::Variable(_) => true,
@@ -98,7 +99,7 @@ async fn gc<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `PUT /v1/system/reconcile/summaries`
 async fn summaries<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let applied = call.backend.propose(Command::ReconcileSummaries).await?;
+    let applied = call.propose(Command::ReconcileSummaries).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(Reply::empty())
 }

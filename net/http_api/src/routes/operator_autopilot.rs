@@ -8,6 +8,7 @@ use state::{Command, Reply as Applied};
 use super::errors::not_applied;
 use crate::authorize::Capability;
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
 
@@ -54,7 +55,7 @@ async fn configure<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let cas = call.query.raw.get("cas").map(str::parse).transpose();
     let cas = cas.map_err(|_| ApiError::bad_request("Error parsing cas value: not a number"))?;
     let command = Command::SetAutopilotConfig { config: Box::new(config), cas };
-    let applied = call.backend.propose(command).await?;
+    let applied = call.propose(command).await?;
     let updated = match applied.reply.as_ref().map_err(not_applied)? {
         Applied::Set(done) => *done,
         Applied::Done | Applied::Each(_) | Applied::Variable(_) => true,

@@ -14,9 +14,10 @@ use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::views::hash;
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route};
+use crate::{ApiError, Authorized, Call, Meta, Order, PageKey, Read, Reply, Route};
 
 /// Tables that decide who may see a quota.
 const SPECS: [Table; 2] = [Table::Quotas, Table::Namespaces];
@@ -52,11 +53,16 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 
 /// Whether the caller has access to a namespace with this quota. One that no namespace has needs `quota:read`.
 pub(super) fn is_visible<C: Cluster>(call: &Call<C>, state: &State, quota: &Quota) -> bool {
-    let mut namespaces = state.namespaces_of_quota(&quota.spec.name).peekable();
+    is_name_visible(&call.authorized, state, &quota.spec.name)
+}
+
+/// The same for a quota that may be gone.
+pub(super) fn is_name_visible(authorized: &Authorized, state: &State, name: &str) -> bool {
+    let mut namespaces = state.namespaces_of_quota(name).peekable();
     if namespaces.peek().is_none() {
-        return call.authorized.allows(Capability::QuotaRead, On::Cluster);
+        return authorized.allows(Capability::QuotaRead, On::Cluster);
     }
-    namespaces.any(|namespace| call.authorized.allows(Capability::AnyToken, On::Namespace(namespace)))
+    namespaces.any(|namespace| authorized.allows(Capability::AnyToken, On::Namespace(namespace)))
 }
 
 /// Whether the caller has `quota:read` or a quota of its own.
@@ -198,7 +204,7 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 }
 
 async fn commit<C: Cluster>(call: &Call<C>, command: QuotaCommand) -> Result<Reply, ApiError> {
-    let applied = call.backend.propose(Command::Quota(command)).await?;
+    let applied = call.propose(Command::Quota(command)).await?;
     applied.reply.as_ref().map_err(|error| match error {
         state::ApplyError::QuotaNotFound(_) => ApiError::new(StatusCode::NOT_FOUND, "quota not found"),
         other => not_applied(other),

@@ -14,6 +14,7 @@ use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, found, in_namespace, job_key};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
@@ -230,7 +231,7 @@ fn views(state: &Snapshot, alloc: &Alloc) -> Vec<Value> {
 /// `DELETE /v1/service/:name/:id`: the name does not matter.
 async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let (namespace, id) = (Name::from(call.query.namespace.as_str()), Name::from(call.param("id")));
-    let applied = call.backend.propose(Command::RemoveService { namespace, id }).await?;
+    let applied = call.propose(Command::RemoveService { namespace, id }).await?;
     applied.reply.as_ref().map_err(|error| match error {
         state::ApplyError::ServiceNotFound(_) => ApiError::not_found("service registration not found"),
         other => not_applied(other),

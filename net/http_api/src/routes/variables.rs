@@ -20,6 +20,7 @@ use super::errors::not_applied;
 use super::reading::{in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::query::parse_uint;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::views::LockIds;
@@ -214,7 +215,7 @@ async fn commit<C: Cluster>(
     key: &VariableKey,
     command: VariableCommand,
 ) -> Result<(Arc<Applied>, Option<Arc<Variable>>), ApiError> {
-    let applied = call.backend.propose(Command::Variables(Box::new(command))).await?;
+    let applied = call.propose(Command::Variables(Box::new(command))).await?;
     match &applied.reply {
         Ok(Outcome::Variable(variable)) => Ok((Arc::clone(&applied), Some(Arc::clone(variable)))),
         Ok(Outcome::Done | Outcome::Each(_) | Outcome::Set(_)) => Ok((applied, None)),

@@ -20,6 +20,7 @@ use super::node_volumes::{Action, ask, provision};
 use super::reading::{Entry, Listing, as_id, found, in_namespace};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Reply, Route, views};
 
@@ -168,7 +169,7 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Reply, Ap
     let made = provision(&call, action, &volume).await?;
     volume.host_path = made.path;
     volume.capacity_bytes = made.bytes;
-    let stored = call.backend.propose(Command::Volume(VolumeCommand::Upsert(Box::new(volume.clone())))).await;
+    let stored = call.propose(Command::Volume(VolumeCommand::Upsert(Box::new(volume.clone())))).await;
     let stored = stored.and_then(|applied| match &applied.reply {
         Ok(_) => Ok(applied.index),
         Err(error) => Err(not_applied(error)),
@@ -247,7 +248,7 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         return Err(error);
     }
     let namespace = Name::from(volume.namespace.as_str());
-    let applied = call.backend.propose(Command::Volume(VolumeCommand::Delete { namespace, id })).await?;
+    let applied = call.propose(Command::Volume(VolumeCommand::Delete { namespace, id })).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(Reply::json(&json!({ "Index": applied.index }))?.with_meta(Meta::write(applied.index)))
 }
@@ -291,8 +292,7 @@ async fn delete_claim<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if !known {
         return Err(ApiError::not_found("volume claim not found"));
     }
-    let applied =
-        call.backend.propose(Command::Volume(VolumeCommand::Release(Name::from(call.param("id"))))).await?;
+    let applied = call.propose(Command::Volume(VolumeCommand::Release(Name::from(call.param("id"))))).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(Reply::empty().with_meta(Meta::write(applied.index)))
 }

@@ -159,7 +159,7 @@ impl ControlPlane {
             let held = self.look(|state| state.held_groups(&resolution.eval.job).cloned());
             resolution.released.extend(held.into_iter().flat_map(|held| held.waiting));
         }
-        Arc::new(Entry { now: entry.now, command: Command::ResolveDependencies(resolutions) })
+        Arc::new(Entry::new(entry.now, Command::ResolveDependencies(resolutions)))
     }
 
     fn apply_entry(&self, index: u64, entry: &Entry, level: u8) -> Arc<Applied> {

@@ -237,7 +237,7 @@ impl Shell {
         let Outcome { plan, eval, created } = outcome;
         let evals = std::iter::once(eval).chain(created).collect();
         let group = PlanGroup::on(&self.boot.machine.subject().snapshot(), vec![PlanCommit { plan, evals }]);
-        let entry = Entry { now: self.now(), command: Command::ApplyPlans(group) };
+        let entry = Entry::new(self.now(), Command::ApplyPlans(group));
         let boot = self.boot.clone();
         drop(SimRuntime::spawn(async move {
             let told = match propose(&boot, entry).await {
@@ -268,7 +268,7 @@ impl Shell {
             let _ = answer.take().map(|answer| answer.send(LeaderAnswer::Done));
         }
         drop(SimRuntime::spawn(async move {
-            let told = match propose(&boot, Entry { now, command }).await {
+            let told = match propose(&boot, Entry::new(now, command)).await {
                 Ok((index, command, applied)) => match &applied.reply {
                     Ok(_) => LeaderAnswer::Committed { index, command },
                     Err(error) => LeaderAnswer::Refused(error.to_string()),

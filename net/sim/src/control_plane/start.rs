@@ -92,7 +92,7 @@ impl Subject for ControlPlane {
         } else {
             Command::UpsertNamespace(Box::new(namespace))
         };
-        let entry = Entry { now: EPOCH, command };
+        let entry = Entry::new(EPOCH, command);
         let bytes = codec::encode(&entry).expect("both are small");
         Encoded::with_decoded(bytes, Arc::new(entry))
     }

@@ -94,7 +94,7 @@ function sendChange(form, body, row) {
   const { procedure } = form.dataset;
   if (!procedure) return send(dataOf(form, "method"), path, body);
 
-  return PROCEDURES[procedure]({ path, body, form, selection: selections.get(form) ?? [] });
+  return PROCEDURES[procedure]({ path, body, selection: selections.get(form) ?? [] });
 }
 
 /**

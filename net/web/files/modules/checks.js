@@ -48,8 +48,7 @@ export function failingChecks(root, signal) {
 
       const failing = checks.find((check) => check.Status === "failure");
       if (failing) {
-        const output = failing.Output.slice(0, MAX_OUTPUT_LENGTH);
-        root.textContent = `check "${failing.Check}" fails in ${id.slice(0, SHORT_ID_LENGTH)}: ${output}`;
+        root.textContent = `${nameOf(failing)} fails in ${id.slice(0, SHORT_ID_LENGTH)}: ${outputOf(failing)}`;
         root.hidden = false;
         return;
       }
@@ -78,7 +77,25 @@ async function getChecks(path, signal) {
 /** @param {Check} check */
 function checkRow(check) {
   const className = `signed ${STATUS_CLASSES[check.Status] ?? "wait"}`;
-  return tableRow(element("span", { className }, check.Status), check.Check, check.Service, check.Output);
+  return tableRow(element("span", { className }, check.Status), check.Check, check.Service, outputOf(check));
+}
+
+/**
+ * A check without a name of its own is named after its service.
+ * @param {Check} check
+ */
+function nameOf(check) {
+  return check.Check.startsWith("service: ") ? `the check of "${check.Service}"` : `check "${check.Check}"`;
+}
+
+/**
+ * Puts a check's output into one line. An error page says no more than its status does.
+ * @param {Check} check
+ */
+function outputOf({ Status, StatusCode, Output }) {
+  const text = Output.replace(/\s+/g, " ").trim().slice(0, MAX_OUTPUT_LENGTH);
+  if (!StatusCode || Status !== "failure") return text;
+  return text && !text.startsWith("<") ? `HTTP ${StatusCode}: ${text}` : `HTTP ${StatusCode}`;
 }
 
 /** @param {HTMLElement} root */

@@ -1,18 +1,17 @@
 // The job editor: plan first, then run exactly what was planned.
 
-/** @import { Job, Submission, Variable } from "./types.js" */
+/** @import { Group, Job, Submission, Variable } from "./types.js" */
 import { address } from "./address.js";
 import { get, messageOf, post } from "./api.js";
-import { dataOf, element, find, findOptional } from "./dom.js";
+import { CodeField } from "./code-field.js";
+import { dataOf, element, find, findOptional, saveFile } from "./dom.js";
 import { Draft } from "./draft.js";
+import { isJsonSource, locate, parseJob, readFile } from "./job-source.js";
 import { parseHtml } from "./markup.js";
 import { navigate } from "./navigation.js";
 
 /** @typedef {{ job: Job, submission: Submission, namespace: string, modifyIndex: number }} Plan */
-
-const INDENT = "  ";
-/** Lines that stay visible above the one with a problem. */
-const CONTEXT_LINES = 3;
+/** @typedef {{ name: string, written: number, current: number }} ScaledGroup */
 
 /**
  * @param {HTMLElement} root
@@ -33,27 +32,27 @@ class JobEditor {
   #root;
   #source;
   #values;
-  #lineNumbers;
   #runButton;
   #draft;
+  #scaledGroups;
   /** Counts edits, so that a plan of an earlier text cannot be run. */
   #revision = 0;
 
   /** @param {HTMLElement} root */
   constructor(root) {
     this.#root = root;
-    this.#source = find("textarea#source", root);
-    this.#values = find("textarea#values", root);
-    this.#lineNumbers = find(".numbered pre", root);
+    this.#source = new CodeField(find("textarea#source", root), find("summary", root));
+    this.#values = new CodeField(find("textarea#values", root), find("#plan-job", root));
     this.#runButton = find("button#run-job", root);
     this.#draft = new Draft(root);
+    this.#scaledGroups = this.#findScaledGroups();
 
     root.oninput = () => this.#onEdit();
     find("#plan-job", root).onclick = () => this.plan();
-    this.#source.onkeydown = (event) => this.#onKey(event);
-    this.#source.onscroll = () => {
-      this.#lineNumbers.scrollTop = this.#source.scrollTop;
-    };
+    const picker = find("input#file", root);
+    picker.onchange = () => this.#open(picker);
+    find("#open-file", root).onclick = () => picker.click();
+    find("#save-file", root).onclick = () => this.#save();
 
     this.#restoreDraft();
     this.#onEdit();
@@ -61,17 +60,17 @@ class JobEditor {
 
   async plan() {
     const revision = this.#revision;
-    const defaultNamespace = dataOf(this.#root, "namespace");
     const output = find("#plan", this.#root);
     output.replaceChildren();
     find("#problems", this.#root).replaceChildren();
 
     try {
-      const { job, submission } = await parseJob(this.#source.value, this.#values.value, defaultNamespace);
-      const namespace = job.Namespace || defaultNamespace;
+      const { job, submission } = await this.#parse();
+      if (find("#counts input", this.#root).checked) keepCounts(job, await this.#scaledGroups);
+      const namespace = job.Namespace || dataOf(this.#root, "namespace");
       const path = `/v1/ui/plan/${encodeURIComponent(job.ID)}?namespace=${encodeURIComponent(namespace)}`;
       /** @type {{ html: string, index: number }} */
-      const { html, index } = await post(path, { Job: job, Diff: true });
+      const { html, index } = await post(path, { Job: job, Submission: submission, Diff: true });
 
       output.replaceChildren(parseHtml(html));
       this.#runButton.onclick = () => this.#run({ job, submission, namespace, modifyIndex: index });
@@ -79,6 +78,10 @@ class JobEditor {
     } catch (error) {
       this.#showProblems(error);
     }
+  }
+
+  #parse() {
+    return parseJob(this.#source.text, this.#values.text, dataOf(this.#root, "namespace"));
   }
 
   /** @param {Plan} plan */
@@ -100,10 +103,50 @@ class JobEditor {
     navigate(address(`/ui/jobs/${encodeURIComponent(job.ID)}@${encodeURIComponent(namespace)}${region}`));
   }
 
+  /**
+   * Compares the counts in the stored file with those of the job, and says where they differ.
+   * @returns {Promise<ScaledGroup[]>}
+   */
+  async #findScaledGroups() {
+    if (!this.#root.dataset.counts) return [];
+    const counts = new Map(Object.entries(JSON.parse(this.#root.dataset.counts)));
+    // A file that does not parse says so when it is planned.
+    const parsed = await this.#parse().catch(() => null);
+    const scaled = (parsed?.job.TaskGroups ?? [])
+      .map((group) => ({ name: group.Name, written: countOf(group), current: counts.get(group.Name) }))
+      .filter(({ written, current }) => current !== undefined && current !== written);
+
+    const notice = find("#counts", this.#root);
+    notice.hidden = scaled.length === 0;
+    find("p", notice).textContent = scaled
+      .map(
+        ({ name, written, current }) => `Group "${name}" was scaled to ${current}; the file says ${written}.`,
+      )
+      .join(" ");
+    return scaled;
+  }
+
+  /** @param {HTMLInputElement} picker */
+  async #open(picker) {
+    const [file] = picker.files ?? [];
+    try {
+      if (file) this.#source.replace(await readFile(file));
+    } catch (error) {
+      this.#showProblems(error);
+    }
+    picker.value = "";
+  }
+
+  #save() {
+    const { text } = this.#source;
+    const name = /^job\s+"([\w.-]+)"/m.exec(text)?.[1] ?? "job";
+    saveFile(`${name}.nomad.${isJsonSource(text) ? "json" : "hcl"}`, new Blob([text]));
+  }
+
   #restoreDraft() {
     const notice = find("#draft", this.#root);
     notice.hidden = !this.#draft.restore();
-    if (this.#values.value) find("details", this.#root).open = true;
+    if (this.#values.text) find("details", this.#root).open = true;
 
     find("button", notice).onclick = () => {
       notice.hidden = true;
@@ -116,28 +159,12 @@ class JobEditor {
     this.#draft.save();
     this.#revision += 1;
     this.#runButton.disabled = true;
-
-    const numbers = this.#source.value.split("\n").map((_, index) => index + 1);
-    this.#lineNumbers.textContent = `${numbers.join("\n")}\n\n`;
+    this.#source.draw();
+    this.#values.draw();
   }
 
   /**
-   * Tab indents. Escape moves on to the next control, so that the keyboard is not trapped.
-   * @param {KeyboardEvent} event
-   */
-  #onKey(event) {
-    const hasModifier = event.shiftKey || event.ctrlKey || event.altKey || event.metaKey;
-    if (event.key === "Tab" && !hasModifier) {
-      event.preventDefault();
-      indent(this.#source);
-    } else if (event.key === "Escape") {
-      event.preventDefault();
-      find("summary", this.#root).focus();
-    }
-  }
-
-  /**
-   * Lists what is wrong, and selects the first line that has a problem.
+   * Lists what is wrong, marks its lines, and selects the first of them.
    * @param {unknown} error
    */
   #showProblems(error) {
@@ -154,65 +181,30 @@ class JobEditor {
 
   /** @param {string} problem */
   #renderProblem(problem) {
-    const located = /^input\.hcl:(?<line>\d+),[\d,-]+: (?<text>.*)$/.exec(problem)?.groups;
-    if (!located) return element("p", {}, problem);
+    const place = locate(problem, this.#source.text);
+    if (!place) return element("p", {}, problem);
 
-    const onclick = () => selectLine(this.#source, Number(located.line) - 1);
-    return element("p", {}, element("button", { onclick }, `Line ${located.line}`), " ", located.text);
+    const field = place.isInValues ? this.#values : this.#source;
+    field.markProblem(place.line);
+    const label = `Line ${place.line + 1}${place.isInValues ? " of the values" : ""}`;
+    const button = element("button", { onclick: () => field.selectLine(place.line) }, label);
+    return element("p", {}, button, " ", place.text);
   }
 }
 
+/** @param {Group} group */
+function countOf(group) {
+  return group.Count ?? group.Scaling?.Min ?? 1;
+}
+
 /**
- * Reads HCL or JSON. Defaults are not filled in, so a job without a namespace stays where it is edited.
- * @param {string} source
- * @param {string} variables
- * @param {string} namespace
- * @returns {Promise<{ job: Job, submission: Submission }>}
+ * Gives scaled groups their current count, unless the count in the file was edited.
+ * @param {Job} job
+ * @param {ScaledGroup[]} scaledGroups
  */
-async function parseJob(source, variables, namespace) {
-  if (source.trimStart().startsWith("{")) {
-    const parsed = JSON.parse(source);
-    return { job: parsed.Job ?? parsed, submission: { Source: source, Format: "json" } };
+function keepCounts(job, scaledGroups) {
+  for (const { name, written, current } of scaledGroups) {
+    const group = job.TaskGroups?.find(({ Name }) => Name === name);
+    if (group && countOf(group) === written) group.Count = current;
   }
-
-  const path = `/v1/jobs/parse?namespace=${encodeURIComponent(namespace)}`;
-  const job = await post(path, { JobHCL: source, Variables: variables });
-  return { job, submission: { Source: source, Format: "hcl2", Variables: variables } };
-}
-
-/**
- * Indents at the cursor, or every selected line.
- * @param {HTMLTextAreaElement} field
- */
-function indent(field) {
-  if (field.selectionStart === field.selectionEnd) {
-    insertText(INDENT);
-    return;
-  }
-
-  const lineStart = field.value.slice(0, field.selectionStart).lastIndexOf("\n") + 1;
-  field.selectionStart = lineStart;
-  insertText(field.value.slice(lineStart, field.selectionEnd).replace(/^(?=.)/gm, INDENT));
-  field.selectionStart = lineStart;
-}
-
-/**
- * Replaces the selection. Unlike `setRangeText`, this can be undone.
- * @param {string} text
- */
-function insertText(text) {
-  document.execCommand("insertText", false, text);
-}
-
-/**
- * @param {HTMLTextAreaElement} field
- * @param {number} index
- */
-function selectLine(field, index) {
-  const lines = field.value.split("\n");
-  const start = lines.slice(0, index).reduce((sum, line) => sum + line.length + 1, 0);
-
-  field.focus();
-  field.setSelectionRange(start, start + (lines[index] ?? "").length);
-  field.scrollTop = (field.scrollHeight / lines.length) * (index - CONTEXT_LINES);
 }

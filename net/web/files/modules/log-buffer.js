@@ -1,19 +1,10 @@
 // A bounded view of a program's output. The output is shown as text and never becomes markup.
 
+import { coloured } from "./ansi.js";
 import { element, keepAtEnd } from "./dom.js";
 
 const MAX_LINES = 5000;
 const MAX_CHARACTERS = 1_000_000;
-// eslint-disable-next-line no-control-regex -- Colour codes begin with the escape character.
-const COLOUR_CODE = /\x1b\[[\d;]*[mK]/g;
-
-/**
- * Drops colour codes and makes other escape sequences visible.
- * @param {string} text
- */
-export function printable(text) {
-  return text.replace(COLOUR_CODE, "").replaceAll("\x1b", "␛");
-}
 
 export class LogBuffer {
   #container;
@@ -31,7 +22,7 @@ export class LogBuffer {
    * @param {string} text
    */
   append(text, className = "") {
-    const lines = printable(text.slice(-MAX_CHARACTERS)).split("\n").slice(-MAX_LINES);
+    const lines = text.slice(-MAX_CHARACTERS).split("\n").slice(-MAX_LINES);
     const kept = lines.join("\n");
 
     // Long lines count as several, so that one total enforces both limits.
@@ -40,7 +31,7 @@ export class LogBuffer {
     this.#totalWeight += weight;
 
     keepAtEnd(this.#container, () => {
-      this.#container.append(element("span", { className }, kept));
+      this.#container.append(element("span", { className }, ...coloured(kept)));
       while (this.#totalWeight > MAX_LINES) {
         this.#container.firstChild?.remove();
         this.#totalWeight -= this.#weights.shift() ?? 0;

@@ -3,11 +3,12 @@
 /** @import { LogFrame, LogMatches } from "./types.js" */
 /** @import { Widget } from "./widgets.js" */
 import { address } from "./address.js";
+import { coloured, printable } from "./ansi.js";
 import { isJson, request } from "./api.js";
 import { mustPoll } from "./connections.js";
 import { dataOf, element, find, findOptional, setOutput } from "./dom.js";
 import { fromBase64, logFrames } from "./encoding.js";
-import { LogBuffer, printable } from "./log-buffer.js";
+import { LogBuffer } from "./log-buffer.js";
 import { serverTime, timeOfDay } from "./time.js";
 import { poll } from "./widgets.js";
 
@@ -203,7 +204,7 @@ async function showWindow(root, { url, stream }, signal) {
     if (content.size >= length) break;
   }
 
-  find("pre", root).textContent = printable(await content.slice(0, length).text());
+  find("pre", root).replaceChildren(...coloured(await content.slice(0, length).text()));
   const extent = content.size < length ? " to its end" : "";
   setOutput(root, `${stream} from byte ${offset.toLocaleString("en")}${extent}`);
 }

@@ -11,6 +11,7 @@ import { guardUnsavedWork } from "./draft.js";
 import { jobEditor } from "./editor.js";
 import { runAction } from "./exec.js";
 import { download, fileBrowser } from "./files.js";
+import { highlighted } from "./highlight.js";
 import { handleShortcuts } from "./keys.js";
 import { lastOutput, logViewer } from "./log.js";
 import { applyFilter, handleNavigation, switchPlace } from "./navigation.js";
@@ -19,11 +20,14 @@ import { openPalette, suggest } from "./palette.js";
 import { forgetLostRows, selectAll } from "./selection.js";
 import { loadSettings, openSettings, saveSettings } from "./settings.js";
 import { taskTerminal } from "./terminal.js";
-import { keepTimesCurrent } from "./time.js";
+import { keepTimesCurrent, sleep } from "./time.js";
 import { usageCharts } from "./usage.js";
+import { usageBars } from "./usage-bars.js";
 import { variableItems } from "./variable.js";
 import { trackPointer } from "./view.js";
 import { registerWidgets } from "./widgets.js";
+
+const COPIED_NOTICE_MS = 1500;
 
 /**
  * The values of `data-click`, `data-input` and `data-submit`. A handler gets the element with that attribute.
@@ -34,6 +38,7 @@ const HANDLERS = {
   change: submitChange,
   close: closeDialog,
   confirm: confirmChange,
+  copy,
   download,
   filter: applyFilter,
   forgetLostTicks: forgetLostRows,
@@ -56,6 +61,7 @@ const WIDGETS = {
   editor: jobEditor,
   failingChecks,
   files: fileBrowser,
+  highlighted,
   items: variableItems,
   label: colouredLabel,
   log: logViewer,
@@ -63,6 +69,7 @@ const WIDGETS = {
   tail: lastOutput,
   terminal: taskTerminal,
   usage: usageCharts,
+  usageBars,
 };
 
 /**
@@ -127,4 +134,18 @@ function showMessage(text) {
 /** @param {HTMLElement} button */
 function closeDialog(button) {
   button.closest("dialog")?.close();
+}
+
+/** @param {HTMLElement} button */
+async function copy(button) {
+  if (navigator.clipboard) {
+    await navigator.clipboard.writeText(dataOf(button, "text"));
+  } else {
+    // A page over plain HTTP has no access to the clipboard, except through its selection.
+    getSelection()?.selectAllChildren(button.previousElementSibling ?? button);
+    document.execCommand("copy");
+  }
+  button.classList.add("copied");
+  await sleep(COPIED_NOTICE_MS);
+  button.classList.remove("copied");
 }

@@ -52,6 +52,7 @@ export async function applyFilter(form, event) {
   const parameters = query();
   for (const [name, value] of new FormData(form)) parameters.set(name, String(value));
   parameters.delete("page");
+  parameters.delete("before");
 
   const nonEmpty = new URLSearchParams([...parameters].filter(([, value]) => value));
   navigate(address(`?${nonEmpty}`), { replace: event.type === "input" });

@@ -35,25 +35,19 @@ export interface Job {
   ID: string;
   Namespace?: string;
   Region?: string;
-  Stop: boolean;
-  Version: number;
-  JobModifyIndex: number;
-  TaskGroups: { Name: string }[];
+  TaskGroups: Group[];
+}
+
+export interface Group {
+  Name: string;
+  Count?: number | null;
+  Scaling?: { Min: number | null } | null;
 }
 
 export interface Submission {
   Source: string;
   Format: string;
   Variables?: string;
-  VariableFlags?: Record<string, string> | null;
-}
-
-export interface Allocation {
-  ID: string;
-  Name: string;
-  ClientStatus: string;
-  DesiredStatus: string;
-  TaskStates: Record<string, { State: string; Restarts: number }>;
 }
 
 export interface Variable {
@@ -65,6 +59,7 @@ export interface Check {
   Check: string;
   Service: string;
   Status: string;
+  StatusCode?: number;
   Output: string;
 }
 
@@ -73,6 +68,24 @@ export interface Stats {
   ResourceUsage?: { CpuStats?: { TotalTicks: number }; MemoryStats?: { RSS: number; Usage: number } };
   CPUTicksConsumed?: number;
   Memory?: { Used: number };
+}
+
+export interface UsageSeries {
+  Task: string;
+  /** The seconds that a point stands for. */
+  Step: number;
+  Points: UsagePoint[];
+}
+
+export interface UsagePoint {
+  /** In nanoseconds. */
+  Time: number;
+  Readings: number;
+  CPU: number;
+  MemoryMB: number;
+  GPU?: number;
+  Restarts: number;
+  OOMKills: number;
 }
 
 export interface FileInfo {

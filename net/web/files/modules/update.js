@@ -53,6 +53,8 @@ function updateElement(old, fresh) {
   }
   if (old.matches(".error[role=alert]")) return;
 
+  if (old.hasAttribute("data-reader-opens")) fresh.toggleAttribute("open", old.hasAttribute("open"));
+
   // A <select> loses its value when its options are taken.
   const value = isField(fresh) ? fresh.value : "";
   updateAttributes(old, fresh);

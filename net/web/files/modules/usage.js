@@ -1,76 +1,109 @@
-// Charts of CPU and memory usage. They begin when the page is opened and cover up to two minutes.
+// Usage over time: the readings that a client has kept, followed by those taken while the page is open.
 
-/** @import { Stats } from "./types.js" */
+/** @import { Stats, UsagePoint, UsageSeries } from "./types.js" */
 /** @import { Widget } from "./widgets.js" */
 import { get } from "./api.js";
-import { dataOf, find, findAll } from "./dom.js";
+import { Chart } from "./chart.js";
+import { dataOf, findAll, findOptional, setOutput } from "./dom.js";
+import { serverTime } from "./time.js";
 import { poll } from "./widgets.js";
 
-const SAMPLE_INTERVAL_MS = 2000;
-const MAX_SAMPLES = 61;
-const MIB = 1024 * 1024;
+/** @typedef {{ time: number, values: Record<string, number | undefined>, event: string }} Reading */
 
-// The chart's view box, and the room that its line needs at the top and the bottom.
-const WIDTH = 60;
-const HEIGHT = 100;
-const MARGIN = 3;
+const LIVE_INTERVAL_MS = 2000;
+const SERIES_INTERVAL_MS = 30_000;
+const MAX_LIVE_READINGS = 1800;
+/** A young task fills the width of its chart, but is given at least this time. */
+const MIN_RANGE_MS = 120_000;
+const DEFAULT_RANGE_SECONDS = 3600;
+const MIB = 1024 * 1024;
 
 /** @type {Widget} */
 export function usageCharts(root, signal) {
-  const [cpuChart, memoryChart] = findAll(".figure", root).map((figure) => new Chart(figure));
+  const { live: livePath, series: seriesPath, task } = root.dataset;
+  const charts = findAll(".figure", root).map((figure) => ({ figure, chart: new Chart(figure) }));
+  const range = findOptional("select", root);
+  const seconds = () => Number(range?.value ?? DEFAULT_RANGE_SECONDS);
+  /** @type {Reading[]} */
+  let kept = [];
+  /** @type {Reading[]} */
+  let live = [];
+  let stepMs = LIVE_INTERVAL_MS;
 
-  async function sample() {
-    /** @type {Stats} */
-    const stats = await get(dataOf(root, "source"), signal);
-    const usage = stats.ResourceUsage;
-    const memory = usage ? usage.MemoryStats?.RSS || usage.MemoryStats?.Usage : stats.Memory?.Used;
+  function draw() {
+    const keptUntil = kept.at(-1)?.time ?? 0;
+    const all = [...kept, ...live.filter(({ time }) => time > keptUntil)];
+    const readings = all.filter(({ time }) => time >= serverTime() - seconds() * 1000 - stepMs);
+    const to = readings.at(-1)?.time ?? serverTime();
+    const from = Math.min(readings[0]?.time ?? to, to - MIN_RANGE_MS);
+    const eventTimes = readings.filter(({ event }) => event).map(({ time }) => time);
+    setOutput(root, readings.length > 0 ? "" : "There are no readings from this time.");
 
-    cpuChart.add(usage?.CpuStats?.TotalTicks ?? stats.CPUTicksConsumed ?? 0);
-    memoryChart.add((memory ?? 0) / MIB);
+    for (const { figure, chart } of charts) {
+      const measure = dataOf(figure, "measure");
+      const samples = readings
+        .map(({ time, values, event }) => ({ time, value: values[measure] ?? NaN, event }))
+        .filter(({ value }) => !Number.isNaN(value));
+      if (samples.length > 0) figure.hidden = false;
+      chart.draw({ samples, eventTimes, from, to, maxGapMs: 3 * stepMs });
+    }
   }
 
-  return poll(sample, {
-    signal,
-    intervalMs: SAMPLE_INTERVAL_MS,
-    onError(message) {
-      for (const reading of findAll("b", root)) {
-        reading.textContent = "–";
-        reading.title = message;
-      }
-    },
-  });
+  async function loadSeries() {
+    /** @type {UsageSeries[]} */
+    const all = await get(`${seriesPath}&since=${seconds()}s`, signal);
+    const series = all.filter(({ Task }) => !task || Task === task);
+    kept = sumOfTasks(series);
+    stepMs = Math.max(LIVE_INTERVAL_MS, ...series.map(({ Step }) => Step * 1000));
+    draw();
+  }
+
+  const onError = (/** @type {string} */ message) => setOutput(root, message);
+  if (range) range.onchange = () => loadSeries().catch((error) => onError(error.message));
+  if (seriesPath) poll(loadSeries, { signal, intervalMs: SERIES_INTERVAL_MS, onError });
+  if (!livePath) return;
+
+  const sample = async () => {
+    live = [...live.slice(-MAX_LIVE_READINGS), liveReading(await get(livePath, signal))];
+    draw();
+  };
+  poll(sample, { signal, intervalMs: LIVE_INTERVAL_MS, onError });
 }
 
-class Chart {
-  #figure;
-  /** @type {number[]} Newest first. */
-  #samples = [];
-
-  /** @param {HTMLElement} figure */
-  constructor(figure) {
-    this.#figure = figure;
+/**
+ * Adds up the series of an allocation's tasks, which share their steps.
+ * @param {UsageSeries[]} series
+ * @returns {Reading[]}
+ */
+export function sumOfTasks(series) {
+  /** @type {Map<number, UsagePoint[]>} */
+  const steps = new Map();
+  for (const point of series.flatMap(({ Points }) => Points)) {
+    steps.set(point.Time, [...(steps.get(point.Time) ?? []), point]);
   }
 
-  /** @param {number} value */
-  add(value) {
-    this.#samples = [value, ...this.#samples].slice(0, MAX_SAMPLES);
+  const readings = [...steps].map(([time, points]) => {
+    const sum = (/** @type {keyof UsagePoint} */ key) =>
+      points.reduce((total, point) => total + (point[key] ?? 0), 0);
+    const gpus = points.flatMap(({ GPU }) => GPU ?? []);
+    const values = {
+      cpu: sum("Readings") > 0 ? sum("CPU") : undefined,
+      memory: sum("MemoryMB"),
+      gpu: gpus.length > 0 ? Math.max(...gpus) : undefined,
+    };
+    const restart = sum("Restarts") > 0 ? "restarted" : "";
+    return { time: time / 1e6, values, event: sum("OOMKills") > 0 ? "killed for lack of memory" : restart };
+  });
+  return readings.sort((a, b) => a.time - b.time);
+}
 
-    const figure = this.#figure;
-    const points = this.#points().join(" ");
-    find("b", figure).textContent = `${value.toFixed(value < 10 ? 1 : 0)} ${dataOf(figure, "unit")}`;
-    find("polyline", figure).setAttribute("points", points);
-    find("polygon", figure).setAttribute("points", `${WIDTH},${HEIGHT} ${points} 0,${HEIGHT}`);
-  }
-
-  #points() {
-    // The samples so far fill the whole width; a single one is drawn as a level line.
-    const values = this.#samples.length > 1 ? this.#samples : [this.#samples[0], this.#samples[0]];
-    const top = Math.max(1, Number(dataOf(this.#figure, "limit")), ...values);
-
-    return values.map((value, age) => {
-      const x = WIDTH - (WIDTH * age) / (values.length - 1);
-      const y = HEIGHT - MARGIN - ((HEIGHT - 2 * MARGIN) * value) / top;
-      return `${x},${y}`;
-    });
-  }
+/**
+ * @param {Stats} stats
+ * @returns {Reading}
+ */
+function liveReading(stats) {
+  const usage = stats.ResourceUsage;
+  const memory = usage ? usage.MemoryStats?.RSS || usage.MemoryStats?.Usage : stats.Memory?.Used;
+  const cpu = usage?.CpuStats?.TotalTicks ?? stats.CPUTicksConsumed ?? 0;
+  return { time: serverTime(), values: { cpu, memory: (memory ?? 0) / MIB }, event: "" };
 }

@@ -8,8 +8,8 @@ use model::Alloc;
 use serde_json::json;
 use state::State;
 
-use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path};
-use crate::condition::{crashed_task, failing_check, holdup, trouble};
+use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path, usage_bars};
+use crate::condition::{crashed_task, failing_check, holdup};
 use crate::{Question, Reader, Record, Right};
 
 /// The subject of the list, which need not be repeated in every row.
@@ -34,7 +34,7 @@ pub(crate) fn newest_first<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> 
 fn why(state: &State, alloc: &Alloc, mark: Mark) -> Option<String> {
     let restarted = || alloc.tasks.values().any(|task| task.restarts > 0);
     let concerns = mark == Mark::Bad || (matches!(mark, Mark::Ok | Mark::Busy) && restarted());
-    if concerns { failing_check(state, alloc).or_else(|| trouble(alloc)) } else { holdup(alloc) }
+    if concerns { failing_check(state, alloc).or_else(|| alloc.trouble()) } else { holdup(alloc) }
 }
 
 /// A table of allocations with its pages.
@@ -77,6 +77,8 @@ pub(crate) fn alloc_table(
         .menu()
         .minor()
         .only_if(of != Of::Node)
+        .column("CPU, memory", |_| "", |alloc| usage_bars(state, alloc))
+        .minor()
         .number("Version", |alloc| alloc.job.version)
         .minor()
         .time("Modified", |alloc| alloc.modify_time)
@@ -88,7 +90,7 @@ pub(crate) fn alloc_table(
 }
 
 /// The task whose log is most likely wanted: one that crashed, or else the first main task.
-fn main_task(alloc: &Alloc) -> Option<&str> {
+pub(crate) fn main_task(alloc: &Alloc) -> Option<&str> {
     let main = || {
         alloc.task_group()?.tasks.iter().find(|task| task.lifecycle.is_none()).map(|task| task.name.as_str())
     };

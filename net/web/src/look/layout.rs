@@ -14,10 +14,37 @@ pub(crate) fn breadcrumb(path: &str, name: &str) -> Markup {
 
 /// Tabs of (address, name, whether it is the current one).
 pub(crate) fn tabs<'a>(label: &str, tabs: impl IntoIterator<Item = (String, &'a str, bool)>) -> Markup {
+    tabs_with_menu(label, tabs, &[])
+}
+
+/// Tabs, followed by a menu of the rarer ones. It bears the name of the current one, if that is in it.
+pub(crate) fn tabs_with_menu<'a>(
+    label: &str,
+    tabs: impl IntoIterator<Item = (String, &'a str, bool)>,
+    rare: &[(String, &'a str, bool)],
+) -> Markup {
+    let link = |(address, name, is_current): &(String, &str, bool)| {
+        html! { a href=(address) aria-current=[is_current.then_some("page")] { (name) } }
+    };
+    let current = rare.iter().find(|(.., is_current)| *is_current).map(|(_, name, _)| *name);
     html! {
         nav .tabs aria-label=(label) {
-            @for (address, name, current) in tabs { a href=(address) aria-current=[current.then_some("page")] { (name) } }
+            @for tab in tabs { (link(&tab)) }
+            @if !rare.is_empty() {
+                details #more-tabs data-reader-opens {
+                    summary aria-current=[current.map(|_| "true")] { (current.unwrap_or("More")) }
+                    div { @for tab in rare { (link(tab)) } }
+                }
+            }
         }
+    }
+}
+
+/// A text with a button that copies it.
+pub(crate) fn copyable(text: &str) -> Markup {
+    html! {
+        span .id { (text) } " "
+        button .copy type="button" data-click="copy" data-text=(text) aria-label={ "Copy " (text) } { "Copy" }
     }
 }
 
@@ -34,21 +61,6 @@ pub(crate) fn table(heads: &[&str], rows: Markup) -> Markup {
 /// A card with one large figure.
 pub(crate) fn figure(name: &str, value: &str, detail: Markup) -> Markup {
     html! { div .figure { span .muted { (name) } b { (value) } div { (detail) } } }
-}
-
-/// Charts of CPU and memory, which the script draws from a statistics endpoint, against what is reserved.
-pub(crate) fn usage_charts(source: &str, cpu_mhz: u64, memory_mb: u64) -> Markup {
-    html! {
-        div #usage .figures data-widget="usage" data-source=(source) {
-            @for (name, limit, unit) in [("CPU", cpu_mhz, "MHz"), ("Memory", memory_mb, "MiB")] {
-                div .figure data-limit=(limit) data-unit=(unit) {
-                    span .muted { (name) " in use" @if limit > 0 { ", of " (limit) " " (unit) } }
-                    b { "–" }
-                    svg .chart viewBox="0 0 60 100" preserveAspectRatio="none" aria-hidden="true" { polygon {} polyline {} }
-                }
-            }
-        }
-    }
 }
 
 /// A tree of differences, each line in the colour of its marker.

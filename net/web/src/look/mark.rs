@@ -64,17 +64,19 @@ pub(crate) fn of_alloc(state: &State, alloc: &Alloc) -> (Mark, &'static str) {
     let ends = alloc.desired.is_terminal();
     match alloc.client {
         ClientStatus::Pending if ends => (Mark::Done, "stopped"),
-        ClientStatus::Pending if alloc.tasks.values().any(crate::condition::has_crashed) => {
+        ClientStatus::Pending if alloc.tasks.values().any(model::TaskState::has_crashed) => {
             (Mark::Bad, "waiting to restart")
         }
         ClientStatus::Pending => (Mark::Busy, "starting"),
         ClientStatus::Running if ends => (Mark::Busy, "stopping"),
+        ClientStatus::Running if alloc.restart().is_some() => (Mark::Busy, "restarting"),
         ClientStatus::Running if alloc.health.is_some_and(|health| health.healthy == Some(false)) => {
             (Mark::Bad, "unhealthy")
         }
         ClientStatus::Running if crate::condition::failing_check(state, alloc).is_some() => {
             (Mark::Bad, "check failing")
         }
+        ClientStatus::Running if is_unproven(state, alloc) => (Mark::Busy, "not healthy yet"),
         ClientStatus::Running => (Mark::Ok, "running"),
         ClientStatus::Complete if ends => (Mark::Done, "stopped"),
         ClientStatus::Complete => (Mark::Done, "complete"),
@@ -82,6 +84,12 @@ pub(crate) fn of_alloc(state: &State, alloc: &Alloc) -> (Mark, &'static str) {
         ClientStatus::Lost => (Mark::Lost, "lost"),
         ClientStatus::Unknown => (Mark::Lost, "unknown"),
     }
+}
+
+/// Tells whether a deployment still waits to hear that an allocation is healthy.
+fn is_unproven(state: &State, alloc: &Alloc) -> bool {
+    alloc.health.is_none_or(|health| health.healthy.is_none())
+        && state.deployment(alloc.deployment).is_some_and(|deployment| deployment.status.is_active())
 }
 
 /// Returns the mark and status word of a service's health.

@@ -14,13 +14,14 @@ mod markdown;
 mod order;
 mod pager;
 mod time;
+mod usage;
 mod wording;
 
 pub(crate) use action::Action;
-pub(crate) use allocs::{Of, alloc_table, newest_first};
+pub(crate) use allocs::{Of, alloc_table, main_task, newest_first};
 pub(crate) use bar::{bar, fill, percent};
-pub(crate) use changes::changes;
-pub(crate) use layout::{breadcrumb, figure, heading, table, tabs, usage_charts};
+pub(crate) use changes::{changes, source_changes};
+pub(crate) use layout::{breadcrumb, copyable, figure, heading, table, tabs, tabs_with_menu};
 pub(crate) use link::{
     alloc_link, encode, encode_path, external_link, job_api, job_link, job_name, job_path, node_link,
     split_namespace, task_path,
@@ -32,4 +33,5 @@ pub(crate) use markdown::markdown;
 pub(crate) use order::natural;
 pub(crate) use pager::{cut, pager};
 pub(crate) use time::{clock, when};
-pub(crate) use wording::with_clients;
+pub(crate) use usage::{alloc_charts, host_charts, usage_bars};
+pub(crate) use wording::{size, with_clients};

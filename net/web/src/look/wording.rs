@@ -16,6 +16,11 @@ pub(crate) fn with_clients(sentence: &str) -> String {
     text
 }
 
+/// Writes a number of MiB: exactly up to four digits, and beyond that in a larger unit.
+pub(crate) fn size(mib: u64) -> String {
+    if mib < 10_000 { format!("{mib} MiB") } else { api::words::ibytes(mib.saturating_mul(1 << 20)) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

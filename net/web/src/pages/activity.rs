@@ -1,53 +1,41 @@
-//! Activity: recent changes of jobs, deployments, allocations and clients, read from the records that the state still has.
-//!
-//! Limits: the newest [`MAX_CHANGES`]. Failures of one job within a minute are one row.
+//! Activity: the history of the cluster, of a job or of a client, and the chain of causes of an allocation.
 
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
-
+use history::{About, Action, Position, Query, Record, Severity, SubjectKind, chain_of_causes, parse_time};
 use maud::{Markup, html};
-use model::{Alloc, ClientStatus, Deployment, Job, Node, NodeEvent, Timestamp};
+use model::{AllocId, JobKey, Timestamp};
 use state::State;
 
-use super::versions::author;
-use crate::condition::trouble;
 use crate::frame::{Section, page};
-use crate::look::{List, Mark, heading, job_path, many, of_deployment, shape, table, when};
+use crate::look::{Mark, clock, field, heading, job_path, shape, table, with_clients};
 use crate::{Page, Question, Reader, Right};
 
-const MAX_CHANGES: usize = 1_000;
-const MINUTE: i64 = 60_000_000_000;
+const SINCE: [(&str, &str); 7] = [
+    ("", "From the beginning"),
+    ("1h", "From 1 hour ago"),
+    ("6h", "From 6 hours ago"),
+    ("12h", "From 12 hours ago"),
+    ("24h", "From 1 day ago"),
+    ("7d", "From 1 week ago"),
+    ("14d", "From 2 weeks ago"),
+];
+const UNTIL: [(&str, &str); 6] = [
+    ("", "until now"),
+    ("1h", "until 1 hour ago"),
+    ("6h", "until 6 hours ago"),
+    ("12h", "until 12 hours ago"),
+    ("24h", "until 1 day ago"),
+    ("7d", "until 1 week ago"),
+];
+const KINDS: [(&str, &str); 3] =
+    [("", "Everything"), ("problems", "Problems"), ("requests", "Changes by people")];
+const RECENT_ROWS: usize = 8;
+/// The allocations of one row that get a link.
+const MAX_LINKS: usize = 3;
 
-enum Change<'a> {
-    Version(&'a Job),
-    Deployment(&'a Deployment),
-    /// One of the allocations, and how many there are.
-    Failures(&'a Alloc, u64),
-    Client(&'a Node, &'a NodeEvent),
-}
-
-struct Row {
-    time: Timestamp,
-    kind: &'static str,
-    mark: Mark,
-    subject: String,
-    page: String,
-    text: String,
-}
-
-/// The list of recent changes.
+/// The history of the cluster.
 #[must_use]
 pub fn activity(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
-    let rows = newest(state, reader, MAX_CHANGES);
-    let list =
-        List::new(question, "changes", &rows, |row| crate::fingerprint(&(row.time.0, &row.page, &row.text)))
-            .time("Time", |row| row.time)
-            .text("Kind", |row| row.kind)
-            .menu()
-            .minor()
-            .column("Subject", |row| &row.subject, |row| html! { a href=(row.page) { (row.subject) } })
-            .column("Change", |row| &row.text, |row| html! { (shape(row.mark)) (row.text) })
-            .wide();
+    let list = browse(state, reader, question, About::Cluster, reader.namespace);
     page(
         state,
         reader,
@@ -57,84 +45,137 @@ pub fn activity(state: &State, reader: &Reader<'_>, question: &Question) -> Page
     )
 }
 
-/// The last few changes, for the overview.
-pub(super) fn recent(state: &State, reader: &Reader<'_>) -> Markup {
-    let rows = newest(state, reader, 8);
-    html! {
-        @if !rows.is_empty() {
-            h2 { a .plain href="/ui/activity" { "Recent activity" } }
-            (table(&["Time", "Subject", "Change"], html! { @for row in &rows { tr {
-                td { (when(row.time)) } td { a href=(row.page) { (row.subject) } } td .main { (shape(row.mark)) (row.text) }
-            } } }))
-        }
-    }
-}
-
-fn newest(state: &State, reader: &Reader<'_>, limit: usize) -> Vec<Row> {
-    let submitted = |job: &Job| Timestamp(job.submit_time.unwrap_or(0));
-    let mut changes = Vec::new();
-    for job in state.jobs().filter(|job| reader.shows_jobs(&job.namespace)) {
-        if job.version == 0 {
-            changes.push((submitted(job), Change::Version(job)));
-        } else {
-            changes.extend(state.job_versions(&job.key()).map(|job| (submitted(job), Change::Version(job))));
-        }
-    }
-    let deployments = state.deployments().filter(|one| reader.shows_jobs(&one.job.namespace));
-    changes.extend(deployments.map(|one| (one.modify_time, Change::Deployment(one))));
-    let mut failures = BTreeMap::new();
-    for alloc in state
-        .allocs()
-        .filter(|one| one.client == ClientStatus::Failed && reader.shows_jobs(&one.job.namespace))
-    {
-        failures.entry((alloc.job_key(), alloc.modify_time.0 / MINUTE)).or_insert((alloc, 0)).1 += 1;
-    }
-    changes.extend(
-        failures.into_values().map(|(alloc, count)| (alloc.modify_time, Change::Failures(alloc, count))),
-    );
-    for node in state.nodes().filter(|_| reader.may(Right::ReadNodes)) {
-        changes.extend(node.events.iter().map(|event| (event.time, Change::Client(node, event))));
-    }
-    changes.sort_by_key(|(time, _)| Reverse(*time));
-    changes.iter().take(limit).map(|(time, change)| describe(state, reader, *time, change)).collect()
-}
-
-fn describe(state: &State, reader: &Reader<'_>, time: Timestamp, change: &Change<'_>) -> Row {
-    let row = |kind, mark, subject: &str, page, text| Row {
-        time,
-        kind,
-        mark,
-        subject: subject.to_owned(),
-        page,
-        text,
+/// The history of an object in a namespace or in `*`, with its filters and pages.
+pub(super) fn browse(
+    state: &State,
+    reader: &Reader<'_>,
+    question: &Question,
+    about: About<'_>,
+    namespace: &str,
+) -> Markup {
+    let Some((source, viewer)) = reader.history else {
+        return html! { p .none { "This server keeps no history: its " code { "history.max_size" } " is 0." } };
     };
-    match change {
-        Change::Version(job) => {
-            let registered = format!("Version {} registered{}", job.version, author(state, reader, job));
-            let text = if job.stop { "Stopped".to_owned() } else { registered };
-            row("job", Mark::Done, &job.id, job_path(&job.key()) + "/versions", text)
+    let time = |name| parse_time(question.text(name), reader.now);
+    let query = Query {
+        since: time("since").unwrap_or(Timestamp::NEVER),
+        until: time("until"),
+        only_problems: question.text("only") == "problems",
+        only_requests: question.text("only") == "requests",
+        search: question.text("find"),
+        before: question.text("before").parse().unwrap_or(Position::END),
+        ..newest(about, namespace, question.rows())
+    };
+    let history::Page { records, next } = query.run(source, viewer);
+
+    // The address may also hold a time that the menu does not offer.
+    let range = |label, name, offered: &[(&'static str, &'static str)]| {
+        let chosen = question.text(name);
+        let other = time(name)
+            .filter(|_| offered.iter().all(|(value, _)| *value != chosen))
+            .map(|_| (chosen, chosen));
+        field::choice(label, name, chosen, other.into_iter().chain(offered.iter().copied()))
+    };
+    html! {
+        form #filter .filter data-input="filter" {
+            (field::search("Find a name, person or word", "find", query.search))
+            (field::choice("Show", "only", question.text("only"), KINDS))
+            (range("From", "since", &SINCE)) (range("Until", "until", &UNTIL))
         }
-        Change::Deployment(one) => {
-            let page = format!("{}/deployments?id={}", job_path(&one.job), one.id);
-            row(
-                "deployment",
-                of_deployment(one).0,
-                &one.job.id,
-                page,
-                format!("Version {}: {}", one.job_version, one.description),
-            )
+        @if records.is_empty() { p .none { "Nothing matches" @if next.is_some() { " in this stretch of the history" } "." } }
+        @else { (rows(state, reader, &records, AllocId::NONE)) }
+        nav .pager aria-label="Pages" {
+            @if query.before != Position::END { a href=(question.with("before", "")) { "← Newest" } }
+            @if let Some(next) = next { a rel="next" href=(question.with("before", &next.to_string())) { "Older →" } }
         }
-        Change::Failures(alloc, count) => {
-            let why = trouble(alloc).unwrap_or_else(|| alloc.client_description.to_string());
-            let text = format!("{} failed: {why}", many(*count, "allocation"));
-            row("failure", Mark::Bad, &alloc.job.id, format!("/ui/allocations/{}", alloc.id), text)
+    }
+}
+
+fn newest<'a>(about: About<'a>, namespace: &'a str, limit: usize) -> Query<'a> {
+    Query { namespace: Some(namespace).filter(|namespace| *namespace != "*"), ..Query::new(about, limit) }
+}
+
+/// Tells whether the reader can see a record about an object.
+pub(super) fn has_records(reader: &Reader<'_>, about: About<'_>, namespace: &str) -> bool {
+    reader
+        .history
+        .is_some_and(|(source, viewer)| !newest(about, namespace, 1).run(source, viewer).records.is_empty())
+}
+
+/// The last few records, for the overview.
+pub(super) fn recent(state: &State, reader: &Reader<'_>) -> Markup {
+    let query = newest(About::Cluster, reader.namespace, RECENT_ROWS);
+    let records =
+        reader.history.map(|(source, viewer)| query.run(source, viewer).records).unwrap_or_default();
+    html! {
+        @if !records.is_empty() {
+            div .title.spaced {
+                h2 { a .plain href="/ui/activity" { "Recent activity" } }
+                div .actions { a href="/ui/activity?only=problems&since=24h" { "Problems of the last day" } }
+            }
+            (rows(state, reader, &records, AllocId::NONE))
         }
-        Change::Client(node, event) => row(
-            "client",
-            Mark::Done,
-            &node.name,
-            format!("/ui/clients/{}", node.id),
-            event.message.to_string(),
-        ),
+    }
+}
+
+/// What has led to an allocation and what became of it, the oldest record first.
+pub(super) fn causes(state: &State, reader: &Reader<'_>, id: AllocId) -> Option<Markup> {
+    let (source, viewer) = reader.history?;
+    let chain = chain_of_causes(source, viewer, &id.to_string()).ok()?;
+    Some(
+        html! { p .muted { "What led to this allocation and what became of it, the oldest first." } (rows(state, reader, &chain, id)) },
+    )
+}
+
+/// A table of records. Each allocation but `shown` gets a link to its chain.
+fn rows(state: &State, reader: &Reader<'_>, records: &[Record], shown: AllocId) -> Markup {
+    let row = |record: &Record| {
+        html! {
+            tr {
+                td { (clock(record.time)) }
+                td { (subject(state, reader, record)) }
+                td { (record.author_text().unwrap_or_default()) }
+                td .main { (event(record, shown)) }
+            }
+        }
+    };
+    html! { div .history { (table(&["Time", "Subject", "By", "What happened"], html! { @for record in records { (row(record)) } })) } }
+}
+
+fn subject(state: &State, reader: &Reader<'_>, record: &Record) -> Markup {
+    let subject = &record.subject;
+    let namespace = subject.namespace.clone().unwrap_or_default();
+    let address = match subject.kind {
+        SubjectKind::Job => {
+            Some(job_path(&JobKey::new(namespace.clone(), subject.name.clone())) + "/activity")
+        }
+        SubjectKind::Node if reader.may(Right::ReadNodes) => {
+            Some(format!("/ui/clients/{}/activity", subject.node))
+        }
+        _ => None,
+    };
+    html! {
+        span .muted { (with_clients(subject.kind.as_str())) } " "
+        @if let Some(address) = address { a href=(address) { (subject.name) } } @else { (subject.name) }
+        @if !namespace.is_empty() && subject.kind != SubjectKind::Namespace && reader.spans_namespaces(state) { " " span .tag { (namespace) } }
+    }
+}
+
+fn event(record: &Record, shown: AllocId) -> Markup {
+    let mark = match (record.action, record.action.severity()) {
+        (Action::JobBlocked, _) => Mark::Wait,
+        (Action::JobSucceeded, _) => Mark::Ok,
+        (_, Severity::Problem) => Mark::Bad,
+        (_, Severity::Notice | Severity::Routine) => Mark::Done,
+    };
+    let child = record.subject.child.as_deref().map(|child| child.rsplit('/').next().unwrap_or(child));
+    html! {
+        (shape(mark)) @if let Some(child) = child { span .muted { (child) ": " } } (record.text())
+        @if record.repeats > 0 { span .muted { " (" (u64::from(record.repeats) + 1) " times since " (clock(record.began())) ")" } }
+        @for alloc in record.allocs.iter().filter(|alloc| alloc.id != shown).take(MAX_LINKS) {
+            " " a .aside href={ "/ui/allocations/" (alloc.id) "?history=true" } {
+                @if record.allocs.len() == 1 { "Why?" } @else { (alloc.id.short()) }
+            }
+        }
     }
 }

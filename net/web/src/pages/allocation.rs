@@ -1,16 +1,16 @@
 //! An allocation: how it is or ended, its resources and checks, and its tasks with their events.
 
 use maud::{Markup, html};
-use model::{Alloc, AllocId, ClientStatus, GroupAsk, RunState, Task, TaskState};
+use model::{Alloc, AllocId, RunState, Task, TaskState};
 use serde_json::json;
 use state::State;
 
-use super::{Missing, evaluations, exec, files, group, logs, services};
-use crate::condition::{has_crashed, holdup, trouble};
+use super::{Missing, activity, evaluations, exec, files, group, logs, missing, services};
+use crate::condition::holdup;
 use crate::frame::{Section, page};
 use crate::look::{
-    Action, Mark, alloc_link, clock, encode, field, heading, job_link, many, node_link, of_alloc, status,
-    table, tabs, task_path, usage_charts, when,
+    Action, Mark, alloc_charts, alloc_link, clock, copyable, field, heading, job_link, many, node_link,
+    of_alloc, status, table, tabs, task_path, when,
 };
 use crate::{Page, Question, Reader, Right};
 
@@ -24,21 +24,37 @@ pub fn allocation(
     question: &Question,
     id: AllocId,
 ) -> Result<Page, Missing> {
-    let alloc = state.alloc(id).ok_or(Missing("allocation"))?;
+    let Some(alloc) = state.alloc(id) else {
+        let causes = activity::causes(state, reader, id).ok_or(Missing("allocation"))?;
+        return Ok(missing::gone(
+            state,
+            reader,
+            Section::Jobs,
+            &format!("Allocation {}", id.short()),
+            &causes,
+        ));
+    };
     let tasks = alloc.task_group().map_or(&[][..], |group| &group.tasks);
     let (name, rest) = question.view().split_once('/').unwrap_or((question.view(), ""));
     let (part, path) = rest.split_once('/').unwrap_or((rest, ""));
     let task = tasks.iter().find(|task| task.name == name);
     let (tab, body) = match (task, part) {
+        // A part of the path could be the name of a task.
+        _ if !question.text("history").is_empty() => {
+            let none = || html! { p .none { "The history has no record of this allocation." } };
+            ("history", activity::causes(state, reader, id).unwrap_or_else(none))
+        }
         (Some(task), "logs") => (part, logs::logs(state, reader, question, alloc, &task.name)),
         (Some(task), "exec") => (part, exec::terminal(state, reader, alloc, task)),
         (Some(_), "fs") => (part, files::files(reader, alloc, &format!("{name}/{path}"))),
         _ if name == "fs" => (name, files::files(reader, alloc, rest)),
-        (Some(task), "") => ("", html! { (usage(alloc, Some(task))) (task_card(reader, alloc, task)) }),
+        (Some(task), "") => {
+            ("", html! { (alloc_charts(state, alloc, Some(task))) (task_card(reader, alloc, task)) })
+        }
         (None, _) if name.is_empty() => (
             "",
             html! {
-                (usage(alloc, None)) (facts(state, reader, alloc)) (checks(state, alloc))
+                (facts(state, reader, alloc)) (alloc_charts(state, alloc, None)) (checks(state, alloc))
                 @for task in tasks { (task_card(reader, alloc, task)) }
             },
         ),
@@ -68,6 +84,7 @@ fn navigation(
         reader.may_read_logs(namespace).then(|| (of(task, "logs"), "Logs", tab == "logs")),
         reader.can("read-fs", namespace).then(|| (format!("{home}/fs"), "Files", tab == "fs")),
         exec::is_possible(state, reader, alloc, task).then(|| (of(task, "exec"), "Terminal", tab == "exec")),
+        Some((format!("{home}?history=true"), "Activity", tab == "history")),
     ];
     html! {
         (tabs("Parts of the allocation", all.into_iter().flatten()))
@@ -95,20 +112,9 @@ fn head(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
     html! {
         p .path { a href="/ui/jobs" { "Jobs" } " / " (job_link(&alloc.job_key(), &alloc.job.name)) " / " }
         (heading(&alloc.name(), status(mark, word), actions))
-        @if let Some(text) = trouble(alloc).filter(|_| mark != Mark::Done).or_else(|| holdup(alloc)) { p .sentence { (text) } }
+        @if let Some(text) = alloc.trouble().filter(|_| mark != Mark::Done).or_else(|| holdup(alloc)) { p .sentence { (text) } }
         @if !alloc.reason.text().is_empty() { p .muted { (alloc.reason.text()) } }
     }
-}
-
-fn usage(alloc: &Alloc, task: Option<&Task>) -> Markup {
-    let group = alloc.task_group().map(GroupAsk::of).unwrap_or_default();
-    let (cpu, memory) = match task.and_then(|task| task.resources.as_ref()) {
-        Some(own) => (own.cpu.unsigned_abs(), own.memory_mb.unsigned_abs()),
-        None => (group.cpu_mhz, group.memory_mb),
-    };
-    let query = task.map(|task| format!("?task={}", encode(&task.name))).unwrap_or_default();
-    let source = format!("/v1/client/allocation/{}/stats{query}", alloc.id);
-    html! { @if alloc.client == ClientStatus::Running { (usage_charts(&source, cpu, memory)) } }
 }
 
 fn facts(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
@@ -118,7 +124,7 @@ fn facts(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
     };
     html! {
         dl .paired {
-            dt { "ID" } dd .id { (alloc.id) }
+            dt { "ID" } dd { (copyable(&alloc.id.to_string())) }
             dt { "Client" } dd { (node_link(alloc.node, &alloc.node_name, reader.may(Right::ReadNodes))) }
             dt { "Namespace" } dd { (alloc.job.namespace) }
             dt { "Job version" } dd { (alloc.job.version) @if alloc.is_canary() { ", canary" } }
@@ -188,13 +194,13 @@ fn task_card(reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> Markup {
             }
             @if let Some(state) = reported {
                 p .facts {
-                    span { (task.driver) } span { (group::lifecycle(task)) }
+                    span { (task.driver) " " code { (group::program(task)) } } span { (group::lifecycle(task)) }
                     span { "started " (when(state.started_at)) }
                     @if state.state == RunState::Dead { span { "ended " (when(state.finished_at)) } }
                     span { (many(state.restarts, "restart")) }
                     @for mount in &task.volume_mounts { span { "volume " (mount.volume) " at " code { (mount.destination) } } }
                 }
-                @if has_crashed(state) && reader.may_read_logs(&alloc.job.namespace) { (logs::tail(alloc, &task.name)) }
+                @if state.has_crashed() && reader.may_read_logs(&alloc.job.namespace) { (logs::tail(alloc, &task.name)) }
                 (table(&["Time", "Event", "Description"], html! { @for event in state.events.iter().rev() {
                     @let (kind, text) = (reader.words)(event);
                     tr { td { (clock(event.time)) } td { (kind) } td .text { (text) } }
@@ -206,7 +212,7 @@ fn task_card(reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> Markup {
 
 fn state_of(task: &TaskState) -> Markup {
     match task.state {
-        RunState::Pending if has_crashed(task) => status(Mark::Bad, "waiting to restart"),
+        RunState::Pending if task.has_crashed() => status(Mark::Bad, "waiting to restart"),
         RunState::Pending => status(Mark::Busy, "pending"),
         RunState::Running => status(Mark::Ok, "running"),
         RunState::Dead if task.failed => status(Mark::Bad, "failed"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use history::About;
 use maud::{Markup, html};
 use model::{ClientStatus, Name, Nanos, Node, NodeId, NodeStatus};
 use scheduler::DeviceSurvey;
@@ -10,11 +11,11 @@ use serde_json::json;
 use state::State;
 
 use super::clients::Totals;
-use super::{Missing, gpus, logs};
+use super::{Missing, activity, gpus, logs, missing};
 use crate::frame::{Section, page};
 use crate::look::{
-    Action, Mark, Of, alloc_table, breadcrumb, clock, encode, field, heading, many, newest_first, of_node,
-    status, table, tabs, usage_charts, when,
+    Action, Mark, Of, alloc_table, breadcrumb, clock, copyable, encode, field, heading, host_charts, many,
+    newest_first, of_node, size, status, table, tabs, when,
 };
 use crate::{Page, Question, Reader, Right};
 
@@ -33,16 +34,25 @@ const DEADLINES: [(i64, &str); 6] = [
 /// # Errors
 /// The node is not there.
 pub fn client(state: &State, reader: &Reader<'_>, question: &Question, id: NodeId) -> Result<Page, Missing> {
-    let node = state.node(id).ok_or(Missing("client"))?;
+    let text = id.to_string();
+    let history = || activity::browse(state, reader, question, About::Node(&text), "*");
+    let Some(node) = state.node(id) else {
+        let gone =
+            || missing::gone(state, reader, Section::Clients, &format!("Client {}", id.short()), &history());
+        return activity::has_records(reader, About::Node(&text), "*").then(gone).ok_or(Missing("client"));
+    };
     let view = question.view();
     let body = match view {
         "" => summary(state, reader, question, node),
+        "activity" => history(),
         "details" => details(reader, node),
         "monitor" => logs::monitor(reader, question, &format!("node_id={id}")),
         _ => return Err(Missing("page")),
     };
     let log = reader.may(Right::ReadAgents).then_some(("monitor", "Agent log"));
-    let parts = [("", "Summary"), ("details", "Drivers and attributes")].into_iter().chain(log);
+    let parts = [("", "Summary"), ("activity", "Activity"), ("details", "Drivers and attributes")]
+        .into_iter()
+        .chain(log);
     let parts = parts.map(|(path, name)| (format!("/ui/clients/{id}/{path}"), name, path == view));
     let main =
         html! { div #head { (head(state, reader, node)) (tabs("Parts of the client", parts)) } (body) };
@@ -59,16 +69,14 @@ fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<N
     html! {
         div #figures .figures {
             (totals.figures()) (gpus::card(survey.gpus(node)))
-            @if node.status == NodeStatus::Ready {
-                (usage_charts(&format!("/v1/client/stats?node_id={}", node.id), totals.cpu.capacity, totals.memory.capacity))
-            }
         }
         @if of_node(node).0 == Mark::Ok {
             p .muted {
-                "The largest allocation that still fits: " (totals.cpu.free()) " MHz, " (totals.memory.free()) " MiB memory, "
-                (totals.disk.free()) " MiB disk."
+                "The largest allocation that still fits: " (totals.cpu.free()) " MHz, " (size(totals.memory.free())) " memory, "
+                (size(totals.disk.free())) " disk."
             }
         }
+        @if node.status == NodeStatus::Ready { (host_charts(node, (totals.cpu.capacity, totals.memory.capacity))) }
         (gpus::device_table(&survey, node))
         h2 { "Allocations" }
         (alloc_table(state, reader, question, Of::Node, &allocs))
@@ -94,7 +102,7 @@ fn head(state: &State, reader: &Reader<'_>, node: &Node) -> Markup {
             }
         }
         p .facts {
-            span .id { (node.id) } span { "node pool " (node.pool) } span { "datacenter " (node.datacenter) }
+            span { (copyable(&node.id.to_string())) } span { "node pool " (node.pool) } span { "datacenter " (node.datacenter) }
             @if !node.class.is_empty() { span { "class " (node.class) } }
             span { (node.http_addr) }
         }

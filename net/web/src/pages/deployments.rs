@@ -91,7 +91,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
 /// Returns the mark and word for an allocation's health in its deployment.
 fn health(state: &State, alloc: &Alloc) -> (Mark, &'static str) {
     match alloc.health.and_then(|health| health.healthy) {
-        Some(true) if failing_check(state, alloc).is_some() => of_alloc(state, alloc),
+        Some(true) | None if failing_check(state, alloc).is_some() => of_alloc(state, alloc),
         Some(true) => (Mark::Ok, "healthy"),
         Some(false) => (Mark::Bad, "unhealthy"),
         None if crashed_task(alloc).is_some() => (Mark::Bad, "failing"),
@@ -179,6 +179,8 @@ fn actions(reader: &Reader<'_>, one: &Deployment) -> Markup {
     let may = |verb| one.status.is_active() && reader.may_change(verb, &one.job.namespace);
     let call = |label: &str, verb: &str| Action::post(label, format!("/v1/deployment/{verb}/{id}"));
     let paused = one.status == DeploymentStatus::Paused;
+    let are_canaries_healthy =
+        one.groups.values().all(|group| group.promoted || group.healthy >= group.desired_canaries);
     let reverts = one.groups.values().any(|group| group.auto_revert);
     let after = if reverts {
         "The job reverts to its last stable version."
@@ -186,7 +188,7 @@ fn actions(reader: &Reader<'_>, one: &Deployment) -> Markup {
         "Running allocations stay as they are."
     };
     html! {
-        @if one.requires_promotion() && may("promote-deployment") {
+        @if one.requires_promotion() && are_canaries_healthy && may("promote-deployment") {
             (call("Promote", "promote")
                 .body(json!({ "DeploymentID": id, "All": true }))
                 .confirm(format!("Promote the canaries of version {version}? The old allocations are then replaced."))

@@ -5,7 +5,7 @@ use model::{GroupAsk, Job, Task, TaskGroup};
 use state::State;
 
 use super::job_actions::scale;
-use crate::look::{Of, alloc_table, clock, newest_first, table};
+use crate::look::{Of, alloc_table, clock, newest_first, size, table};
 use crate::{Question, Reader};
 
 pub(super) fn group(
@@ -24,10 +24,10 @@ pub(super) fn group(
             span .muted { (group.count) " × " (reserved(group)) }
             div .actions { @if let Some(action) = scale(reader, job, group) { (action) } }
         }
-        (table(&["Task", "Driver", "#CPU", "#Memory", "Lifecycle"], html! { @for task in &group.tasks {
+        (table(&["Task", "Driver", "Runs", "#CPU", "#Memory", "Lifecycle"], html! { @for task in &group.tasks {
             @let resources = task.resources.clone().unwrap_or_default();
             tr {
-                td { (task.name) } td { (task.driver) }
+                td { (task.name) } td { (task.driver) } td .text { code { (program(task)) } }
                 td .number { @if resources.cores > 0 { (resources.cores) " cores" } @else { (resources.cpu) " MHz" } }
                 td .number { (resources.memory_mb) " MiB" }
                 td { (lifecycle(task)) }
@@ -53,6 +53,14 @@ pub(super) fn group(
     }
 }
 
+/// The image of a task, or else its command.
+pub(super) fn program(task: &Task) -> &str {
+    let setting = |name| task.config.as_ref()?.0.get(name)?.as_str();
+    task.image()
+        .or_else(|| ["command", "jar_path", "image_path"].into_iter().find_map(setting))
+        .unwrap_or_default()
+}
+
 /// Describes when a task runs relative to the others of its group.
 pub(super) fn lifecycle(task: &Task) -> String {
     match &task.lifecycle {
@@ -71,5 +79,5 @@ pub(super) fn reserved(group: &TaskGroup) -> String {
     {
         devices.push_str(&format!(", {} {}", device.total(), device.name));
     }
-    format!("{cpu}, {} MiB memory, {} MiB disk{devices}", ask.memory_mb, ask.disk_mb)
+    format!("{cpu}, {} memory, {} disk{devices}", size(ask.memory_mb), size(ask.disk_mb))
 }

@@ -27,7 +27,8 @@ pub(super) fn section(
     let mut rows: Vec<&Intention> = state.intentions().filter(is_shown).collect();
     rows.sort_by_key(|intention| std::cmp::Reverse(intention.precedence()));
 
-    let namespace = service.map_or(reader.home(), |service| &service.namespace);
+    let namespace = service
+        .map_or_else(|| reader.home(state, |name| reader.can(WRITE, name)), |service| &service.namespace);
     html! {
         div .title {
             h2 { "Intentions" }

@@ -1,28 +1,32 @@
 //! A job: one sentence that says how it is, and a tab for each of its parts.
 
 use api::view::ExplainView;
+use history::About;
 use maud::{Markup, html};
 use model::{Job, JobKey, Timestamp};
 use state::State;
 
 use super::{
-    Missing, deployments, dispatch, evaluations, exec, group, job_actions, placement, services, summary,
-    variables, versions,
+    Missing, activity, deployments, dispatch, evaluations, exec, group, job_actions, logs, missing,
+    placement, services, summary, variables, versions,
 };
 use crate::condition::{condition, counts, sentence};
 use crate::frame::{Section, page};
 use crate::look::{
-    Mark, Of, alloc_table, encode, heading, job_link, job_name, job_path, newest_first, status, tabs, when,
+    Mark, Of, alloc_table, encode, heading, job_link, job_name, job_path, newest_first, status,
+    tabs_with_menu, when,
 };
 use crate::{Page, Question, Reader, Right};
 
-/// The tabs, by their part of the path.
-const TABS: [(&str, &str); 12] = [
+/// The tabs, by their part of the path. The first [`MAIN_TABS`] are always in sight, the others in a menu.
+const TABS: [(&str, &str); 14] = [
     ("", "Summary"),
+    ("task-logs", "Logs"),
     ("placement", "Placement"),
-    ("allocations", "Allocations"),
     ("deployments", "Deployments"),
     ("versions", "Versions"),
+    ("activity", "Activity"),
+    ("allocations", "Allocations"),
     ("definition", "Definition"),
     ("evaluations", "Evaluations"),
     ("services", "Services"),
@@ -31,6 +35,7 @@ const TABS: [(&str, &str); 12] = [
     ("exec", "Terminal"),
     ("dispatch", "Dispatch"),
 ];
+const MAIN_TABS: usize = 6;
 
 /// The path of a group's page. A group that is named like a tab needs a prefix.
 pub(super) fn group_path(key: &JobKey, group: &str) -> String {
@@ -58,7 +63,13 @@ pub fn job(
     key: &JobKey,
     explained: Option<&ExplainView>,
 ) -> Result<Page, Missing> {
-    let job = state.job(key).ok_or(Missing("job"))?;
+    let history = || activity::browse(state, reader, question, About::Job(&key.id), &key.namespace);
+    let Some(job) = state.job(key) else {
+        let is_known = activity::has_records(reader, About::Job(&key.id), &key.namespace);
+        return is_known
+            .then(|| missing::gone(state, reader, Section::Jobs, &key.id, &history()))
+            .ok_or(Missing("job"));
+    };
     let (tab, rest) = question.view().split_once('/').unwrap_or((question.view(), ""));
     // Nomad has a tab for the clients of a job; here the allocations name them.
     let tab = if tab == "clients" && job.group(tab).is_none() { "allocations" } else { tab };
@@ -68,6 +79,8 @@ pub fn job(
         "allocations" => {
             alloc_table(state, reader, question, Of::Job, &newest_first(state.allocs_of_job(key)))
         }
+        "task-logs" => logs::of_job(state, reader, question, job),
+        "activity" => history(),
         "deployments" => deployments::deployments(state, reader, question, job),
         "versions" => versions::versions(state, reader, question, key),
         "definition" => versions::definition(state, question, job),
@@ -82,12 +95,15 @@ pub fn job(
             group::group(state, reader, question, job, job.group(name).ok_or(Missing("group"))?)
         }
     };
-    let shown = TABS.into_iter().filter(|(path, _)| *path == tab || has_tab(reader, job, path));
     let address = |path: &str| format!("{}/{path}", job_path(key)).trim_end_matches('/').to_owned();
+    let shown = |tabs: &[(&'static str, &'static str)]| -> Vec<_> {
+        let tabs = tabs.iter().filter(|(path, _)| *path == tab || has_tab(reader, job, path));
+        tabs.map(|&(path, name)| (address(path), name, path == tab)).collect()
+    };
     let main = html! {
         div #head {
             (head(state, reader, job, explained.is_some_and(placement::says_why)))
-            (tabs("Parts of the job", shown.map(|(path, name)| (address(path), name, path == tab))))
+            (tabs_with_menu("Parts of the job", shown(&TABS[..MAIN_TABS]), &shown(&TABS[MAIN_TABS..])))
         }
         (body)
     };
@@ -101,6 +117,7 @@ fn has_tab(reader: &Reader<'_>, job: &Job, tab: &str) -> bool {
         "actions" => tasks.any(|task| !task.actions.is_empty()),
         "exec" => runs_itself && reader.can("alloc-exec", &job.namespace),
         "allocations" | "deployments" | "services" => runs_itself,
+        "task-logs" => reader.may_read_logs(&job.namespace),
         "dispatch" => false,
         _ => true,
     }
@@ -124,6 +141,8 @@ fn head(state: &State, reader: &Reader<'_>, job: &Job, said: bool) -> Markup {
             span { (job.job_type) }
             @if let Some(periodic) = &job.periodic {
                 span { "schedule " code { (periodic.spec) (periodic.specs.join(", ")) } " " (periodic.time_zone) }
+                @let next = periodic.schedule("").ok().and_then(|schedule| schedule.next_after(reader.now));
+                @if let Some(next) = next.filter(|_| periodic.enabled && !job.stop) { span { "next launch " (when(next)) } }
             }
             span { "priority " (job.priority) }
             span { "namespace " (job.namespace) }

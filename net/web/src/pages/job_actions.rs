@@ -1,15 +1,47 @@
 //! Actions on jobs: for one job on its page, and for the selected rows of a list.
 
 use maud::{Markup, html};
-use model::{ClientStatus, Job, JobKey, TaskGroup};
+use model::{ClientStatus, Job, JobKey, Nanos, TaskGroup};
 use serde_json::json;
 use state::State;
+use state::tables::RestartStatus;
 
-use crate::look::{Action, encode, field, job_api, job_name, job_path};
-use crate::{Reader, Right};
+use crate::look::{Action, Mark, alloc_link, bar, encode, field, job_api, job_name, job_path, status};
+use crate::{ROWS, Reader, Right};
 
-const ONE_BY_ONE: &str =
-    "Allocations restart one by one while this dialog stays open; it stops at the first that fails.";
+const ONE_BY_ONE: &str = "Allocations restart one by one, each when the one before is healthy again. \
+    It stops at the first that fails, and goes on if you close this page.";
+
+/// The route of an operation that the server carries out.
+fn operation(name: &str, key: &JobKey) -> String {
+    format!("/v1/jobs/{name}?job={}&namespace={}", encode(&key.id), encode(&key.namespace))
+}
+
+/// The rolling restart of a job, while it goes on and for an hour after one that has failed.
+pub(super) fn restart_card(state: &State, reader: &Reader<'_>, key: &JobKey) -> Markup {
+    let Some(restart) = state.rolling_restart(key) else { return html! {} };
+    let (done, total) = (restart.restarted as u64, restart.allocs.len() as u64);
+    let mark = match restart.status {
+        RestartStatus::Running => Mark::Busy,
+        RestartStatus::Failed if reader.now.since(restart.create_time) < Nanos::from_mins(60) => Mark::Bad,
+        RestartStatus::Failed | RestartStatus::Successful | RestartStatus::Cancelled => return html! {},
+    };
+    html! {
+        section #restart class={ "card " (mark.name()) } {
+            div .title {
+                h2 { "Rolling restart" } (status(mark, restart.status.as_str()))
+                span .fill { (bar(&[(Mark::Ok, done), (Mark::Done, total.saturating_sub(done))])) (done) " of " (total) " restarted" }
+                @if mark == Mark::Busy && reader.can("alloc-lifecycle", &key.namespace) {
+                    div .actions { (Action::delete("Cancel the restart", operation("restart", key))) }
+                }
+            }
+            @if !restart.description.is_empty() { p .sentence { (restart.description) } }
+            @for alloc in restart.current.iter().take(ROWS).filter_map(|id| state.alloc(*id)) {
+                p { "Waiting for " (alloc_link(alloc)) " on " (alloc.node_name) " to be healthy again." }
+            }
+        }
+    }
+}
 
 pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
     let (key, namespace) = (job.key(), job.namespace.as_str());
@@ -28,11 +60,11 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
         @if reader.can("submit-job", namespace) { a .button href={ "/ui/jobs/run?from=" (job_name(&key)) } { "Edit" } }
         @if job.stop {
             @if reader.may_change("register-job", namespace) {
-                (Action::post("Start", job_api(&key, "")).procedure("start").primary())
+                (Action::post("Start", operation("start", &key)).primary())
             }
             @if reader.may_change("purge-job", namespace) {
                 (Action::delete("Purge", job_api(&key, "") + "&purge=true")
-                    .confirm(format!("Purge {name}? Its versions and history are deleted for good."))
+                    .confirm(format!("Purge {name}? Its versions and allocations are deleted for good."))
                     .then("/ui/jobs"))
             }
         } @else {
@@ -45,9 +77,8 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
                     .body(json!({ "JobID": job.id, "EvalOptions": { "ForceReschedule": true } }))
                     .confirm(format!("Reschedule the failed allocations of {name} now?")))
             }
-            @if has(ClientStatus::Running) && reader.can("alloc-lifecycle", namespace) {
-                (Action::post("Restart", job_api(&key, "/allocations"))
-                    .procedure("restart")
+            @if has(ClientStatus::Running) && state.running_restart(&key).is_none() && reader.can("alloc-lifecycle", namespace) {
+                (Action::post("Restart", operation("restart", &key))
                     .confirm(format!("Restart {name}? {ONE_BY_ONE}")))
             }
             @if reader.may_change("deregister-job", namespace) {
@@ -62,14 +93,12 @@ pub(super) fn of_selection(state: &State, reader: &Reader<'_>) -> Markup {
     let jobs = format!("the selected jobs in region {:?}", reader.region);
     html! {
         @if reader.can_somewhere(state, "alloc-lifecycle") {
-            (Action::post("Restart", JOB.replace('?', "/allocations?"))
-                .procedure("restart")
+            (Action::post("Restart", "/v1/jobs/restart?job={id}&namespace={namespace}")
                 .confirm(format!("Restart {jobs}? {ONE_BY_ONE}"))
-                .for_selection("job restart -namespace {namespace} {id}"))
+                .for_selection("job restart -rolling -namespace {namespace} {id}"))
         }
         @if reader.can_somewhere(state, "submit-job") {
-            (Action::post("Start", JOB)
-                .procedure("start")
+            (Action::post("Start", "/v1/jobs/start?job={id}&namespace={namespace}")
                 .confirm(format!("Start {jobs}?"))
                 .for_selection("job start -namespace {namespace} {id}"))
             (Action::delete("Stop", JOB)

@@ -1,17 +1,22 @@
 //! Jobs: what needs attention first, with the reason in the row.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use maud::{Markup, Render, html};
-use model::{ClientStatus, Job, JobKey, Timestamp};
+use model::{Alloc, ClientStatus, Job, JobKey, Timestamp};
 use state::State;
+use state::tables::Outcome;
 
 use super::job_actions;
-use crate::condition::{DEPLOYMENT_FAILED, checked_services, condition, counts, sentence};
+use crate::condition::{Counts, DEPLOYMENT_FAILED, checked_services, condition, counts, sentence};
 use crate::frame::{Section, page};
 use crate::job_index::{JobIndex, Pick, Row};
-use crate::look::{List, Mark, bar, heading, job_link, job_path, status};
+use crate::look::{List, Mark, bar, heading, job_link, job_path, of_alloc, status};
 use crate::{Page, Question, Reader, Record, Right};
+
+/// The allocations of one row that are looked at for canaries and failing checks.
+const MAX_EXAMINED: usize = 2_000;
 
 /// The list of jobs. Launched jobs appear only when it is filtered by text.
 #[must_use]
@@ -107,7 +112,7 @@ pub(super) fn name(state: &State, reader: &Reader<'_>, row: &Row<'_>) -> Markup 
     }
 }
 
-/// The place for a health check that fails now. Only clients know the results, so the script asks them, for a few allocations.
+/// The place for the output of a health check that fails now. Only clients have it, so the script asks them, for a few allocations.
 pub(super) fn failing_checks(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
     const MAX_ASKED: usize = 10;
     let asked = state.work_of(job).allocs().filter(|alloc| {
@@ -161,23 +166,39 @@ fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>
 pub(super) fn running(state: &State, job: &Job) -> Markup {
     let counts = counts(state, job);
     if job.is_periodic() || job.is_parameterized() {
-        return html! { (counts.children) " active" };
+        let recent = state.child_outcomes(&job.key()).map_or(&[][..], |outcomes| &outcomes.recent);
+        let failed = recent.iter().filter(|child| matches!(child.outcome, Outcome::Failed(_))).count();
+        return html! { (counts.children) " active" @if failed > 0 { ", " (failed) " of the last " (recent.len()) " failed" } };
     }
+
+    if counts.running == 0 && counts.complete > 0 && job.kind().is_batch() {
+        return html! { span .fill { (bar(&[])) (counts.complete) " complete" } };
+    }
+    running_bar(state, state.work_of(job).allocs(), counts)
+}
+
+/// Renders the counts of some allocations. Canaries come on top of the desired number, and one that runs but fails is not green.
+pub(super) fn running_bar<'a>(
+    state: &State,
+    allocs: impl Iterator<Item = &'a Arc<Alloc>>,
+    counts: Counts,
+) -> Markup {
+    let (mut canaries, mut failing) = (0, 0);
+    for alloc in allocs.filter(|alloc| alloc.client == ClientStatus::Running).take(MAX_EXAMINED) {
+        canaries += u64::from(alloc.is_canary());
+        failing += u64::from(!alloc.is_canary() && of_alloc(state, alloc).0 == Mark::Bad);
+    }
+    let running = counts.running.saturating_sub(canaries);
     let parts = [
-        (Mark::Ok, counts.running),
-        (Mark::Busy, counts.starting),
+        (Mark::Ok, running.saturating_sub(failing)),
+        (Mark::Bad, failing),
         (Mark::Lost, counts.unknown),
-        (Mark::Wait, counts.queued),
-        (
-            Mark::Done,
-            counts.wanted.saturating_sub(counts.running + counts.starting + counts.unknown + counts.queued),
-        ),
+        (Mark::Done, counts.wanted.saturating_sub(running + counts.unknown)),
     ];
     html! {
         span .fill {
-            (bar(&parts))
-            @if counts.running == 0 && counts.complete > 0 && job.job_type.ends_with("batch") { (counts.complete) " complete" }
-            @else { (counts.running) " of " (counts.wanted) }
+            (bar(&parts)) (running) " of " (counts.wanted)
+            @if canaries > 0 { ", " (canaries) @if canaries == 1 { " canary" } @else { " canaries" } }
         }
     }
 }

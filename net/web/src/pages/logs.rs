@@ -3,19 +3,57 @@
 //! Limits: at most [`MAX_INSTANCES`] allocations are shown together.
 
 use maud::{Markup, html};
-use model::Alloc;
+use model::{Alloc, Job};
 use serde_json::json;
 use state::State;
 
-use crate::look::{encode, field};
+use crate::look::{Mark, alloc_link, encode, field, main_task, newest_first, of_alloc};
 use crate::{Question, Reader, Right};
 
 const MAX_INSTANCES: usize = 10;
+const MAX_GROUPS: usize = 50;
 /// Bytes that are shown at a time when a log is paged through.
 const WINDOW: u64 = 32 << 10;
 
 fn source(alloc: &Alloc, task: &str) -> String {
     format!("/v1/client/fs/logs/{}?task={}", alloc.id, encode(task))
+}
+
+/// The log of one of a job's tasks (`task`), in the allocation that is most likely wanted: a failing one, or else the newest.
+pub(super) fn of_job(state: &State, reader: &Reader<'_>, question: &Question, job: &Job) -> Markup {
+    let key = job.key();
+    let newest_child =
+        state.job_children(&key).filter_map(|key| state.job(key)).max_by_key(|child| child.create_index);
+    let mut allocs =
+        newest_first(state.allocs_of_job(&newest_child.map_or_else(|| job.key(), |child| child.key())));
+    allocs.sort_by_key(|alloc| {
+        !alloc.next.is_none() || alloc.desired.is_terminal() || of_alloc(state, alloc).0 != Mark::Bad
+    });
+
+    let mut tasks: Vec<(String, &Alloc, &str)> = Vec::new();
+    for group in job.task_groups.iter().take(MAX_GROUPS) {
+        let Some(alloc) = allocs.iter().find(|alloc| *alloc.group == *group.name) else { continue };
+        let names =
+            alloc.task_group().into_iter().flat_map(|group| &group.tasks).map(|task| task.name.as_str());
+        tasks.extend(names.map(|task| (format!("{}/{task}", group.name), &***alloc, task)));
+    }
+    let named = tasks.iter().find(|(name, ..)| name == question.text("task"));
+    let likely = || {
+        tasks.iter().find(|(_, alloc, task)| {
+            Some(alloc.id) == allocs.first().map(|first| first.id) && main_task(alloc) == Some(task)
+        })
+    };
+    let Some((chosen, alloc, task)) = named.or_else(likely).or(tasks.first()) else {
+        return html! { p .none { "The job has no allocations whose logs could be shown." } };
+    };
+
+    html! {
+        nav .chips aria-label="Tasks" {
+            @for (name, ..) in &tasks { a href=(question.with("task", name)) aria-current=[(name == chosen).then_some("true")] { (name) } }
+        }
+        p .muted { "Allocation " (alloc_link(alloc)) " on " (alloc.node_name) }
+        (logs(state, reader, question, alloc, task))
+    }
 }
 
 /// The log of a task: followed at its end, searched (`find`), or paged through (`at`).
@@ -52,8 +90,9 @@ pub(super) fn logs(
     let sources: Vec<_> =
         allocs.iter().flat_map(|one| streams.iter().map(|stream| describe(one, stream))).collect();
     let all = format!("{} of {instances} instances", instances.min(MAX_INSTANCES));
-    let window =
-        |label: &str, at: u64| html! { a .button href={ "?type=" (streams[0]) "&at=" (at) } { (label) } };
+    let window = |label: &str, at: u64| {
+        html! { a .button href={ (crate::look::task_path(alloc, task)) "/logs?type=" (streams[0]) "&at=" (at) } { (label) } }
+    };
     let kinds = [("", "stdout and stderr"), ("stdout", "stdout"), ("stderr", "stderr")];
     html! {
         div #log-bar .filter {

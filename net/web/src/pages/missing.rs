@@ -1,9 +1,10 @@
 //! The page for what is not there: said plainly, with the way on.
 
-use maud::html;
+use maud::{Markup, html};
 use state::State;
 
 use crate::frame::{Section, page};
+use crate::look::{Mark, heading, status};
 use crate::{Page, Reader};
 
 /// An error for a page whose subject does not exist.
@@ -26,4 +27,20 @@ pub fn missing(state: &State, reader: &Reader<'_>, what: Missing) -> Page {
         }
     };
     page(state, reader, Section::None, "Not found", &main)
+}
+
+/// The page of an object of which only the history is left.
+pub(super) fn gone(
+    state: &State,
+    reader: &Reader<'_>,
+    section: Section,
+    title: &str,
+    history: &Markup,
+) -> Page {
+    let main = html! {
+        (heading(title, status(Mark::Done, "gone"), html! {}))
+        p { "It was purged or garbage collected. Its history remains." }
+        (history)
+    };
+    page(state, reader, section, title, &main)
 }

@@ -17,6 +17,7 @@ mod intentions;
 mod job;
 mod job_actions;
 mod jobs;
+mod launches;
 mod logs;
 mod missing;
 mod overview;

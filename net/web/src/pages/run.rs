@@ -4,12 +4,14 @@ use api::view::PlanResponse;
 use api::words::why_lines;
 use maud::{Markup, html};
 use model::{Job, JobKey, VariableKey};
+use serde_json::Value;
 use state::State;
 
 use super::{Missing, suggestion, variables, versions};
 use crate::frame::{Section, page};
 use crate::look::{
-    Action, Mark, breadcrumb, changes, encode, field, job_path, shape, split_namespace, with_clients,
+    Action, Mark, breadcrumb, changes, encode, field, job_path, shape, source_changes, split_namespace,
+    with_clients,
 };
 use crate::{Page, Question, Reader, Right};
 
@@ -48,7 +50,7 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
         Some(named_job(state, reader, question).ok_or(Missing("job"))?)
     };
     let tried = job.and_then(|job| suggestion::apply(job, question));
-    let written = job.and_then(|job| versions::submission(state, job)).filter(|_| tried.is_none());
+    let written = job.and_then(|job| state.source_of(job)).filter(|_| tried.is_none());
     let json =
         || tried.as_ref().or(job).map_or_else(|| EXAMPLE.to_owned(), |job| format!("{:#}", job.to_json()));
     let text = written.map_or_else(json, |written| written.source.clone());
@@ -57,6 +59,9 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
     let template =
         (!template.is_empty()).then(|| variables::api_path(&VariableKey::new(namespace, template)));
     let title = job.map_or_else(|| "Run a job".to_owned(), |job| format!("Edit {}", job.id));
+    let namespace =
+        job.map_or_else(|| reader.home(state, |name| reader.can("submit-job", name)), |job| &job.namespace);
+    let counts = job.filter(|job| written.is_some() && !job.kind().is_system()).map(group_counts);
     let main = html! {
         @if let Some(job) = job { (breadcrumb(&job_path(&job.key()), &job.id)) } @else { (breadcrumb("/ui/jobs", "Jobs")) }
         div #title .title { h1 { (title) } div .actions { (templates(state, reader, question)) } }
@@ -65,28 +70,45 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
             @else if !question.text("try").is_empty() { "The suggested change could not be applied. Make it by hand." }
             @else { "A job file in HCL or JSON. Nothing changes until you have seen the plan and run it." }
         }
-        div #job-editor .columns data-widget="editor" data-namespace=(job.map_or(reader.home(), |job| &job.namespace))
+        div #job-editor .columns data-widget="editor" data-namespace=(namespace) data-counts=[counts]
             data-template=[template] data-plan[tried.is_some()] data-address=(question.with("", "")) {
-            div {
-                p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
-                div .numbered {
-                    pre aria-hidden="true" {}
-                    textarea #source aria-label="Job file" spellcheck="false" autocapitalize="off" wrap="off" { "\n" (text) }
-                }
-                p .muted { "Tab indents. Esc moves on to the next control." }
-                details open[!values.is_empty()] {
-                    summary { "Variable values" }
-                    textarea #values rows="4" spellcheck="false" aria-label="Variable values" placeholder="count = 3" { (values) }
-                }
-            }
+            div { (fields(&text, &values)) }
             div {
                 div .filter { button #plan-job type="button" { "Plan" } button #run-job .primary type="button" disabled { "Run" } }
+                div #counts .card.wait hidden { p {} label .check { input type="checkbox" checked; "Keep the current counts" } }
                 div #problems role="alert" {}
                 div #plan { p .none { "The plan shows what would change, and whether it fits." } }
             }
         }
     };
     Ok(page(state, reader, Section::Jobs, &title, &main))
+}
+
+/// The count of each group as JSON. After scaling it differs from that in the job's file.
+fn group_counts(job: &Job) -> Value {
+    job.task_groups.iter().map(|group| (group.name.clone(), group.count)).collect()
+}
+
+fn fields(text: &str, values: &str) -> Markup {
+    html! {
+        div .filter {
+            button #open-file type="button" { "Open a file …" } input #file type="file" hidden;
+            button #save-file type="button" { "Save as a file" }
+        }
+        p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
+        div .code-field {
+            pre aria-hidden="true" {}
+            textarea #source aria-label="Job file" spellcheck="false" autocapitalize="off" wrap="off" { "\n" (text) }
+        }
+        p .muted { "Tab indents, Shift+Tab outdents. Esc moves on to the next control." }
+        details open[!values.is_empty()] {
+            summary { "Variable values" }
+            div .code-field.short {
+                pre aria-hidden="true" {}
+                textarea #values spellcheck="false" autocapitalize="off" wrap="off" aria-label="Variable values" placeholder="count = 3" { "\n" (values) }
+            }
+        }
+    }
 }
 
 fn named_job<'a>(state: &'a State, reader: &Reader<'_>, question: &Question) -> Option<&'a Job> {
@@ -100,6 +122,7 @@ fn named_job<'a>(state: &'a State, reader: &Reader<'_>, question: &Question) -> 
 }
 
 fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup {
+    let home = variables::home(state, reader, TEMPLATES);
     let keys = state.variables().map(|variable| &variable.key);
     let readable = keys.filter(|key| key.path.starts_with(TEMPLATES) && variables::may(reader, "read", key));
     let all: Vec<_> = readable
@@ -111,8 +134,8 @@ fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup 
         .chain(all.iter().map(|(value, name)| (value.as_str(), *name)));
     html! {
         @if !all.is_empty() { form data-input="filter" { (field::choice("Template", "template", question.text("template"), options)) } }
-        @if reader.may(Right::Variable("write", reader.home(), TEMPLATES)) {
-            (Action::post("Save as template", format!("/v1/var/{TEMPLATES}{{Name}}?cas=0&namespace={}", encode(reader.home())))
+        @if reader.may(Right::Variable("write", home, TEMPLATES)) {
+            (Action::post("Save as template", format!("/v1/var/{TEMPLATES}{{Name}}?cas=0&namespace={}", encode(home)))
                 .procedure("saveTemplate")
                 .confirm(format!("Templates are kept as variables below {TEMPLATES}."))
                 .fields(field::required("Name", "Name", "")))
@@ -120,9 +143,9 @@ fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup 
     }
 }
 
-/// Renders a plan: the failed placements with their reasons, and every difference.
+/// Renders a plan: the failed placements with their reasons, and every difference, also between the old and new source.
 #[must_use]
-pub fn plan(plan: &PlanResponse) -> String {
+pub fn plan(plan: &PlanResponse, sources: Option<(&str, &str)>) -> String {
     let html = html! {
         @for dependency in &plan.dependencies { p .card.wait { (shape(Mark::Wait)) (dependency.description) "." } }
         @if plan.failed_tg_allocs.is_empty() && plan.dependencies.is_empty() {
@@ -135,10 +158,11 @@ pub fn plan(plan: &PlanResponse) -> String {
                 }
             }
         }
-        @if !plan.warnings.trim().is_empty() { p .text { "Warnings: " (plan.warnings.trim()) } }
+        @if !plan.warnings.trim().is_empty() { p .card.wait.text { (plan.warnings.trim().replace("\n\n", "\n")) } }
         @if !plan.next_periodic_launch.is_empty() { p { "It would be launched at " (plan.next_periodic_launch) "." } }
         h2 { "What would change" }
         @if let Some(diff) = &plan.diff { (changes(diff.clone())) }
+        @if let Some((old, new)) = sources { (source_changes(old, new)) }
     };
     html.into_string()
 }

@@ -2,14 +2,14 @@
 
 use api::view::ExplainView;
 use maud::{Markup, html};
-use model::{Alloc, DeploymentStatus, EvalStatus, GroupSummary, Job};
+use model::{Alloc, DeploymentStatus, EvalStatus, GroupSummary, Job, TaskGroup};
 use state::State;
 
-use super::{dependencies, deployments, group, job_actions, jobs, logs, placement};
-use crate::condition::{crashed_task, failing_check, trouble};
+use super::{dependencies, deployments, group, job_actions, jobs, launches, logs, placement};
+use crate::condition::{Counts, crashed_task, failing_check};
 use crate::look::{
-    Mark, Of, alloc_link, alloc_table, bar, encode, external_link, job_path, markdown, newest_first,
-    of_alloc, shape, table, task_path, when,
+    Mark, Of, alloc_link, alloc_table, encode, external_link, job_path, markdown, newest_first, of_alloc,
+    shape, table, task_path, when,
 };
 use crate::{Question, Reader};
 
@@ -33,6 +33,7 @@ pub(super) fn summary(
     html! {
         (description(reader, job))
         (dependencies::card(state, job))
+        (job_actions::restart_card(state, reader, &key))
         @if let Some(explained) = explained { (placement::waiting(reader, explained)) }
         @if let Some(deployment) = deployment { (deployments::card(state, reader, deployment, true)) }
         @else if let Some(alloc) = failed { section .card.bad { (failure(state, reader, alloc)) } }
@@ -40,6 +41,7 @@ pub(super) fn summary(
         h2 { "Groups" }
         (groups(state, reader, job))
         @if job.is_periodic() || job.is_parameterized() {
+            (launches::outcomes(state, job))
             h2 { "Launched jobs" }
             (jobs::children(state, reader, question, &key))
         } @else {
@@ -77,7 +79,7 @@ pub(super) fn failure(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Mark
         div .title {
             p {
                 (shape(Mark::Bad)) (alloc_link(alloc)) " on " (alloc.node_name) ": "
-                (failing_check(state, alloc).or_else(|| trouble(alloc)).unwrap_or_else(|| of_alloc(state, alloc).1.to_owned()))
+                (failing_check(state, alloc).or_else(|| alloc.trouble()).unwrap_or_else(|| of_alloc(state, alloc).1.to_owned()))
                 @if let Some(eval) = retry { ". Next attempt " (when(eval.wait_until)) "." }
             }
             @if let Some(task) = task { div .actions { a .button href={ (task_path(alloc, task)) "/logs" } { "Logs" } } }
@@ -109,6 +111,7 @@ fn description(reader: &Reader<'_>, job: &Job) -> Markup {
 
 fn groups(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
     const MAX_GROUPS: usize = 200;
+    const MAX_PROGRAMS: usize = 3;
     let key = job.key();
     let summary = state.job_summary(&key);
     let rows = html! {
@@ -120,27 +123,30 @@ fn groups(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
                     @if job.kind().is_system() { "every client" } @else { (group.count) }
                     @if let Some(action) = job_actions::scale(reader, job, group) { " " (action) }
                 }
-                td { span .fill { (bar(&parts(&counts, if job.kind().is_system() { 0 } else { group.count }))) (counts.running) } }
+                td { (running(state, job, group, &counts)) }
                 td .number { (counts.queued) } td .number { (counts.failed) } td .number { (counts.lost) }
+                td .text {
+                    @for task in group.tasks.iter().filter(|task| task.lifecycle.is_none()).take(MAX_PROGRAMS) { code { (group::program(task)) } " " }
+                }
                 td { (group::reserved(group)) }
             }
         }
     };
     html! {
-        (table(&["Group", "Count", "Running", "#Waiting", "#Failed", "#Lost", "Each reserves"], rows))
+        (table(&["Group", "Count", "Running", "#Waiting", "#Failed", "#Lost", "Runs", "Each reserves"], rows))
         @if job.task_groups.len() > MAX_GROUPS { p .muted { "Only the first " (MAX_GROUPS) " groups are shown." } }
     }
 }
 
-/// The parts of a group's bar; what is missing of `wanted` stays empty.
-fn parts(counts: &GroupSummary, wanted: i64) -> [(Mark, u64); 5] {
-    let present: u64 =
-        [counts.running, counts.starting, counts.unknown, counts.queued].into_iter().map(u64::from).sum();
-    [
-        (Mark::Ok, counts.running.into()),
-        (Mark::Busy, counts.starting.into()),
-        (Mark::Lost, counts.unknown.into()),
-        (Mark::Wait, counts.queued.into()),
-        (Mark::Done, u64::try_from(wanted).unwrap_or(0).saturating_sub(present)),
-    ]
+fn running(state: &State, job: &Job, group: &TaskGroup, summary: &GroupSummary) -> Markup {
+    let present =
+        [summary.running, summary.starting, summary.unknown, summary.queued].into_iter().map(u64::from).sum();
+    let wanted = if job.kind().is_system() { present } else { group.count.unsigned_abs() };
+    let counts = Counts {
+        wanted,
+        running: summary.running.into(),
+        unknown: summary.unknown.into(),
+        ..Counts::default()
+    };
+    jobs::running_bar(state, state.work_of(job).allocs().filter(|alloc| *alloc.group == *group.name), counts)
 }

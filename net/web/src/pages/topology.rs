@@ -16,13 +16,15 @@ use state::State;
 use super::clients::Totals;
 use super::gpus;
 use crate::frame::{Section, page};
-use crate::look::{Mark, encode, field, heading, many, natural, of_node, shape, table};
+use crate::look::{Mark, encode, field, heading, many, natural, of_alloc, of_node, shape, table};
 use crate::{Page, Question, Reader, Right};
 
 const CELLS: usize = 1_000;
 const GROUPS: usize = 100;
 /// Up to this many clients are drawn as tiles with their names.
-const NAMED: usize = 48;
+const NAMED: usize = 250;
+/// The allocations that are drawn in a tile.
+const TILE_ALLOCS: usize = 24;
 /// The letters that distinguish reasons in addition to their colour.
 const LETTERS: [&str; 8] = ["A", "B", "C", "D", "E", "F", "G", "H"];
 const LEVELS: [&str; 6] = ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"];
@@ -56,6 +58,8 @@ struct NodeCell<'a> {
     gpus: DeviceUse,
     /// Whether it runs the job that is looked for.
     has: bool,
+    /// The allocations for its tile.
+    work: Markup,
 }
 
 /// The job whose [`Reasons`] colour the map, if they are asked for and the reader may see them.
@@ -97,8 +101,20 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
             (None, "gpu") if gpus.total == Share::ZERO => NO_GPUS_SHADE,
             (None, _) => level(full),
         };
-        let place =
-            NodeCell { node, full, shade, allocs: totals.allocs, gpus, has: with_job.contains(&node.id) };
+        let work = if state.node_count() <= NAMED {
+            work(state, reader, node)
+        } else {
+            html! {}
+        };
+        let place = NodeCell {
+            node,
+            full,
+            shade,
+            allocs: totals.allocs,
+            gpus,
+            has: with_job.contains(&node.id),
+            work,
+        };
         groups.entry(group_of(node, by)).or_default().push(place);
     }
     let mut groups = Vec::from_iter(groups);
@@ -114,7 +130,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         @else if colour == "reason" { p { "Enter the id of a job to see why it does not fit." } }
         (legend(&shades, &groups, each))
         @if total == 0 { p .none { "No client has joined." } }
-        div .columns { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, &shades, each, total <= NAMED)) } }
+        div .columns[total > NAMED] { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, &shades, each, total <= NAMED)) } }
         @if groups.len() > GROUPS { p .muted { "Only the first " (GROUPS) " of " (groups.len()) " groups are shown." } }
         (totals_table(state, by, &groups[..groups.len().min(GROUPS)]))
     };
@@ -152,7 +168,17 @@ fn totals_table(state: &State, by: &str, groups: &[(&str, Vec<NodeCell<'_>>)]) -
 }
 
 fn controls(state: &State, question: &Question) -> Markup {
-    let keys: BTreeSet<&str> = state.nodes().flat_map(|node| node.meta.keys()).map(|key| &**key).collect();
+    // A key that is the same on all clients makes no groups.
+    let first = state.nodes().next();
+    let differs = |key: &str| {
+        state.nodes().any(|node| node.meta.get(key) != first.and_then(|first| first.meta.get(key)))
+    };
+    let mut keys: BTreeSet<&str> =
+        state.nodes().flat_map(|node| node.meta.keys()).map(|key| &**key).collect();
+    keys.retain(|key| {
+        question.text("by").strip_prefix("meta.") == Some(key)
+            || (!key.starts_with("connect.") && differs(key))
+    });
     let keys: Vec<_> =
         keys.into_iter().take(GROUPS).map(|key| (format!("meta.{key}"), format!("By meta.{key}"))).collect();
     let groupings = [("", "By datacenter"), ("pool", "By node pool"), ("class", "By class")];
@@ -336,7 +362,24 @@ fn cell(place: &NodeCell<'_>, shade: &Shade, named: bool) -> Markup {
                 b { (place.node.name) }
                 span { @if mark != Mark::Ok { (sign) " " (word) ", " } (place.full) " %, " (allocs) (reason) }
                 @if let Some(gpus) = &gpus { span { (gpus) } }
+                (place.work)
             } @else { (sign) }
+        }
+    }
+}
+
+/// A mark for each allocation of a client that the reader may see.
+fn work(state: &State, reader: &Reader<'_>, node: &Node) -> Markup {
+    let mut allocs = state
+        .allocs_on_node(node.id)
+        .filter(|alloc| !alloc.is_terminal() && reader.shows_jobs(&alloc.job.namespace));
+    html! {
+        span .work aria-hidden="true" {
+            @for alloc in allocs.by_ref().take(TILE_ALLOCS) {
+                @let (mark, word) = of_alloc(state, alloc);
+                span title={ (alloc.name()) ": " (word) } { (shape(mark)) }
+            }
+            @if allocs.next().is_some() { "…" }
         }
     }
 }

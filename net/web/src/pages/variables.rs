@@ -36,7 +36,7 @@ pub(super) fn api_path(key: &VariableKey) -> String {
 pub fn variables(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Page, Missing> {
     let (title, main) = match question.view().split_once('/').unwrap_or((question.view(), "")) {
         ("" | "path", folder) => ("Variables", tree(state, reader, question, folder)),
-        ("new", "") => ("New variable", create(reader, question)),
+        ("new", "") => ("New variable", create(state, reader, question)),
         ("var", name) => {
             let (path, namespace) = split_namespace(name);
             let key = VariableKey::new(namespace.trim_end_matches("/edit"), path);
@@ -60,6 +60,11 @@ fn parents(path: &str) -> Markup {
             }
         }
     }
+}
+
+/// The namespace for a new variable at a path.
+pub(super) fn home<'a>(state: &'a State, reader: &'a Reader<'_>, path: &str) -> &'a str {
+    reader.home(state, |namespace| reader.may(Right::Variable("write", namespace, path)))
 }
 
 fn create_button(reader: &Reader<'_>, namespace: &str, path: &str) -> Markup {
@@ -89,7 +94,7 @@ fn tree(state: &State, reader: &Reader<'_>, question: &Question, folder: &str) -
     let rows: Vec<Row<'_>> = folders.into_values().chain(leaves).collect();
     html! {
         @if !folder.is_empty() { (parents(folder)) }
-        (heading(if folder.is_empty() { "Variables" } else { &prefix }, html! {}, create_button(reader, reader.home(), &prefix)))
+        (heading(if folder.is_empty() { "Variables" } else { &prefix }, html! {}, create_button(reader, home(state, reader, &prefix), &prefix)))
         (list(question, &prefix, &rows))
     }
 }
@@ -192,8 +197,10 @@ fn items(source: Option<String>, writable: bool) -> Markup {
     }
 }
 
-fn create(reader: &Reader<'_>, question: &Question) -> Markup {
-    let namespace = Some(question.text("in")).filter(|name| !name.is_empty()).unwrap_or(reader.home());
+fn create(state: &State, reader: &Reader<'_>, question: &Question) -> Markup {
+    let namespace = Some(question.text("in"))
+        .filter(|name| !name.is_empty())
+        .unwrap_or_else(|| home(state, reader, question.text("path")));
     let fields = html! {
         (field::required("Path", "Path", question.text("path"))) (field::required("Namespace", "Namespace", namespace))
         (items(None, true))

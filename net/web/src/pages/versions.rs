@@ -8,7 +8,9 @@ use serde_json::json;
 use state::State;
 
 use super::job_actions::revert;
-use crate::look::{Action, changes, cut, encode, field, job_api, job_name, job_path, pager, when};
+use crate::look::{
+    Action, changes, cut, encode, field, job_api, job_name, job_path, pager, source_changes, when,
+};
 use crate::{Question, Reader, Right};
 
 /// Longest text of a job that is shown, in bytes.
@@ -52,7 +54,10 @@ pub(super) fn versions(state: &State, reader: &Reader<'_>, question: &Question, 
                     div .actions { (actions(reader, job, newest)) }
                 }
                 @let old = base.or_else(|| all.iter().find(|old| old.version < job.version));
-                @if let Some(old) = old.filter(|old| old.version != job.version) { (difference(old, job)) }
+                @if let Some(old) = old.filter(|old| old.version != job.version) {
+                    (difference(old, job))
+                    @if let Some((old, new)) = state.source_of(old).zip(state.source_of(job)) { (source_changes(&old.source, &new.source)) }
+                }
             }
         }
         (pager(all.len(), question))
@@ -60,7 +65,7 @@ pub(super) fn versions(state: &State, reader: &Reader<'_>, question: &Question, 
 }
 
 /// Names the token that registered a version, starting with " by". Only managers may know the names of tokens.
-pub(super) fn author(state: &State, reader: &Reader<'_>, job: &Job) -> String {
+fn author(state: &State, reader: &Reader<'_>, job: &Job) -> String {
     match state
         .acl_token(&job.nomad_token_id)
         .filter(|token| !token.name.is_empty() && reader.may(Right::Manage))
@@ -101,13 +106,6 @@ pub(super) fn difference(old: &Job, new: &Job) -> Markup {
     }
 }
 
-/// The source that a version was registered with.
-pub(super) fn submission<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<JobSubmission>> {
-    // Stopping a job creates a version without a source of its own.
-    let before = || state.submission(&job.key(), job.version.checked_sub(1)?).filter(|_| job.stop);
-    state.submission(&job.key(), job.version).or_else(before)
-}
-
 /// The values of a submission's variables, as the text of a variables file.
 pub(super) fn variable_values(submission: &JobSubmission) -> String {
     let flags = submission.variable_flags.iter().map(|(name, value)| {
@@ -116,7 +114,10 @@ pub(super) fn variable_values(submission: &JobSubmission) -> String {
         let quoted = json!(decoded).to_string().replace("${", "$${").replace("%{", "%%{");
         format!("{name} = {}\n", if value.starts_with(['[', '{']) { value } else { &quoted })
     });
-    flags.chain([submission.variables.clone()]).collect()
+    // Flags override files, and a later file an earlier one.
+    let files = submission.variables.trim_end();
+    let files = (!files.is_empty()).then(|| format!("{files}\n"));
+    hcl2::syntax::last_assignments(&files.into_iter().chain(flags).collect::<String>())
 }
 
 /// The source of a version, or its JSON.
@@ -126,7 +127,7 @@ pub(super) fn definition(state: &State, question: &Question, job: &Job) -> Marku
     let Some(job) = Some(job).filter(|job| job.version == version).or_else(earlier) else {
         return html! { p .none { "Version " (version) " does not exist." } };
     };
-    let written = submission(state, job);
+    let written = state.source_of(job);
     let shown = written.filter(|_| question.text("as") != "json");
     let text = shown.map_or_else(|| format!("{:#}", job.to_json()), |shown| shown.source.clone());
     let end = text.floor_char_boundary(MAX_TEXT);
@@ -136,7 +137,7 @@ pub(super) fn definition(state: &State, question: &Question, job: &Job) -> Marku
             @if written.is_some() { (field::choice("Format", "as", question.text("as"), [("", "Source"), ("json", "Full JSON")])) }
             @else { span .muted { "Shown as JSON, because it was registered without its source." } }
         }
-        pre .source tabindex="0" { (text[..end]) }
+        pre .source tabindex="0" data-widget="highlighted" data-version=(crate::fingerprint(&text)) { (text[..end]) }
         @if end < text.len() { p .muted { "The rest of its " (text.len()) " bytes is not shown." } }
         @if let Some(values) = shown.map(|shown| variable_values(shown)).filter(|values| !values.is_empty()) {
             h2 { "Variable values" }

@@ -53,7 +53,8 @@ fn differences_show_durations_with_their_units_and_counts_without() {
     let objects = [object("Update", "MinHealthyTime"), object("Scaling", "Max")];
     let group = json!({ "Type": "Edited", "Name": "web", "Objects": objects });
     let plan = json!({ "Diff": { "Type": "Edited", "ID": "web", "TaskGroups": [group] } });
-    let html = web::plan(&serde_json::from_value(plan).unwrap()).replace("&quot;", "").replace("&gt;", ">");
+    let html =
+        web::plan(&serde_json::from_value(plan).unwrap(), None).replace("&quot;", "").replace("&gt;", ">");
     assert!(html.contains("MinHealthyTime: 5s => 1m30s"), "{html}");
     assert!(html.contains("Max: 5000000000 => 90000000000"), "{html}");
 }

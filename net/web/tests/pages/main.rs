@@ -24,6 +24,7 @@ fn read(may: &dyn Fn(Right<'_>) -> bool, page: impl FnOnce(&Reader<'_>) -> Page)
         namespace: "*",
         expression: None,
         jobs: None,
+        history: None,
         now: NOW,
         words: |event| (String::new(), format!("{:?}", event.kind)),
     })
@@ -168,12 +169,13 @@ fn a_job_has_buttons_only_for_those_who_may_change_it() {
             ●running
             Edit Restart Stop
             service priority 50 namespace default node pool default datacenters * version 0, – Show on the map
-            Summary Placement Allocations Deployments Versions Definition Evaluations Services Variables Terminal
+            Summary Logs Placement Deployments Versions Activity More
+            Allocations Definition Evaluations Services Variables Terminal
             Groups
-            Group Count Running Waiting Failed Lost Each reserves
-            web 1 Scale 1 0 0 0 500 MHz, 256 MiB memory, 300 MiB disk
+            Group Count Running Waiting Failed Lost Runs Each reserves
+            web 1 Scale 1 of 1 0 0 0 500 MHz, 256 MiB memory, 300 MiB disk
             Allocations
-            Status Allocation Group Client Version Modified
+            Status Allocation Group Client CPU, memory Version Modified
             ●running 2428586e Logs web[0] node-1 0 –
             Restart Reschedule
             Selected rows that left this page and are not included: Dismiss
@@ -193,9 +195,9 @@ fn an_allocation_says_how_it_ended() {
             billing.web[0]
             ✕failed
             task "web" exited with code 1
-            Summary Logs Files
+            Summary Logs Files Activity
             ID
-            a5b4b456-739e-41be-b99a-93e6d4c1a3cb
+            a5b4b456-739e-41be-b99a-93e6d4c1a3cb Copy
             Client
             node-1
             Namespace
@@ -382,7 +384,7 @@ fn an_id_in_the_address_shows_nothing_of_a_hidden_namespace() {
         let page = read(&|_| allowed, |reader| {
             assert_eq!(web::evaluations(&state, reader, &ask(&[("currentEval", &eval)])).is_ok(), allowed);
             assert_eq!(web::run(&state, reader, &ask(&[("from", "web@default")])).is_ok(), allowed);
-            web::activity(&state, reader, &ask(&[]))
+            web::jobs(&state, reader, &ask(&[]))
         });
         assert_eq!(page.html.contains("billing"), allowed);
     }

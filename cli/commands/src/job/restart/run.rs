@@ -18,6 +18,7 @@ use tokio::time::{Instant, sleep};
 use super::super::find::{find_job, in_namespace};
 use super::choose::{BatchSize, Choice};
 use super::progress::Progress;
+use super::rolling::Rolling;
 
 /// The time that restarted tasks or a replacement have to start running.
 const PATIENCE: Duration = Duration::from_secs(15 * 60);
@@ -29,6 +30,9 @@ const LOOK: Duration = Duration::from_millis(500);
 /// Only running allocations are restarted, including those of earlier versions of the job. A batch begins when the
 /// tasks of the previous one run again; -batch-wait gives them more time to become ready. Tasks of the last batch may
 /// still be restarting when the command ends.
+///
+/// With -rolling the servers do the work instead. Each batch has to be healthy again, by the rules of the group's update block,
+/// before the next one begins. The restart stops at the first allocation that is not, and goes on if this command is ended.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
@@ -66,6 +70,18 @@ pub(crate) struct RestartArgs {
     #[arg(long)]
     reschedule: bool,
 
+    /// Let the servers restart the job, and wait for health checks between batches
+    #[arg(long, conflicts_with_all = ["all_tasks", "batch_wait", "tasks", "on_error", "reschedule", "no_shutdown_delay"])]
+    rolling: bool,
+
+    /// With -rolling: return as soon as the restart has begun
+    #[arg(long, requires = "rolling")]
+    detach: bool,
+
+    /// With -rolling: end the restart that is in progress
+    #[arg(long, requires = "rolling", conflicts_with_all = ["detach", "groups", "batch_size"])]
+    cancel: bool,
+
     /// Answer every question with yes
     #[arg(long)]
     yes: bool,
@@ -86,6 +102,11 @@ impl RestartArgs {
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
         let client = in_namespace(&client, &job);
+        let rolling =
+            Rolling { context, client: &client, job: &job.id, length: Length::verbose(self.verbose) };
+        if self.cancel {
+            return rolling.cancel().await;
+        }
         if self.reschedule && matches!(job.job_type.as_str(), "system" | "sysbatch") {
             return Err(CommandError::usage(format!(
                 "Jobs of type {:?} are not allowed to be rescheduled",
@@ -101,6 +122,9 @@ impl RestartArgs {
         let has_failed =
             all.iter().any(|alloc| alloc.client_status == "failed" && alloc.desired_status == "run");
         let allocs = choice.keep(all);
+        if self.rolling {
+            return rolling.run(&self.groups, size.of(allocs.len()), self.detach).await;
+        }
         let mut results: Vec<Value> = allocs
             .iter()
             .map(|alloc| json!({ "ID": alloc.id, "TaskGroup": alloc.task_group, "Result": "skipped" }))

@@ -10,6 +10,7 @@ use state::apply::AclCommand;
 use state::{Applied, ApplyError, Command};
 
 use crate::cluster::Cluster;
+use crate::propose::Propose as _;
 use crate::routes::field;
 pub(super) use crate::routes::reading::read_durations;
 pub(super) use crate::views::hash;
@@ -59,7 +60,7 @@ pub(super) async fn propose<C: Cluster>(
     call: &Call<C>,
     command: AclCommand,
 ) -> Result<Arc<Applied>, ApiError> {
-    let applied = call.backend.propose(Command::Acl(command)).await?;
+    let applied = call.propose(Command::Acl(command)).await?;
     match &applied.reply {
         Ok(_) => Ok(applied),
         Err(error @ (ApplyError::AclBootstrapped { .. } | ApplyError::AclTokensNotFound(_))) => {

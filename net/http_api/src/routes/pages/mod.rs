@@ -76,13 +76,13 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         }
     };
     vec![
-        page("/v1/ui/overview", LIST, Namespace, WORK, Jobs(|state, reader, _| web::overview(state, reader))),
+        page("/v1/ui/overview", LIST, Namespace, ALL, Jobs(|state, reader, _| web::overview(state, reader))),
         page("/v1/ui/jobs", LIST, Namespace, WORK, Jobs(web::jobs)),
         page("/v1/ui/job/*id", READ, Namespace, ALL, Source::Job),
         page("/v1/ui/allocation/:id", READ, Object, &[Table::Allocs, Table::Services], Source::Allocation),
         page("/v1/ui/services", READ, Namespace, SERVICES, Lookup(web::services)),
         page("/v1/ui/evaluations", READ, Namespace, WORK, Lookup(web::evaluations)),
-        page("/v1/ui/activity", READ, Namespace, WORK, List(web::activity)),
+        page("/v1/ui/activity", READ, Namespace, ALL, List(web::activity)),
         page(
             "/v1/ui/queue",
             READ,
@@ -120,10 +120,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 /// `PUT /v1/ui/plan/:id`: what `/v1/job/*id/plan` says, for people.
 async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     job_plan::plan_with(call, |answer| {
+        let sources = answer.sources.as_ref().map(|(old, new)| (old.source.as_str(), new.as_str()));
         let plan: web::PlanResponse = serde_json::to_vec(&answer)
             .and_then(|json| serde_json::from_slice(&json))
             .map_err(|error| ApiError::internal(error.to_string()))?;
-        Reply::json(&json!({ "html": web::plan(&plan), "index": plan.job_modify_index }))
+        Reply::json(&json!({ "html": web::plan(&plan, sources), "index": plan.job_modify_index }))
     })
     .await
 }

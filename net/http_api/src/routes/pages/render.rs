@@ -16,6 +16,7 @@ use crate::authorize::{Capability, On};
 use crate::cluster::{Cluster, ServerInfo};
 use crate::filter::Filter;
 use crate::routes::explain;
+use crate::routes::history::may_see;
 use crate::routes::members::member;
 use crate::routes::reading::job_key;
 use crate::what_if::{DraftNamespace, WhatIfQuestion};
@@ -59,6 +60,9 @@ pub(super) async fn render<C: Cluster>(
             None => Ok(true),
         };
         let expression: web::Expression<'_> = &matches;
+        let source = backend.history();
+        let may_see = |subject: &history::Subject| may_see(&authorized, &state, subject);
+        let viewer = history::Viewer { may_see: &may_see, knows_tokens: authorized.is_management() };
         let reader = Reader {
             may: &|right| allows(&authorized, right),
             account: &address.account,
@@ -68,6 +72,7 @@ pub(super) async fn render<C: Cluster>(
             namespace: &address.namespace,
             expression: filter.is_some().then_some(expression),
             jobs: jobs.as_deref(),
+            history: source.as_deref().map(|source| (source, viewer)),
             now,
             words: views::event_words,
         };

@@ -288,7 +288,7 @@ async fn every_route_refuses_every_token_that_the_table_does_not_allow() {
         // The stream tells of everything since the beginning; other reads must not wait for an index.
         let since = if route.path == "/v1/event/stream" { "&index=1" } else { "" };
         let uri = format!(
-            "{path}?namespace=secret&task=t&type=stdout&path=x&offset=0&source=a&destination=b{since}"
+            "{path}?namespace=secret&task=t&type=stdout&path=x&offset=0&source=a&destination=b&job=hidden{since}"
         );
         let every = methods(route.method)
             .iter()

@@ -139,6 +139,7 @@ fn end_stopped(world: &World) {
             healthy: None,
             network: None,
             services: Vec::new(),
+            restart: None,
         }
     });
     let updates = updates.collect();

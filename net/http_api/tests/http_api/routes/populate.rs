@@ -211,6 +211,7 @@ impl World {
             healthy,
             network: Some(network),
             services: services(alloc),
+            restart: None,
         }
     }
 }

@@ -43,6 +43,7 @@ const KEPT_EVENTS: usize = 1_000;
 pub(super) struct Fake {
     state: watch::Sender<Snapshot>,
     log: Arc<Mutex<EventRing>>,
+    history: Mutex<Vec<history::Record>>,
     ids: Mutex<u128>,
     acl: AclSettings,
     logins: login::Pending,
@@ -69,6 +70,7 @@ impl Fake {
             state: watch::Sender::new(Arc::new(State::default())),
             log: Arc::new(Mutex::new(EventRing::new(KEPT_EVENTS))),
             ids: Mutex::new(0),
+            history: Mutex::default(),
             gossip_keys: Mutex::default(),
             node_calls: Mutex::default(),
         }
@@ -100,9 +102,17 @@ impl Fake {
 
     /// Applies a command.
     pub(super) fn apply(&self, command: Command) -> Arc<Applied> {
+        self.apply_entry(&Entry::new(self.now(), command))
+    }
+
+    fn apply_entry(&self, entry: &Entry) -> Arc<Applied> {
         let mut state = State::clone(&self.state.borrow());
-        let index = state.index + 1;
-        let applied = Arc::new(state.apply(index, &Entry { now: self.now(), command }));
+        let observation = history::Observation::before(&state, entry);
+        let applied = Arc::new(state.apply(state.index + 1, entry));
+        let mut history = self.history.lock();
+        // A test may have gone back to an earlier state.
+        history.retain(|record| record.position.0 < applied.index);
+        history.extend(observation.records(&state, &applied));
         let snapshot = Arc::new(state);
         let news = News { applied: vec![Arc::clone(&applied)], incomplete: false };
         self.log.lock().record(&snapshot, &news);
@@ -179,6 +189,10 @@ impl Cluster for Fake {
         &self.acl
     }
 
+    fn history(&self) -> Option<Arc<dyn history::Source>> {
+        Some(Arc::new(self.history.lock().clone()))
+    }
+
     fn volume_locks(&self) -> &http_api::csi::VolumeLocks {
         &self.volume_locks
     }
@@ -208,8 +222,14 @@ impl Cluster for Fake {
         model::EvalId::derive(&[*ids]).0
     }
 
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>> {
-        Box::pin(async { Ok(self.apply(command)) })
+    fn propose(
+        &self,
+        origin: Option<state::Origin>,
+        command: Command,
+    ) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>> {
+        Box::pin(async {
+            Ok(self.apply_entry(&Entry { now: self.now(), command, origin: origin.map(Box::new) }))
+        })
     }
 
     fn servers(&self) -> Vec<ServerInfo> {

@@ -1,0 +1,90 @@
+//! `job restart -rolling`: begins a restart on the servers, and follows it.
+
+use std::time::Duration;
+
+use api::view::RestartView;
+use api::{ApiError, Client, Query, Reply};
+use frontend::follow::say;
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Context, Exit};
+use tokio::time::{Instant, sleep};
+
+const WAIT: Duration = Duration::from_secs(30);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The time for which the servers may be unreachable, as during an election.
+const OUTAGE_TIMEOUT: Duration = Duration::from_mins(1);
+
+pub(super) struct Rolling<'a> {
+    pub(super) context: &'a Context<'a>,
+    pub(super) client: &'a Client,
+    pub(super) job: &'a str,
+    pub(super) length: Length,
+}
+
+impl Rolling<'_> {
+    pub(super) async fn cancel(&self) -> CommandResult {
+        let reply = self.client.jobs().cancel_restart(self.job).await;
+        let reply = reply.map_err(|error| CommandError::request("cancelling the restart", &error))?;
+        self.context.ui.print(&format!("Restart cancelled after {}", progress(&reply.value)));
+        self.context.ui.document(&reply.raw);
+        Ok(Exit::OK)
+    }
+
+    pub(super) async fn run(&self, groups: &[String], batch_size: usize, detach: bool) -> CommandResult {
+        let begun = self.client.jobs().restart(self.job, groups, batch_size).await;
+        let mut reply = begun.map_err(|error| CommandError::request("restarting job", &error))?;
+        say(self.context, true, "The servers restart the job. To end that, add -cancel");
+
+        while !detach && reply.value.status == "running" {
+            let ids: Vec<&str> = reply.value.restarting.iter().map(|id| self.length.id(id)).collect();
+            say(
+                self.context,
+                false,
+                &format!("{} done; restarting {}", progress(&reply.value), ids.join(", ")),
+            );
+            reply = self.next(&reply.value).await?;
+        }
+
+        self.context.ui.document(&reply.raw);
+        let RestartView { status, status_description, .. } = &reply.value;
+        match status.as_str() {
+            "running" => {}
+            "successful" => {
+                say(self.context, true, &format!("{} restarted and healthy", progress(&reply.value)))
+            }
+            _ => {
+                return Err(CommandError::failed(format!(
+                    "Restart {status} after {}: {status_description}",
+                    progress(&reply.value)
+                )));
+            }
+        }
+        Ok(Exit::OK)
+    }
+
+    /// Waits for the next step.
+    async fn next(&self, last: &RestartView) -> Result<Reply<RestartView>, CommandError> {
+        let mut heard = Instant::now();
+        loop {
+            let query = Query { index: last.modify_index, wait: Some(WAIT), ..Query::default() };
+            match self.client.jobs().last_restart(self.job, query).await {
+                Ok(reply) if reply.value.create_index != last.create_index => {
+                    return Err(CommandError::failed("The restart has ended, and another one has begun"));
+                }
+                Ok(reply) if reply.value.modify_index > last.modify_index => return Ok(reply),
+                Ok(_) => heard = Instant::now(),
+                Err(error)
+                    if matches!(error, ApiError::Status { status: 403 | 404, .. })
+                        || heard.elapsed() > OUTAGE_TIMEOUT =>
+                {
+                    return Err(CommandError::request("following the restart", &error));
+                }
+                Err(_) => sleep(RETRY_PAUSE).await,
+            }
+        }
+    }
+}
+
+fn progress(restart: &RestartView) -> String {
+    format!("{} of {} allocations", restart.restarted, restart.total)
+}

@@ -1,0 +1,214 @@
+//! Records of allocations. Those of one entry that share a job and a fate are one record.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use model::{Alloc, AllocUpdate, ClientStatus, JobKey, StopReason, TaskEventKind, TaskState};
+use state::{Change, Command, State};
+
+use super::Records;
+use crate::{Action, Record, Subject};
+
+/// Returns the allocations of which a command reports a failure or an end, as they are before it. Most reports say neither.
+pub(super) fn reported(state: &State, command: &Command) -> Vec<Arc<Alloc>> {
+    let Command::UpdateAllocs { updates, .. } = command else { return Vec::new() };
+    let is_eventful = |update: &&AllocUpdate| {
+        let mut kinds = update.tasks.values().flat_map(|task| &task.events).map(|event| &event.kind);
+        update.status.is_terminal()
+            || kinds.any(|kind| {
+                matches!(kind, TaskEventKind::Restarting { .. } | TaskEventKind::RestartSignal { .. })
+                    || kind.failure().is_some()
+            })
+    };
+
+    let mut allocs: Vec<_> =
+        updates.iter().filter(is_eventful).filter_map(|update| state.alloc(update.id).cloned()).collect();
+    allocs.sort_unstable_by_key(|alloc| alloc.id);
+    allocs.dedup_by_key(|alloc| alloc.id);
+    allocs
+}
+
+/// Something that happened to an allocation. It is put into words once for all that share it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Fate {
+    Placed { is_replacement: bool },
+    StopRequested,
+    Stopped(Action, &'static str),
+    Preempted(Option<JobKey>),
+    Completed,
+    Failed,
+    Task(Action, String),
+}
+
+impl Fate {
+    fn record(self, alloc: &Alloc) -> Record {
+        let (group, version) = (&alloc.group, alloc.job.version);
+        let (action, words) = match &self {
+            Self::Placed { is_replacement: false } => (Action::AllocPlaced, "placed"),
+            Self::Placed { is_replacement: true } => (Action::AllocPlaced, "placed as a replacement"),
+            Self::StopRequested => (Action::AllocStopRequested, "told to stop"),
+            Self::Stopped(action, words) => (*action, *words),
+            Self::Preempted(_) => (Action::AllocPreempted, "preempted"),
+            Self::Completed => (Action::AllocCompleted, "completed"),
+            Self::Failed => (Action::AllocFailed, "failed"),
+            Self::Task(action, words) => (*action, words.as_str()),
+        };
+
+        let record =
+            Record::new(Subject::job(&alloc.job), action, format!("({group}, version {version}): {words}"));
+        Record { preempted_by: if let Self::Preempted(by) = self { by } else { None }, ..record }
+    }
+}
+
+/// Collects allocations by job version, group and fate.
+#[derive(Default)]
+struct Fates<'a> {
+    records: Vec<Record>,
+    open: BTreeMap<Key<'a>, usize>,
+    /// The placements of a plan come in long runs, which then need no look-up.
+    last: Option<(Key<'a>, usize)>,
+}
+
+type Key<'a> = (&'a str, &'a str, u64, &'a str, Fate);
+
+impl<'a> Fates<'a> {
+    fn add(&mut self, alloc: &'a Alloc, fate: Fate) {
+        let key = (&*alloc.job.namespace, &*alloc.job.id, alloc.job.version, &*alloc.group, fate);
+        let known = self
+            .last
+            .as_ref()
+            .filter(|(last, _)| *last == key)
+            .map(|(_, at)| at)
+            .or_else(|| self.open.get(&key));
+        let at = known
+            .copied()
+            .filter(|at| self.records[*at].allocs.len() < Record::MAX_ALLOCS)
+            .unwrap_or_else(|| {
+                self.records.push(key.4.clone().record(alloc));
+                self.open.insert(key.clone(), self.records.len() - 1);
+                self.records.len() - 1
+            });
+
+        self.records[at].allocs.push(alloc.into());
+        self.last = Some((key, at));
+    }
+}
+
+impl Records<'_> {
+    pub(super) fn of_reports(&mut self, before: &[Arc<Alloc>]) {
+        let state = self.state;
+        let pairs = || before.iter().filter_map(|old| Some((old, state.alloc(old.id)?)));
+        let mut fates = Fates::default();
+
+        // However a task ends that is being stopped, it has not crashed.
+        for (old, new) in pairs().filter(|(old, _)| !old.desired.is_terminal()) {
+            for (name, task) in new.tasks.iter() {
+                for (action, words) in task_events(old.tasks.get(name), task) {
+                    fates.add(new, Fate::Task(action, format!("task {name:?} {words}")));
+                }
+            }
+        }
+        for (_, new) in pairs().filter(|(old, _)| !old.client_terminal()) {
+            match new.client {
+                ClientStatus::Failed => fates.add(new, Fate::Failed),
+                ClientStatus::Complete if !new.desired.is_terminal() => fates.add(new, Fate::Completed),
+                _ => {}
+            }
+        }
+        fates.records.into_iter().for_each(|record| self.add(record));
+    }
+
+    /// Adds what a plan does to allocations, or what somebody asks of them.
+    pub(super) fn of_plans(&mut self) {
+        let (state, applied) = (self.state, self.applied);
+        let changed = |id| state.alloc(id).filter(|alloc| alloc.alloc_modify_index == applied.index);
+        let mut fates = Fates::default();
+
+        match self.command() {
+            Command::ApplyPlans(group) => {
+                for plan in group.commits.iter().map(|commit| &commit.plan) {
+                    for (alloc, stop) in plan.stops.iter().filter_map(|stop| Some((changed(stop.id)?, stop)))
+                    {
+                        if let Some(fate) = stopped(alloc, stop.reason).filter(|_| stop.desired.is_terminal())
+                        {
+                            fates.add(alloc, fate);
+                        }
+                    }
+                    for alloc in plan.preemptions.iter().filter_map(|preemption| changed(preemption.id)) {
+                        fates.add(alloc, Fate::Preempted(Some(plan.job.clone())));
+                    }
+                }
+                for change in &applied.changes {
+                    if let Change::Alloc { alloc, .. } = change
+                        && alloc.create_index == applied.index
+                    {
+                        fates.add(alloc, Fate::Placed { is_replacement: !alloc.previous.is_none() });
+                    }
+                }
+            }
+            Command::SetAllocTransitions { transitions, .. } if self.entry.origin.is_some() => {
+                let allocs = transitions.iter().filter_map(|(id, _)| changed(*id));
+                allocs.for_each(|alloc| fates.add(alloc, Fate::StopRequested));
+            }
+            _ => {}
+        }
+
+        let author = self.entry.origin.as_ref().map(|origin| &origin.author);
+        fates.records.into_iter().for_each(|record| self.add(Record { author: author.cloned(), ..record }));
+    }
+}
+
+/// Returns the fate of an allocation that a plan stops; none for one that had ended by itself.
+fn stopped(alloc: &Alloc, reason: StopReason) -> Option<Fate> {
+    let (action, words) = match reason {
+        _ if matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed) => return None,
+        StopReason::Lost | StopReason::Unknown => (Action::AllocLost, "lost with its node"),
+        StopReason::NotNeeded => (Action::AllocStopped, "stopped, since the job no longer needs it"),
+        StopReason::Updating => (Action::AllocStopped, "stopped for a new version"),
+        StopReason::Migrating | StopReason::Tainted if alloc.transition().should_reschedule() => {
+            (Action::AllocReplaced, "stopped on request")
+        }
+        StopReason::Migrating | StopReason::Tainted => (Action::AllocMigrated, "stopped to leave its node"),
+        StopReason::Rescheduled => (Action::AllocReplaced, "stopped to be replaced"),
+        StopReason::Reconnected => {
+            (Action::AllocReplaced, "stopped, since it has a double after a reconnect")
+        }
+        StopReason::GangBroken => (Action::AllocReplaced, "stopped with the rest of its gang"),
+        StopReason::Preempted { .. } => return Some(Fate::Preempted(None)),
+        StopReason::None | StopReason::InPlace => (Action::AllocReplaced, "stopped"),
+    };
+    Some(Fate::Stopped(action, words))
+}
+
+/// Returns the failures and restarts that a report adds to a task. An exit that was asked for is no failure.
+fn task_events(old: Option<&TaskState>, new: &TaskState) -> Vec<(Action, String)> {
+    let (mut found, mut is_requested, mut has_exited_well) = (Vec::new(), false, false);
+    for event in &new.events {
+        let news = match &event.kind {
+            TaskEventKind::Started | TaskEventKind::Killing { .. } => {
+                (is_requested, has_exited_well) = (event.kind != TaskEventKind::Started, false);
+                None
+            }
+            TaskEventKind::RestartSignal { reason } => {
+                is_requested = true;
+                let action = if reason.starts_with("healthcheck") {
+                    Action::TaskFailed
+                } else {
+                    Action::TaskRestarted
+                };
+                Some((action, format!("was restarted: {reason}")))
+            }
+            TaskEventKind::Terminated { .. } if is_requested => None,
+            TaskEventKind::Restarting { .. } if has_exited_well => {
+                Some((Action::TaskFailed, "exited with code 0, although it has to keep running".to_owned()))
+            }
+            kind => {
+                let failure = kind.failure();
+                has_exited_well = matches!(kind, TaskEventKind::Terminated { .. }) && failure.is_none();
+                failure.map(|words| (Action::TaskFailed, words))
+            }
+        };
+        found.extend(news.filter(|_| old.is_none_or(|old| !old.events.contains(event))));
+    }
+    found
+}

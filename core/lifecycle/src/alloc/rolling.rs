@@ -1,0 +1,55 @@
+//! An allocation's turn in a rolling restart: its tasks restart, and it has to become healthy as in a deployment.
+
+use model::{AllocRestart, Name, RunState, Timestamp};
+
+use super::Action;
+use super::machine::AllocMachine;
+use crate::health::{HealthInput, HealthMachine};
+
+#[derive(Debug, Clone)]
+pub(super) struct Turn {
+    request: u64,
+    /// The tasks that were told to restart, each with its restarts until then.
+    tasks: Vec<(Name, u32)>,
+    pub(super) health: HealthMachine,
+}
+
+impl Turn {
+    pub(super) fn report(&self) -> AllocRestart {
+        AllocRestart { request: self.request, healthy: self.health.decided().map(|(healthy, _)| healthy) }
+    }
+}
+
+impl AllocMachine {
+    pub(super) fn take_turn(
+        &mut self,
+        now: Timestamp,
+        request: u64,
+        is_new: bool,
+        actions: &mut Vec<Action>,
+    ) {
+        if self.turn.as_ref().is_some_and(|turn| turn.request == request) {
+            return;
+        }
+
+        let running = self.tasks.iter().filter(|task| is_new && task.state().state == RunState::Running);
+        let tasks = running.map(|task| (task.rules().name.clone(), task.state().restarts)).collect();
+        let health = HealthMachine::new(now, self.rules.health_after_restart());
+        self.turn = Some(Box::new(Turn { request, tasks, health }));
+        if is_new {
+            self.restart(now, None, false, &Name::from("Rolling restart of the job"), actions);
+        }
+    }
+
+    /// Old processes that are still shutting down do not count as running.
+    pub(super) fn judge_turn(&mut self, now: Timestamp, input: HealthInput) {
+        let Some(turn) = &self.turn else { return };
+        let all_restarted = turn.tasks.iter().all(|(name, before)| {
+            self.task(name).is_none_or(|task| task.is_dead() || task.state().restarts > *before)
+        });
+
+        if let Some(turn) = &mut self.turn {
+            turn.health.look(now, HealthInput { all_running: input.all_running && all_restarted, ..input });
+        }
+    }
+}

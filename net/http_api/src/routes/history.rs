@@ -1,0 +1,156 @@
+//! `/v1/history`: what happened, from the disk of the server that answers. Nomad has no such endpoint.
+//!
+//! Limits: [`MAX_PAGE`] records a page, which may also end early; [`AT_ONCE`] queries at a time, and others wait.
+
+use history::{
+    About, ChainError, Position, Query, Record, Source, Subject, SubjectKind, Viewer, chain_of_causes,
+};
+use model::Timestamp;
+use serde_json::{Value, json};
+use state::{Author, State};
+use tokio::sync::Semaphore;
+
+use super::quotas;
+use crate::authorize::{Capability, On, Scope};
+use crate::cluster::Cluster;
+use crate::route::{Method, Reach, handler};
+use crate::{ApiError, Authorized, Call, Reply, Route};
+
+const USUAL_PAGE: usize = 100;
+const MAX_PAGE: usize = 1_000;
+const AT_ONCE: usize = 2;
+
+static RUNNING: Semaphore = Semaphore::const_new(AT_ONCE);
+
+pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
+    let route = Route::of_cluster(
+        Method::Get,
+        "/v1/history",
+        &[Capability::AnyToken],
+        Reach::Region,
+        handler(list::<C>),
+    );
+    // The query leaves out each record that the caller may not see.
+    vec![Route { scope: Scope::Open, ..route }]
+}
+
+/// Tells whether a caller may see the records of an object, which is whether they could read it today.
+pub(super) fn may_see(authorized: &Authorized, state: &State, subject: &Subject) -> bool {
+    let namespace = subject.namespace.as_deref().unwrap_or_default();
+    let within = |capability| authorized.allows(Capability::Namespace(capability), On::Namespace(namespace));
+    match subject.kind {
+        SubjectKind::Job | SubjectKind::Intention => within("read-job"),
+        SubjectKind::HostVolume => within("host-volume-read"),
+        SubjectKind::CsiVolume => within("csi-read-volume"),
+        SubjectKind::Namespace => authorized.allows(Capability::AnyToken, On::Namespace(namespace)),
+        SubjectKind::Variable => ["list", "read"].into_iter().any(|capability| {
+            authorized
+                .allows(Capability::Variables(capability), On::Variables { namespace, path: &subject.name })
+        }),
+        SubjectKind::Node => authorized.allows(Capability::NodeRead, On::Cluster),
+        SubjectKind::NodePool => authorized.allows(Capability::NodePool("read"), On::NodePool(&subject.name)),
+        SubjectKind::Quota => quotas::is_name_visible(authorized, state, &subject.name),
+        SubjectKind::Settings => authorized.allows(Capability::OperatorRead, On::Cluster),
+        _ => authorized.is_management(),
+    }
+}
+
+/// Runs a query with the caller's rights, beside the runtime.
+pub(super) async fn read<C: Cluster, T: Send + 'static>(
+    call: &Call<C>,
+    query: impl FnOnce(&dyn Source, Viewer<'_>) -> T + Send + 'static,
+) -> Result<T, ApiError> {
+    let off = || {
+        ApiError::bad_request("the history is switched off on this server: its server.history.max_size is 0")
+    };
+    let (source, authorized) = (call.backend.history().ok_or_else(off)?, call.authorized.clone());
+    let state = call.backend.snapshot();
+    let permit = RUNNING.acquire().await;
+    let work = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        let viewer = Viewer {
+            may_see: &|subject| may_see(&authorized, &state, subject),
+            knows_tokens: authorized.is_management(),
+        };
+        query(&*source, viewer)
+    });
+    work.await.map_err(|_| ApiError::internal("the history could not be read"))
+}
+
+/// Reads a parameter that is a time, or a span before now.
+pub(super) fn time<C: Cluster>(call: &Call<C>, name: &str) -> Result<Option<Timestamp>, ApiError> {
+    let parse = |text| {
+        let wrong = format!(
+            "{name} must be a duration such as 12h or 7d, or a time such as 2026-01-31T22:00:00Z; got {text:?}"
+        );
+        history::parse_time(text, call.backend.now()).ok_or_else(|| ApiError::bad_request(wrong))
+    };
+    call.query.raw.get(name).filter(|text| !text.is_empty()).map(parse).transpose()
+}
+
+/// `GET /v1/history?job=|node=|alloc=&since=&until=&problems=&requests=&search=`, the newest first.
+async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    let parameters = call.query.clone();
+    let named = ["job", "node", "alloc"].map(|name| parameters.raw.text(name).to_owned());
+    if named.iter().filter(|name| !name.is_empty()).count() > 1 {
+        return Err(ApiError::bad_request("only one of job, node and alloc may be given"));
+    }
+    if !parameters.filter.is_empty() {
+        return Err(ApiError::bad_request(
+            "the history takes no filter expression: use search, problems or requests",
+        ));
+    }
+
+    let token = Some(parameters.next_token.as_str()).filter(|token| !token.is_empty());
+    let before = token
+        .map_or(Ok(Position::END), str::parse)
+        .map_err(|_| ApiError::bad_request("invalid next_token"))?;
+    let limit = if parameters.per_page == 0 { USUAL_PAGE } else { parameters.per_page.min(MAX_PAGE) };
+    let general = Query {
+        since: time(&call, "since")?.unwrap_or(Timestamp::NEVER),
+        until: time(&call, "until")?,
+        only_problems: parameters.raw.boolean("problems")?.unwrap_or(false),
+        only_requests: parameters.raw.boolean("requests")?.unwrap_or(false),
+        before,
+        ..Query::new(About::Cluster, limit)
+    };
+
+    let index = call.backend.snapshot().index;
+    let page = read(&call, move |source, viewer| {
+        let about = match named.each_ref().map(String::as_str) {
+            ["", "", ""] => About::Cluster,
+            [job, "", ""] => About::Job(job),
+            [_, node, ""] => About::Node(node),
+            [.., alloc] => return chain(source, viewer, alloc),
+        };
+        let namespace = (!parameters.all_namespaces()).then_some(parameters.namespace.as_str());
+        Ok(Query { about, namespace, search: parameters.raw.text("search"), ..general }.run(source, viewer))
+    });
+
+    let history::Page { records, next } = page.await??;
+    let meta = call.read_meta(index).with_next_token(next.map(|next| next.to_string()).unwrap_or_default());
+    Ok(Reply::json(&Vec::from_iter(records.iter().map(view)))?.with_meta(meta))
+}
+
+fn chain(source: &dyn Source, viewer: Viewer<'_>, alloc: &str) -> Result<history::Page, ApiError> {
+    let records = chain_of_causes(source, viewer, alloc).map_err(|error| match error {
+        ChainError::Unknown(_) => ApiError::not_found(error.to_string()),
+        ChainError::NoId(_) | ChainError::Ambiguous(..) => ApiError::bad_request(error.to_string()),
+    })?;
+    Ok(history::Page { records: records.into_iter().rev().collect(), next: None })
+}
+
+fn view(record: &Record) -> Value {
+    let subject = &record.subject;
+    let allocs = record.allocs.iter().map(|alloc| {
+        json!({ "ID": alloc.id, "NodeID": alloc.node, "NodeName": alloc.node_name, "PreviousAllocation": alloc.previous.text() })
+    });
+    let accessor = if let Some(Author::Token { accessor, .. }) = &record.author { &**accessor } else { "" };
+    json!({
+        "Index": record.position.0, "Time": record.time, "FirstTime": record.began(), "Count": u64::from(record.repeats) + 1,
+        "Kind": subject.kind.as_str(), "Namespace": subject.namespace.as_deref().unwrap_or_default(), "Name": subject.name,
+        "ChildID": subject.child.as_deref().unwrap_or_default(), "NodeID": subject.node.text(),
+        "Action": record.action.as_str(), "Severity": record.action.severity().as_str(), "Message": record.text(),
+        "Author": record.author_text().unwrap_or_default(), "AccessorID": accessor, "Allocations": Vec::from_iter(allocs),
+    })
+}
