@@ -32,6 +32,11 @@ impl UsageFiles {
         &self.0
     }
 
+    /// Makes the directory, but not its parents: those of a client that has been removed must stay away.
+    pub(super) fn create(&self) -> io::Result<()> {
+        fs::create_dir(self.path()).or_else(|error| if self.path().is_dir() { Ok(()) } else { Err(error) })
+    }
+
     pub(super) fn of_host(&self) -> PathBuf {
         self.0.join(HOST)
     }

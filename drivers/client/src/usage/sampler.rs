@@ -41,6 +41,8 @@ struct Sampler {
 /// Runs as long as the client does.
 pub(crate) async fn run(shared: Arc<Shared>) {
     let files = UsageFiles::in_state_dir(&shared.config.state_dir);
+    // The first round tries again, and reports a failure.
+    let _ = files.create();
     let mut sampler = Sampler { seen: restored(&shared), shared, files, samples: Arc::default() };
     let mut ticks = interval_at(Instant::now() + INTERVAL / 2, INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
@@ -81,9 +83,7 @@ impl Sampler {
             (Arc::clone(&self.shared), Arc::clone(&self.samples), self.files.clone());
         tokio::task::spawn_blocking(move || {
             writes.push((files.of_host(), UsageSeries::default(), of_host(&shared, &samples)));
-            // Not with its parents: those of a client that has been removed must stay away.
-            std::fs::create_dir(files.path())
-                .or_else(|error| if files.path().is_dir() { Ok(()) } else { Err(error) })?;
+            files.create()?;
             if round.is_multiple_of(ROUNDS_BETWEEN_PRUNES) {
                 files.prune()?;
             }
