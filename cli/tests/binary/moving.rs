@@ -61,7 +61,7 @@ fn job(kinds: &[Value], number: usize) -> Value {
     job
 }
 
-/// Whether this release refuses a job as a Nomad without Vault and licence does.
+/// Whether this release refuses a job as a Nomad without Vault and licence does, or for what its mesh lacks.
 fn is_refused(job: &Value) -> bool {
     let tasks = || {
         let groups = job["TaskGroups"].as_array().into_iter().flatten();
@@ -69,6 +69,7 @@ fn is_refused(job: &Value) -> bool {
     };
     tasks().any(|task| !task["Vault"].is_null() || !task["Schedule"].is_null())
         || !job["Multiregion"].is_null()
+        || ["ledger-", "gate-in-"].iter().any(|name| job["ID"].as_str().unwrap().starts_with(name))
 }
 
 /// The other cluster's answers.

@@ -195,6 +195,17 @@ pub(crate) fn rolling_restart_outlives_agents() {
     let listening =
         || addresses.iter().filter(|address| std::net::TcpStream::connect(address).is_ok()).count();
 
+    let series =
+        format!("/v1/client/usage/tasks?job=web&node_id={}", services[0]["NodeID"].as_str().unwrap());
+    let first_reading = |address: &str| {
+        get(address, &series)
+            .as_array()?
+            .iter()
+            .filter_map(|series| series["Points"][0]["Time"].as_i64())
+            .min()
+    };
+    let measured = eventually(SETTLE, || first_reading(&hosts.http(hosts.await_leader())));
+
     cli(&hosts, "job restart -rolling -detach web");
     await_value(&hosts, "/v1/jobs/restart?job=web", "/Restarted", 1);
     hosts.kill_server(hosts.await_leader());
@@ -215,7 +226,7 @@ pub(crate) fn rolling_restart_outlives_agents() {
     assert!(failed.code == 1 && failed.stderr.contains("was not healthy again"), "{failed:?}");
     assert_eq!(listening(), 2);
 
-    // The usage from before the agent's restart is still there.
+    assert_eq!(first_reading(&address), Some(measured), "usage outlasts the agent");
     let usage: Value = serde_json::from_str(&cli(&hosts, "job usage -json web")).unwrap();
     assert_eq!(usage["Tasks"][0]["Used"]["Allocations"], 3, "{usage}");
     assert_tells(&cli(&hosts, "job usage web"), &["app", "resources {"]);
