@@ -342,7 +342,9 @@ fn count(target: &Target) -> usize {
 /// A cluster of the release that `NOMADCTL_RELEASED` names is filled with what it accepts, and taken over.
 pub(crate) fn a_released_cluster_is_taken_over() {
     let released = released_binary().unwrap();
-    let (nomad, old, new) = (Nomad::new().start(), Target::of_program(&released, ""), Target::new());
+    let mut nomad = Nomad::new();
+    nomad.jobs.retain(|job| !is_refused(job));
+    let (nomad, old, new) = (nomad.start(), Target::of_program(&released, ""), Target::new());
     old.nomadctl(&["import", "-from", &nomad.address, "-yes"]);
     assert!(count(&old) >= 150, "the release took only {} jobs", count(&old));
     new.import(&old.address, &[], 0);

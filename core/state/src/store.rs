@@ -113,9 +113,12 @@ impl Indexes {
         tables.iter().map(|&table| self.of(table)).max().unwrap_or(0)
     }
 
-    /// The index of every table, in the order of [`Table`].
-    pub(crate) const fn all(&self) -> &[u64; Table::COUNT] {
-        &self.0
+    /// The index of every table, in the order of [`Table`]. Tables that 0.2 lacks are left out until they are used, so that
+    /// servers of both versions write the same bytes.
+    pub(crate) fn all(&self) -> &[u64] {
+        const IN_RELEASES: usize = Table::Checks as usize;
+        let used = self.0.iter().rposition(|index| *index != 0).map_or(0, |last| last + 1);
+        &self.0[..used.max(IN_RELEASES)]
     }
 
     /// Indexes that were written in that order; tables that were unknown then have none.
