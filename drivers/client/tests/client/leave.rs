@@ -83,7 +83,7 @@ fn swept() {
         let left = leftovers(&host);
         let own = |left: &String| {
             let file = Path::new(left).file_name().and_then(|name| name.to_str()).unwrap_or_default();
-            ["node-id", "client.redb", "host_volumes", "service-dns"].contains(&file)
+            ["node-id", "client.redb", "host_volumes", "service-dns", "usage"].contains(&file)
         };
         assert!(left.iter().all(own), "{left:?}");
         drop(client);
