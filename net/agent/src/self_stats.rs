@@ -34,7 +34,8 @@ impl AgentBackend {
         }
         if self.gossip.is_some() {
             let members = self.members();
-            let count = |wanted: &str| members.iter().filter(|one| one.status.as_str() == wanted).count();
+            let count =
+                |wanted: &str| members.iter().filter(|member| member.status.as_str() == wanted).count();
             stats["serf"] = json!({
                 "members": members.len().to_string(), "failed": count("failed").to_string(),
                 "left": count("left").to_string(),

@@ -1,6 +1,6 @@
 //! Writing a proxy's files before its start, and keeping them up to date while it runs.
 //!
-//! What an earlier agent wrote stays until there is something newer, so a proxy also restarts without servers.
+//! The files of an earlier agent stay until there is something newer, so a proxy also restarts without servers.
 
 use std::io;
 use std::sync::Arc;

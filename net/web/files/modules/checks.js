@@ -5,7 +5,7 @@
 import { get } from "./api.js";
 import { dataOf, element, find, tableRow } from "./dom.js";
 import { sleep } from "./time.js";
-import { poll } from "./widgets.js";
+import { createQueue, poll } from "./widgets.js";
 
 const TABLE_INTERVAL_MS = 3000;
 const LIST_INTERVAL_MS = 10_000;
@@ -17,8 +17,7 @@ const MAX_OUTPUT_LENGTH = 200;
 /** @type {Record<string, string | undefined>} */
 const STATUS_CLASSES = { success: "ok", failure: "bad" };
 
-/** The rows of a list take turns, so that together they hold one connection. */
-let queue = Promise.resolve();
+const inTurn = createQueue();
 
 /**
  * Lists all checks of an allocation.
@@ -56,12 +55,7 @@ export function failingChecks(root, signal) {
     hide(root);
   }
 
-  function enqueue() {
-    queue = queue.then(refresh, refresh);
-    return queue;
-  }
-
-  return poll(enqueue, { signal, intervalMs: LIST_INTERVAL_MS, onError: () => hide(root) });
+  return poll(() => inTurn(refresh), { signal, intervalMs: LIST_INTERVAL_MS, onError: () => hide(root) });
 }
 
 /**

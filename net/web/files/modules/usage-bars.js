@@ -4,13 +4,12 @@
 import { get } from "./api.js";
 import { dataOf, findAll } from "./dom.js";
 import { sumOfTasks } from "./usage.js";
-import { poll } from "./widgets.js";
+import { createQueue, poll } from "./widgets.js";
 
 const INTERVAL_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 2000;
 
-/** The rows take turns, so that together they hold one connection. */
-let queue = Promise.resolve();
+const inTurn = createQueue();
 
 /** @type {Widget} */
 export function usageBars(root, signal) {
@@ -26,12 +25,7 @@ export function usageBars(root, signal) {
     root.title = `${cpu} of ${cpuBar.max} MHz, ${memory.toFixed(0)} of ${memoryBar.max} MiB`;
   }
 
-  function enqueue() {
-    queue = queue.then(refresh, refresh);
-    return queue;
-  }
-
-  return poll(enqueue, {
+  return poll(() => inTurn(refresh), {
     signal,
     intervalMs: INTERVAL_MS,
     onError: (message) => root.setAttribute("title", message),

@@ -56,6 +56,15 @@ export async function poll(work, { signal, intervalMs, onError }) {
   }
 }
 
+/** Returns a function that runs the work it is given in turns, so that all of it holds one connection. */
+export function createQueue() {
+  let last = Promise.resolve();
+  return (/** @type {() => Promise<void>} */ work) => {
+    last = last.then(work, work);
+    return last;
+  };
+}
+
 /** @param {HTMLElement} root */
 async function startWidget(root) {
   const controller = new AbortController();

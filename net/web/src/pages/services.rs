@@ -153,8 +153,8 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, question: &Question, ke
         .flat_map(|group| group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)));
     let is_here = |name: &str| rows.iter().any(|(_, instance)| *instance.name == *name);
     let in_consul: Vec<&str> = declared
-        .filter(|one| one.provider != "nomad" && !is_here(&one.name))
-        .map(|one| one.name.as_str())
+        .filter(|service| service.provider != "nomad" && !is_here(&service.name))
+        .map(|service| service.name.as_str())
         .collect();
     html! {
         @if !in_consul.is_empty() { p { "Services in Consul: " (in_consul.join(", ")) } }
