@@ -39,7 +39,7 @@ use crate::server_link::QuicLink;
 use crate::tokens::{self, CHECKED, Tokens};
 
 /// The time that a request waits for a leader before it is refused.
-pub(crate) const LEADER_PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time between two looks for a leader.
 const PAUSE: Duration = Duration::from_millis(20);
 /// Connections to other agents for requests that are passed on.
@@ -145,7 +145,7 @@ impl AgentBackend {
     /// The leader's address, as soon as somebody leads. Empty when it is this server.
     async fn leader_address(&self) -> Result<String, ApiError> {
         let server = self.server()?;
-        let deadline = Instant::now() + LEADER_PATIENCE;
+        let deadline = Instant::now() + LEADER_TIMEOUT;
         loop {
             if server.is_leader() {
                 return Ok(String::new());
@@ -157,7 +157,7 @@ impl AgentBackend {
                 return Ok(leader.info.address);
             }
             // An election is over sooner: whoever asks need not wait for one that cannot be won.
-            let is_lost = server.view().status.leader_heard.is_some_and(|ago| ago >= LEADER_PATIENCE);
+            let is_lost = server.view().status.leader_heard.is_some_and(|ago| ago >= LEADER_TIMEOUT);
             if is_lost || Instant::now() >= deadline {
                 return Err(self.no_leader());
             }
@@ -378,7 +378,7 @@ impl Cluster for AgentBackend {
     fn servers(&self) -> Vec<ServerInfo> {
         let Some(server) = &self.server else { return Vec::new() };
         let view = server.view();
-        let leader = view.status.live_leader(LEADER_PATIENCE).map(|leader| leader.id);
+        let leader = view.status.live_leader(LEADER_TIMEOUT).map(|leader| leader.id);
         let silent = Duration::from_secs(3);
         view.status
             .members

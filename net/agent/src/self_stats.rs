@@ -7,7 +7,7 @@ use http_api::cluster::Cluster as _;
 use model::Nanos;
 use serde_json::{Value, json};
 
-use crate::backend::{AgentBackend, LEADER_PATIENCE};
+use crate::backend::{AgentBackend, LEADER_TIMEOUT};
 use crate::diagnostics::runtime;
 
 impl AgentBackend {
@@ -16,7 +16,7 @@ impl AgentBackend {
         if let Some(server) = &self.server {
             let view = server.view();
             let leader =
-                view.status.live_leader(LEADER_PATIENCE).map_or("", |leader| leader.info.address.as_str());
+                view.status.live_leader(LEADER_TIMEOUT).map_or("", |leader| leader.info.address.as_str());
             let number = |number: Option<u64>| number.unwrap_or(0).to_string();
             stats["nomad"] = json!({
                 "server": "true", "leader": view.leading.to_string(), "leader_addr": leader,
