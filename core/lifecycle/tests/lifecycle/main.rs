@@ -9,4 +9,5 @@ mod reattach;
 mod reconcile;
 mod restart;
 mod restart_delays;
+mod rolling_restart;
 mod script;

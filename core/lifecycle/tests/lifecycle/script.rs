@@ -230,7 +230,13 @@ fn show_update(update: &AllocUpdate) -> String {
     };
     let services: String =
         update.services.iter().map(|service| format!(" +{}:{}", service.name, service.port)).collect();
-    format!("{} ({}) {}{services}{health}", update.status, update.description, tasks.join(" "))
+    let turn = match update.restart.map(|turn| turn.healthy) {
+        Some(Some(true)) => ", restarted",
+        Some(Some(false)) => ", restart failed",
+        Some(None) => ", restarting",
+        None => "",
+    };
+    format!("{} ({}) {}{services}{health}{turn}", update.status, update.description, tasks.join(" "))
 }
 
 fn parse_span(text: &str) -> Nanos {
@@ -252,6 +258,7 @@ fn parse_event(words: &str) -> Event {
         "stop now" => return Event::Stop { no_shutdown_delay: true },
         "forget" => return Event::Forget,
         "restart" => return Event::Restart { task: None, revive: false, reason: Name::from("asked for") },
+        "turn" => return Event::RollingRestart { request: 1, is_new: true },
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(true),
         "connected" => return Event::Disconnected(false),

@@ -1,8 +1,8 @@
 //! Children of periodic and parameterized jobs, and scaling.
 
-use model::{Job, JobKey, Name, Parameterized, Periodic, Timestamp};
+use model::{ClientStatus, Job, JobKey, Name, Parameterized, Periodic, Timestamp};
 use state::apply::{JobRegistration, RegisteredBy};
-use state::tables::{KEPT_SCALING_EVENTS, ScalingEvent};
+use state::tables::{KEPT_SCALING_EVENTS, Outcome, ScalingEvent};
 use state::{ApplyError, Command, State};
 use testkit::job;
 
@@ -63,6 +63,30 @@ fn children_share_the_groups_of_their_parent_in_memory_and_in_snapshots() {
     let restored = restored(&world.state);
     assert_eq!(sharing(&restored), 100);
     assert_eq!(restored.hash(), world.state.hash());
+}
+
+#[test]
+fn a_parent_remembers_a_failure_beyond_its_recent_children() {
+    let mut world = World::with_nodes(1);
+    let parent = resize(&mut world);
+    for number in 0..12 {
+        let key = JobKey::new("default", format!("resize/dispatch-{number}"));
+        let command = dispatch(&mut world, &parent, &key.id, "");
+        world.done(command);
+        let eval = world.open_eval(&key);
+        world.commit(testkit::plan(&eval, world.state.job(&key).unwrap(), &[testkit::node_id(0)]), eval);
+        let status = if number == 0 { ClientStatus::Failed } else { ClientStatus::Complete };
+        world.report(&[testkit::alloc_id(&key.id, 0)], status);
+    }
+
+    let state = restored(&world.state);
+    let outcomes = state.child_outcomes(&parent).unwrap();
+    assert_eq!((outcomes.ended, outcomes.failed, outcomes.recent.len()), (12, 1, 10));
+    assert_eq!(
+        (&*outcomes.recent[0].id, &outcomes.recent[0].outcome),
+        ("resize/dispatch-11", &Outcome::Succeeded)
+    );
+    assert_eq!(&*outcomes.last_failure.as_ref().unwrap().id, "resize/dispatch-0");
 }
 
 #[test]

@@ -21,6 +21,7 @@ mod plans;
 mod quotas;
 mod random;
 mod restore;
+mod rolling_restart;
 mod services;
 mod snapshot;
 mod variables;

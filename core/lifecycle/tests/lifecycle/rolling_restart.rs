@@ -1,0 +1,84 @@
+//! An allocation's turn in a rolling restart.
+
+use expect_test::expect;
+
+use crate::script::{check_alone, task, with_tasks};
+
+#[test]
+fn only_the_new_process_counts_towards_health() {
+    check_alone(
+        &with_tasks(testkit::job("web"), vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         20s turn
+         21s turn
+         35s web exit 0
+         36s web prepared
+         36s web started
+         60s turn",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            0s prepared
+                web: prepare
+            0s web prepared
+                web: start
+            0s web started
+                report running (Tasks are running) web=running
+            20s turn
+                web: stop by SIGINT within 5s
+                report running (Tasks are running) web=running, restarting
+            21s turn
+            30s (tick)
+                web: destroy
+                report pending (No tasks have started) web=pending, restarting
+            30s (tick)
+                web: prepare
+            35s web exit 0
+            36s web prepared
+                web: start
+            36s web started
+                report running (Tasks are running) web=running, restarting
+            46s (tick)
+                report running (Tasks are running) web=running, restarted
+            1m0s turn
+        "#]],
+    );
+}
+
+#[test]
+fn a_task_that_does_not_come_back_fails_the_turn() {
+    check_alone(
+        &with_tasks(testkit::job("web"), vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         20s turn
+         21s web exit 0
+         10m turn",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            0s prepared
+                web: prepare
+            0s web prepared
+                web: start
+            0s web started
+                report running (Tasks are running) web=running
+            20s turn
+                web: stop by SIGINT within 5s
+                report running (Tasks are running) web=running, restarting
+            21s web exit 0
+                web: destroy
+                report pending (No tasks have started) web=pending, restarting
+            21s (tick)
+                web: prepare
+            5m20s (tick)
+                report pending (No tasks have started) web=pending, restart failed
+            10m0s turn
+        "#]],
+    );
+}
