@@ -1,5 +1,6 @@
 /* A library with the functions of NVIDIA's driver that the fingerprint of GPUs calls, and a host full of cards:
- * two alike, one that is divided in two, and one that has fallen off the bus. A test builds it with `cc -shared`. */
+ * two alike, of which the second is idle, one that is divided in two, and one that has fallen off the bus.
+ * Tests build it with `cc -shared`. */
 
 #include <string.h>
 
@@ -51,7 +52,7 @@ int nvmlDeviceGetPciInfo_v3(struct card *card, struct pci *pci) {
 
 int nvmlDeviceGetMemoryInfo_v2(struct card *card, struct memory *memory) {
     memory->total = card->memory << 20;
-    memory->used = 512 << 20;
+    memory->used = card == &cards[1] ? 0 : 512 << 20;
     return OK;
 }
 
@@ -87,8 +88,8 @@ int nvmlDeviceGetMigDeviceHandleByIndex(struct card *card, unsigned index, struc
 }
 
 int nvmlDeviceGetUtilizationRates(struct card *card, struct busy *busy) {
-    busy->gpu = 97;
-    busy->memory = 41;
+    busy->gpu = card == &cards[1] ? 0 : 97;
+    busy->memory = card == &cards[1] ? 0 : 41;
     return OK;
 }
 

@@ -23,6 +23,8 @@ pub struct UsageSeries {
     /// The allocation.
     #[serde(rename = "AllocID")]
     pub alloc: AllocId,
+    /// The index at which its job was registered.
+    pub job_modify_index: u64,
     /// Its group.
     pub task_group: String,
     /// The task.

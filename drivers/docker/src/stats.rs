@@ -11,6 +11,10 @@ pub(crate) fn task_stats(found: &Value, at_ns: u64) -> TaskStats {
     // Cgroups v1 and v2 have different names.
     let detail =
         |names: [&str; 2]| names.iter().find_map(|name| memory["stats"][*name].as_u64()).unwrap_or(0);
+    // Where the daemon leaves `shmem` out, it is the cache that is on neither list of files.
+    let stats = &memory["stats"];
+    let files = number(stats, "active_file") + number(stats, "inactive_file");
+    let shared = stats["shmem"].as_u64().unwrap_or_else(|| number(stats, "cache").saturating_sub(files));
     TaskStats {
         cpu: CpuStats {
             total_ns: number(usage, "total_usage"),
@@ -24,6 +28,7 @@ pub(crate) fn task_stats(found: &Value, at_ns: u64) -> TaskStats {
             max_usage: number(memory, "max_usage"),
             rss: detail(["rss", "anon"]),
             cache: detail(["cache", "file"]),
+            shared,
             swap: detail(["swap", "swap"]),
             kernel: detail(["kernel", "kernel_stack"]),
         },

@@ -55,6 +55,8 @@ pub struct MemoryStats {
     pub rss: u64,
     /// Page cache.
     pub cache: u64,
+    /// The part of `cache` that is shared memory or files of a tmpfs; 0 where it is not counted.
+    pub shared: u64,
     /// Swapped.
     pub swap: u64,
     /// The kernel's for the task.

@@ -9,6 +9,7 @@ use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
+use sandbox::cgroup::{Group, GroupName, Hierarchies};
 use serde::{Deserialize, Serialize};
 
 use crate::envelope::{self, EnvelopeError};
@@ -37,6 +38,14 @@ pub struct State {
     pub cgroup: Option<String>,
     /// The task's current phase.
     pub phase: Phase,
+}
+
+impl State {
+    /// Returns the task's control group, if it has one.
+    pub(crate) fn open_cgroup(&self) -> Option<Group> {
+        let name = GroupName::new(self.cgroup.as_deref()?).ok()?;
+        Group::open(&Hierarchies::recent().ok()?, &name).ok()
+    }
 }
 
 /// A phase in the life of a task. Each begins with the fields of the one before, and is the last field of a [`State`]:

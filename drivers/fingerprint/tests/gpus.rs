@@ -138,16 +138,16 @@ fn nvidias_are_told_by_their_driver_and_divided_ones_come_in_parts() {
         &host,
         GpuSettings { ignored, ..GpuSettings::default() },
         &expect![[r#"
-        nvidia/gpu/NVIDIA H200
-          bar1=262144 MiB, cores_clock=1980 MHz, cuda_cores=16896, display_state=Disabled, driver_version=570.86.15, memory=143771 MiB, memory_clock=3201 MHz, numa_node=1, pci_bandwidth=63008 MB/s, persistence_mode=Enabled, power=700 W
-          GPU-00000000-0000-0000-0000-000000000002 at 00000000:5E:00.0 ["/dev/nvidia1"]
-        Memory state: 512 / 143771 MiB
-        BAR1 buffer state: 1 / 262144 MiB
-        GPU utilization: 97 %
-        Memory utilization: 41 %
-        Temperature: 34 C
-        Power usage: 76 / 700 W
-    "#]],
+            nvidia/gpu/NVIDIA H200
+              bar1=262144 MiB, cores_clock=1980 MHz, cuda_cores=16896, display_state=Disabled, driver_version=570.86.15, memory=143771 MiB, memory_clock=3201 MHz, numa_node=1, pci_bandwidth=63008 MB/s, persistence_mode=Enabled, power=700 W
+              GPU-00000000-0000-0000-0000-000000000002 at 00000000:5E:00.0 ["/dev/nvidia1"]
+            Memory state: 0 / 143771 MiB
+            BAR1 buffer state: 1 / 262144 MiB
+            GPU utilization: 0 %
+            Memory utilization: 0 %
+            Temperature: 34 C
+            Power usage: 76 / 700 W
+        "#]],
     );
 }
 

@@ -155,9 +155,11 @@ impl Tasks {
 
     /// Returns what a task uses.
     pub(crate) async fn stats(&self, id: &TaskId) -> Result<TaskStats, TaskError> {
-        let read = |executor: &link::Executor| Ok((executor.stats()?, executor.processes(MAX_PROCESSES)));
-        let (usage, processes) = self.get(id)?.ask(read).await?;
-        Ok(task_stats(usage, &processes))
+        let read = |executor: &link::Executor| {
+            Ok((executor.stats()?, executor.shared_memory(), executor.processes(MAX_PROCESSES)))
+        };
+        let (usage, shared, processes) = self.get(id)?.ask(read).await?;
+        Ok(task_stats(usage, shared, &processes))
     }
 
     /// Kills and forgets a task; one that is not tracked is fine.
@@ -230,7 +232,7 @@ fn start_error(error: LaunchError) -> StartError {
     }
 }
 
-fn task_stats(usage: Usage, processes: &[ProcessUsage]) -> TaskStats {
+fn task_stats(usage: Usage, shared: u64, processes: &[ProcessUsage]) -> TaskStats {
     let stats = usage.stats;
     TaskStats {
         cpu: CpuStats {
@@ -245,6 +247,7 @@ fn task_stats(usage: Usage, processes: &[ProcessUsage]) -> TaskStats {
             max_usage: stats.memory_max_usage,
             rss: stats.rss,
             cache: stats.cache,
+            shared,
             swap: stats.swap,
             kernel: stats.kernel,
         },

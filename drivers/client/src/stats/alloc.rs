@@ -59,6 +59,8 @@ pub struct TaskUsage {
     pub rss: u64,
     /// Page cache in bytes.
     pub cache: u64,
+    /// The part of that which is shared memory, and cannot be dropped.
+    pub shared: u64,
     /// Swapped memory in bytes.
     pub swap: u64,
     /// Memory charged in bytes.
@@ -149,6 +151,7 @@ fn usage(now: &TaskStats, before: Option<&TaskStats>, mhz: f64) -> TaskUsage {
         throttled_periods: now.cpu.throttled_periods,
         throttled_ns: now.cpu.throttled_ns,
         rss: now.memory.rss,
+        shared: now.memory.shared,
         cache: now.memory.cache,
         swap: now.memory.swap,
         usage: now.memory.usage,
@@ -185,6 +188,7 @@ fn add(total: &mut TaskUsage, usage: &TaskUsage) {
     total.throttled_periods += usage.throttled_periods;
     total.throttled_ns += usage.throttled_ns;
     total.rss += usage.rss;
+    total.shared += usage.shared;
     total.cache += usage.cache;
     total.swap += usage.swap;
     total.usage += usage.usage;

@@ -1,7 +1,7 @@
 //! The file of one series: a ring of slots for each resolution, then the series' names as JSON.
 //!
 //! A slot names its period, so one that is left from the day before, or was never written, is told from a current one. Each
-//! reading is added in place, and a file never grows beyond 65 kB.
+//! reading is added in place, and a file never grows beyond 73 kB.
 
 use std::fs::File;
 use std::io;
@@ -11,7 +11,7 @@ use std::path::Path;
 use model::{Timestamp, USAGE_INTERVAL, UsagePoint, UsageSeries};
 
 const SECOND: i64 = 1_000_000_000;
-const SLOT_BYTES: usize = 36;
+const SLOT_BYTES: usize = 40;
 const HOUR: Ring = Ring { step: USAGE_INTERVAL, slots: 3_600 / USAGE_INTERVAL, first: 0 };
 const DAY: Ring = Ring { step: 60, slots: 24 * 60, first: HOUR.slots };
 const NAMES_OFFSET: usize = (DAY.first + DAY.slots) as usize * SLOT_BYTES;
@@ -22,7 +22,8 @@ pub(super) struct Reading {
     /// The mean since the reading before, if there was one.
     pub(super) cpu_mhz: Option<u32>,
     pub(super) memory_kib: u32,
-    pub(super) gpu_percent: u32,
+    /// None without a GPU that tells its load.
+    pub(super) gpu_percent: Option<u32>,
     pub(super) gpu_memory_mb: u32,
     /// Since the reading before.
     pub(super) restarts: u32,
@@ -55,6 +56,7 @@ struct Slot {
     cpu_sum: u32,
     cpu_peak: u32,
     memory_kib: u32,
+    gpu_readings: u32,
     gpu_sum: u32,
     gpu_memory_mb: u32,
     restarts: u32,
@@ -64,15 +66,26 @@ struct Slot {
 impl Slot {
     /// Returns the slot of a period, unless the bytes hold another.
     fn decode(bytes: &[u8], period: u32) -> Option<Self> {
-        let numbers: &[[u8; 4]; 9] = bytes.as_chunks().0.first_chunk()?;
-        let [stored, readings, cpu_sum, cpu_peak, memory_kib, gpu_sum, gpu_memory_mb, restarts, oom_kills] =
-            numbers.map(u32::from_le_bytes);
+        let numbers: &[[u8; 4]; 10] = bytes.as_chunks().0.first_chunk()?;
+        let [
+            stored,
+            readings,
+            cpu_sum,
+            cpu_peak,
+            memory_kib,
+            gpu_readings,
+            gpu_sum,
+            gpu_memory_mb,
+            restarts,
+            oom_kills,
+        ] = numbers.map(u32::from_le_bytes);
         let slot = Self {
             period,
             readings,
             cpu_sum,
             cpu_peak,
             memory_kib,
+            gpu_readings,
             gpu_sum,
             gpu_memory_mb,
             restarts,
@@ -88,14 +101,26 @@ impl Slot {
             cpu_sum,
             cpu_peak,
             memory_kib,
+            gpu_readings,
             gpu_sum,
             gpu_memory_mb,
             restarts,
             oom_kills,
         } = *self;
-        [period, readings, cpu_sum, cpu_peak, memory_kib, gpu_sum, gpu_memory_mb, restarts, oom_kills]
-            .map(u32::to_le_bytes)
-            .concat()
+        [
+            period,
+            readings,
+            cpu_sum,
+            cpu_peak,
+            memory_kib,
+            gpu_readings,
+            gpu_sum,
+            gpu_memory_mb,
+            restarts,
+            oom_kills,
+        ]
+        .map(u32::to_le_bytes)
+        .concat()
     }
 
     fn add(&mut self, reading: Reading) {
@@ -103,7 +128,10 @@ impl Slot {
             self.readings = self.readings.saturating_add(1);
             self.cpu_sum = self.cpu_sum.saturating_add(cpu);
             self.cpu_peak = self.cpu_peak.max(cpu);
-            self.gpu_sum = self.gpu_sum.saturating_add(reading.gpu_percent);
+        }
+        if let Some(percent) = reading.gpu_percent {
+            self.gpu_readings = self.gpu_readings.saturating_add(1);
+            self.gpu_sum = self.gpu_sum.saturating_add(percent);
         }
         self.memory_kib = self.memory_kib.max(reading.memory_kib);
         self.gpu_memory_mb = self.gpu_memory_mb.max(reading.gpu_memory_mb);
@@ -112,15 +140,14 @@ impl Slot {
     }
 
     fn point(&self, step: u32) -> UsagePoint {
-        let (readings, has_gpu) = (self.readings.max(1), self.gpu_sum > 0 || self.gpu_memory_mb > 0);
         UsagePoint {
             time: Timestamp(i64::from(self.period) * i64::from(step) * SECOND),
             readings: self.readings,
-            cpu: self.cpu_sum / readings,
+            cpu: self.cpu_sum / self.readings.max(1),
             cpu_peak: self.cpu_peak,
             memory_mb: (f64::from(self.memory_kib) / 102.4).ceil() / 10.0,
-            gpu: has_gpu.then_some(self.gpu_sum / readings),
-            gpu_memory_mb: has_gpu.then_some(self.gpu_memory_mb),
+            gpu: self.gpu_sum.checked_div(self.gpu_readings),
+            gpu_memory_mb: (self.gpu_readings > 0 || self.gpu_memory_mb > 0).then_some(self.gpu_memory_mb),
             restarts: self.restarts,
             oom_kills: self.oom_kills,
         }
@@ -182,7 +209,7 @@ mod tests {
             };
             add(&path, &names, at(second), reading).unwrap();
         }
-        assert!(path.metadata().unwrap().len() < 65_000);
+        assert!(path.metadata().unwrap().len() < 73_000);
 
         let day = read(&path, Timestamp::NEVER, at(end)).unwrap();
         let last = day.points[1_439];

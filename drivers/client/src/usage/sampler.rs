@@ -116,7 +116,7 @@ impl Sampler {
                 usage.map_or_else(Reading::default, |stats::UsageOfTask { usage, devices, .. }| Reading {
                     // A new process counts its CPU time from zero.
                     cpu_mhz: (last.was_measured && restarts == 0).then(|| whole(usage.cpu_ticks)),
-                    memory_kib: kibibytes(if usage.rss > 0 { usage.rss } else { usage.usage }),
+                    memory_kib: kibibytes(if usage.rss > 0 { usage.rss + usage.shared } else { usage.usage }),
                     ..of_gpus(devices)
                 });
             let reading = Reading {
@@ -134,6 +134,7 @@ impl Sampler {
             });
             let names = UsageSeries {
                 alloc: context.id,
+                job_modify_index: job.job_modify_index,
                 task_group: context.group.to_string(),
                 task: task.to_string(),
                 memory_limit_mb: limit.unsigned_abs(),
@@ -156,15 +157,15 @@ fn of_host(shared: &Shared, samples: &Samples) -> Reading {
 
 fn of_gpus(gpus: &[GpuUsage]) -> Reading {
     // Each card lists the memory in use first, and the utilisation of its cores before that of other parts.
-    let sum = |unit: &str| -> u64 {
-        gpus.iter()
-            .filter_map(|gpu| gpu.readings.iter().find(|reading| reading.unit == unit))
-            .map(|reading| reading.value)
-            .sum()
+    let values = |unit: &'static str| {
+        let readings =
+            gpus.iter().filter_map(move |gpu| gpu.readings.iter().find(|reading| reading.unit == unit));
+        readings.map(|reading| reading.value)
     };
+    let mean_percent = values("%").sum::<u64>().checked_div(values("%").count() as u64);
     Reading {
-        gpu_percent: u32::try_from(sum("%") / (gpus.len() as u64).max(1)).unwrap_or(100),
-        gpu_memory_mb: u32::try_from(sum("MiB")).unwrap_or(u32::MAX),
+        gpu_percent: mean_percent.map(|percent| u32::try_from(percent).unwrap_or(100)),
+        gpu_memory_mb: u32::try_from(values("MiB").sum::<u64>()).unwrap_or(u32::MAX),
         ..Reading::default()
     }
 }

@@ -227,7 +227,7 @@ impl Driver for Podman {
         Box::pin(async move {
             let mut stats = self.tasks_of(id).stats(id).await?;
             // Podman reports only the total.
-            stats.memory.rss = stats.memory.usage;
+            (stats.memory.rss, stats.memory.shared) = (stats.memory.usage, 0);
             Ok(stats)
         })
     }

@@ -179,6 +179,13 @@ impl Executor {
         }
     }
 
+    /// Reads the bytes of shared memory in the task's control group. [`Usage`] is a released format without them.
+    #[must_use]
+    pub fn shared_memory(&self) -> u64 {
+        let group = state_file::read(&self.state_dir).ok().and_then(|state| state.open_cgroup());
+        group.map_or(0, |group| group.shared_memory())
+    }
+
     /// Reads what up to `most` processes of the task use; none once it has ended.
     #[must_use]
     pub fn processes(&self, most: usize) -> Vec<ProcessUsage> {

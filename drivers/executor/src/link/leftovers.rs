@@ -5,7 +5,6 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use sandbox::cgroup::{Group, GroupName, Hierarchies};
 use sandbox::descendants;
 use sandbox::pidfd::{self, PidFd};
 
@@ -93,11 +92,7 @@ pub(super) fn kill(state: &State) {
     if let Phase::Running { task, .. } = state.phase {
         descendants::kill_session(task.pid, task.start_ticks, KILL);
     }
-    let group = state.cgroup.as_deref().and_then(|name| {
-        let name = GroupName::new(name).ok()?;
-        Group::open(&Hierarchies::recent().ok()?, &name).ok()
-    });
-    if let Some(group) = group {
+    if let Some(group) = state.open_cgroup() {
         // What does not go in time is left to a sweep.
         let _ = group.destroy(KILL);
     }

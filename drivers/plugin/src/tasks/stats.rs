@@ -23,6 +23,7 @@ pub(super) fn advance(before: &TaskStats, usage: Usage, at_ns: u64) -> TaskStats
             rss: if memory.rss > 0 { memory.rss } else { memory.usage },
             max_usage: memory.max_usage,
             cache: memory.cache,
+            shared: 0,
             swap: memory.swap,
             kernel: memory.kernel,
         },

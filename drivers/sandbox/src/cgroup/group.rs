@@ -86,6 +86,12 @@ impl Group {
         each!(self, group => group.stats())
     }
 
+    /// Returns the bytes of the group's shared memory and tmpfs files.
+    #[must_use]
+    pub fn shared_memory(&self) -> u64 {
+        each!(self, group => group.shared_memory())
+    }
+
     /// Returns what happened in the group, such as kills for lack of memory.
     #[must_use]
     pub fn events(&self) -> Events {

@@ -54,6 +54,10 @@ impl Group {
         Stats { cpu_ns, cpu_user_ns, cpu_system_ns, ..self.limits.stats() }
     }
 
+    pub(super) fn shared_memory(&self) -> u64 {
+        self.limits.shared_memory()
+    }
+
     pub(super) fn events(&self) -> Events {
         self.limits.events()
     }

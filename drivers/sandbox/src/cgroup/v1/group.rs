@@ -94,6 +94,12 @@ impl Group {
         stats::read(|controller| self.dir(controller))
     }
 
+    /// Returns the bytes of the group's shared memory and tmpfs files.
+    #[must_use]
+    pub fn shared_memory(&self) -> u64 {
+        self.dir(Controller::Memory).map_or(0, stats::shared_memory)
+    }
+
     /// Returns what happened in the group.
     #[must_use]
     pub fn events(&self) -> Events {

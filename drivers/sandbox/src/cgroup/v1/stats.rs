@@ -33,6 +33,10 @@ pub(super) fn read<'a>(dir: impl Fn(Controller) -> Option<&'a Path>) -> Stats {
     stats
 }
 
+pub(super) fn shared_memory(dir: &Path) -> u64 {
+    field(&tree::read(dir, "memory.stat"), "total_shmem")
+}
+
 /// Reads what happened in the group.
 pub(super) fn events<'a>(dir: impl Fn(Controller) -> Option<&'a Path>) -> Events {
     let oom = dir(Controller::Memory).map(|dir| tree::read(dir, "memory.oom_control")).unwrap_or_default();

@@ -77,6 +77,12 @@ impl Group {
         stats::read(&self.dir)
     }
 
+    /// Returns the bytes of the group's shared memory and tmpfs files.
+    #[must_use]
+    pub fn shared_memory(&self) -> u64 {
+        stats::shared_memory(&self.dir)
+    }
+
     /// Returns what happened in the group.
     #[must_use]
     pub fn events(&self) -> Events {

@@ -26,6 +26,10 @@ pub(super) fn read(dir: &Path) -> Stats {
     }
 }
 
+pub(super) fn shared_memory(dir: &Path) -> u64 {
+    field(&tree::read(dir, "memory.stat"), "shmem")
+}
+
 /// Reads what happened in the group.
 pub(super) fn events(dir: &Path) -> Events {
     Events {
