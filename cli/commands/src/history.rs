@@ -131,7 +131,7 @@ fn table(records: &[HistoryRecord], clock: &Clock) -> String {
     for record in records.iter().rev() {
         let name =
             if record.child_id.is_empty() || record.count > 1 { &record.name } else { &record.child_id };
-        let namespace = if with_namespace && !record.namespace.is_empty() {
+        let namespace = if with_namespace && !record.namespace.is_empty() && record.kind != "namespace" {
             format!("@{}", record.namespace)
         } else {
             String::new()

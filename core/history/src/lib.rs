@@ -17,6 +17,7 @@ mod derive;
 mod fold;
 mod query;
 mod record;
+mod redact;
 mod source;
 mod wording;
 

@@ -15,8 +15,8 @@ const MAX_FOLDED: usize = 5_000;
 /// The rights of a reader, as they are today.
 #[derive(Clone, Copy)]
 pub struct Viewer<'a> {
-    /// Tells whether they may see the records of an object.
-    pub may_see: &'a dyn Fn(&Subject) -> bool,
+    /// Tells whether they may see what happened to an object at an index of the log.
+    pub may_see: &'a dyn Fn(&Subject, u64) -> bool,
     /// Whether they may know the names of tokens.
     pub knows_tokens: bool,
 }
@@ -30,12 +30,13 @@ impl std::fmt::Debug for Viewer<'_> {
 impl Viewer<'_> {
     /// Returns a record without what they may not know; none if that is all of it.
     pub(crate) fn view(&self, mut record: Record) -> Option<Record> {
-        if !(self.may_see)(&record.subject) {
+        let Position(index, _) = record.position;
+        if !(self.may_see)(&record.subject, index) {
             return None;
         }
 
         record.preempted_by.take_if(|job| {
-            !(self.may_see)(&Subject::within(SubjectKind::Job, job.namespace.clone(), job.id.clone()))
+            !(self.may_see)(&Subject::within(SubjectKind::Job, job.namespace.clone(), job.id.clone()), index)
         });
         if let Some(state::Author::Token { name, .. }) = record.author.as_mut().filter(|_| !self.knows_tokens)
         {

@@ -7,6 +7,8 @@ use model::{Alloc, AllocId, Job, JobKey, Name, NodeId, Timestamp};
 use serde::{Deserialize, Serialize};
 use state::Author;
 
+use crate::redact::without_url_credentials;
+
 /// One thing that happened, perhaps repeatedly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
@@ -43,10 +45,10 @@ impl Record {
 
     /// A record that has no place and time yet.
     #[must_use]
-    pub fn new(subject: Subject, action: Action, message: impl Into<String>) -> Self {
+    pub fn new(subject: Subject, action: Action, message: impl AsRef<str>) -> Self {
         /// Messages quote drivers and users.
         const MAX_MESSAGE: usize = 1_000;
-        let mut message = message.into();
+        let mut message = without_url_credentials(message.as_ref());
         message.truncate(message.floor_char_boundary(MAX_MESSAGE));
 
         Self {
@@ -242,6 +244,8 @@ open_words! {
         AllocFailed = "alloc-failed",
         TaskRestarted = "task-restarted",
         TaskFailed = "task-failed",
+        CheckFailed = "check-failed",
+        CheckPassed = "check-passed",
         NodeReady = "node-ready",
         NodeDisconnected = "node-disconnected",
         NodeDown = "node-down",
@@ -284,7 +288,8 @@ impl Action {
             | Self::AllocStopped
             | Self::AllocReplaced
             | Self::AllocMigrated
-            | Self::AllocCompleted => Severity::Routine,
+            | Self::AllocCompleted
+            | Self::CheckPassed => Severity::Routine,
             Self::JobFailed
             | Self::JobBlocked
             | Self::RestartFailed
@@ -293,6 +298,7 @@ impl Action {
             | Self::AllocLost
             | Self::AllocFailed
             | Self::TaskFailed
+            | Self::CheckFailed
             | Self::NodeDown => Severity::Problem,
             _ => Severity::Notice,
         }

@@ -41,6 +41,16 @@ impl ServiceInstance {
         self.checks.iter().map(|check| check.health).max().unwrap_or(ServiceHealth::Passing)
     }
 
+    /// Says which of its checks fails, if one does.
+    #[must_use]
+    pub fn failing_check(&self) -> Option<String> {
+        let check = self.checks.iter().find(|check| check.health == ServiceHealth::Critical)?;
+        // A check without a name of its own is named after its service.
+        let is_unnamed = check.name.starts_with("service: ");
+        let name = if is_unnamed { "the check".to_owned() } else { format!("check {:?}", check.name) };
+        Some(format!("{name} of service {:?} fails", self.name))
+    }
+
     /// Whether both are the same registration, whatever their checks say.
     #[must_use]
     pub fn is_registered_as(&self, other: &Self) -> bool {

@@ -20,7 +20,7 @@ const RECORDS: u64 = 1_000_000;
 const JOBS: u64 = 5_000;
 const NODES: u64 = 1_000;
 const RUNS: usize = 21;
-const EVERYBODY: Viewer<'static> = Viewer { may_see: &|_| true, knows_tokens: true };
+const EVERYBODY: Viewer<'static> = Viewer { may_see: &|_, _| true, knows_tokens: true };
 
 fn main() {
     let dir = tempfile::tempdir().unwrap();

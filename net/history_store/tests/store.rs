@@ -10,7 +10,7 @@ use history_store::{HistoryStore, Retention};
 use model::{Nanos, Timestamp};
 
 const SMALL: Retention = Retention { max_age: Nanos::from_mins(10_000), max_bytes: 64 << 10 };
-const EVERYBODY: Viewer<'static> = Viewer { may_see: &|_| true, knows_tokens: true };
+const EVERYBODY: Viewer<'static> = Viewer { may_see: &|_, _| true, knows_tokens: true };
 
 /// Entries are a minute apart.
 fn time(index: u64) -> Timestamp {

@@ -4,7 +4,7 @@
 
 use model::{
     Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobKey, JobStatus, Nanos, RunState, Service,
-    ServiceHealth, TaskEventKind, TaskState, Timestamp,
+    TaskEventKind, TaskState, Timestamp,
 };
 use scheduler::DependencyChecker;
 use state::State;
@@ -245,13 +245,7 @@ pub(crate) fn failing_check(state: &State, alloc: &Alloc) -> Option<String> {
     if alloc.client != ClientStatus::Running || alloc.desired.is_terminal() {
         return None;
     }
-    state.services_of_alloc(alloc.id).iter().map(|service| &service.instance).find_map(|instance| {
-        let check = instance.checks.iter().find(|check| check.health == ServiceHealth::Critical)?;
-        // A check without a name of its own is named after its service.
-        let is_unnamed = check.name.starts_with("service: ");
-        let name = if is_unnamed { "the check".to_owned() } else { format!("check {:?}", check.name) };
-        Some(format!("{name} of service {:?} fails", instance.name))
-    })
+    state.services_of_alloc(alloc.id).iter().find_map(|service| service.instance.failing_check())
 }
 
 /// Names a failing check of a job, with the number of the group's instances in which it fails.

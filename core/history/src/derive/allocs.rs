@@ -7,6 +7,7 @@ use model::{Alloc, AllocUpdate, ClientStatus, JobKey, StopReason, TaskEventKind,
 use state::{Change, Command, State};
 
 use super::Records;
+use super::checks::HealthChange;
 use crate::{Action, Record, Subject};
 
 /// Returns the allocations of which a command reports a failure or an end, as they are before it. Most reports say neither.
@@ -37,7 +38,7 @@ enum Fate {
     Preempted(Option<JobKey>),
     Completed,
     Failed,
-    Task(Action, String),
+    Reported(Action, String),
 }
 
 impl Fate {
@@ -51,7 +52,7 @@ impl Fate {
             Self::Preempted(_) => (Action::AllocPreempted, "preempted"),
             Self::Completed => (Action::AllocCompleted, "completed"),
             Self::Failed => (Action::AllocFailed, "failed"),
-            Self::Task(action, words) => (*action, words.as_str()),
+            Self::Reported(action, words) => (*action, words.as_str()),
         };
 
         let record =
@@ -95,16 +96,23 @@ impl<'a> Fates<'a> {
 }
 
 impl Records<'_> {
-    pub(super) fn of_reports(&mut self, before: &[Arc<Alloc>]) {
+    pub(super) fn of_reports(&mut self, before: &[Arc<Alloc>], checks: &[HealthChange]) {
         let state = self.state;
         let pairs = || before.iter().filter_map(|old| Some((old, state.alloc(old.id)?)));
         let mut fates = Fates::default();
 
+        for change in checks {
+            if let Some(alloc) = state.alloc(change.alloc).filter(|alloc| !alloc.is_terminal())
+                && let Some((action, words)) = change.describe(state)
+            {
+                fates.add(alloc, Fate::Reported(action, words));
+            }
+        }
         // However a task ends that is being stopped, it has not crashed.
         for (old, new) in pairs().filter(|(old, _)| !old.desired.is_terminal()) {
             for (name, task) in new.tasks.iter() {
                 for (action, words) in task_events(old.tasks.get(name), task) {
-                    fates.add(new, Fate::Task(action, format!("task {name:?} {words}")));
+                    fates.add(new, Fate::Reported(action, format!("task {name:?} {words}")));
                 }
             }
         }
@@ -187,7 +195,7 @@ fn task_events(old: Option<&TaskState>, new: &TaskState) -> Vec<(Action, String)
         let news = match &event.kind {
             TaskEventKind::Started | TaskEventKind::Killing { .. } => {
                 (is_requested, has_exited_well) = (event.kind != TaskEventKind::Started, false);
-                None
+                event.kind.failure().map(|words| (Action::TaskFailed, words))
             }
             TaskEventKind::RestartSignal { reason } => {
                 is_requested = true;
@@ -198,6 +206,8 @@ fn task_events(old: Option<&TaskState>, new: &TaskState) -> Vec<(Action, String)
                 };
                 Some((action, format!("was restarted: {reason}")))
             }
+            // This verdict follows from a failure, which has its own record.
+            TaskEventKind::AllocUnhealthy { .. } if new.failed => None,
             TaskEventKind::Terminated { .. } if is_requested => None,
             TaskEventKind::Restarting { .. } if has_exited_well => {
                 Some((Action::TaskFailed, "exited with code 0, although it has to keep running".to_owned()))

@@ -1,6 +1,6 @@
 //! Records of deployments: their ends, pauses and promotions. Their start is the registration of their version.
 
-use model::{Alloc, Deployment, DeploymentStatus, DeploymentUpdate, ServiceHealth};
+use model::{Alloc, Deployment, DeploymentStatus, DeploymentUpdate};
 use state::{Command, State};
 
 use super::Records;
@@ -63,7 +63,6 @@ impl Records<'_> {
 
 /// Says why an allocation has not become healthy.
 fn cause(state: &State, alloc: &Alloc) -> Option<String> {
-    let mut checks = state.services_of_alloc(alloc.id).iter().flat_map(|service| &service.instance.checks);
-    let failing = checks.find(|check| check.health == ServiceHealth::Critical);
-    failing.map(|check| format!("check {:?} fails", check.name)).or_else(|| alloc.trouble())
+    let mut services = state.services_of_alloc(alloc.id).iter();
+    services.find_map(|service| service.instance.failing_check()).or_else(|| alloc.trouble())
 }

@@ -1,6 +1,7 @@
 //! From an entry of the log to its records. This runs while entries are applied, so it looks only at what the entry names.
 
 mod allocs;
+mod checks;
 mod deployments;
 mod job_changes;
 mod jobs;
@@ -21,6 +22,7 @@ pub struct Observation<'a> {
     job: Option<Arc<Job>>,
     nodes: Vec<Arc<Node>>,
     allocs: Vec<Arc<Alloc>>,
+    checks: Vec<checks::HealthChange>,
     /// The objects that it deletes by id, with their names.
     deleted: Vec<Subject>,
 }
@@ -37,6 +39,7 @@ impl<'a> Observation<'a> {
             job: job.cloned(),
             nodes: nodes::named(command).iter().filter_map(|id| state.node(*id).cloned()).collect(),
             allocs: allocs::reported(state, command),
+            checks: checks::reported(state, command),
             deleted: objects::deleted(state, command),
         }
     }
@@ -51,7 +54,7 @@ impl<'a> Observation<'a> {
         let mut records = Records { state, entry: self.entry, applied, all: Vec::new() };
         records.of_nodes(&self.nodes);
         records.of_objects(self.deleted);
-        records.of_reports(&self.allocs);
+        records.of_reports(&self.allocs, &self.checks);
         records.of_deployments();
         records.of_plans();
         records.of_jobs(self.job.as_deref());
@@ -80,7 +83,7 @@ impl<'a> Records<'a> {
     }
 
     /// Adds what the entry itself does, in the name of its author if it has one.
-    fn add_requested(&mut self, subject: Subject, action: Action, message: impl Into<String>) {
+    fn add_requested(&mut self, subject: Subject, action: Action, message: impl AsRef<str>) {
         let author = self.entry.origin.as_ref().map(|origin| origin.author.clone());
         self.add(Record { author, ..Record::new(subject, action, message) });
     }

@@ -33,6 +33,7 @@ impl TaskState {
                 last = reason.contains("check").then(|| format!("was restarted: {reason}"));
             } else if matches!(kind, TaskEventKind::Killing { .. } | TaskEventKind::Started) {
                 requested = *kind != TaskEventKind::Started;
+                last = kind.failure().or(last);
             } else if matches!(kind, TaskEventKind::Restarting { .. }) && !requested {
                 last = last.or_else(|| Some("exited with code 0".to_owned()));
             } else if matches!(kind, TaskEventKind::AllocUnhealthy { .. }) {
@@ -63,6 +64,9 @@ impl TaskEventKind {
             | Self::AllocUnhealthy { message } => Some(format!("failed: {message}")),
             Self::Hook { kind, message, .. } if **kind == *Self::FAILED_VALIDATION => {
                 Some(format!("failed: {message}"))
+            }
+            Self::Killing { reason, .. } if !reason.is_empty() && **reason != *Self::EXPIRED => {
+                Some(format!("was killed: {reason}"))
             }
             Self::Received
             | Self::Setup { .. }

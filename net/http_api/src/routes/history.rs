@@ -34,8 +34,20 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![Route { scope: Scope::Open, ..route }]
 }
 
-/// Tells whether a caller may see the records of an object, which is whether they could read it today.
-pub(super) fn may_see(authorized: &Authorized, state: &State, subject: &Subject) -> bool {
+/// Returns the index from which on a caller may see the past of a namespace. A deleted one of that name may have been another team's.
+pub(super) fn first_visible_index(authorized: &Authorized, state: &State, namespace: &str) -> u64 {
+    if authorized.is_management() {
+        return 0;
+    }
+    state.namespace(namespace).map_or(u64::MAX, |namespace| namespace.create_index)
+}
+
+/// Tells whether a caller may see a record of an object, which is whether they could read that very object today.
+pub(super) fn may_see(authorized: &Authorized, state: &State, subject: &Subject, index: u64) -> bool {
+    if subject.namespace.as_ref().is_some_and(|name| index < first_visible_index(authorized, state, name)) {
+        return false;
+    }
+
     let namespace = subject.namespace.as_deref().unwrap_or_default();
     let within = |capability| authorized.allows(Capability::Namespace(capability), On::Namespace(namespace));
     match subject.kind {
@@ -69,7 +81,7 @@ pub(super) async fn read<C: Cluster, T: Send + 'static>(
     let work = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         let viewer = Viewer {
-            may_see: &|subject| may_see(&authorized, &state, subject),
+            may_see: &|subject, index| may_see(&authorized, &state, subject, index),
             knows_tokens: authorized.is_management(),
         };
         query(&*source, viewer)

@@ -9,22 +9,22 @@ use std::time::Duration;
 use axum::extract::Request;
 use futures::StreamExt as _;
 use history::{About, Query};
-use http::StatusCode;
+use http::{StatusCode, Uri};
 use model::{
-    Job, JobKey, Nanos, NodeId, Task, TaskGroup, Timestamp, USAGE_HISTORY_ATTRIBUTE, UsageOf, UsageSeries,
-    UsageSummary,
+    AllocId, Job, JobKey, Nanos, NodeId, Task, TaskGroup, Timestamp, USAGE_HISTORY_ATTRIBUTE, UsageOf,
+    UsageSeries, UsageSummary,
 };
 use serde_json::{Value, json};
 use text::percent_encode;
 
-use super::history::{read, time};
+use super::history::{first_visible_index, read, time};
 use super::job_operations::named_job;
-use super::locate::{CallTarget, alloc_id, place_of_node, request};
+use super::locate::{CallTarget, alloc_id, forward_to_server, place_of_node, request};
 use super::node_volumes::answer_of_node;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, LocalClient};
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, Position, Reply, Route};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 const DAY: Nanos = Nanos::from_mins(24 * 60);
@@ -61,17 +61,62 @@ async fn of_host<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     }
 }
 
+/// A question about a job's tasks, as a server puts it to a client.
+struct TasksQuery {
+    job: JobKey,
+    alloc: Option<AllocId>,
+    since: Timestamp,
+    summary: bool,
+    /// Leaves out jobs that were registered before this index.
+    min_job_index: u64,
+}
+
+impl TasksQuery {
+    fn of<C: Cluster>(call: &Call<C>) -> Result<Self, ApiError> {
+        let (job, parameters) = (named_job(call)?, &call.query.raw);
+        let min_job_index = if call.backend.position() == Position::Client {
+            parameters.text("min_job_index").parse().unwrap_or(0)
+        } else {
+            first_visible_index(&call.authorized, &call.backend.snapshot(), &job.namespace)
+        };
+        Ok(Self {
+            job,
+            alloc: parameters.get("alloc").map(alloc_id).transpose()?,
+            since: since(call)?,
+            summary: parameters.boolean("summary")?.unwrap_or(false),
+            min_job_index,
+        })
+    }
+
+    fn uri(&self, node: &str) -> Result<Uri, ApiError> {
+        let Self { job, alloc, since, summary, min_job_index } = self;
+        let [node, namespace, job, since] =
+            [node, &job.namespace, &job.id, &since.to_string()].map(percent_encode);
+        let alloc = alloc.map(|alloc| format!("&alloc={alloc}")).unwrap_or_default();
+        let uri = format!(
+            "/v1/client/usage/tasks?node_id={node}&namespace={namespace}&job={job}{alloc}\
+             &since={since}&summary={summary}&min_job_index={min_job_index}"
+        );
+        uri.parse().map_err(|_| ApiError::bad_request("invalid job"))
+    }
+}
+
 /// `GET /v1/client/usage/tasks?node_id=&job=&alloc=&since=&summary=`
 async fn of_tasks<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let alloc = call.query.raw.get("alloc").map(alloc_id).transpose()?;
-    let of = UsageOf::Job(named_job(&call)?, alloc);
+    // Only a server knows when the namespace was created. It sends the request back with that index.
+    if call.backend.delegates_authorization() && call.authorized.caller().forwarded.is_none() {
+        return forward_to_server(&mut call).await;
+    }
+    let query = TasksQuery::of(&call)?;
+    call.parts.uri = query.uri(call.query.raw.text("node_id"))?;
     let local = match place_of_node(&mut call, StatusCode::NOT_FOUND).await? {
         CallTarget::Elsewhere(reply) => return Ok(reply),
         CallTarget::Here(local) => local,
     };
 
-    let mut all = series(local, of, since(&call)?).await;
-    if call.query.raw.boolean("summary")?.unwrap_or(false) {
+    let mut all = series(local, UsageOf::Job(query.job, query.alloc), query.since).await;
+    all.retain(|series| series.job_modify_index >= query.min_job_index);
+    if query.summary {
         return Reply::json(&summed_up(all.iter().map(UsageSummary::of)));
     }
     all.truncate(MAX_SERIES);
@@ -95,25 +140,22 @@ fn summed_up(parts: impl Iterator<Item = UsageSummary>) -> Vec<UsageSummary> {
 
 /// `GET /v1/jobs/usage?job=&since=`
 async fn summary<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let (key, since) = (named_job(&call)?, since(&call)?);
-    let job =
-        call.backend.snapshot().job(&key).cloned().ok_or_else(|| ApiError::not_found("job not found"))?;
-    let key = if job.parent_id.is_empty() { key } else { JobKey::new(key.namespace, job.parent_id.as_str()) };
+    let mut query = TasksQuery { summary: true, ..TasksQuery::of(&call)? };
+    let job = call
+        .backend
+        .snapshot()
+        .job(&query.job)
+        .cloned()
+        .ok_or_else(|| ApiError::not_found("job not found"))?;
+    if !job.parent_id.is_empty() {
+        query.job.id = job.parent_id.as_str().into();
+    }
 
-    let nodes = nodes_of(&call, &key, since).await;
+    let nodes = nodes_of(&call, &query.job, query.since).await;
     let mut requests = Vec::new();
     for node in nodes.iter().take(MAX_NODES) {
         let mut request = request(&mut call);
-        let query = format!(
-            "node_id={node}&namespace={}&job={}",
-            percent_encode(&key.namespace),
-            percent_encode(&key.id)
-        );
-        let uri = format!(
-            "/v1/client/usage/tasks?{query}&summary=true&since={}",
-            percent_encode(&since.to_string())
-        );
-        *request.uri_mut() = uri.parse().map_err(|_| ApiError::bad_request("invalid job"))?;
+        *request.uri_mut() = query.uri(&node.to_string())?;
         request.headers_mut().remove(http::header::ACCEPT_ENCODING);
         requests.push(ask(Arc::clone(&call.backend), *node, request));
     }
@@ -122,7 +164,7 @@ async fn summary<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let answers: Vec<Vec<UsageSummary>> = answers.into_iter().flatten().collect();
     let (answered, used) = (answers.len(), summed_up(answers.into_iter().flatten()));
     Reply::json(&json!({
-        "JobID": job.id, "Namespace": job.namespace, "Since": since, "Nodes": nodes.len(), "NodesAnswered": answered,
+        "JobID": job.id, "Namespace": job.namespace, "Since": query.since, "Nodes": nodes.len(), "NodesAnswered": answered,
         "Tasks": tasks(&job, &used),
     }))
 }

@@ -61,7 +61,7 @@ pub(super) async fn render<C: Cluster>(
         };
         let expression: web::Expression<'_> = &matches;
         let source = backend.history();
-        let may_see = |subject: &history::Subject| may_see(&authorized, &state, subject);
+        let may_see = |subject: &history::Subject, index| may_see(&authorized, &state, subject, index);
         let viewer = history::Viewer { may_see: &may_see, knows_tokens: authorized.is_management() };
         let reader = Reader {
             may: &|right| allows(&authorized, right),

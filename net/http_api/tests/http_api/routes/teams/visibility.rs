@@ -73,6 +73,34 @@ async fn a_team_reads_its_own_quota_without_a_quota_rule() {
 }
 
 #[tokio::test]
+async fn a_namespace_does_not_inherit_the_history_of_its_name() {
+    let cluster = Cluster::new().await;
+    let rules = r#"namespace "lab" { policy = "write" variables { path "*" { capabilities = ["read"] } } }"#;
+    let token = cluster.add_token("lab", rules).await;
+    let move_in = async |path: &str| {
+        cluster.manage(r#"PUT /v1/namespace {"Name":"lab"}"#).await;
+        cluster.manage(&format!(r#"PUT /v1/var/{path}?namespace=lab {{"Items":{{"a":"b"}}}}"#)).await;
+    };
+    let sees = async |token: &str| {
+        let pages = ["GET /v1/history?namespace=lab", "GET /v1/ui/activity?namespace=lab"];
+        let [api, page] =
+            [cluster.send(token, pages[0]).await.text, cluster.send(token, pages[1]).await.text];
+        let found = |text: &str| ["earlier-team", "later-team"].map(|path| text.contains(path));
+        assert_eq!(found(&api), found(&page), "{api}\n{page}");
+        found(&api)
+    };
+
+    move_in("earlier-team").await;
+    assert_eq!(sees(&token).await, [true, false]);
+    assert_eq!(cluster.send(&cluster.root, "DELETE /v1/var/earlier-team?namespace=lab").await.status, 204);
+    cluster.manage("DELETE /v1/namespace/lab").await;
+    assert_eq!(sees(&token).await, [false, false]);
+    move_in("later-team").await;
+    assert_eq!(sees(&token).await, [false, true]);
+    assert_eq!(sees(&cluster.root).await, [true, true]);
+}
+
+#[tokio::test]
 async fn the_stream_of_a_task_ends_with_its_job() {
     let cluster = Cluster::new().await;
     let uri = "/v1/event/stream?namespace=alpha&topic=Variable";
