@@ -77,7 +77,7 @@ fn sections(state: &State, reader: &Reader<'_>, current: Section) -> Markup {
             (link(Section::Variables, "variables", "Variables"))
             @if can("host-volume-read") || can("csi-list-volume") { (link(Section::Storage, "storage", "Storage")) }
         }
-        div {
+        div role="group" aria-label="Cluster" {
             @if reader.may(Right::ReadNodes) {
                 (link(Section::Clients, "clients", "Clients"))
                 (link(Section::Map, "topology", "Map"))
@@ -85,7 +85,7 @@ fn sections(state: &State, reader: &Reader<'_>, current: Section) -> Markup {
             }
             @if reader.may(Right::Simulate) { (link(Section::WhatIf, "whatif", "What if")) }
         }
-        div {
+        div role="group" aria-label="Operations" {
             @if can("read-job") {
                 (link(Section::Activity, "activity", "Activity"))
                 (link(Section::Evaluations, "evaluations", "Evaluations"))

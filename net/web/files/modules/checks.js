@@ -34,7 +34,7 @@ export function checksTable(root, signal) {
 }
 
 /**
- * Names a job's first failing check in its row of the list.
+ * Shows the output of a job's first failing check in its row of the list.
  * @type {Widget}
  */
 export function failingChecks(root, signal) {
@@ -47,7 +47,7 @@ export function failingChecks(root, signal) {
 
       const failing = checks.find((check) => check.Status === "failure");
       if (failing) {
-        root.textContent = `${nameOf(failing)} fails in ${id.slice(0, SHORT_ID_LENGTH)}: ${outputOf(failing)}`;
+        root.textContent = `health check of ${id.slice(0, SHORT_ID_LENGTH)}: ${outputOf(failing)}`;
         root.hidden = false;
         return;
       }
@@ -72,14 +72,6 @@ async function getChecks(path, signal) {
 function checkRow(check) {
   const className = `signed ${STATUS_CLASSES[check.Status] ?? "wait"}`;
   return tableRow(element("span", { className }, check.Status), check.Check, check.Service, outputOf(check));
-}
-
-/**
- * A check without a name of its own is named after its service.
- * @param {Check} check
- */
-function nameOf(check) {
-  return check.Check.startsWith("service: ") ? `the check of "${check.Service}"` : `check "${check.Check}"`;
 }
 
 /**

@@ -78,7 +78,8 @@ export class CodeField {
     field.closest("details")?.setAttribute("open", "");
     field.focus();
     field.setSelectionRange(start, start + (lines[index] ?? "").length);
-    field.scrollTop = (field.scrollHeight / lines.length) * (index - CONTEXT_LINES);
+    const top = this.#copy.children[Math.max(index - CONTEXT_LINES, 0)];
+    if (top instanceof HTMLElement) field.scrollTop = top.offsetTop;
   }
 
   /**

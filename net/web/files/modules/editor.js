@@ -48,6 +48,8 @@ class JobEditor {
     this.#scaledGroups = this.#findScaledGroups();
 
     root.oninput = () => this.#onEdit();
+    // Wrapping is no edit, so a plan stays valid.
+    find("#wrap", root).oninput = (event) => event.stopPropagation();
     find("#plan-job", root).onclick = () => this.plan();
     const picker = find("input#file", root);
     picker.onchange = () => this.#open(picker);
@@ -61,7 +63,7 @@ class JobEditor {
   async plan() {
     const revision = this.#revision;
     const output = find("#plan", this.#root);
-    output.replaceChildren();
+    output.replaceChildren(element("p", { className: "none" }, "Planning …"));
     find("#problems", this.#root).replaceChildren();
 
     try {
@@ -76,6 +78,7 @@ class JobEditor {
       this.#runButton.onclick = () => this.#run({ job, submission, namespace, modifyIndex: index });
       this.#runButton.disabled = revision !== this.#revision;
     } catch (error) {
+      output.replaceChildren();
       this.#showProblems(error);
     }
   }

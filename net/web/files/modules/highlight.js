@@ -58,13 +58,16 @@ export function renderTokens(tokens) {
 }
 
 /**
- * Colours the text of an element.
+ * Colours the text of an element, and numbers its lines.
  * @param {HTMLElement} root
  */
 export function highlighted(root) {
   const lines = tokenize(root.textContent ?? "");
   root.replaceChildren();
-  for (const [index, tokens] of lines.entries()) root.append(index > 0 ? "\n" : "", ...renderTokens(tokens));
+  for (const [index, tokens] of lines.entries()) {
+    const end = index < lines.length - 1 ? "\n" : "";
+    root.append(element("span", { className: "numbered" }, ...renderTokens(tokens), end));
+  }
 }
 
 /** @param {string} following */

@@ -11,7 +11,7 @@ import { poll } from "./widgets.js";
 /** @typedef {{ time: number, values: Record<string, number | undefined>, event: string }} Reading */
 
 const LIVE_INTERVAL_MS = 2000;
-const SERIES_INTERVAL_MS = 30_000;
+const SERIES_INTERVAL_MS = 10_000;
 const MAX_LIVE_READINGS = 1800;
 /** A young task fills the width of its chart, but is given at least this time. */
 const MIN_RANGE_MS = 120_000;
@@ -32,7 +32,9 @@ export function usageCharts(root, signal) {
 
   function draw() {
     const keptUntil = kept.at(-1)?.time ?? 0;
-    const all = [...kept, ...live.filter(({ time }) => time > keptUntil)];
+    const newer = live.filter(({ time }) => time > keptUntil);
+    // Live readings lack shared memory, so they cannot continue the line of kept ones.
+    const all = kept.length > 0 ? [...kept, ...newer.map(onlyCpu)] : newer;
     const readings = all.filter(({ time }) => time >= serverTime() - seconds() * 1000 - stepMs);
     const to = readings.at(-1)?.time ?? serverTime();
     const from = Math.min(readings[0]?.time ?? to, to - MIN_RANGE_MS);
@@ -95,6 +97,14 @@ export function sumOfTasks(series) {
     return { time: time / 1e6, values, event: sum("OOMKills") > 0 ? "killed for lack of memory" : restart };
   });
   return readings.sort((a, b) => a.time - b.time);
+}
+
+/**
+ * @param {Reading} reading
+ * @returns {Reading}
+ */
+function onlyCpu(reading) {
+  return { ...reading, values: { cpu: reading.values.cpu } };
 }
 
 /**

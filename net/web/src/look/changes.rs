@@ -61,7 +61,7 @@ pub(crate) fn source_changes(old: &str, new: &str) -> Markup {
             let sign = match change.tag() {
                 ChangeTag::Insert => '+',
                 ChangeTag::Delete => '-',
-                ChangeTag::Equal => '·',
+                ChangeTag::Equal => '│',
             };
             let _ = writeln!(text, "{sign} {}", change.value());
         }

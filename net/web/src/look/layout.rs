@@ -49,10 +49,11 @@ pub(crate) fn copyable(text: &str) -> Markup {
 }
 
 /// A short table without filters. A head that starts with `#` is over numbers.
+/// One that begins with `~` is left out on narrow screens, like cells of the class `minor`.
 pub(crate) fn table(heads: &[&str], rows: Markup) -> Markup {
     html! {
         div .scroll { table {
-            thead { tr { @for head in heads { th .number[head.starts_with('#')] { (head.trim_start_matches('#')) } } } }
+            thead { tr { @for head in heads { th .number[head.starts_with('#')].minor[head.starts_with('~')] { (head.trim_start_matches(['#', '~'])) } } } }
             tbody { (rows) }
         } }
     }

@@ -56,7 +56,7 @@ pub(crate) fn shape(mark: Mark) -> Markup {
 
 /// A mark with its word.
 pub(crate) fn status(mark: Mark, word: &str) -> Markup {
-    html! { span .status { (shape(mark)) (word) } }
+    html! { span .status.(mark.name()) { (shape(mark)) (word) } }
 }
 
 /// Returns the mark and status word of an allocation.

@@ -3,6 +3,7 @@
 mod action;
 mod allocs;
 mod bar;
+mod blocks;
 mod changes;
 pub(crate) mod field;
 mod layout;
@@ -20,6 +21,7 @@ mod wording;
 pub(crate) use action::Action;
 pub(crate) use allocs::{Of, alloc_table, main_task, newest_first};
 pub(crate) use bar::{bar, fill, percent};
+pub(crate) use blocks::blocks;
 pub(crate) use changes::{changes, source_changes};
 pub(crate) use layout::{breadcrumb, copyable, figure, heading, table, tabs, tabs_with_menu};
 pub(crate) use link::{

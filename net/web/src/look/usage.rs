@@ -63,7 +63,7 @@ fn charts(
     html! {
         @if live.is_some() || series.is_some() {
             section #usage data-widget="usage" data-live=[live] data-series=[&series] data-task=[task] {
-                div .title {
+                div .title.spaced {
                     h2 { "Usage" } output .muted {}
                     @if series.is_some() {
                         div .actions { select aria-label="Time range" {

@@ -19,7 +19,7 @@ use crate::{Page, Question, Reader, Record, Right};
 /// The reserved share of a resource.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Share {
-    used: u64,
+    pub(super) used: u64,
     pub(super) capacity: u64,
 }
 

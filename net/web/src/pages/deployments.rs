@@ -1,6 +1,6 @@
 //! The deployments of a job: how far each is, what failed in it, and how to go back.
 //!
-//! Limits: [`MAX_MARKS`] allocations of a group are drawn and [`MAX_FAILURES`] failures explained; the list has all of them.
+//! Limits: [`MAX_MARKS`] allocations are on the timeline and [`MAX_FAILURES`] failures explained; the list has all of them.
 
 use std::sync::Arc;
 
@@ -12,8 +12,8 @@ use state::State;
 use super::{allocation, job_actions, summary, versions};
 use crate::condition::{crashed_task, failing_check};
 use crate::look::{
-    Action, Mark, Of, alloc_table, bar, clock, job_path, newest_first, of_alloc, of_deployment, shape,
-    status, table, when,
+    Action, Mark, Of, alloc_table, blocks, clock, job_path, newest_first, of_alloc, of_deployment, status,
+    table, when,
 };
 use crate::{Question, ROWS, Reader};
 
@@ -67,7 +67,6 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
     let waits = state
         .job_summary(&one.job)
         .is_some_and(|summary| summary.groups.values().any(|group| group.queued > 0));
-    let heads = ["Group", "Healthy", "#Placed", "#Unhealthy", "Canaries", "Old", "New", "Progress deadline"];
     html! {
         section #deployment class={ "card " (mark.name()) } {
             div .title {
@@ -81,7 +80,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
                 (one.description)
                 @if waits && one.status.is_active() { ". " a href={ (job_path(&one.job)) "/placement" } { "Why are allocations waiting?" } }
             }
-            (table(&heads, html! { @for (name, group) in one.groups.iter().take(ROWS) { (row(state, one, name, group, &allocs)) } }))
+            @for (name, group) in one.groups.iter().take(ROWS) { (rollout(state, one, name, group, &allocs)) }
             @for alloc in failed.take(MAX_FAILURES) { (summary::failure(state, reader, alloc)) }
             @if let Some(alloc) = unproven { (allocation::checks(state, alloc)) }
         }
@@ -100,39 +99,38 @@ fn health(state: &State, alloc: &Alloc) -> (Mark, &'static str) {
     }
 }
 
-fn row(
+/// One group of a deployment: its figures, and its new allocations beside the old ones that still run.
+fn rollout(
     state: &State,
-    one: &Deployment,
+    deployment: &Deployment,
     name: &str,
     group: &DeploymentGroup,
     allocs: &[&Arc<Alloc>],
 ) -> Markup {
-    let healthy = u64::from(group.healthy);
-    let rest = u64::from(group.desired_total).saturating_sub(healthy + u64::from(group.unhealthy));
-    let marks = |wanted: &dyn Fn(&Alloc) -> bool, how: fn(&State, &Alloc) -> (Mark, &'static str)| {
-        let mut chosen = allocs.iter().filter(|alloc| &*alloc.group == name && wanted(alloc));
-        html! {
-            @for alloc in chosen.by_ref().take(MAX_MARKS) {
-                @let title = format!("{} on {}: {}", alloc.name(), alloc.node_name, how(state, alloc).1);
-                a href={ "/ui/allocations/" (alloc.id) } title=(title) aria-label=(title) { (shape(how(state, alloc).0)) }
-            }
-            @if chosen.next().is_some() { "…" }
-        }
-    };
+    let allocs = allocs.iter().map(|alloc| &***alloc).filter(|alloc| &*alloc.group == name);
+    let old =
+        allocs.clone().filter(|alloc| alloc.job.version < deployment.job_version && !alloc.is_terminal());
+    let new = allocs.filter(|alloc| alloc.deployment == deployment.id && alloc.next.is_none());
+    let is_active = deployment.status.is_active();
+    let missing =
+        if is_active { u64::from(group.desired_total).saturating_sub(new.clone().count() as u64) } else { 0 };
+
     html! {
-        tr {
-            td { (name) }
-            td { span .fill {
-                (bar(&[(Mark::Ok, healthy), (Mark::Bad, group.unhealthy.into()), (Mark::Done, rest)]))
-                (healthy) " of " (group.desired_total)
-            } }
-            td .number { (group.placed) } td .number { (group.unhealthy) }
-            td { @if group.desired_canaries == 0 { "–" } @else {
-                (group.placed_canaries.len()) " of " (group.desired_canaries) @if group.promoted { ", promoted" }
-            } }
-            td .marks { (marks(&|alloc| alloc.job.version < one.job_version && !alloc.is_terminal(), of_alloc)) }
-            td .marks { (marks(&|alloc| alloc.deployment == one.id, health)) }
-            td { @if one.status.is_active() { (when(group.require_progress_by)) } @else { "–" } }
+        div .rollout {
+            p .facts {
+                b { (name) ": " (group.healthy) " of " (group.desired_total) " healthy" }
+                span { (group.placed) " placed, " (group.unhealthy) " unhealthy" }
+                @if group.desired_canaries > 0 {
+                    span {
+                        "canaries: " (group.placed_canaries.len()) " of " (group.desired_canaries) @if group.promoted { ", promoted" }
+                    }
+                }
+                @if is_active && !group.require_progress_by.is_never() { span { "progress deadline " (when(group.require_progress_by)) } }
+            }
+            div { h3 { "Version " (deployment.job_version) } (blocks(new.map(|alloc| (alloc, health(state, alloc))), missing)) }
+            @if old.clone().next().is_some() {
+                div { h3 { "Earlier versions" } (blocks(old.map(|alloc| (alloc, of_alloc(state, alloc))), 0)) }
+            }
         }
     }
 }

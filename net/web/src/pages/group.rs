@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use model::{GroupAsk, Job, Task, TaskGroup};
+use serde_json::Value;
 use state::State;
 
 use super::job_actions::scale;
@@ -53,12 +54,25 @@ pub(super) fn group(
     }
 }
 
-/// The image of a task, or else its command.
-pub(super) fn program(task: &Task) -> &str {
-    let setting = |name| task.config.as_ref()?.0.get(name)?.as_str();
-    task.image()
-        .or_else(|| ["command", "jar_path", "image_path"].into_iter().find_map(setting))
-        .unwrap_or_default()
+/// The image of a task, or else the beginning of its command line.
+pub(super) fn program(task: &Task) -> String {
+    const MAX_CHARACTERS: usize = 60;
+    if let Some(image) = task.image() {
+        return image.to_owned();
+    }
+
+    let setting = |name| task.config.as_ref()?.0.get(name);
+    let command = ["command", "jar_path", "image_path"].into_iter().find_map(setting);
+    let args = setting("args").and_then(Value::as_array).into_iter().flatten();
+    let words = command
+        .into_iter()
+        .chain(args)
+        .map(|word| word.as_str().map_or_else(|| word.to_string(), str::to_owned));
+    let line = Vec::from_iter(words).join(" ");
+    match line.char_indices().nth(MAX_CHARACTERS) {
+        Some((end, _)) => format!("{} …", &line[..end]),
+        None => line,
+    }
 }
 
 /// Describes when a task runs relative to the others of its group.

@@ -168,7 +168,10 @@ pub(super) fn running(state: &State, job: &Job) -> Markup {
     if job.is_periodic() || job.is_parameterized() {
         let recent = state.child_outcomes(&job.key()).map_or(&[][..], |outcomes| &outcomes.recent);
         let failed = recent.iter().filter(|child| matches!(child.outcome, Outcome::Failed(_))).count();
-        return html! { (counts.children) " active" @if failed > 0 { ", " (failed) " of the last " (recent.len()) " failed" } };
+        return html! {
+            (counts.children) " active"
+            @if failed > 0 { ", " (failed) @if recent.len() > 1 { " of the last " (recent.len()) } " failed" }
+        };
     }
 
     if counts.running == 0 && counts.complete > 0 && job.kind().is_batch() {

@@ -21,39 +21,51 @@ fn source(alloc: &Alloc, task: &str) -> String {
 
 /// The log of one of a job's tasks (`task`), in the allocation that is most likely wanted: a failing one, or else the newest.
 pub(super) fn of_job(state: &State, reader: &Reader<'_>, question: &Question, job: &Job) -> Markup {
-    let key = job.key();
-    let newest_child =
-        state.job_children(&key).filter_map(|key| state.job(key)).max_by_key(|child| child.create_index);
-    let mut allocs =
-        newest_first(state.allocs_of_job(&newest_child.map_or_else(|| job.key(), |child| child.key())));
-    allocs.sort_by_key(|alloc| {
-        !alloc.next.is_none() || alloc.desired.is_terminal() || of_alloc(state, alloc).0 != Mark::Bad
-    });
-
+    let allocs = likely_first(state, job);
+    let of_group = |group: &str| allocs.iter().copied().find(|alloc| &*alloc.group == group);
     let mut tasks: Vec<(String, &Alloc, &str)> = Vec::new();
-    for group in job.task_groups.iter().take(MAX_GROUPS) {
-        let Some(alloc) = allocs.iter().find(|alloc| *alloc.group == *group.name) else { continue };
-        let names =
-            alloc.task_group().into_iter().flat_map(|group| &group.tasks).map(|task| task.name.as_str());
-        tasks.extend(names.map(|task| (format!("{}/{task}", group.name), &***alloc, task)));
+    for alloc in job.task_groups.iter().take(MAX_GROUPS).filter_map(|group| of_group(&group.name)) {
+        let own = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+        tasks.extend(own.map(|task| (task_name(alloc, &task.name), alloc, task.name.as_str())));
     }
-    let named = tasks.iter().find(|(name, ..)| name == question.text("task"));
-    let likely = || {
-        tasks.iter().find(|(_, alloc, task)| {
-            Some(alloc.id) == allocs.first().map(|first| first.id) && main_task(alloc) == Some(task)
-        })
-    };
-    let Some((chosen, alloc, task)) = named.or_else(likely).or(tasks.first()) else {
+
+    let likely =
+        allocs.first().and_then(|alloc| Some(task_name(alloc, main_task(alloc)?))).unwrap_or_default();
+    let find = |wanted: &str| tasks.iter().find(|(name, ..)| name == wanted);
+    let Some((chosen, alloc, task)) = find(question.text("task")).or_else(|| find(&likely)).or(tasks.first())
+    else {
         return html! { p .none { "The job has no allocations whose logs could be shown." } };
     };
 
     html! {
-        nav .chips aria-label="Tasks" {
-            @for (name, ..) in &tasks { a href=(question.with("task", name)) aria-current=[(name == chosen).then_some("true")] { (name) } }
+        div .title {
+            nav .chips aria-label="Tasks" {
+                @for (name, ..) in &tasks { a href=(question.with("task", name)) aria-current=[(name == chosen).then_some("true")] { (name) } }
+            }
+            span .muted { "Allocation " (alloc_link(alloc)) " on " (alloc.node_name) }
         }
-        p .muted { "Allocation " (alloc_link(alloc)) " on " (alloc.node_name) }
         (logs(state, reader, question, alloc, task))
     }
+}
+
+fn task_name(alloc: &Alloc, task: &str) -> String {
+    format!("{}/{task}", alloc.group)
+}
+
+/// The allocations of a job or of its newest child: those that fail now, then the newest.
+fn likely_first<'a>(state: &'a State, job: &Job) -> Vec<&'a Alloc> {
+    let key = job.key();
+    let children = state.job_children(&key).filter_map(|key| state.job(key));
+    let shown =
+        children.max_by_key(|child| child.create_index).map_or_else(|| job.key(), |child| child.key());
+    let fails = |alloc: &Alloc| {
+        alloc.next.is_none() && !alloc.desired.is_terminal() && of_alloc(state, alloc).0 == Mark::Bad
+    };
+
+    let mut allocs: Vec<&Alloc> =
+        newest_first(state.allocs_of_job(&shown)).into_iter().map(|alloc| &**alloc).collect();
+    allocs.sort_by_key(|alloc| !fails(alloc));
+    allocs
 }
 
 /// The log of a task: followed at its end, searched (`find`), or paged through (`at`).

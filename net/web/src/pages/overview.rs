@@ -41,8 +41,8 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
         @else if troubled.is_empty() && nodes.is_empty() { p #all-clear .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
         @if !troubled.is_empty() {
             h2 { "Jobs that need attention" }
-            (table(&["Status", "Job", "Running"], html! { @for row in troubled.iter().take(MAX_PROBLEMS) { tr {
-                td { (status(row.mark, row.word)) } td .main { (jobs::name(state, reader, row)) } td { (jobs::running(state, row.job)) }
+            (table(&["Status", "Job", "~Running"], html! { @for row in troubled.iter().take(MAX_PROBLEMS) { tr {
+                td { (status(row.mark, row.word)) } td .main { (jobs::name(state, reader, row)) } td .minor { (jobs::running(state, row.job)) }
             } } }))
             @if troubled.len() > MAX_PROBLEMS { p { a href="/ui/jobs" { "Show all " (troubled.len()) } } }
         }

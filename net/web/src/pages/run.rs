@@ -70,14 +70,14 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
             @else if !question.text("try").is_empty() { "The suggested change could not be applied. Make it by hand." }
             @else { "A job file in HCL or JSON. Nothing changes until you have seen the plan and run it." }
         }
-        div #job-editor .columns data-widget="editor" data-namespace=(namespace) data-counts=[counts]
+        div #job-editor data-widget="editor" data-namespace=(namespace) data-counts=[counts]
             data-template=[template] data-plan[tried.is_some()] data-address=(question.with("", "")) {
-            div { (fields(&text, &values)) }
-            div {
-                div .filter { button #plan-job type="button" { "Plan" } button #run-job .primary type="button" disabled { "Run" } }
-                div #counts .card.wait hidden { p {} label .check { input type="checkbox" checked; "Keep the current counts" } }
-                div #problems role="alert" {}
-                div #plan { p .none { "The plan shows what would change, and whether it fits." } }
+            (toolbar())
+            p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
+            div #counts .card.wait hidden { p {} label .check { input type="checkbox" checked; "Keep the current counts" } }
+            div .columns {
+                div { (fields(&text, &values)) }
+                div #outcome { div #problems role="alert" {} div #plan {} }
             }
         }
     };
@@ -89,23 +89,29 @@ fn group_counts(job: &Job) -> Value {
     job.task_groups.iter().map(|group| (group.name.clone(), group.count)).collect()
 }
 
-fn fields(text: &str, values: &str) -> Markup {
+fn toolbar() -> Markup {
     html! {
         div .filter {
             button #open-file type="button" { "Open a file …" } input #file type="file" hidden;
             button #save-file type="button" { "Save as a file" }
+            label .check { input #wrap type="checkbox" checked; "Wrap" }
+            div .actions { button #plan-job type="button" { "Plan" } button #run-job .primary type="button" disabled { "Run" } }
         }
-        p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
+    }
+}
+
+fn fields(text: &str, values: &str) -> Markup {
+    html! {
         div .code-field {
             pre aria-hidden="true" {}
-            textarea #source aria-label="Job file" spellcheck="false" autocapitalize="off" wrap="off" { "\n" (text) }
+            textarea #source aria-label="Job file" spellcheck="false" autocapitalize="off" { "\n" (text) }
         }
         p .muted { "Tab indents, Shift+Tab outdents. Esc moves on to the next control." }
         details open[!values.is_empty()] {
             summary { "Variable values" }
             div .code-field.short {
                 pre aria-hidden="true" {}
-                textarea #values spellcheck="false" autocapitalize="off" wrap="off" aria-label="Variable values" placeholder="count = 3" { "\n" (values) }
+                textarea #values spellcheck="false" autocapitalize="off" aria-label="Variable values" placeholder="count = 3" { "\n" (values) }
             }
         }
     }

@@ -1,15 +1,17 @@
 //! A job's summary: what is wrong, its current deployment, its groups and its allocations.
 
+use std::sync::Arc;
+
 use api::view::ExplainView;
 use maud::{Markup, html};
 use model::{Alloc, DeploymentStatus, EvalStatus, GroupSummary, Job, TaskGroup};
 use state::State;
 
 use super::{dependencies, deployments, group, job_actions, jobs, launches, logs, placement};
-use crate::condition::{Counts, crashed_task, failing_check};
+use crate::condition::{Counts, counts, crashed_task, failing_check};
 use crate::look::{
-    Mark, Of, alloc_link, alloc_table, encode, external_link, job_path, markdown, newest_first, of_alloc,
-    shape, table, task_path, when,
+    Mark, Of, alloc_link, alloc_table, blocks, encode, external_link, job_path, markdown, newest_first,
+    of_alloc, shape, table, task_path, when,
 };
 use crate::{Question, Reader};
 
@@ -36,7 +38,10 @@ pub(super) fn summary(
         (job_actions::restart_card(state, reader, &key))
         @if let Some(explained) = explained { (placement::waiting(reader, explained)) }
         @if let Some(deployment) = deployment { (deployments::card(state, reader, deployment, true)) }
-        @else if let Some(alloc) = failed { section .card.bad { (failure(state, reader, alloc)) } }
+        @else {
+            @if let Some(alloc) = failed { section .card.bad { (failure(state, reader, alloc)) } }
+            (instances(state, job, &allocs))
+        }
         (taken_back(state, job))
         h2 { "Groups" }
         (groups(state, reader, job))
@@ -47,6 +52,29 @@ pub(super) fn summary(
         } @else {
             h2 { "Allocations" }
             (alloc_table(state, reader, question, Of::Job, &allocs))
+        }
+    }
+}
+
+/// The allocations that make up the job now: those that nothing has replaced, and that nobody has stopped.
+fn instances(state: &State, job: &Job, allocs: &[&Arc<Alloc>]) -> Markup {
+    let is_current = |alloc: &Alloc| {
+        alloc.next.is_none()
+            && !alloc.desired.is_terminal()
+            && (!alloc.is_terminal() || alloc.job.version == job.version)
+    };
+    let current: Vec<&Alloc> =
+        allocs.iter().map(|alloc| &***alloc).filter(|alloc| is_current(alloc)).collect();
+    let counts = counts(state, job);
+    html! {
+        @if !current.is_empty() {
+            section #instances .card {
+                h2 {
+                    @if job.kind().is_batch() && counts.running == 0 { (counts.complete) " complete" }
+                    @else { (counts.running) " of " (counts.wanted) " running" }
+                }
+                (blocks(current.into_iter().map(|alloc| (alloc, of_alloc(state, alloc))), counts.queued))
+            }
         }
     }
 }
@@ -123,17 +151,21 @@ fn groups(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
                     @if job.kind().is_system() { "every client" } @else { (group.count) }
                     @if let Some(action) = job_actions::scale(reader, job, group) { " " (action) }
                 }
-                td { (running(state, job, group, &counts)) }
-                td .number { (counts.queued) } td .number { (counts.failed) } td .number { (counts.lost) }
-                td .text {
+                @if !job.is_parent() {
+                    td { (running(state, job, group, &counts)) }
+                    td .number { (counts.queued) } td .number { (counts.failed) } td .number { (counts.lost) }
+                }
+                td .text.minor {
                     @for task in group.tasks.iter().filter(|task| task.lifecycle.is_none()).take(MAX_PROGRAMS) { code { (group::program(task)) } " " }
                 }
-                td { (group::reserved(group)) }
+                td .minor { (group::reserved(group)) }
             }
         }
     };
+    // The allocations of a periodic or parameterized job belong to its children.
+    let of_allocs: &[&str] = if job.is_parent() { &[] } else { &["Running", "#Waiting", "#Failed", "#Lost"] };
     html! {
-        (table(&["Group", "Count", "Running", "#Waiting", "#Failed", "#Lost", "Runs", "Each reserves"], rows))
+        (table(&[&["Group", "Count"], of_allocs, &["~Runs", "~Each reserves"]].concat(), rows))
         @if job.task_groups.len() > MAX_GROUPS { p .muted { "Only the first " (MAX_GROUPS) " groups are shown." } }
     }
 }

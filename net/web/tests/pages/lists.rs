@@ -63,6 +63,25 @@ fn the_map_tells_reasons_apart_by_letters_the_most_common_first() {
 }
 
 #[test]
+fn the_map_draws_allocations_to_size_and_names_those_that_the_reader_may_see() {
+    let state = super::cluster();
+    let alloc = state.allocs().find(|alloc| !alloc.is_terminal()).unwrap();
+    let map = |may: &dyn Fn(web::Right<'_>) -> bool| {
+        read(may, |reader| web::topology(&state, reader, &ask(&[]), None)).html
+    };
+    let (open, hidden) = (map(&|_| true), map(&|right| matches!(right, web::Right::ReadNodes)));
+
+    let widths = |html: &str| -> Vec<String> {
+        html.split(" width=\"").skip(1).map(|rest| rest.split('"').next().unwrap().to_owned()).collect()
+    };
+    expect_test::expect!["100.00% 100.00% 12.50% 3.12%"].assert_eq(&widths(&open).join(" "));
+    assert_eq!(widths(&open), widths(&hidden));
+    for name in [alloc.id.to_string(), alloc.name().to_string()] {
+        assert!(open.contains(&name) && !hidden.contains(&name), "{name} in {hidden}");
+    }
+}
+
+#[test]
 fn the_map_explains_only_jobs_that_the_reader_may_see() {
     let (state, question) = (super::cluster(), ask(&[("job", "render"), ("colour", "reason")]));
     assert_eq!(web::mapped_job(&state, &question, "*", &|_| true), Some(testkit::job("render").key()));

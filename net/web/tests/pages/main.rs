@@ -171,6 +171,9 @@ fn a_job_has_buttons_only_for_those_who_may_change_it() {
             service priority 50 namespace default node pool default datacenters * version 0, – Show on the map
             Summary Logs Placement Deployments Versions Activity More
             Allocations Definition Evaluations Services Variables Terminal
+            1 of 1 running
+            ●
+            ●1 running
             Groups
             Group Count Running Waiting Failed Lost Runs Each reserves
             web 1 Scale 1 of 1 0 0 0 500 MHz, 256 MiB memory, 300 MiB disk
@@ -438,7 +441,7 @@ fn text_and_marks_stand_out_in_light_and_dark() {
         ("lost", 3.2),
         ("done", 3.2),
     ] {
-        for ground in ["ground", "raised"] {
+        for ground in ["ground", "raised", "canvas"] {
             for (colour, ground) in colours(name).into_iter().zip(colours(ground)) {
                 let (a, b) = (light(colour), light(ground));
                 let contrast = (a.max(b) + 0.05) / (a.min(b) + 0.05);

@@ -13,18 +13,19 @@ use model::{JobKey, Node, NodeId, Share};
 use scheduler::{DeviceSurvey, DeviceUse};
 use state::State;
 
-use super::clients::Totals;
-use super::gpus;
+use super::reservations;
 use crate::frame::{Section, page};
-use crate::look::{Mark, encode, field, heading, many, natural, of_alloc, of_node, shape, table};
+use crate::look::{Mark, encode, field, heading, many, natural, of_node, shape, status, table};
+use crate::pages::clients::Totals;
+use crate::pages::gpus;
 use crate::{Page, Question, Reader, Right};
 
 const CELLS: usize = 1_000;
 const GROUPS: usize = 100;
 /// Up to this many clients are drawn as tiles with their names.
 const NAMED: usize = 250;
-/// The allocations that are drawn in a tile.
-const TILE_ALLOCS: usize = 24;
+/// Beyond this many, the tiles are smaller.
+const ROOMY: usize = 24;
 /// The letters that distinguish reasons in addition to their colour.
 const LETTERS: [&str; 8] = ["A", "B", "C", "D", "E", "F", "G", "H"];
 const LEVELS: [&str; 6] = ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"];
@@ -58,8 +59,8 @@ struct NodeCell<'a> {
     gpus: DeviceUse,
     /// Whether it runs the job that is looked for.
     has: bool,
-    /// The allocations for its tile.
-    work: Markup,
+    /// Its reservations, if it is drawn as a tile.
+    bars: Option<Markup>,
 }
 
 /// The job whose [`Reasons`] colour the map, if they are asked for and the reader may see them.
@@ -80,7 +81,8 @@ pub fn mapped_job(
 #[must_use]
 pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons: Option<&Reasons>) -> Page {
     let (job, by) = (question.text("job"), question.text("by"));
-    let with_job = running(state, reader, job);
+    let wanted = jobs_named(state, job, reader.namespace, reader.may);
+    let with_job = running(state, &wanted);
     let common = reasons.map(most_common).unwrap_or_default();
     let shades = if reasons.is_some() { reason_shades(&common) } else { level_shades() };
     let (colour, survey) = (question.text("colour"), DeviceSurvey::new(state));
@@ -101,11 +103,6 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
             (None, "gpu") if gpus.total == Share::ZERO => NO_GPUS_SHADE,
             (None, _) => level(full),
         };
-        let work = if state.node_count() <= NAMED {
-            work(state, reader, node)
-        } else {
-            html! {}
-        };
         let place = NodeCell {
             node,
             full,
@@ -113,7 +110,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
             allocs: totals.allocs,
             gpus,
             has: with_job.contains(&node.id),
-            work,
+            bars: (state.node_count() <= NAMED).then(|| reservations::bars(state, reader, node, &wanted)),
         };
         groups.entry(group_of(node, by)).or_default().push(place);
     }
@@ -130,7 +127,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         @else if colour == "reason" { p { "Enter the id of a job to see why it does not fit." } }
         (legend(&shades, &groups, each))
         @if total == 0 { p .none { "No client has joined." } }
-        div .columns[total > NAMED] { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, &shades, each, total <= NAMED)) } }
+        div .columns[total > NAMED].dense[total > ROOMY] { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, &shades, each, total <= NAMED)) } }
         @if groups.len() > GROUPS { p .muted { "Only the first " (GROUPS) " of " (groups.len()) " groups are shown." } }
         (totals_table(state, by, &groups[..groups.len().min(GROUPS)]))
     };
@@ -168,17 +165,9 @@ fn totals_table(state: &State, by: &str, groups: &[(&str, Vec<NodeCell<'_>>)]) -
 }
 
 fn controls(state: &State, question: &Question) -> Markup {
-    // A key that is the same on all clients makes no groups.
-    let first = state.nodes().next();
-    let differs = |key: &str| {
-        state.nodes().any(|node| node.meta.get(key) != first.and_then(|first| first.meta.get(key)))
-    };
-    let mut keys: BTreeSet<&str> =
-        state.nodes().flat_map(|node| node.meta.keys()).map(|key| &**key).collect();
-    keys.retain(|key| {
-        question.text("by").strip_prefix("meta.") == Some(key)
-            || (!key.starts_with("connect.") && differs(key))
-    });
+    let mut keys = varying_keys(state);
+    keys.retain(|key| !key.starts_with("connect."));
+    keys.extend(question.text("by").strip_prefix("meta."));
     let keys: Vec<_> =
         keys.into_iter().take(GROUPS).map(|key| (format!("meta.{key}"), format!("By meta.{key}"))).collect();
     let groupings = [("", "By datacenter"), ("pool", "By node pool"), ("class", "By class")];
@@ -199,6 +188,16 @@ fn controls(state: &State, question: &Question) -> Markup {
             (field::choice("Colour by", "colour", question.text("colour"), colours))
         }
     }
+}
+
+/// The keys of metadata that make groups: those that some clients lack, or that have several values.
+fn varying_keys(state: &State) -> BTreeSet<&str> {
+    let mut agreeing: BTreeMap<&str, (&str, usize)> = BTreeMap::new();
+    for (key, value) in state.nodes().flat_map(|node| node.meta.iter()) {
+        let (first, count) = agreeing.entry(key).or_insert((value, 0));
+        *count += usize::from(*first == &**value);
+    }
+    agreeing.into_iter().filter(|(_, (_, count))| *count < state.node_count()).map(|(key, _)| key).collect()
 }
 
 fn group_of<'a>(node: &'a Node, by: &str) -> &'a str {
@@ -232,13 +231,10 @@ fn jobs_named(state: &State, job: &str, shown: &str, may: &dyn Fn(Right<'_>) -> 
     keys.filter(|key| state.job(key).is_some()).collect()
 }
 
-/// The clients that run a job of the namespaces that are shown.
-fn running(state: &State, reader: &Reader<'_>, job: &str) -> HashSet<NodeId> {
-    let mut nodes = HashSet::new();
-    for key in jobs_named(state, job, reader.namespace, reader.may) {
-        nodes.extend(state.allocs_of_job(&key).filter(|alloc| !alloc.is_terminal()).map(|alloc| alloc.node));
-    }
-    nodes
+/// The clients that run one of some jobs.
+fn running(state: &State, jobs: &[JobKey]) -> HashSet<NodeId> {
+    let allocs = jobs.iter().flat_map(|key| state.allocs_of_job(key));
+    allocs.filter(|alloc| !alloc.is_terminal()).map(|alloc| alloc.node).collect()
 }
 
 /// The reasons that get a letter, that of most clients first.
@@ -333,7 +329,7 @@ fn group(
     html! {
         section .map.named[named].runs[each > 1] {
             h2 { (or_none(name)) }
-            @if each == 1 { @for place in places.iter() { (cell(place, &shades[place.shade], named)) } }
+            @if each == 1 { @for place in places.iter() { (cell(place, &shades[place.shade])) } }
             @else { @for alike in runs { (run(&list, alike, &shades[alike[0].shade], each)) } }
         }
     }
@@ -346,40 +342,30 @@ fn look(place: &NodeCell<'_>, shade: &Shade) -> (String, &'static str) {
     (class, if mark == Mark::Ok { shade.sign } else { mark.sign() })
 }
 
-/// One client. Small cells are skipped by the keyboard, which has the table.
-fn cell(place: &NodeCell<'_>, shade: &Shade, named: bool) -> Markup {
+/// One client, as a tile or a small cell. Cells are skipped by the keyboard, which has the table.
+fn cell(place: &NodeCell<'_>, shade: &Shade) -> Markup {
     let ((mark, word), (class, sign)) = (of_node(place.node), look(place, shade));
-    let allocs = many(place.allocs, "allocation");
+    let (address, allocs) = (format!("/ui/clients/{}", place.node.id), many(place.allocs, "allocation"));
     let reason = if shade.sign.is_empty() { String::new() } else { format!("; {}", shade.words) };
     let gpus = gpus::in_words(place.gpus).map(|usage| format!("GPUs: {usage}"));
     let mut title = format!("{}: {word}, {} % full, {allocs}{reason}", place.node.name, place.full);
     title.extend(gpus.iter().map(|gpus| format!(". {gpus}")));
-    // A link without text is named by its title.
-    let label = (named || !sign.is_empty()).then_some(&title);
-    html! {
-        a class={ "cell " (class) } href=(format!("/ui/clients/{}", place.node.id)) title=(title) aria-label=[label] tabindex=[(!named).then_some(-1)] {
-            @if named {
-                b { (place.node.name) }
-                span { @if mark != Mark::Ok { (sign) " " (word) ", " } (place.full) " %, " (allocs) (reason) }
-                @if let Some(gpus) = &gpus { span { (gpus) } }
-                (place.work)
-            } @else { (sign) }
-        }
-    }
-}
 
-/// A mark for each allocation of a client that the reader may see.
-fn work(state: &State, reader: &Reader<'_>, node: &Node) -> Markup {
-    let mut allocs = state
-        .allocs_on_node(node.id)
-        .filter(|alloc| !alloc.is_terminal() && reader.shows_jobs(&alloc.job.namespace));
     html! {
-        span .work aria-hidden="true" {
-            @for alloc in allocs.by_ref().take(TILE_ALLOCS) {
-                @let (mark, word) = of_alloc(state, alloc);
-                span title={ (alloc.name()) ": " (word) } { (shape(mark)) }
+        @if let Some(bars) = &place.bars {
+            div .tile.has[place.has] {
+                p {
+                    i .cell.(shade.class) title=(title) aria-hidden="true" { (shade.sign) }
+                    a href=(address) { b { (place.node.name) } }
+                    @if mark != Mark::Ok { (status(mark, word)) }
+                    span .muted { (allocs) (reason) }
+                }
+                (bars)
+                @if let Some(gpus) = &gpus { p .muted { (gpus) } }
             }
-            @if allocs.next().is_some() { "…" }
+        } @else {
+            // A link without text is named by its title.
+            a class={ "cell " (class) } href=(address) title=(title) aria-label=[(!sign.is_empty()).then_some(&title)] tabindex="-1" { (sign) }
         }
     }
 }
