@@ -67,12 +67,14 @@ mod rollout;
 mod separate;
 mod servers;
 mod sessions;
+mod shell_job;
 mod states;
 mod statsd;
 mod sticky;
 mod strict_setup;
 mod trust;
 mod upgrade;
+mod usage;
 mod web;
 mod wires;
 mod work_dir;
@@ -109,6 +111,7 @@ const GROUPS: &[Group] = &[
             ("a_task_proves_who_it_is_and_no_secret_gets_out", identities::a_task_says_who_it_is),
         ],
     ),
+    (&[PYTHON], &[("usage_includes_shared_memory", usage::includes_shared_memory)]),
     (&[Root], &[("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room)]),
     (
         &[NETWORKS, PYTHON, Program("iptables")],
@@ -173,6 +176,8 @@ const DRILL_GROUPS: &[Group] = &[
 ];
 
 const TESTS: &[Test] = &[
+    ("usage_is_not_inherited_with_a_namespace", usage::is_not_inherited_with_a_namespace),
+    ("usage_tells_busy_gpus_from_idle_ones", usage::tells_busy_gpus_from_idle_ones),
     ("followed_logs_resume_without_gap_or_repeat", followed_logs::resume_without_gap_or_repeat),
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
     ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),

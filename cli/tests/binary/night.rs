@@ -5,34 +5,13 @@ use serde_json::Value;
 use crate::cluster::{SETTLE, free_port, get, running};
 use crate::process::{eventually, nomadctl};
 use crate::separate::Hosts;
+use crate::shell_job::{Lines, NO_RETRIES, shell_job};
 
-const NO_RETRIES: &str =
-    "restart {\n attempts = 0\n mode = \"fail\"\n}\nreschedule {\n attempts = 0\n unlimited = false\n}";
 const SLEEPING: &str = "exec sleep 900";
 const SECRET: &str = "hunter2";
 
 fn job(id: &str, head: &str, group: &str, script: &str) -> String {
-    format!(
-        r#"job {id:?} {{
-  {head}
-  group "app" {{
-    {group}
-    task "server" {{
-      driver       = "raw_exec"
-      kill_timeout = "1s"
-      config {{
-        command = "/bin/sh"
-        args    = ["-c", {script:?}]
-      }}
-      resources {{
-        cpu    = 50
-        memory = 32
-      }}
-    }}
-  }}
-}}
-"#
-    )
+    shell_job(id, script, Lines { job: head, group, ..Lines::default() })
 }
 
 fn cli(hosts: &Hosts, args: &str) -> String {

@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 
 use super::browser::Browser;
-use super::site::{CRASHING, NO_RETRIES, Site, TICKING, TOO_LARGE, job, parameterized, text};
+use super::site::{CRASHING, Site, TICKING, TOO_LARGE, job, parameterized, text};
 use super::timed;
 use crate::cluster::SETTLE;
 use crate::process::eventually;
+use crate::shell_job::NO_RETRIES;
 
 pub(super) fn suggestion() {
     let site = Site::dev("-servers 1 -clients 3");
@@ -111,9 +112,10 @@ fn await_release(site: &Site, browser: &Browser, version: u64, status: &str) {
         let started = group["PlacedCanaries"].as_array().map_or(0, Vec::len);
         let promoted = if group["Promoted"] == true { ", promoted" } else { "" };
         let canaries =
-            if *wanted == 0 { "–".to_owned() } else { format!("{started} of {wanted}{promoted}") };
-        let shown = browser.eval("$$('#deployment td').slice(1, 5).map((cell) => cell.textContent).join()");
-        (shown == format!("{healthy} of {desired},{placed},{unhealthy},{canaries}")).then_some(())
+            if *wanted == 0 { String::new() } else { format!("canaries: {started} of {wanted}{promoted}") };
+        let expected =
+            format!("app: {healthy} of {desired} healthy{placed} placed, {unhealthy} unhealthy{canaries}");
+        text(&browser.eval("$('.rollout .facts').textContent")).starts_with(&expected).then_some(())
     });
 }
 

@@ -113,6 +113,15 @@ pub(super) fn helps_with_the_text() {
         browser.eval("$$('.code-field span').map((token) => `${token.className} ${token.textContent}`)");
     assert_eq!(tokens, json!(["code-block job", "code-string \"a\"", "code-key b", "code-literal 1"]));
 
+    // The coloured copy has to wrap where the text does.
+    browser.fill("#source", &format!("a = \"{}\"", "word ".repeat(200)));
+    let line_height = "$('.code-field pre div').offsetHeight";
+    browser.until(&format!(
+        "{line_height} > 60 && $('#source').clientWidth === $('.code-field pre').clientWidth"
+    ));
+    browser.click("Wrap");
+    browser.until(&format!("{line_height} < 30 && $('#source').scrollWidth > innerWidth"));
+
     // As Windows PowerShell saves it.
     let saved: Vec<u8> =
         "\u{feff}job \"b\" {\r\n  # Grüße\r\n}".encode_utf16().flat_map(u16::to_le_bytes).collect();

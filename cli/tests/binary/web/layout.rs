@@ -4,7 +4,8 @@ use serde_json::json;
 
 use super::browser::Browser;
 use super::is_full;
-use super::site::{ACTION, CRASHING, NO_RETRIES, Site, TICKING, TOO_LARGE, UPDATE, job, parameterized, text};
+use super::site::{ACTION, CRASHING, Site, TICKING, TOO_LARGE, UPDATE, job, parameterized, text};
+use crate::shell_job::NO_RETRIES;
 
 /// Paths with their headings, in an order in which each is linked from an earlier one.
 const PAGES: &[(&str, &str)] = &[

@@ -3,9 +3,10 @@
 use serde_json::json;
 
 use super::browser::Browser;
-use super::site::{CRASHING, NO_RETRIES, Site, TICKING, UPDATE, job, text};
+use super::site::{CRASHING, Site, TICKING, UPDATE, job, text};
 use crate::cluster::SETTLE;
 use crate::process::eventually;
+use crate::shell_job::NO_RETRIES;
 
 fn token(site: &Site, name: &str, rules: &str) -> String {
     site.post(&format!("/v1/acl/policy/{name}"), json!({ "Name": name, "Rules": rules }));

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::patience;
 use crate::cluster::{DevCluster, SETTLE, free_port};
 use crate::process::{Running, binary, eventually, run, try_signal};
+use crate::shell_job::{Lines, shell_job};
 use crate::work_dir::WorkDir;
 
 static HTTP: LazyLock<ureq::Agent> = LazyLock::new(client);
@@ -34,36 +35,13 @@ pub(super) fn http(method: &str, url: &str, token: &str, body: &Value) -> Result
 
 /// A service whose task runs a shell script, with further lines for its group and its task.
 pub(super) fn job(id: &str, script: &str, group: &str, task: &str) -> String {
-    let resources = if task.contains("resources") { "" } else { "resources {\n cpu = 50\n memory = 64\n}" };
-    format!(
-        r#"job {id:?} {{
-  update {{
-    min_healthy_time = "100ms"
-  }}
-  group "app" {{
-    {group}
-    task "server" {{
-      driver       = "raw_exec"
-      kill_timeout = "1s"
-      config {{
-        command = "/bin/sh"
-        args    = ["-c", {script:?}]
-      }}
-      {resources}
-      {task}
-    }}
-  }}
-}}
-"#
-    )
+    shell_job(id, script, Lines { job: &format!("{UPDATE}\n  }}"), group, task })
 }
 
 /// The start of the block of [`job`] that batch jobs replace.
 pub(super) const UPDATE: &str = "update {\n    min_healthy_time = \"100ms\"";
 pub(super) const TICKING: &str = "i=0; while sleep 0.5; do i=$((i+1)); echo tick $i; done";
 pub(super) const CRASHING: &str = "echo 'listen :8080: address already in use' >&2; exit 3";
-pub(super) const NO_RETRIES: &str =
-    "restart {\n attempts = 0\n mode = \"fail\"\n}\nreschedule {\n attempts = 0\n unlimited = false\n}";
 pub(super) const TOO_LARGE: &str = "resources {\n cpu = 50\n memory = 4000000\n}";
 pub(super) const ACTION: &str =
     "action \"greet\" {\n command = \"/bin/sh\"\n args = [\"-c\", \"echo sum $((40+2))\"]\n}";

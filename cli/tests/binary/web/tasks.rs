@@ -67,6 +67,12 @@ pub(super) fn client_data() {
     browser.open(&format!("allocations/{alloc}"));
     browser.until("$('#checks').innerText.includes('failure') && $('polyline').points.length && /MHz/.test($('#usage b').innerText)");
     browser.screenshots("checks");
+    browser.open("");
+    browser.see("fails in 2 of 2 instances");
+    browser.see("health check of");
+    browser.open("jobs/web@default/task-logs");
+    browser.until("$('.log').textContent && $('.log').getBoundingClientRect().bottom <= innerHeight");
+    browser.open(&format!("allocations/{alloc}"));
     browser.confirm("Signal");
     browser.click("Logs");
     browser.see("hung up");
