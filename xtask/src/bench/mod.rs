@@ -13,6 +13,7 @@ mod disk;
 mod fleet;
 mod history;
 mod http;
+mod job;
 mod jobspec;
 mod load;
 mod mesh;

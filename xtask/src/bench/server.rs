@@ -33,6 +33,11 @@ pub(crate) struct Server {
 impl Server {
     /// Makes certificates, starts a server and waits until it leads.
     pub(crate) fn start(binary: &Path) -> Result<Self> {
+        Self::start_with(binary, "")
+    }
+
+    /// As [`Server::start`], with further settings in its `server` block.
+    pub(crate) fn start_with(binary: &Path, settings: &str) -> Result<Self> {
         let dir = std::env::temp_dir().join(format!("nomadctl-bench-{}", std::process::id()));
         fs::create_dir_all(&dir)?;
         for args in [&["ca", "create"][..], &["cert", "create", "-server"], &["cert", "create", "-client"]] {
@@ -44,7 +49,7 @@ impl Server {
         let http = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
         let rpc = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
         let config = dir.join("server.hcl");
-        fs::write(&config, configuration(&dir, http, rpc))?;
+        fs::write(&config, configuration(&dir, http, rpc, settings))?;
         let child = spawn(binary, &dir, &config)?;
         let mut server = Self { binary: binary.to_owned(), dir, config, child, http, rpc };
         server.await_leader()?;
@@ -111,14 +116,14 @@ fn spawn(binary: &Path, dir: &Path, config: &Path) -> Result<Child> {
     command.spawn().with_context(|| format!("cannot run {}", binary.display()))
 }
 
-fn configuration(dir: &Path, http: SocketAddr, rpc: SocketAddr) -> String {
+fn configuration(dir: &Path, http: SocketAddr, rpc: SocketAddr, settings: &str) -> String {
     let dir = dir.display();
     format!(
         r#"name = "bench"
 data_dir = "{dir}/data"
 bind_addr = "127.0.0.1"
 ports {{ http = {} rpc = {} }}
-server {{ enabled = true bootstrap_expect = 1 }}
+server {{ enabled = true bootstrap_expect = 1 {settings} }}
 limits {{
   http_max_conns_per_client = 0
   rpc_max_conns_per_client = 0

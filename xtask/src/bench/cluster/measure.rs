@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 
 use super::super::fleet::Fleet;
 use super::super::http;
+use super::super::job::{Cost, Job, Shape};
 use super::super::process;
 use super::super::server::Server;
 use super::super::table::{Row, Unit};
 use super::Programs;
-use super::job::{Cost, Job, Shape};
 
 /// Nodes.
 const NODES: u32 = 5_000;

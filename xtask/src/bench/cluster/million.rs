@@ -9,11 +9,11 @@ use anyhow::{Result, bail};
 use serde_json::{Value, json};
 
 use super::super::fleet::Fleet;
+use super::super::job::{Job, Shape};
 use super::super::process;
 use super::super::server::Server;
 use super::super::table::{Row, Unit};
 use super::Programs;
-use super::job::{Job, Shape};
 
 /// Nodes.
 const NODES: u32 = 6_100;

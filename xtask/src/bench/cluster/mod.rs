@@ -1,7 +1,6 @@
 //! Placing through HTTP on one durable server with 5,000 or 10,000 nodes: from the request to the evaluation's end.
 //!
 //! ```text
-//!  job.rs      what is placed, and how long that takes
 //!  measure.rs  the scenarios, in their order
 //!  million.rs  two million containers
 //!  tenfold.rs  ten times the usual sizes
@@ -9,7 +8,6 @@
 //! Server, nodes and requests share this machine's cores, so times hold all of them; the server's own processor time
 //! stands beside each. Each node has a connection of its own, whose memory is measured and taken off.
 
-mod job;
 mod measure;
 mod million;
 mod tenfold;

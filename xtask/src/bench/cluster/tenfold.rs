@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 
 use super::super::fleet::Fleet;
+use super::super::job::{Job, SERVICES, Shape};
 use super::super::load::load;
 use super::super::process;
 use super::super::server::Server;
 use super::super::table::{Row, Unit};
 use super::Programs;
-use super::job::{Job, SERVICES, Shape};
 use super::measure::{connected, registered};
 
 /// Nodes.

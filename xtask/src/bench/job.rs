@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 
-use super::super::http;
-use super::super::process;
-use super::super::server::Server;
+use super::http;
+use super::process;
+use super::server::Server;
 
 /// The timeout of one job.
 const LIMIT: Duration = Duration::from_secs(120);
