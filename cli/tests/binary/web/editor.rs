@@ -122,6 +122,12 @@ pub(super) fn helps_with_the_text() {
     browser.click("Wrap");
     browser.until(&format!("{line_height} < 30 && $('#source').scrollWidth > innerWidth"));
 
+    browser.eval(
+        "(() => { const dataTransfer = new DataTransfer(); dataTransfer.items.add(new File(['# dropped'], 'a.hcl')); \
+         return $('#source').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true })); })()",
+    );
+    await_source("# dropped");
+
     // As Windows PowerShell saves it.
     let saved: Vec<u8> =
         "\u{feff}job \"b\" {\r\n  # Grüße\r\n}".encode_utf16().flat_map(u16::to_le_bytes).collect();

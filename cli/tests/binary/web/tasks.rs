@@ -60,7 +60,7 @@ pub(super) fn client_data() {
         }"#;
     let site = Site::small();
     let script = format!(
-        "echo {PIXEL} | base64 -d > local/pixel; trap 'echo hung up >&2' HUP; while :; do {TICKING}; done"
+        "seq 100; echo {PIXEL} | base64 -d > local/pixel; trap 'echo hung up >&2' HUP; while :; do {TICKING}; done"
     );
     let alloc = site.deploy("web", &script, CHECKED, "");
     let browser = Browser::start(site.address());
@@ -72,6 +72,10 @@ pub(super) fn client_data() {
     browser.see("health check of");
     browser.open("jobs/web@default/task-logs");
     browser.until("$('.log').textContent && $('.log').getBoundingClientRect().bottom <= innerHeight");
+    let is_at_end = "$('.log').scrollHeight - $('.log').scrollTop - $('.log').clientHeight < 2";
+    browser.until(&format!("$('.log').scrollTop > 0 && {is_at_end}"));
+    browser.eval("void ($('header').style.height = '12rem')");
+    browser.until(is_at_end);
     browser.open(&format!("allocations/{alloc}"));
     browser.confirm("Signal");
     browser.click("Logs");

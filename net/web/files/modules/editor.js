@@ -51,9 +51,7 @@ class JobEditor {
     // Wrapping is no edit, so a plan stays valid.
     find("#wrap", root).oninput = (event) => event.stopPropagation();
     find("#plan-job", root).onclick = () => this.plan();
-    const picker = find("input#file", root);
-    picker.onchange = () => this.#open(picker);
-    find("#open-file", root).onclick = () => picker.click();
+    this.#acceptFiles();
     find("#save-file", root).onclick = () => this.#save();
 
     this.#restoreDraft();
@@ -129,15 +127,32 @@ class JobEditor {
     return scaled;
   }
 
-  /** @param {HTMLInputElement} picker */
-  async #open(picker) {
-    const [file] = picker.files ?? [];
+  /** Opens files that are picked, or dropped on the editor. */
+  #acceptFiles() {
+    const picker = find("input#file", this.#root);
+    find("#open-file", this.#root).onclick = () => picker.click();
+    picker.onchange = async () => {
+      await this.#open(picker.files?.[0]);
+      picker.value = "";
+    };
+
+    this.#root.ondragover = (event) => {
+      if (event.dataTransfer?.types.includes("Files")) event.preventDefault();
+    };
+    this.#root.ondrop = (event) => {
+      const file = event.dataTransfer?.files[0];
+      if (file) event.preventDefault();
+      return this.#open(file);
+    };
+  }
+
+  /** @param {File | undefined} file */
+  async #open(file) {
     try {
       if (file) this.#source.replace(await readFile(file));
     } catch (error) {
       this.#showProblems(error);
     }
-    picker.value = "";
   }
 
   #save() {

@@ -15,6 +15,13 @@ export class LogBuffer {
   /** @param {HTMLElement} container */
   constructor(container) {
     this.#container = container;
+
+    // A log shrinks when the page above it grows. Its last visible line stays in sight, so that it goes on following.
+    let height = container.clientHeight;
+    new ResizeObserver(() => {
+      container.scrollTop += Math.max(height - container.clientHeight, 0);
+      height = container.clientHeight;
+    }).observe(container);
   }
 
   /**

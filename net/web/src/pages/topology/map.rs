@@ -86,6 +86,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
     let common = reasons.map(most_common).unwrap_or_default();
     let shades = if reasons.is_some() { reason_shades(&common) } else { level_shades() };
     let (colour, survey) = (question.text("colour"), DeviceSurvey::new(state));
+    let drawn_allocs = (state.node_count() <= NAMED).then(|| reservations::limit_per_client(state));
     let mut groups: BTreeMap<&str, Vec<NodeCell<'_>>> = BTreeMap::new();
     for node in state.nodes() {
         let totals = Totals::of(state, [node]);
@@ -110,7 +111,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
             allocs: totals.allocs,
             gpus,
             has: with_job.contains(&node.id),
-            bars: (state.node_count() <= NAMED).then(|| reservations::bars(state, reader, node, &wanted)),
+            bars: drawn_allocs.map(|limit| reservations::bars(state, reader, node, &wanted, limit)),
         };
         groups.entry(group_of(node, by)).or_default().push(place);
     }

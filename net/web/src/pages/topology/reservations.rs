@@ -15,8 +15,8 @@ use crate::Reader;
 use crate::look::{Mark, many, of_alloc, size};
 use crate::pages::clients::{Share, Totals};
 
-const PAGE_ALLOCS: usize = 1_500;
-const CLIENT_ALLOCS: usize = 60;
+const PAGE_ALLOCS: u64 = 1_500;
+const CLIENT_ALLOCS: u64 = 60;
 /// A block that has this percentage of its bar bears the name of its job.
 const LABEL_PERCENT: f64 = 10.0;
 
@@ -26,8 +26,21 @@ struct Reservation<'a> {
     amounts: [u64; 2],
 }
 
+/// Returns the most allocations that one client may draw. Those that have fewer leave their part of the page to the others.
+pub(super) fn limit_per_client(state: &State) -> u64 {
+    let counts: Vec<u64> = state.nodes().map(|node| Totals::of(state, [node]).allocs).collect();
+    let fits = |limit: &u64| counts.iter().map(|count| count.min(limit)).sum::<u64>() <= PAGE_ALLOCS;
+    (1..=CLIENT_ALLOCS).rfind(fits).unwrap_or(0)
+}
+
 /// Draws the bars of a client. The allocations of the jobs that are looked for stand out.
-pub(super) fn bars(state: &State, reader: &Reader<'_>, node: &Arc<Node>, wanted: &[JobKey]) -> Markup {
+pub(super) fn bars(
+    state: &State,
+    reader: &Reader<'_>,
+    node: &Arc<Node>,
+    wanted: &[JobKey],
+    limit: u64,
+) -> Markup {
     let totals = Totals::of(state, [node]);
     let shares = [totals.cpu, totals.memory];
     let is_wanted = |alloc: &Alloc| wanted.contains(&alloc.job_key());
@@ -36,7 +49,7 @@ pub(super) fn bars(state: &State, reader: &Reader<'_>, node: &Arc<Node>, wanted:
     drawn.sort_by_cached_key(|Reservation { alloc, amounts }| {
         (!is_wanted(alloc), Reverse(amounts[1]), alloc.job_key(), alloc.index, alloc.id)
     });
-    drawn.truncate((PAGE_ALLOCS / state.node_count().max(1)).min(CLIENT_ALLOCS));
+    drawn.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
 
     let mut ends = [0; 2];
     let mut blocks = Vec::new();
