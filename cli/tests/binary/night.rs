@@ -127,6 +127,9 @@ pub(crate) fn is_told_in_the_morning() {
     assert_tells(&cli(&hosts, "history -requests -limit 1000"), &["variable app/db", "purged"]);
     let chain = cli(&hosts, &format!("history alloc {}", &replacement[..8]));
     assert_tells(&chain, &["created", "is down", "lost with its node", "placed as a replacement", "purged"]);
+    let reverted = eventually(SETTLE, || running(&hosts.http(hosts.await_leader()), "web").pop());
+    let chain = cli(&hosts, &format!("history alloc {}", reverted["ID"].as_str().unwrap()));
+    assert_tells(&chain, &["reverted by auto_revert", "version 2): placed"]);
     let everything =
         |address: &str| get(address, "/v1/history?namespace=*&per_page=1000&stale=true&problems=true");
     assert!(!cli(&hosts, "history -limit 1000 -json").contains(SECRET));

@@ -135,8 +135,7 @@ impl Search<'_> {
         let of_job = || (effect.subject.own_name().as_bytes().to_vec(), OF_JOB);
         let of_node = |actions| (alloc.node.0.to_be_bytes().to_vec(), actions);
         let (needle, actions) = match effect.action {
-            Action::AllocPlaced if alloc.previous.is_none() => of_job(),
-            Action::AllocStopped => of_job(),
+            Action::AllocPlaced | Action::AllocStopped => of_job(),
             Action::AllocMigrated => of_node(&[Action::NodeDraining][..]),
             Action::AllocLost => of_node(&[Action::NodeDown, Action::NodeDisconnected]),
             _ => return None,

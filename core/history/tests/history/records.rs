@@ -148,6 +148,7 @@ fn an_outage_that_ends_by_itself_is_a_problem_and_a_slow_start_is_none() {
     expect![[r#"
         web allocation 2428586e on node-0 (web, version 0): check "ready" of service "shop" fails ×1
         web allocation 2428586e on node-0 (web, version 0): service "shop" passes its checks ×1
-    "#]].assert_eq(&lines(&cluster.records));
+    "#]]
+    .assert_eq(&lines(&cluster.records));
     assert_eq!(problems(&cluster), lines(&cluster.records[..1]));
 }
