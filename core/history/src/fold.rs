@@ -97,6 +97,22 @@ const fn can_repeat(action: Action) -> bool {
     )
 }
 
+impl Record {
+    /// Whether [`fold_repeats`] may find another like it. An allocation or a child job begins and ends only once.
+    #[must_use]
+    pub const fn can_fold(&self) -> bool {
+        match self.action {
+            Action::AllocPlaced
+            | Action::AllocStopped
+            | Action::AllocCompleted
+            | Action::AllocFailed
+            | Action::JobLaunched => false,
+            Action::JobSucceeded | Action::JobFailed => self.subject.child.is_none(),
+            action => can_repeat(action),
+        }
+    }
+}
+
 fn absorb(row: &mut Record, earlier: Record) {
     row.first_time = Some(earlier.began().min(row.began()));
     row.repeats = row.repeats.saturating_add(earlier.repeats).saturating_add(1);

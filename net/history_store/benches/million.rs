@@ -1,20 +1,15 @@
-//! A history of a million records: its size, the time of queries, and what keeping it costs placement.
+//! A history of a million records: its size, and the time of queries.
 
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark prints its figures")]
 
 use std::path::Path;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use history::{
-    About, Action, AllocRef, Observation, Position, Query, Record, Subject, SubjectKind, Viewer,
-    chain_of_causes,
+    About, Action, AllocRef, Position, Query, Record, Subject, SubjectKind, Viewer, chain_of_causes,
 };
 use history_store::{HistoryStore, Retention};
 use model::{AllocId, Timestamp};
-use scheduler::{Options, schedule};
-use state::apply::{PlanCommit, PlanGroup};
-use state::{Builder, Command, Entry, State};
 
 const RECORDS: u64 = 1_000_000;
 const JOBS: u64 = 5_000;
@@ -37,25 +32,6 @@ fn main() {
     report("a job with only the oldest record (aim 50 ms)", || query(About::Job("first")));
     let alloc = alloc_id(RECORDS / 2).short();
     report("an allocation's chain", || chain_of_causes(&store, EVERYBODY, &alloc).unwrap().len());
-
-    for (jobs, count) in [(2_000, 1), (20, 1_000)] {
-        let (mut without, mut with, mut writing) = (Vec::new(), Vec::new(), Vec::new());
-        for run in 0..RUNS {
-            let store = HistoryStore::new(&dir.path().join(format!("{jobs}-{run}")), Retention::default());
-            without.push(place(jobs, count, None));
-            with.push(place(jobs, count, Some(&store)));
-            let start = Instant::now();
-            store.maintain(Timestamp(1));
-            writing.push(start.elapsed());
-        }
-
-        let [without, with, writing] = [without, with, writing].map(median);
-        let slowdown = (with.as_secs_f64() / without.as_secs_f64() - 1.0) * 100.0;
-        println!(
-            "placing {jobs} jobs of {count}: {without:.1?}, with history {with:.1?}: {slowdown:+.1} % (aim 5)"
-        );
-        println!("  and {writing:.1?} of writing, which a server does on another thread");
-    }
 }
 
 fn alloc_id(index: u64) -> AllocId {
@@ -98,32 +74,4 @@ fn report(name: &str, query: impl Fn() -> usize) {
         start.elapsed()
     };
     println!("{name}: {} rows in {:.1?}", query(), median((0..RUNS).map(time).collect()));
-}
-
-/// Schedules jobs and applies their plans as a server does, without its log and network.
-fn place(jobs: u64, count: i64, store: Option<&HistoryStore>) -> Duration {
-    let job = |number| model::Job {
-        task_groups: vec![testkit::group("web", count)].into(),
-        ..testkit::job(&format!("job-{number}"))
-    };
-    let jobs: Vec<_> = (0..jobs).map(job).collect();
-    let cluster = Builder::new().nodes((0..NODES).map(testkit::big_node));
-    let mut state = Arc::new(jobs.iter().cloned().fold(cluster, Builder::job).build());
-
-    let start = Instant::now();
-    for (number, job) in (0..).zip(&jobs) {
-        let outcome = schedule(&state, &testkit::eval(number, job), &Options::default()).unwrap();
-        assert!(outcome.eval.failed.is_empty());
-        let commit = PlanCommit { plan: outcome.plan, evals: vec![outcome.eval] };
-        let entry = Entry::new(Timestamp(1), Command::ApplyPlans(PlanGroup::on(&state, vec![commit])));
-
-        let mut next = State::clone(&state);
-        let observed = store.map(|store| (store, Observation::before(&next, &entry)));
-        let applied = next.apply(next.index + 1, &entry);
-        if let Some((store, observation)) = observed {
-            store.record(observation.records(&next, &applied));
-        }
-        state = Arc::new(next);
-    }
-    start.elapsed()
 }

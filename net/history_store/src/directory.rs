@@ -27,6 +27,8 @@ pub(crate) struct Directory {
     pub(crate) open: Segment,
     /// The time of the first record in the open segment.
     opened: Timestamp,
+    /// An estimate of the bytes in the open segment that may be repeats.
+    foldable_bytes: u64,
 }
 
 impl Directory {
@@ -46,7 +48,14 @@ impl Directory {
         sealed.sort_by_key(|segment| (segment.span.after, segment.span.through));
         let through = sealed.iter().map(|segment| segment.span.through).max().unwrap_or(0);
         let open = Segment::empty(Span { after: through, through });
-        Ok(Self { path: path.to_owned(), retention, sealed, open, opened: Timestamp::NEVER })
+        Ok(Self {
+            path: path.to_owned(),
+            retention,
+            sealed,
+            open,
+            opened: Timestamp::NEVER,
+            foldable_bytes: 0,
+        })
     }
 
     /// Adds the records of whole entries. Those of entries that it has seen before, as after a restart, are dropped.
@@ -60,8 +69,10 @@ impl Directory {
             self.skip_to(last.position.0).and(Err(error))?;
         }
         if self.open.bytes == 0 {
-            self.opened = first.time;
+            (self.opened, self.foldable_bytes) = (first.time, 0);
         }
+        let foldable = records.iter().filter(|record| record.can_fold()).count();
+        self.foldable_bytes += (bytes.len() / records.len() * foldable) as u64;
         self.open.bytes += bytes.len() as u64;
         (self.open.span.through, self.open.last_time) = (last.position.0, last.time);
 
@@ -76,6 +87,11 @@ impl Directory {
 
     /// Folds the repeats of the open segment, which stays open if that frees half of it.
     fn fold_or_seal(&mut self) -> io::Result<()> {
+        // Reading a segment back costs more than writing it did, and a burst of placements has nothing to gain.
+        if self.foldable_bytes < self.open.bytes / 4 {
+            return self.seal();
+        }
+
         let records = frame::decode_all(&fs::read(self.open_path())?);
         let count = records.len();
         let folded = fold_repeats(records);

@@ -16,7 +16,7 @@ use crate::run::{cargo, stage};
 
 const NODES: u32 = 1_000;
 /// Pairs of runs, one with the history and one without.
-const PAIRS: usize = 15;
+const PAIRS: usize = 25;
 const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(60);
 /// A server has written its queued records after this time.
 const WRITE_DELAY: Duration = Duration::from_millis(1_200);
