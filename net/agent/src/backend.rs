@@ -124,6 +124,11 @@ impl AgentBackend {
         self.link.get().map_or_else(|| self.servers.clone(), |link| link.servers())
     }
 
+    /// The servers that a client agent passes a request on to, in the order of its tries.
+    pub(crate) fn servers_to_ask(&self) -> Vec<String> {
+        self.link.get().map_or_else(|| self.servers.clone(), |link| link.servers_connected_first())
+    }
+
     /// Adds the client part; once.
     pub(crate) fn set_client(&self, client: &Arc<Client>, link: &Arc<QuicLink>) {
         let _ = self.link.set(Arc::clone(link));
@@ -306,7 +311,7 @@ impl Backend for AgentBackend {
                         )),
                     },
                 },
-                Destination::Server => self.pass_to_one(&self.region, &self.known_servers(), request).await,
+                Destination::Server => self.pass_to_one(&self.region, &self.servers_to_ask(), request).await,
             }
         }
         .boxed()

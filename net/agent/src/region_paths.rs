@@ -43,7 +43,7 @@ impl AgentBackend {
     pub(crate) async fn to_region(&self, name: &str, mut request: Request) -> Result<Response, ApiError> {
         let Some(gossip) = &self.gossip else {
             // The servers know the way; the query or the body still names the region.
-            return self.pass_to_one(&self.region, &self.known_servers(), request).await;
+            return self.pass_to_one(&self.region, &self.servers_to_ask(), request).await;
         };
         let region = Region::new(name).map_err(|_| ApiError::no_region())?;
         if name != region.as_str() {

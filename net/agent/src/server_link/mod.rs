@@ -319,6 +319,15 @@ impl QuicLink {
         self.state().servers.clone()
     }
 
+    /// The same, beginning with the one that it is connected to: any other may be dead, and cost a request the time of a dial.
+    pub(crate) fn servers_connected_first(&self) -> Vec<String> {
+        let state = self.state();
+        let is_connected = state.connection.as_ref().is_some_and(|connection| !connection.is_closed());
+        let connected = state.last.as_ref().filter(|_| is_connected);
+        let others = state.servers.iter().filter(|server| Some(*server) != connected);
+        connected.into_iter().chain(others).cloned().collect()
+    }
+
     /// Turns to other servers, if one of them answers.
     pub async fn turn_to(&self, servers: Vec<String>) -> Result<(), CallFailure> {
         let _one_at_a_time = self.dialling.lock().await;

@@ -109,6 +109,15 @@ async fn dead_servers_hold_a_client_up_for_less_than_the_limit_of_one_handshake(
 }
 
 #[tokio::test]
+async fn requests_go_to_the_connected_server_before_a_dead_one() {
+    let (_servers, living, endpoint) = two_servers();
+    let (_sockets, dead) = dead_servers(1);
+    let link = QuicLink::new(endpoint, region(), vec![dead[0].clone(), living[0].clone()]);
+    link.connection().await.unwrap();
+    assert_eq!(link.servers_connected_first(), [&*living[0], &*dead[0]]);
+}
+
+#[tokio::test]
 async fn a_server_that_is_configured_without_its_port_is_dialled_once() {
     let (_servers, _, endpoint) = two_servers();
     let link = QuicLink::new(endpoint, region(), vec!["127.0.0.1".to_owned(), "127.0.0.2".to_owned()]);
