@@ -145,10 +145,11 @@ pub(crate) fn is_told_in_the_morning() {
 /// The leader and a client agent die in the middle of a restart, whose instances each need a while to pass their check.
 pub(crate) fn rolling_restart_outlives_agents() {
     const CHECKED: &str = r#"count = 3
+        shutdown_delay = "3s"
         update {
           max_parallel      = 3
           min_healthy_time  = "200ms"
-          healthy_deadline  = "15s"
+          healthy_deadline  = "20s"
         }
         network {
           port "http" {}
@@ -190,7 +191,10 @@ pub(crate) fn rolling_restart_outlives_agents() {
 
     cli(&hosts, "job restart -rolling -detach web");
     await_value(&hosts, "/v1/jobs/restart?job=web", "/Restarted", 1);
+    // The second instance is now within its shutdown delay. Its client records that during the election.
+    await_value(&hosts, "/v1/history?job=web&search=was+restarted", "/0/Count", 2);
     hosts.kill_server(hosts.await_leader());
+    hosts.await_leader();
     hosts.kill_client("client-0");
     hosts.start_client("client-0");
     let address = hosts.http(hosts.await_leader());
@@ -198,10 +202,12 @@ pub(crate) fn rolling_restart_outlives_agents() {
         assert!(listening() >= 2, "more than one instance is down");
         (get(&address, "/v1/jobs/restart?job=web")["Status"] == "successful").then_some(())
     });
-    let restarts = Vec::from_iter(
-        running(&address, "web").iter().map(|alloc| alloc["TaskStates"]["server"]["Restarts"].clone()),
+    let mut restarts = Vec::from_iter(
+        running(&address, "web").iter().map(|alloc| alloc["TaskStates"]["server"]["Restarts"].as_u64()),
     );
-    assert_eq!((restarts, listening()), (vec![Value::from(1); 3], 3));
+    restarts.sort_unstable();
+    assert!(matches!(restarts[..], [Some(1), Some(1), Some(1..)]), "{restarts:?}");
+    assert_eq!(listening(), 3);
 
     std::fs::write(&broken, "").unwrap();
     let failed = nomadctl(&address, &["job", "restart", "-rolling", "web"]);

@@ -255,7 +255,7 @@ fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) ->
         waits,
         missed: alloc.client == ClientStatus::Unknown,
         isolated: state.is_isolated(&alloc.job.namespace),
-        restart: alloc.restart().map(|restart| restart.request),
+        restart: alloc.restart().filter(|restart| restart.healthy.is_none()).map(|restart| restart.request),
     }
 }
 

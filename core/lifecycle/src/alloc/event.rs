@@ -61,8 +61,6 @@ pub enum Event {
     RollingRestart {
         /// The restart.
         request: u64,
-        /// False if an earlier agent was told already, so that only its health is left to judge.
-        is_new: bool,
     },
     /// The servers had taken it for unknown, since they missed its client.
     Reconnected,

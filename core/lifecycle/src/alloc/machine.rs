@@ -185,7 +185,7 @@ impl AllocMachine {
             Event::Restart { task, revive, reason } => {
                 self.restart(now, task.as_ref(), revive, &reason, &mut actions);
             }
-            Event::RollingRestart { request, is_new } => self.take_turn(now, request, is_new, &mut actions),
+            Event::RollingRestart { request } => self.take_turn(now, request, &mut actions),
             Event::Checked { check, outcome } => self.checked(now, &check, outcome, &mut actions),
             Event::Reconnected => {
                 let message = Name::from("Client reconnected");

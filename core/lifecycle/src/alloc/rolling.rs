@@ -1,4 +1,7 @@
 //! An allocation's turn in a rolling restart: its tasks restart, and it has to become healthy as in a deployment.
+//!
+//! An agent that takes over during a turn begins it again. It cannot know how far the last one got: the old process may still run,
+//! or its exit may have been taken for a crash.
 
 use model::{AllocRestart, Name, RunState, Timestamp};
 
@@ -21,24 +24,16 @@ impl Turn {
 }
 
 impl AllocMachine {
-    pub(super) fn take_turn(
-        &mut self,
-        now: Timestamp,
-        request: u64,
-        is_new: bool,
-        actions: &mut Vec<Action>,
-    ) {
+    pub(super) fn take_turn(&mut self, now: Timestamp, request: u64, actions: &mut Vec<Action>) {
         if self.turn.as_ref().is_some_and(|turn| turn.request == request) {
             return;
         }
 
-        let running = self.tasks.iter().filter(|task| is_new && task.state().state == RunState::Running);
+        let running = self.tasks.iter().filter(|task| task.state().state == RunState::Running);
         let tasks = running.map(|task| (task.rules().name.clone(), task.state().restarts)).collect();
         let health = HealthMachine::new(now, self.rules.health_after_restart());
         self.turn = Some(Box::new(Turn { request, tasks, health }));
-        if is_new {
-            self.restart(now, None, false, &Name::from("Rolling restart of the job"), actions);
-        }
+        self.restart(now, None, false, &Name::from("Rolling restart of the job"), actions);
     }
 
     /// Old processes that are still shutting down do not count as running.

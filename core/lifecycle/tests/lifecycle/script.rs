@@ -258,7 +258,7 @@ fn parse_event(words: &str) -> Event {
         "stop now" => return Event::Stop { no_shutdown_delay: true },
         "forget" => return Event::Forget,
         "restart" => return Event::Restart { task: None, revive: false, reason: Name::from("asked for") },
-        "turn" => return Event::RollingRestart { request: 1, is_new: true },
+        "turn" => return Event::RollingRestart { request: 1 },
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(true),
         "connected" => return Event::Disconnected(false),

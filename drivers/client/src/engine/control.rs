@@ -10,9 +10,8 @@ use crate::message::ControlError;
 impl Engine {
     /// Tells an allocation if it has its turn in a rolling restart.
     pub(super) fn follow_rolling_restart(&mut self, assignment: &Assignment) {
-        if let Some((request, runner)) = assignment.restart.zip(self.runners.get_mut(&assignment.id)) {
-            let is_new = runner.restart.replace(request) != Some(request);
-            self.tell(assignment.id, Event::RollingRestart { request, is_new });
+        if let Some(request) = assignment.restart {
+            self.tell(assignment.id, Event::RollingRestart { request });
         }
     }
 

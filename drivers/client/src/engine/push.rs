@@ -235,7 +235,6 @@ impl Engine {
             created: assignment.created,
             foreign: false,
             waits: assignment.waits,
-            restart: assignment.restart,
         };
         self.runners.insert(assignment.id, runner);
     }

@@ -62,8 +62,6 @@ pub(super) struct Runner {
     pub(super) foreign: bool,
     /// Whether what it replaces still runs on another node.
     pub(super) waits: bool,
-    /// The last rolling restart that this or an earlier agent was told of.
-    pub(super) restart: Option<u64>,
 }
 
 /// One task.
