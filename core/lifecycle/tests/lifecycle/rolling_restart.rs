@@ -82,3 +82,42 @@ fn a_task_that_does_not_come_back_fails_the_turn() {
         "#]],
     );
 }
+
+#[test]
+fn a_turn_does_not_wait_for_the_delay_after_a_crash() {
+    check_alone(
+        &with_tasks(testkit::job("web"), vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         20s web exit 130
+         21s turn
+         21s web prepared
+         21s web started
+         40s turn",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            0s prepared
+                web: prepare
+            0s web prepared
+                web: start
+            0s web started
+                report running (Tasks are running) web=running
+            20s web exit 130
+                web: destroy
+                report pending (No tasks have started) web=pending
+            21s turn
+                web: prepare
+                report pending (No tasks have started) web=pending, restarting
+            21s web prepared
+                web: start
+            21s web started
+                report running (Tasks are running) web=running, restarting
+            31s (tick)
+                report running (Tasks are running) web=running, restarted
+            40s turn
+        "#]],
+    );
+}
