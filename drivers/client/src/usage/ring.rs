@@ -64,63 +64,34 @@ struct Slot {
 }
 
 impl Slot {
-    /// Returns the slot of a period, unless the bytes hold another.
-    fn decode(bytes: &[u8], period: u32) -> Option<Self> {
-        let numbers: &[[u8; 4]; 10] = bytes.as_chunks().0.first_chunk()?;
-        let [
-            stored,
-            readings,
-            cpu_sum,
-            cpu_peak,
-            memory_kib,
-            gpu_readings,
-            gpu_sum,
-            gpu_memory_mb,
-            restarts,
-            oom_kills,
-        ] = numbers.map(u32::from_le_bytes);
-        let slot = Self {
-            period,
-            readings,
-            cpu_sum,
-            cpu_peak,
-            memory_kib,
-            gpu_readings,
-            gpu_sum,
-            gpu_memory_mb,
-            restarts,
-            oom_kills,
-        };
-        (stored == period).then_some(slot)
+    /// Its fields in the order in which they are stored.
+    const fn fields(&mut self) -> [&mut u32; SLOT_BYTES / 4] {
+        [
+            &mut self.period,
+            &mut self.readings,
+            &mut self.cpu_sum,
+            &mut self.cpu_peak,
+            &mut self.memory_kib,
+            &mut self.gpu_readings,
+            &mut self.gpu_sum,
+            &mut self.gpu_memory_mb,
+            &mut self.restarts,
+            &mut self.oom_kills,
+        ]
     }
 
-    fn encode(&self) -> Vec<u8> {
-        let Self {
-            period,
-            readings,
-            cpu_sum,
-            cpu_peak,
-            memory_kib,
-            gpu_readings,
-            gpu_sum,
-            gpu_memory_mb,
-            restarts,
-            oom_kills,
-        } = *self;
-        [
-            period,
-            readings,
-            cpu_sum,
-            cpu_peak,
-            memory_kib,
-            gpu_readings,
-            gpu_sum,
-            gpu_memory_mb,
-            restarts,
-            oom_kills,
-        ]
-        .map(u32::to_le_bytes)
-        .concat()
+    /// Returns the slot of a period, unless the bytes hold another.
+    fn decode(bytes: &[u8], period: u32) -> Option<Self> {
+        let (numbers, _) = bytes.get(..SLOT_BYTES)?.as_chunks();
+        let mut slot = Self::default();
+        for (field, number) in slot.fields().into_iter().zip(numbers) {
+            *field = u32::from_le_bytes(*number);
+        }
+        (slot.period == period).then_some(slot)
+    }
+
+    fn encode(mut self) -> Vec<u8> {
+        self.fields().map(|field| field.to_le_bytes()).concat()
     }
 
     fn add(&mut self, reading: Reading) {

@@ -111,7 +111,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
             allocs: totals.allocs,
             gpus,
             has: with_job.contains(&node.id),
-            bars: drawn_allocs.map(|limit| reservations::bars(state, reader, node, &wanted, limit)),
+            bars: drawn_allocs.map(|limit| reservations::bars(state, reader, node, &totals, &wanted, limit)),
         };
         groups.entry(group_of(node, by)).or_default().push(place);
     }

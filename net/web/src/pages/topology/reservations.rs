@@ -4,7 +4,6 @@
 //! the reader may not see, are one block together.
 
 use std::cmp::Reverse;
-use std::sync::Arc;
 
 use maud::{Markup, html};
 use model::{Alloc, JobKey, Node};
@@ -37,11 +36,11 @@ pub(super) fn limit_per_client(state: &State) -> u64 {
 pub(super) fn bars(
     state: &State,
     reader: &Reader<'_>,
-    node: &Arc<Node>,
+    node: &Node,
+    totals: &Totals,
     wanted: &[JobKey],
     limit: u64,
 ) -> Markup {
-    let totals = Totals::of(state, [node]);
     let shares = [totals.cpu, totals.memory];
     let is_wanted = |alloc: &Alloc| wanted.contains(&alloc.job_key());
 
