@@ -12,6 +12,7 @@
 
 pub mod alloc;
 mod damping;
+pub mod disk;
 pub mod gc;
 pub mod health;
 pub mod hook_order;

@@ -136,6 +136,8 @@ impl TaskEventKind {
     pub const FAILED_VALIDATION: &str = "Failed Validation";
     /// The type of the [`Self::Hook`] that shows the progress of a download. The task's next event replaces it.
     pub const DOWNLOAD_PROGRESS: &str = "Download Progress";
+    /// The type of the [`Self::Hook`] which says that a sticky group starts without earlier data, and why.
+    pub const EPHEMERAL_DISK: &str = "Ephemeral Disk";
     /// The reason of a [`Self::Killing`] whose group has run for as long as it may. Every other reason fails the task.
     pub const EXPIRED: &str = "allocation exceeded max_run_duration";
 }
