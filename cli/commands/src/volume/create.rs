@@ -71,6 +71,7 @@ impl CreateArgs {
         };
         let response = client.volumes().create(wanted).await;
         let answer = response.map_err(|error| CommandError::request("creating volume", &error))?;
+        show_warnings(context, &answer.raw);
         let made = answer.value.volume;
         context.ui.print(&format!("==> Created host volume {} with ID {}", made.name, made.id));
         if self.detach || made.state == "ready" {
@@ -101,6 +102,7 @@ impl RegisterArgs {
         };
         let response = client.volumes().register(wanted).await;
         let reply = response.map_err(|error| CommandError::request("registering volume", &error))?;
+        show_warnings(context, &reply.raw);
         let made = reply.value.volume;
         context.ui.report(
             &format!("==> Registered host volume {} with ID {}", made.name, made.id),
@@ -130,12 +132,16 @@ fn text(volume: &Value, key: &str) -> String {
     volume[key].as_str().unwrap_or_default().to_owned()
 }
 
+fn show_warnings(context: &Context<'_>, answer: &Value) {
+    for warning in text(answer, "Warnings").lines() {
+        context.ui.warn(&format!("Warning: {warning}"));
+    }
+}
+
 async fn create_csi(context: &Context<'_>, client: &Client, volume: Value) -> CommandResult {
     let asked = client.csi().create(&text(&volume, "ID"), volume).await;
     let made = asked.map_err(|error| CommandError::request("creating volume", &error))?.value;
-    for warning in text(&made, "Warnings").lines() {
-        context.ui.warn(&format!("Warning: {warning}"));
-    }
+    show_warnings(context, &made);
     for volume in made["Volumes"].as_array().into_iter().flatten() {
         let (external, id) = (text(volume, "ExternalID"), text(volume, "ID"));
         context.ui.print(&format!("Created external volume {external} with ID {id}"));

@@ -1,8 +1,9 @@
-//! Requests about dynamic volumes: which node gets one.
+//! Requests about dynamic volumes: which node gets one, or has it already.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{AllowList, DynamicVolume, Name, Node};
+use model::{AllowList, DynamicVolume, HostVolume, Name, Node};
 use state::State;
 
 /// An error from finding a node for a volume.
@@ -53,7 +54,29 @@ pub fn place_volume(state: &State, volume: &DynamicVolume) -> Result<Arc<Node>, 
         return Err(PlaceVolumeError::VolumeNotFound(volume.id.clone()));
     }
     let named = known.map(|known| known.node_id.as_str()).unwrap_or(&volume.node_id);
+    choose_node(state, volume, named)
+}
 
+/// Finds the volume that a request adopts: one that a suitable node offers but the servers have no record of, as after the loss
+/// of their state. It is matched by the requested ID, or else by name.
+#[must_use]
+pub fn find_orphan<'a>(state: &'a State, volume: &DynamicVolume) -> Option<(&'a Arc<Node>, &'a HostVolume)> {
+    state.nodes().find_map(|node| {
+        let offered = if volume.id.is_empty() {
+            node.host_volumes.get(volume.name.as_str())
+        } else {
+            node.host_volumes.values().find(|offered| *offered.id == *volume.id)
+        };
+        let orphan =
+            offered.filter(|offered| !offered.id.is_empty() && state.volume(&offered.id).is_none())?;
+        let adopted = DynamicVolume { id: orphan.id.to_string(), ..volume.clone() };
+        let is_meant = volume.node_id.is_empty() || volume.node() == node.id;
+        (is_meant && choose_node(state, &adopted, &node.id.to_string()).is_ok()).then_some((node, orphan))
+    })
+}
+
+/// Checks the node with the ID `named`, or chooses one if that is empty.
+fn choose_node(state: &State, volume: &DynamicVolume, named: &str) -> Result<Arc<Node>, PlaceVolumeError> {
     let pools =
         state.namespace(&volume.namespace).map(|namespace| namespace.node_pools()).unwrap_or_default();
     let pool =
@@ -62,9 +85,12 @@ pub fn place_volume(state: &State, volume: &DynamicVolume) -> Result<Arc<Node>, 
         check_pool(&pools, volume, pool)?;
     }
 
+    // A node does not offer a volume whose storage is missing, but the name stays taken.
+    let namesakes = state.volumes().filter(|other| other.name == volume.name && other.id != volume.id);
+    let taken: BTreeSet<model::NodeId> = namesakes.map(|other| other.node()).collect();
     let reason = |node: &Node| {
         let forbidden = || check_pool(&pools, volume, &node.pool).err().map(|error| error.to_string());
-        in_the_way(volume, pool, node).or_else(forbidden)
+        in_the_way(volume, pool, node, taken.contains(&node.id)).or_else(forbidden)
     };
     if !named.is_empty() {
         let node = named.parse().ok().and_then(|id| state.node(id));
@@ -97,7 +123,7 @@ fn check_pool(pools: &AllowList, volume: &DynamicVolume, pool: &str) -> Result<(
 }
 
 /// Returns the obstacle to placing a volume on a node; none if the node may have it.
-fn in_the_way(volume: &DynamicVolume, pool: &str, node: &Node) -> Option<String> {
+fn in_the_way(volume: &DynamicVolume, pool: &str, node: &Node, is_name_taken: bool) -> Option<String> {
     if node.status != model::NodeStatus::Ready {
         return Some(format!("the node is {}", node.status));
     }
@@ -108,7 +134,9 @@ fn in_the_way(volume: &DynamicVolume, pool: &str, node: &Node) -> Option<String>
     if !volume.plugin_id.is_empty() && !node.attributes.contains_key(&plugin) {
         return Some(format!("the node has no host volume plugin {:?}", volume.plugin_id));
     }
-    if node.host_volumes.get(volume.name.as_str()).is_some_and(|other| *other.id != *volume.id) {
+    if is_name_taken
+        || node.host_volumes.get(volume.name.as_str()).is_some_and(|other| *other.id != *volume.id)
+    {
         return Some("the node has another volume of that name".to_owned());
     }
     scheduler::unmet(&volume.constraints, node).map(|unmet| format!("the node does not meet {unmet}"))

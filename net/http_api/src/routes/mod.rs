@@ -76,6 +76,7 @@ mod unlicensed;
 mod usage;
 mod variables;
 mod volume_paths;
+mod volume_provision;
 mod volumes;
 
 pub(crate) use body::field;

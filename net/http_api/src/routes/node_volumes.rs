@@ -77,33 +77,16 @@ pub(super) async fn ask<C: Cluster>(
     ask_node(&*call.backend, volume.node(), action.word(), volume.to_json().to_string()).await
 }
 
-/// Creates or registers a volume on its node, unless its directory belongs to another namespace.
-pub(super) async fn provision<C: Cluster>(
+/// Registers a volume on its node, unless its directory overlaps a foreign one.
+pub(super) async fn register<C: Cluster>(
     call: &Call<C>,
-    action: Action,
     volume: &DynamicVolume,
+    foreign: ForeignPaths,
 ) -> Result<MadeVolume, ApiError> {
-    let state = call.backend.snapshot();
-    if action == Action::Register {
-        let foreign = ForeignPaths::new(&state, volume, &volume.host_path);
-        foreign.check(&volume.host_path)?;
-
-        let mut request = volume.to_json();
-        request[FOREIGN_PATHS] = foreign.0.into();
-        return ask_node(&*call.backend, volume.node(), action.word(), request.to_string()).await;
-    }
-
-    let made = ask(call, action, volume).await?;
-    if let Err(error) = ForeignPaths::new(&state, volume, &made.path).check_created(&made.path) {
-        // Only the node's record is undone: the plugin would delete the other namespace's data.
-        let without_plugin = DynamicVolume { plugin_id: String::new(), ..volume.clone() };
-        ask(call, Action::Delete, &without_plugin).await?;
-        if let Some(stored) = state.volume(&volume.id) {
-            ask(call, Action::Register, stored).await?;
-        }
-        return Err(error);
-    }
-    Ok(made)
+    foreign.check(&volume.host_path)?;
+    let mut request = volume.to_json();
+    request[FOREIGN_PATHS] = foreign.0.into();
+    ask_node(&*call.backend, volume.node(), Action::Register.word(), request.to_string()).await
 }
 
 /// Sends JSON to the client of a node, through whichever server it is connected to.

@@ -45,8 +45,7 @@ impl ForeignPaths {
     ///
     /// It may lie within one: otherwise a volume for `/` would stop every other namespace from creating any.
     pub(super) fn check_created(&self, path: &str) -> Result<(), ApiError> {
-        let normalized = normalize(path);
-        self.refuse_if(path, |foreign| normalize(foreign).starts_with(&normalized))
+        self.refuse_if(path, |foreign| contains(path, foreign))
     }
 
     fn refuse_if(&self, path: &str, conflicts: impl Fn(&str) -> bool) -> Result<(), ApiError> {
@@ -56,6 +55,11 @@ impl ForeignPaths {
         }
         Ok(())
     }
+}
+
+/// Whether `inner` equals or lies within `outer`, as they are written.
+pub(super) fn contains(outer: &str, inner: &str) -> bool {
+    normalize(inner).starts_with(normalize(outer))
 }
 
 fn overlap(left: &Path, right: &Path) -> bool {

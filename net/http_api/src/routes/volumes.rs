@@ -1,11 +1,8 @@
 //! `/v1/volumes`, `/v1/volume/host/…` and `/v1/volumes/claim…`: dynamic volumes of nodes.
-//!
-//! The node makes a volume first, then the servers store it: what is in the state exists. Limits: a node that made one
-//! and cannot be told to undo it keeps a directory; it is named in the log.
 
 use std::sync::Arc;
 
-use control::request::place_volume;
+use control::request::{find_orphan, place_volume};
 use model::{DynamicVolume, DynamicVolumeDraft, Name, NodeStatus, VolumeClaim};
 use serde_json::{Value, json};
 use state::apply::VolumeCommand;
@@ -16,8 +13,9 @@ use super::csi;
 use super::derived::derived;
 use super::detached::detached;
 use super::errors::not_applied;
-use super::node_volumes::{Action, ask, provision};
+use super::node_volumes::{Action, ask};
 use super::reading::{Entry, Listing, as_id, found, in_namespace};
+use super::volume_provision::{Before, provision};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
@@ -148,49 +146,52 @@ async fn register<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     make(call, Action::Register).await
 }
 
-/// Has a node make or find a volume, and stores it.
+/// Has a node make or find a volume, and stores it. One that only the node knows is adopted.
 async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
     let state = call.backend.snapshot();
     let mut volume = wanted(&call, &state, &body, action)?;
-    let node = place_volume(&state, &volume).map_err(|error| ApiError::internal(error.to_string()))?;
+    // The servers cannot tell whose data an orphan holds, so adopting it takes the right to register any path.
+    let may_adopt = call.authorized.allows(REGISTER[0], On::Namespace(&volume.namespace));
+    let orphan = find_orphan(&state, &volume).filter(|_| may_adopt);
+    let node = match orphan {
+        Some((node, _)) => Arc::clone(node),
+        None => place_volume(&state, &volume).map_err(|error| ApiError::internal(error.to_string()))?,
+    };
     state.check_volume_quota(&volume).map_err(|error| not_applied(&error))?;
     let known = state.volume(&volume.id);
-    if known.is_none() {
+    if let Some((_, orphan)) = orphan {
+        volume.id = orphan.id.to_string();
+    } else if known.is_none() {
         volume.id = model::EvalId(call.backend.random_id()).to_string();
     }
     let now = call.backend.now().0;
+    volume.create_index = 0;
     volume.create_time = known.map_or(now, |known| known.create_time);
     volume.modify_time = now;
     volume.state = DynamicVolume::PENDING.to_owned();
     volume.node_id = node.id.to_string();
     volume.node_pool = node.pool.to_string();
+
     let _node_lock = call.backend.volume_locks().lock_node(node.id).await;
-    let made = provision(&call, action, &volume).await?;
-    volume.host_path = made.path;
-    volume.capacity_bytes = made.bytes;
-    let stored = call.propose(Command::Volume(VolumeCommand::Upsert(Box::new(volume.clone())))).await;
-    let stored = stored.and_then(|applied| match &applied.reply {
-        Ok(_) => Ok(applied.index),
-        Err(error) => Err(not_applied(error)),
-    });
-    let index = match stored {
-        Ok(index) => index,
-        Err(error) => {
-            if known.is_none()
-                && let Err(left) = ask(&call, Action::Delete, &volume).await
-            {
-                tracing::warn!(
-                    volume = volume.id,
-                    path = volume.host_path,
-                    error = left.text(),
-                    "left on its node"
-                );
-            }
-            return Err(error);
+    let stored = call.backend.snapshot().volume(&volume.id).cloned();
+    let before = match (stored, orphan) {
+        (Some(stored), None) => Before::Stored(stored),
+        (None, Some((_, orphan))) => Before::Orphan { path: orphan.path.to_string() },
+        (None, None) if known.is_none() => Before::Nothing,
+        (Some(_), Some(_)) | (None, None) => {
+            return Err(ApiError::internal(format!(
+                "another request has just created or deleted volume {:?}",
+                volume.name
+            )));
         }
     };
-    let answer = json!({ "Index": index, "Volume": volume.to_json(), "Warnings": "" });
+    let index = provision(&call, action, &mut volume, &before).await?;
+    let warning = orphan.map(|(_, orphan)| {
+        format!("adopted the existing volume at {} on node {}, with its data", orphan.path, node.name)
+    });
+    let answer =
+        json!({ "Index": index, "Volume": volume.to_json(), "Warnings": warning.unwrap_or_default() });
     Ok(Reply::json(&answer)?.with_meta(Meta::write(index)))
 }
 

@@ -111,6 +111,46 @@ async fn a_volume_is_recorded_even_if_its_creator_hangs_up() {
 }
 
 #[tokio::test]
+async fn a_volume_that_only_its_node_knows_is_adopted() {
+    for (action, id) in [("create", ""), ("create", "old"), ("register", ""), ("register", "old")] {
+        let world = world().await;
+        offer(&world, "db", "old");
+        let mut body = json!({ "Volume": { "ID": id, "Name": "db", "HostPath": "/v/1" } });
+        if action == "register" {
+            body["Volume"]["NodeID"] = world.get("/v1/nodes").await.json()[0]["ID"].clone();
+        }
+        let answer = world.put(&format!("/v1/volume/host/{action}"), &body).await;
+        assert!(answer.text.contains("adopted the existing volume"), "{action} {id}: {}", answer.text);
+        assert_eq!(world.get("/v1/volume/host/old").await.json()["State"], "ready");
+    }
+}
+
+#[tokio::test]
+async fn a_refused_adoption_puts_the_path_back_and_deletes_nothing() {
+    let world = world().await;
+    offer(&world, "db", "old");
+    let body = json!({ "Volume": { "Name": "db", "Parameters": { "path": "/empty" } } });
+    let refused = world.put("/v1/volume/host/create", &body).await.text;
+    assert!(refused.contains(r#"its path is "/v/1""#), "{refused}");
+    let calls = world.fake.take_node_calls();
+    assert!(calls.contains(r#""HostPath":"/v/1""#) && !calls.contains("/delete"), "{calls}");
+}
+
+#[tokio::test]
+async fn a_refused_registration_does_not_run_its_plugin() {
+    let world = world().await;
+    let node = world.get("/v1/nodes").await.json()[0]["ID"].clone();
+    let [first, second] = ["/srv/a", "/srv/b"].map(
+        |path| json!({ "Volume": { "Name": "db", "NodeID": node, "PluginID": "mkdir", "HostPath": path } }),
+    );
+    let path = "/v1/volume/host/register";
+    tokio::join!(world.put(path, &first), world.put(path, &second));
+    let calls = world.fake.take_node_calls();
+    let (_, undone) = calls.split_once("/delete").expect("one of them is undone");
+    assert!(undone.contains(r#""PluginID":"""#), "{undone}");
+}
+
+#[tokio::test]
 async fn a_volume_that_nobody_uses_is_deleted() {
     let world = world().await;
     let made = Recording::load("405-volumes-host-create").send(&world, None).await.json();

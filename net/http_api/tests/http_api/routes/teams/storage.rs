@@ -101,3 +101,18 @@ async fn the_snapshot_of_a_deleted_volume_is_left_to_operators() {
         cluster.manage(request).await;
     }
 }
+
+#[tokio::test]
+async fn adopting_a_host_volume_takes_the_right_to_register() {
+    let cluster = Cluster::new().await;
+    let mut node = model::Node::clone(cluster.world.fake.snapshot().nodes().next().unwrap());
+    let orphan = model::HostVolume { id: "old".into(), path: "/srv/old".into(), ..Default::default() };
+    node.host_volumes.insert("new".into(), orphan);
+    cluster.world.fake.apply(state::Command::RegisterNode { node: Box::new(node), evals: Vec::new() });
+
+    let request = cluster.alpha.fill(&host_volume("create", "/srv/old"));
+    let writer = cluster.add_token("writer", r#"namespace "alpha" { policy = "write" }"#).await;
+    let refused = cluster.send(&writer, &request).await.text;
+    assert!(refused.contains("another volume of that name"), "{refused}");
+    assert_eq!(cluster.send(&cluster.alpha.token, &request).await.json()["Volume"]["ID"], "old");
+}

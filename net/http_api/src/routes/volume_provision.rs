@@ -1,0 +1,104 @@
+//! Provisioning of a host volume: its node makes it first, then the servers store it, so what is in the state exists.
+//!
+//! A refusal puts back what the node had, and deletes only what this request has created. Limits: if the node cannot be told,
+//! or the outcome of the write is unknown, the volume stays on the node, and the next request for it adopts it.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use model::DynamicVolume;
+use state::Command;
+use state::apply::VolumeCommand;
+
+use super::errors::not_applied;
+use super::node_volumes::{Action, ask, register};
+use super::volume_paths::{ForeignPaths, contains};
+use crate::cluster::Cluster;
+use crate::propose::Propose as _;
+use crate::{ApiError, Call};
+
+/// The volume that a request finds under its ID.
+pub(super) enum Before {
+    Nothing,
+    Stored(Arc<DynamicVolume>),
+    /// Only its node knows it.
+    Orphan {
+        path: String,
+    },
+}
+
+impl Before {
+    /// Refuses an adoption that would leave the data behind. Clients up to version 0.3.0 do not check that themselves.
+    fn check_path(&self, new: &str) -> Result<(), ApiError> {
+        match self {
+            Self::Orphan { path } if Path::new(path) != Path::new(new) => Err(ApiError::internal(format!(
+                "cannot adopt the node's volume of that name: its path is {path:?}"
+            ))),
+            Self::Nothing | Self::Stored(_) | Self::Orphan { .. } => Ok(()),
+        }
+    }
+}
+
+/// Creates or registers a volume, fills in its path and size, and stores it. Returns the index of the write.
+pub(super) async fn provision<C: Cluster>(
+    call: &Call<C>,
+    action: Action,
+    volume: &mut DynamicVolume,
+    before: &Before,
+) -> Result<u64, ApiError> {
+    let state = call.backend.snapshot();
+    let made = if action == Action::Register {
+        before.check_path(&volume.host_path)?;
+        register(call, volume, ForeignPaths::new(&state, volume, &volume.host_path)).await?
+    } else {
+        ask(call, action, volume).await?
+    };
+    volume.host_path = made.path;
+    volume.capacity_bytes = made.bytes;
+
+    let path = &volume.host_path;
+    let checked =
+        ForeignPaths::new(&state, volume, path).check_created(path).and_then(|()| before.check_path(path));
+    let refusal = match checked {
+        Ok(()) => {
+            let applied =
+                call.propose(Command::Volume(VolumeCommand::Upsert(Box::new(volume.clone())))).await?;
+            match &applied.reply {
+                Ok(_) => return Ok(applied.index),
+                Err(error) => not_applied(error),
+            }
+        }
+        Err(error) => error,
+    };
+    if let Err(left) = undo(call, action, volume, before).await {
+        tracing::warn!(volume = volume.id, path = volume.host_path, error = left.text(), "left on its node");
+    }
+    Err(refusal)
+}
+
+async fn undo<C: Cluster>(
+    call: &Call<C>,
+    action: Action,
+    volume: &DynamicVolume,
+    before: &Before,
+) -> Result<(), ApiError> {
+    // Deleting this removes only the node's record.
+    let without_plugin = DynamicVolume { plugin_id: String::new(), ..volume.clone() };
+    let earlier = match before {
+        Before::Nothing => {
+            let is_inside = |other: &Arc<DynamicVolume>| {
+                other.node_id == volume.node_id && contains(&volume.host_path, &other.host_path)
+            };
+            let is_own = action == Action::Create && !call.backend.snapshot().volumes().any(is_inside);
+            return ask(call, Action::Delete, if is_own { volume } else { &without_plugin }).await.map(drop);
+        }
+        Before::Stored(stored) => DynamicVolume::clone(stored),
+        Before::Orphan { path } => DynamicVolume { host_path: path.clone(), ..without_plugin.clone() },
+    };
+    let restored = ask(call, Action::Register, &earlier).await.map(drop);
+    if restored.is_err() && earlier.host_path != volume.host_path {
+        // The node must not go on offering a path that was refused.
+        ask(call, Action::Delete, &without_plugin).await?;
+    }
+    restored
+}
