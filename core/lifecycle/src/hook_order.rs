@@ -1,7 +1,7 @@
 //! The order in which the tasks of an allocation start and stop.
 //!
 //! ```text
-//!  start: prestart (each to its end) and prestart sidecars (running) ▶ main ▶ poststart (once main runs)
+//!  start: prestart (each to its end) and prestart sidecars (running) ▶ main ▶ poststart (once main has started)
 //!  stop:  leader ▶ main and what prepares ▶ sidecars ▶ then poststop runs to its end
 //! ```
 
@@ -16,7 +16,7 @@ pub enum Phase {
     PrestartSidecar,
     /// A main task.
     Main,
-    /// Runs to its end once the main tasks run.
+    /// Starts after the main tasks and runs to its end, even if they finish first.
     Poststart,
     /// Runs beside the main tasks once they run.
     PoststartSidecar,
@@ -69,9 +69,9 @@ pub fn may_start<'a>(phase: Phase, mut tasks: impl Iterator<Item = (Phase, &'a T
     match phase {
         Phase::Prestart | Phase::PrestartSidecar => true,
         Phase::Main => tasks.all(|(phase, state)| prepared(phase, state)),
-        Phase::Poststart | Phase::PoststartSidecar => {
-            tasks.all(|(phase, state)| phase != Phase::Main || state.state == RunState::Running)
-        }
+        Phase::Poststart | Phase::PoststartSidecar => tasks.all(|(phase, state)| {
+            phase != Phase::Main || state.state == RunState::Running || state.successful()
+        }),
         Phase::Poststop => {
             tasks.all(|(phase, state)| phase == Phase::Poststop || state.state == RunState::Dead)
         }

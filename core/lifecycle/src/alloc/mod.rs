@@ -1,7 +1,7 @@
 //! Decides what an allocation does next: prepares it, starts and stops its tasks in their order, reports it.
 //!
 //! ```text
-//!             Prepared                      a task failed, the leader or all main tasks ended, Stop
+//!             Prepared                      a task failed, the leader or all main and poststart tasks ended, Stop
 //!  preparing ──────────▶ running its tasks ─────────────────────────────────────▶ stopping by rank
 //!     │ failed               ▲      │ each task has a machine of its own             │ all but poststop dead
 //!     ▼                      └──────┘                                                ▼

@@ -26,6 +26,7 @@ impl AllocMachine {
     fn offered(&self) -> impl Iterator<Item = &Offer> {
         let group = self.stage == Stage::Running
             && self.stop_cause().is_none()
+            && !self.is_main_dead()
             && self.tasks.iter().any(|task| task.state().state == RunState::Running);
         self.rules.offers.iter().filter(move |offer| match &offer.task {
             None => group && !self.withdrawn,

@@ -81,9 +81,13 @@ impl AllocMachine {
         if others().any(|task| task.rules().leader && task.is_dead()) {
             return Some(StopCause::LeaderDead);
         }
-        let mut main = others().filter(|task| task.rules().phase == Phase::Main).peekable();
-        let some = main.peek().is_some();
-        (some && main.all(TaskMachine::is_dead)).then_some(StopCause::MainDead)
+        let mut poststart = others().filter(|task| task.rules().phase == Phase::Poststart);
+        (self.is_main_dead() && poststart.all(TaskMachine::is_dead)).then_some(StopCause::MainDead)
+    }
+
+    pub(super) fn is_main_dead(&self) -> bool {
+        let mut main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main).peekable();
+        main.peek().is_some() && main.all(TaskMachine::is_dead)
     }
 }
 
