@@ -133,6 +133,10 @@ impl Driver for Docker {
         Box::pin(self.tasks.network(id))
     }
 
+    fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {
+        self.tasks.mounted_files(id)
+    }
+
     fn make_network<'a>(
         &'a self,
         alloc: &'a str,

@@ -192,7 +192,7 @@ impl Drop for Killer {
 }
 
 /// Returns a process if it is one of the container: the daemon may count in another namespace than this agent.
-fn own_process(pid: i32, container: &str) -> Option<PidFd> {
+pub(crate) fn own_process(pid: i32, container: &str) -> Option<PidFd> {
     let process = PidFd::open(pid).ok()?;
     let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).ok()?;
     groups.contains(container).then_some(process)

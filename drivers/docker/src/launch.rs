@@ -10,10 +10,10 @@ use crate::api::Error;
 use crate::container::{self, Parts, TASK_LABEL};
 use crate::daemon::{Connection, reason, status};
 use crate::exit::now_ns;
-use crate::logs;
 use crate::podman::Libpod;
 use crate::record::{LogFiles, Record};
 use crate::tasks::{AGAIN, Tasks, remove, remove_container};
+use crate::{logs, mounts};
 
 /// The request that creates a container.
 pub(crate) enum Blueprint<'a> {
@@ -50,6 +50,7 @@ impl Tasks {
             stop_signal: task.kill_signal.map(Signal::number),
             logs,
             collector,
+            mounted_files: mounts::files(config, task),
             positions: positions.map_err(on_disk)?.unwrap_or_default(),
         };
         self.records.put(&record).map_err(on_disk)?;

@@ -21,15 +21,18 @@ use crate::tasks::{RemoveError, Tasks, remove, remove_container};
 pub(crate) struct Reaper {
     rules: Option<Dangling>,
     last: Mutex<Instant>,
+    /// The records of forgotten allocations whose containers a sweep has yet to remove.
+    forgotten: Mutex<Vec<Record>>,
 }
 
 impl Reaper {
     pub(crate) fn new(rules: Option<Dangling>) -> Self {
-        Self { rules, last: Mutex::new(Instant::now()) }
+        Self { rules, last: Mutex::new(Instant::now()), forgotten: Mutex::default() }
     }
 
-    /// Removes what is dangling, if the last look is long enough ago.
+    /// Finishes a sweep that failed. Removes what is dangling, if the last look is long enough ago.
     pub(crate) async fn run_if_due(&self, daemon: &Daemon, tasks: &Tasks) {
+        self.remove_forgotten(daemon, tasks).await;
         let Some(rules) = &self.rules else { return };
         {
             let mut last = self.last.lock();
@@ -60,7 +63,24 @@ impl Reaper {
             let alloc = task_of(container).and_then(|task| task.split_once('/')).map(|(alloc, _)| alloc);
             alloc.is_some_and(|alloc| !keep(alloc))
         };
-        reap(daemon, tasks, false, &is_unknown).await
+        let reaped = reap(daemon, tasks, false, &is_unknown).await;
+        let forgotten = tasks.records.all().into_iter().filter(|record| !keep(&record.task.alloc)).collect();
+        *self.forgotten.lock() = forgotten;
+        self.remove_forgotten(daemon, tasks).await;
+        reaped
+    }
+
+    async fn remove_forgotten(&self, daemon: &Daemon, tasks: &Tasks) {
+        let forgotten = std::mem::take(&mut *self.forgotten.lock());
+        for record in forgotten {
+            if tasks.is_tracked(&record.task) {
+                continue;
+            }
+            let removed = async { remove(&daemon.connect().await?, &record).await };
+            if removed.await.is_err() || tasks.records.remove(&record.task).is_err() {
+                self.forgotten.lock().push(record);
+            }
+        }
     }
 }
 

@@ -81,6 +81,16 @@ pub(crate) fn mounts(
     blocks.map(|block| mount(settings, task, &block)).collect()
 }
 
+/// Returns the files of the allocation that `volumes` and `mount` blocks bind one by one.
+pub(crate) fn files(config: &Config, task: &TaskConfig) -> Vec<PathBuf> {
+    let volumes = config.text_list("volumes").unwrap_or_default();
+    let of_volumes = volumes.iter().filter_map(|text| Some(text.split_once(':')?.0.to_owned()));
+    let blocks = ["mount", "mounts"].into_iter().filter_map(|key| config.blocks(key)).flatten();
+    let sources = of_volumes.chain(blocks.filter_map(|block| block.text("source")));
+    let paths = sources.map(|source| plain(&task.dirs.task.join(source)));
+    paths.filter(|path| path.starts_with(&task.dirs.alloc) && path.is_file()).collect()
+}
+
 fn mount(settings: &DockerSettings, task: &TaskConfig, block: &Decoded) -> Result<Value, StartError> {
     let fatal = |text: String| Err(StartError::Fatal(text));
     let kind = block.text("type").filter(|kind| !kind.is_empty()).unwrap_or_else(|| "volume".to_owned());

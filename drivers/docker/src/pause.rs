@@ -10,12 +10,15 @@ use serde_json::json;
 use crate::api::{Call, Error};
 use crate::container::{AGENT_LABEL, ALLOC_LABEL};
 use crate::daemon::{Connection, is_missing, reason};
+use crate::exec::own_process;
 use crate::record::{Record, Records};
 use crate::tasks::remove_container;
 
 const IMAGE: &str = "nomadctl/pause";
 const TAG: &str = "1";
 const PROGRAM: &str = "pause";
+const FOREIGN_PIDS: &str = "the Docker daemon runs in a virtual machine or another PID namespace, as with Docker Desktop, so its \
+    containers cannot join a group's network: remove the network's `mode`, and publish the task's `ports` instead";
 /// The load address of the program.
 const BASE: u64 = 0x40_0000;
 /// Bytes of the headers before the instructions.
@@ -61,15 +64,18 @@ pub(crate) async fn make(
             "Labels": { ALLOC_LABEL: alloc, AGENT_LABEL: agent },
             "HostConfig": { "NetworkMode": "none" },
         });
-        connection.create(&record.container, &body).await?;
-        connection.start(&record.container).await?;
-        connection.inspect(&record.container).await
+        let id = connection.create(&record.container, &body).await?;
+        connection.start(&id).await?;
+        connection.inspect(&id).await.map(|found| (id, found))
     };
-    let found = started.await.map_err(|error| failed(reason(&error)))?;
-    match found["State"]["Pid"].as_i64().filter(|pid| *pid > 0) {
-        Some(pid) => Ok(PathBuf::from(format!("/proc/{pid}/ns/net"))),
-        None => Err(failed("it does not run".to_owned())),
+    let (id, found) = started.await.map_err(|error| failed(reason(&error)))?;
+    let pid = found["State"]["Pid"].as_i64().and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 0);
+    let pid = pid.ok_or_else(|| failed("it does not run".to_owned()))?;
+    // Another process of that number would get the group's link and default route, most likely in the host's own namespace.
+    if own_process(pid, &id).is_none() {
+        return Err(StartError::Fatal(FOREIGN_PIDS.to_owned()));
     }
+    Ok(PathBuf::from(format!("/proc/{pid}/ns/net")))
 }
 
 /// Removes the container; an allocation without one is fine.
@@ -104,6 +110,7 @@ pub(crate) fn record(endpoint: &str, alloc: &str) -> Record {
         stop_signal: None,
         logs: None,
         collector: None,
+        mounted_files: Vec::new(),
         positions: crate::position::Positions::default(),
     }
 }

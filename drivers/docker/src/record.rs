@@ -37,6 +37,9 @@ pub(crate) struct Record {
     /// The process that writes its log files, where they are not copied from the daemon's log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) collector: Option<Collector>,
+    /// The files of its allocation that are mounted into it one by one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) mounted_files: Vec<PathBuf>,
 }
 
 /// The log files of a task.

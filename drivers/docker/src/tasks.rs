@@ -1,6 +1,7 @@
 //! The containers that a driver holds, and what happens to them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -33,7 +34,7 @@ use crate::{monitor, named_volumes, network, stats};
 
 /// The time to wait for a stop request; by then the daemon has received it and enforces the timeout itself.
 const ASKED: Duration = Duration::from_millis(250);
-/// The time that a recovery waits for the remaining output of a container that has ended.
+/// The time to wait for the remaining output of a container that has ended.
 const LAST_OUTPUT: Duration = Duration::from_secs(2);
 /// The extra time that a stop may take beyond its timeout.
 const MARGIN: Duration = Duration::from_secs(60);
@@ -106,6 +107,11 @@ impl Tasks {
     pub(crate) fn find(&self, id: &TaskId) -> Option<TaskHandle> {
         let record = self.records.get(id)?;
         TaskHandle::new(self.name, id.clone(), now_ns(), &record).ok()
+    }
+
+    /// Returns the single files that are mounted into a task's container.
+    pub(crate) fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {
+        self.records.get(id).map(|record| record.mounted_files).unwrap_or_default()
     }
 
     /// Whether the container of the task with this id, as text, is tracked.
@@ -272,10 +278,10 @@ impl Tasks {
         }
     }
 
-    /// Kills and forgets a task; one that is neither tracked nor recorded is fine.
+    /// Kills and forgets a task; one that is neither tracked nor recorded is fine. After a failure it is still monitored.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
-        let forgotten = self.tracked.lock().remove(id);
-        let Some(record) = forgotten.map(|task| task.record.clone()).or_else(|| self.records.get(id)) else {
+        let Some(record) = self.get(id).ok().map(|task| task.record.clone()).or_else(|| self.records.get(id))
+        else {
             return Ok(());
         };
         let connection = self.connection(id).await?;
@@ -287,6 +293,9 @@ impl Tasks {
                 _ => monitor::finish_logs(record.collector.clone()).await,
             }
         }
+        // The monitor writes to the record until it has copied the last output.
+        let _ = tokio::time::timeout(LAST_OUTPUT, self.wait(id)).await;
+        self.tracked.lock().remove(id);
         self.images.gc.release(&record.image, id);
         self.records.remove(id).map_err(|error| failed(id, with_causes(&error)))
     }

@@ -203,6 +203,12 @@ pub trait Driver: Send + Sync {
         Box::pin(async { None })
     }
 
+    /// Returns the files of the host that are mounted into a task one by one. Such a mount does not follow a rename, so the
+    /// client updates these files in place. May block briefly.
+    fn mounted_files(&self, _id: &TaskId) -> Vec<PathBuf> {
+        Vec::new()
+    }
+
     /// Makes a network namespace for an allocation, for drivers whose tasks can join no other; `None` leaves it to the
     /// client. The client wires it, and asks for its end with [`Driver::remove_network`].
     ///
@@ -270,6 +276,7 @@ pub trait Driver: Send + Sync {
     /// does not hold is fine.
     ///
     /// # Errors
-    /// When something could not be removed.
+    /// When the task may still run, or something could not be removed. The call is then repeated, so the driver must keep
+    /// what it needs to finish.
     fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>>;
 }

@@ -1,7 +1,7 @@
 //! The driver: it routes each task to one of the configured Podman services.
 
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use driver::config::ConfigErrors;
@@ -209,6 +209,10 @@ impl Driver for Podman {
 
     fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
         Box::pin(self.tasks_of(id).network(id))
+    }
+
+    fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {
+        self.services.iter().flat_map(|service| service.tasks.mounted_files(id)).collect()
     }
 
     fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {

@@ -1,5 +1,6 @@
 //! `docker` with a real daemon, which serves all tests and is stopped after the last.
 
+mod desktop;
 mod features;
 mod fixture;
 mod podman;
@@ -25,6 +26,7 @@ fn main() {
     }
 
     let mut tests = Suite::new(&[
+        (&[], desktop::TESTS),
         (&[DOCKER], suite::TESTS),
         (&[DOCKER], registry::TESTS),
         (&[DOCKER], features::TESTS),

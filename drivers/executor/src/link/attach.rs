@@ -245,7 +245,7 @@ fn outcome(state_dir: &Path) -> Result<Outcome, LinkError> {
     if let Phase::Ended { exit, .. } = state.phase {
         return Ok(Outcome::Ended(exit));
     }
-    leftovers::kill(&state);
+    leftovers::kill(&state)?;
     Ok(Outcome::Lost)
 }
 

@@ -55,6 +55,9 @@ pub enum LinkError {
     /// It answered, but will not.
     #[error("the executor refused: {0}")]
     Refused(String),
+    /// Processes of the task have outlived SIGKILL, as they do while they wait for a dead disk.
+    #[error("{0} of the task's processes cannot be killed")]
+    Survivors(usize),
     /// A system call on the executor's process failed.
     #[error("cannot watch the executor")]
     Process(#[source] io::Error),

@@ -5,6 +5,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use sandbox::cgroup::CgroupError;
 use sandbox::descendants;
 use sandbox::pidfd::{self, PidFd};
 
@@ -19,10 +20,10 @@ const KILL: Duration = Duration::from_secs(5);
 /// For a task that is to be forgotten; one that is gone already is fine.
 ///
 /// # Errors
-/// When the directory cannot be removed.
+/// When a process survives, or the directory cannot be removed. The state stays for another attempt.
 pub fn destroy(state_dir: &Path) -> Result<(), LinkError> {
     match state_file::read(state_dir) {
-        Ok(state) => end(state_dir, state),
+        Ok(state) => end(state_dir, state)?,
         // Nothing was started, or nothing can be known about it.
         Err(StateError::Missing(_) | StateError::Envelope { .. }) => {}
         Err(error) => return Err(error.into()),
@@ -68,20 +69,20 @@ pub fn sweep(state_root: &Path, keep: impl Fn(&str) -> bool) -> io::Result<Sweep
 
 /// Has a living executor kill its task, since only it can find what left the group and the session; then kills what
 /// of the state is left.
-fn end(state_dir: &Path, state: State) {
+fn end(state_dir: &Path, state: State) -> Result<(), LinkError> {
     if let Ok(executor) = Executor::open(state_dir, &state) {
         let _ = executor.stop(rustix::process::Signal::KILL.as_raw(), Duration::ZERO);
         let _ = executor.wait_ended(KILL);
         let _ = executor.outcome();
     }
     let state = state_file::read(state_dir).unwrap_or(state);
-    kill(&state);
+    kill(&state)
 }
 
 /// Kills whatever of this state still lives. One that has ended is at most a group that could not be removed.
-pub(super) fn kill(state: &State) {
+pub(super) fn kill(state: &State) -> Result<(), LinkError> {
     if pidfd::boot_id().ok().as_ref() != Some(&state.boot_id) {
-        return;
+        return Ok(());
     }
     // First the executor, so that it does not start or record anything meanwhile.
     if let Ok(executor) = PidFd::open_exact(state.executor.pid, state.executor.start_ticks) {
@@ -89,11 +90,15 @@ pub(super) fn kill(state: &State) {
         let _ = executor.wait_ended(KILL);
         let _ = executor.reap();
     }
+    let mut survivors = 0;
     if let Phase::Running { task, .. } = state.phase {
-        descendants::kill_session(task.pid, task.start_ticks, KILL);
+        survivors = descendants::kill_session(task.pid, task.start_ticks, KILL);
     }
-    if let Some(group) = state.open_cgroup() {
-        // What does not go in time is left to a sweep.
-        let _ = group.destroy(KILL);
+    // An empty group that cannot be removed is left to a sweep.
+    if let Some(Err(CgroupError::StillPopulated { left, .. })) =
+        state.open_cgroup().map(|group| group.destroy(KILL))
+    {
+        survivors = survivors.max(left);
     }
+    if survivors == 0 { Ok(()) } else { Err(LinkError::Survivors(survivors)) }
 }

@@ -1,4 +1,4 @@
-//! Destroying tasks. If the plugin is down, the record stays and its next process is told.
+//! Destroying tasks. If the plugin is down or fails to end a task, the record stays for another attempt.
 
 use grpc::Status;
 
@@ -37,7 +37,8 @@ pub(super) async fn destroy(plugin: &Plugin, mut record: Record) -> Result<(), S
         None => Err(Status::new(grpc::Code::Unavailable, plugin.trouble())),
     };
     record.unblock(Record::release).await;
-    if outcome.as_ref().is_err_and(is_unanswered) {
+    let may_run = record.handle.is_some() && record.exit.is_none();
+    if outcome.as_ref().is_err_and(|status| is_unanswered(status) || (may_run && !is_unknown(status))) {
         record.discarded = true;
         record.update(&plugin.dir);
     } else {
