@@ -129,7 +129,7 @@ pub(super) async fn write_tokens(
         driver.as_ref().is_some_and(|driver| driver.capabilities().fs_isolation == FsIsolation::Image);
     let default = driver.and_then(|driver| driver.default_user()).unwrap_or_default();
     let user = if task.user.is_empty() { default } else { &task.user }.to_owned();
-    let root = paths.root.clone();
+    let (root, mounted) = (paths.root.clone(), context.mounted_files(&shared.drivers));
     let written = shared.block(move || {
         let rights = match user.as_str() {
             // The host does not know the users of an image, and the directory around is closed to its own.
@@ -141,7 +141,7 @@ pub(super) async fn write_tokens(
             }
         };
         for (path, token) in files {
-            write_file(&root, &path, token.reveal(), &rights)
+            write_file(&root, &path, token.reveal(), &rights, &mounted)
                 .map_err(|source| CredentialError::Write { path, source })?;
         }
         Ok(())

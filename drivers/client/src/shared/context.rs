@@ -1,5 +1,6 @@
 //! Context of an allocation for the setup of its tasks.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -63,6 +64,13 @@ impl AllocContext {
     /// Returns the driver of a task, if this node has it.
     pub(crate) fn driver(&self, drivers: &Drivers, task: &str) -> Option<Arc<dyn Driver>> {
         drivers.get(&self.task(task)?.driver)
+    }
+
+    /// Returns the files that any of its tasks has mounted one by one.
+    pub(crate) fn mounted_files(&self, drivers: &Drivers) -> Vec<PathBuf> {
+        let tasks = self.task_group().into_iter().flat_map(|group| &group.tasks);
+        let of_task = |task: &Task| Some(drivers.get(&task.driver)?.mounted_files(&self.task_id(&task.name)));
+        tasks.filter_map(of_task).flatten().collect()
     }
 
     /// The access of one of its tasks to Vault and Consul.

@@ -1,8 +1,10 @@
 //! Reading and writing rendered files. Blocks; no link is followed when something is written.
 
+use std::fs::File;
 use std::io::{self, Read, Write};
-use std::os::fd::AsFd;
-use std::path::Path;
+use std::os::fd::{AsFd, AsRawFd};
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::path::{Path, PathBuf};
 
 use model::Template;
 use rustix::fs::{Gid, Mode, Uid, fchmod, fchown, renameat};
@@ -43,11 +45,33 @@ impl Rights {
         let mode = u32::from_str_radix(&spec.perms, 8).unwrap_or(0o644);
         Self { mode, uid: id(spec.uid), gid: id(spec.gid) }
     }
+
+    fn apply(&self, file: &File) -> io::Result<()> {
+        // Owner first: a change of it takes special bits away.
+        fchown(file, self.uid.map(Uid::from_raw), self.gid.map(Gid::from_raw))?;
+        Ok(fchmod(file, Mode::from_raw_mode(self.mode & 0o777))?)
+    }
 }
 
-/// Writes a file in one step: nobody sees half of it.
-pub(crate) fn write(root: &Path, path: &Path, text: &str, rights: &Rights) -> io::Result<()> {
+/// Writes a file in one step: nobody sees half of it. The exception is a file among `mounted`, which is overwritten, because
+/// its mount would go on showing the one that was replaced.
+pub(crate) fn write(
+    root: &Path,
+    path: &Path,
+    text: &str,
+    rights: &Rights,
+    mounted: &[PathBuf],
+) -> io::Result<()> {
+    let is_mounted = mounted.contains(&root.join(path));
     let root = Root::open(root)?;
+    // With a second name it may be a file that the task itself could not write.
+    if is_mounted
+        && let Ok(file) = root.open_file(path, Links::Refused)
+        && file.metadata()?.nlink() == 1
+    {
+        let written = overwrite(&file, &render::to_bytes(text));
+        return written.and(rights.apply(&file));
+    }
     let parent = path.parent().unwrap_or(Path::new(""));
     let name = path.file_name().and_then(|name| name.to_str());
     let name = name.ok_or_else(|| io::Error::from(io::ErrorKind::IsADirectory))?;
@@ -59,11 +83,24 @@ pub(crate) fn write(root: &Path, path: &Path, text: &str, rights: &Rights) -> io
         let _ = dir.remove_file(&hidden);
         return Err(error);
     }
-    // Owner first: a change of it takes special bits away.
-    fchown(&file, rights.uid.map(Uid::from_raw), rights.gid.map(Gid::from_raw))?;
-    fchmod(&file, Mode::from_raw_mode(rights.mode & 0o777))?;
+    rights.apply(&file)?;
     drop(file);
     Ok(renameat(dir.as_fd(), &*hidden, dir.as_fd(), name)?)
+}
+
+/// Replaces the content of a file that is open for reading. It is never empty in between.
+fn overwrite(file: &File, bytes: &[u8]) -> io::Result<()> {
+    let before = file.metadata()?;
+    // An agent without root could not open a read-only file.
+    fchmod(file, Mode::from_raw_mode((before.mode() & 0o777) | 0o200))?;
+    let file = File::options().write(true).open(format!("/proc/self/fd/{}", file.as_raw_fd()))?;
+    // The growth comes first, so that a full disk leaves the old content intact.
+    let (head, growth) = bytes.split_at(usize::try_from(before.len()).unwrap_or(usize::MAX).min(bytes.len()));
+    if let Err(error) = file.write_all_at(growth, before.len()) {
+        return file.set_len(before.len()).and(Err(error));
+    }
+    file.write_all_at(head, 0)?;
+    file.set_len(bytes.len() as u64)
 }
 
 #[cfg(test)]
@@ -75,7 +112,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let (path, bytes) = (Path::new("keystore"), [0xfe_u8, 0xed, 0, b'a']);
         let text = render::from_bytes(&bytes);
-        write(dir.path(), path, &text, &Rights { mode: 0o600, uid: None, gid: None }).unwrap();
+        write(dir.path(), path, &text, &Rights { mode: 0o600, uid: None, gid: None }, &[]).unwrap();
         assert_eq!(std::fs::read(dir.path().join(path)).unwrap(), bytes);
         assert_eq!(read(&Root::open(dir.path()).unwrap(), path, Links::Refused).unwrap(), text);
     }

@@ -83,7 +83,7 @@ async fn render_until_complete(
         });
         // Another template may read what was just written.
         let progress = !new.is_empty();
-        write(shared, &plan, &mut history, new).await?;
+        write(shared, context, &plan, &mut history, new).await?;
         if missing.is_empty() {
             return Ok(());
         }
@@ -165,11 +165,12 @@ pub(super) fn needs_of(rendered: &[Rendered]) -> BTreeSet<Need> {
 /// Writes rendered templates to their places, and records them.
 pub(super) async fn write(
     shared: &Arc<Shared>,
+    context: &AllocContext,
     plan: &Arc<Plan>,
     history: &mut History,
     outputs: Vec<Output>,
 ) -> Result<(), TemplateError> {
-    let root = plan.paths.root.clone();
+    let (root, mounted) = (plan.paths.root.clone(), context.mounted_files(&shared.drivers));
     let written = shared.block(move || {
         let mut env_size = env_file::TotalSize::default();
         for Output { template, text, .. } in &outputs {
@@ -179,7 +180,7 @@ pub(super) async fn write(
                 env_size.add(text)?;
                 env_file::parse(text).map_err(bad)?;
             }
-            file::write(&root, &template.destination, text, &Rights::of(&template.spec))
+            file::write(&root, &template.destination, text, &Rights::of(&template.spec), &mounted)
                 .map_err(|source| TemplateError::Write { path: path(), source })?;
         }
         Ok::<_, TemplateError>(outputs)

@@ -103,7 +103,7 @@ async fn follow(
         if !owed.is_nothing() {
             owe(shared, context, notes.task(), owed).await;
         }
-        write(shared, plan, &mut history, changed).await?;
+        write(shared, context, plan, &mut history, changed).await?;
     }
     known.keep_own_services(context).await;
     if !owed.is_nothing() {
