@@ -29,7 +29,7 @@ use crate::state_db::NodeVolume;
 use crate::stats::{self, AllocStats, HostStats, Samples};
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
 use crate::usage::UsageFiles;
-use crate::volumes::{self, VolumeError, Volumes};
+use crate::volumes::{self, VolumeError};
 use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings, migrate};
 
 /// The timeout for a client's last messages to the servers.
@@ -75,7 +75,6 @@ pub struct LocalAlloc {
 /// A running client. Dropping it is like a crash: tasks go on and nobody is told.
 pub struct Client {
     shared: Arc<Shared>,
-    volumes: Volumes,
     samples: Samples,
     inbox: mpsc::Sender<Message>,
     loops: Mutex<Option<Loops>>,
@@ -88,13 +87,8 @@ pub(crate) struct Loops {
 }
 
 impl Client {
-    pub(crate) fn new(
-        shared: Arc<Shared>,
-        volumes: Volumes,
-        inbox: mpsc::Sender<Message>,
-        loops: Loops,
-    ) -> Self {
-        Self { shared, volumes, samples: Samples::default(), inbox, loops: Mutex::new(Some(loops)) }
+    pub(crate) fn new(shared: Arc<Shared>, inbox: mpsc::Sender<Message>, loops: Loops) -> Self {
+        Self { shared, samples: Samples::default(), inbox, loops: Mutex::new(Some(loops)) }
     }
 
     /// Returns the id of the node.
@@ -224,7 +218,7 @@ impl Client {
     /// # Errors
     /// The name is taken, or what the plugin says.
     pub async fn create_volume(&self, volume: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-        volumes::create(&self.volumes, &self.shared.node, volume).await
+        volumes::create(&self.shared.volumes, &self.shared.node, volume).await
     }
 
     /// Offers a directory of the host as a dynamic volume.
@@ -232,7 +226,7 @@ impl Client {
     /// # Errors
     /// The name is taken, or there is no such directory.
     pub async fn register_volume(&self, volume: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-        volumes::register(&self.volumes, &self.shared.node, volume).await
+        volumes::register(&self.shared.volumes, &self.shared.node, volume).await
     }
 
     /// Deletes a dynamic volume; a registered one is only forgotten.
@@ -240,7 +234,7 @@ impl Client {
     /// # Errors
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
-        volumes::delete(&self.volumes, &self.shared.node, volume).await
+        volumes::delete(&self.shared.volumes, &self.shared.node, volume).await
     }
 
     /// Passes a request of the servers to a CSI plugin of this node.

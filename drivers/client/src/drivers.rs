@@ -185,12 +185,12 @@ impl Drivers {
     }
 
     /// Has the drivers remove the networks that they made for an allocation.
-    pub(crate) async fn remove_network(&self, alloc: AllocId) {
+    pub(crate) async fn remove_network(&self, alloc: AllocId) -> Result<(), driver::StartError> {
+        let mut outcome = Ok(());
         for driver in self.all() {
-            if let Err(error) = driver.remove_network(&alloc.to_string()).await {
-                tracing::warn!(%alloc, driver = driver.name(), %error, "a network was not removed");
-            }
+            outcome = outcome.and(driver.remove_network(&alloc.to_string()).await);
         }
+        outcome
     }
 
     /// Returns what a task uses, whichever driver holds it; `None` when it does not run.

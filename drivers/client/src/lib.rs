@@ -7,11 +7,11 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `alloc_dir`, `background`, `clock`, `config`, `identity`, `outage`, `progress`, `setup_error`
+//! 1. `alloc_dir`, `background`, `clock`, `disk_store`, `config`, `identity`, `outage`, `progress`, `setup_error`
 //! 2. `message`, `notes`, `downloads`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
-//! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `catalog`, `dns`, `network`, `proxies`
-//! 5. `setup`, `postponed`, `stats`, `usage`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
+//! 4. `state_db`, `volumes`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `catalog`, `dns`, `network`, `proxies`
+//! 5. `setup`, `postponed`, `remains`, `stats`, `usage`, `gc`, `migrate`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
 //! `cargo xtask tidy` refuses an import circle.
@@ -31,6 +31,7 @@ mod config;
 mod credentials;
 mod csi;
 mod devices;
+mod disk_store;
 mod dns;
 mod downloads;
 mod drivers;
@@ -52,6 +53,7 @@ mod permissions;
 mod postponed;
 mod progress;
 mod proxies;
+mod remains;
 mod reports;
 mod server_link;
 mod services;
@@ -79,6 +81,7 @@ pub use config::{
     FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus,
     SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
+pub use disk_store::{DeleteDiskError, DiskLabel, DiskOwner, DiskStore, LockedDisks, StoredDisk};
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
@@ -95,7 +98,7 @@ pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
 pub use progress::{AllocWait, TaskCounts};
 pub use sandbox::cgroup::GroupName as CgroupName;
 pub use sandbox::mount_table::remove_tree;
-pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};
+pub use server_link::{DataAnswer, DataPlace, DataRequest, LinkError, Registered, Registration, ServerLink};
 pub use shared::checks::{CheckResult, CheckStatus};
 pub use start::StartError;
 pub use state_db::{NodeVolume, StateError};

@@ -26,9 +26,9 @@ use crate::shared::networks::Networks;
 use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
-use crate::volumes::Volumes;
 use crate::{
-    Config, ServerLink, credentials, csi, dns, external, gc, network, node, permissions, session, usage,
+    Config, ServerLink, credentials, csi, dns, external, gc, network, node, permissions, remains, session,
+    usage, volumes,
 };
 
 /// An error from starting a client.
@@ -100,7 +100,6 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
     let fixed = node.meta.iter().map(text).collect::<BTreeMap<_, _>>();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
-    let volumes = Volumes::read(&config.volumes, &opened.db);
     let networks = Networks::read(&config.state_dir, &opened.db);
     let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
@@ -109,7 +108,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         node.drivers.extend(drivers.fingerprint_plugins().await);
         node.attributes.extend(node::host::of_drivers(&node.drivers));
         devices.describe(drivers.plugins(), &mut node).await;
-        volumes.describe(&config.fingerprints, &mut node).await;
+        volumes::describe(&config, &opened.db, &mut node).await;
         credentials::describe_providers(&config, &mut node).await;
         Networks::describe(&config.network, &config.fingerprints, &mut node).await;
         node.attributes.insert(model::USAGE_HISTORY_ATTRIBUTE.into(), "true".into());
@@ -136,7 +135,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     tasks.spawn(shared.db.clone().run().boxed());
     engine.restore(restored);
     spawn_loops(&mut tasks, engine, messages, &shared, &inbox);
-    Ok(Client::new(shared, volumes, inbox, Loops { tasks, _lock: opened.lock }))
+    Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))
 }
 
 /// Spawns the engine and the loops beside it.
@@ -154,6 +153,9 @@ fn spawn_loops(
         tasks.spawn(node::room::run(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(csi::run(Arc::clone(shared)).boxed());
         tasks.spawn(remove_postponed(Arc::clone(shared)).boxed());
+        tasks.spawn(remains::run(Arc::clone(shared)).boxed());
+        let owned = Arc::clone(shared);
+        tasks.spawn(async move { volumes::restore(&owned.volumes, &owned.node).await }.boxed());
         tasks.spawn(node::devices::run(Arc::clone(shared)).boxed());
         tasks.spawn(external::record_events(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(network::run(Arc::clone(shared)).boxed());

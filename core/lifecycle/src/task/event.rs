@@ -70,6 +70,18 @@ pub enum Event {
     },
     /// It ended.
     Exited(Exit),
+    /// [`Action::Kill`] is done: none of its processes is left.
+    Killed,
+    /// [`Action::Kill`] failed, so it may still run.
+    KillFailed {
+        /// The error message.
+        message: Name,
+    },
+    /// [`Action::Stop`] did not reach it.
+    StopFailed {
+        /// The error message.
+        message: Name,
+    },
     /// It is to stop.
     Stop {
         /// The reason for the stop.
@@ -115,13 +127,15 @@ pub enum Action {
     Interrupt,
     /// Start it with the driver; then [`Event::Started`] or `StartFailed`, later [`Event::Exited`].
     Start,
-    /// Have the driver stop it; then [`Event::Exited`].
+    /// Have the driver stop it; then [`Event::Exited`] or `StopFailed`.
     Stop {
         /// Asks it to stop.
         signal: Name,
         /// Then everything of it is killed.
         timeout: Nanos,
     },
+    /// End it by force, since its stop is overdue; then [`Event::Killed`], `Exited` or `KillFailed`.
+    Kill,
     /// Kill whatever is left of it and forget its handle.
     Destroy,
 }

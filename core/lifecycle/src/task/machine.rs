@@ -2,14 +2,12 @@
 
 use model::{Name, Nanos, RunState, TaskEvent, TaskEventKind, TaskState, Timestamp};
 
+use super::stop::Stop;
 use super::{Action, Event, Exit, Step, StopCause, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
 /// The reason for stopping a task whose group has reached its maximum run time, as the API words it.
 pub const EXPIRED: &str = TaskEventKind::EXPIRED;
-
-/// The time that a driver may take beyond the kill timeout before the task is destroyed.
-pub const STOP_MARGIN: Nanos = Nanos::from_secs(5);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Stage {
@@ -21,9 +19,7 @@ enum Stage {
     Delaying {
         until: Timestamp,
     },
-    Stopping {
-        destroy_at: Timestamp,
-    },
+    Stopping(Stop),
     BackingOff {
         until: Timestamp,
     },
@@ -150,7 +146,7 @@ impl TaskMachine {
     pub const fn wake_at(&self) -> Option<Timestamp> {
         match self.stage {
             Stage::Delaying { until } | Stage::BackingOff { until } => Some(until),
-            Stage::Stopping { destroy_at } => Some(destroy_at),
+            Stage::Stopping(ref stop) => stop.wake_at(),
             Stage::Waiting | Stage::Preparing(_) | Stage::Starting | Stage::Running | Stage::Dead => None,
         }
     }
@@ -187,6 +183,9 @@ impl TaskMachine {
                 self.ended(now, Ended::StartFailed)
             }
             Event::Exited(exit) => self.exited(now, exit),
+            Event::Killed => self.killed(now),
+            Event::StopFailed { message } => self.stop_failed(now, &message, Stop::signal_failed),
+            Event::KillFailed { message } => self.stop_failed(now, &message, Stop::pause),
             Event::Stop { cause, no_shutdown_delay } => self.stop(now, cause, no_shutdown_delay),
             Event::Restart { revive, reason } => {
                 self.restart(now, revive, reason, self.rules.restart_delay())
@@ -245,7 +244,11 @@ impl TaskMachine {
     }
 
     fn exited(&mut self, now: Timestamp, exit: Exit) -> Vec<Action> {
-        if !matches!(self.stage, Stage::Running | Stage::Delaying { .. } | Stage::Stopping { .. }) {
+        if !matches!(self.stage, Stage::Running | Stage::Delaying { .. } | Stage::Stopping(_)) {
+            return Vec::new();
+        }
+        // A kill can make the driver lose track of a task that survives it.
+        if matches!(&self.stage, Stage::Stopping(stop) if stop.forced) && !exit.error.is_empty() {
             return Vec::new();
         }
         let unhealthy = std::mem::take(&mut self.unhealthy);
@@ -329,7 +332,7 @@ impl TaskMachine {
             Stage::Running | Stage::Delaying { .. } => self.send_stop(now),
             // The result of what goes on is awaited: then it ends.
             Stage::Preparing(_) => vec![Action::Interrupt],
-            Stage::Starting | Stage::Stopping { .. } | Stage::Dead => Vec::new(),
+            Stage::Starting | Stage::Stopping(_) | Stage::Dead => Vec::new(),
         }
     }
 
@@ -373,9 +376,36 @@ impl TaskMachine {
     }
 
     fn send_stop(&mut self, now: Timestamp) -> Vec<Action> {
-        let timeout = self.rules.kill_timeout;
-        self.stage = Stage::Stopping { destroy_at: now + timeout + STOP_MARGIN };
-        vec![Action::Stop { signal: self.rules.kill_signal.clone(), timeout }]
+        let (stop, action) = Stop::begin(now, &self.rules);
+        self.stage = Stage::Stopping(stop);
+        vec![action]
+    }
+
+    fn stop_failed(
+        &mut self,
+        now: Timestamp,
+        message: &str,
+        go_on: fn(&mut Stop, Timestamp) -> Option<Action>,
+    ) -> Vec<Action> {
+        let Stage::Stopping(stop) = &mut self.stage else { return Vec::new() };
+        let next = go_on(stop, now);
+        if !std::mem::replace(&mut stop.has_failed, true) {
+            let message = Name::from(format!("Cannot stop the task, retrying until it is gone: {message}"));
+            self.record(now, TaskEventKind::Driver { message });
+        }
+        Vec::from_iter(next)
+    }
+
+    fn killed(&mut self, now: Timestamp) -> Vec<Action> {
+        if !matches!(self.stage, Stage::Stopping(_)) {
+            return Vec::new();
+        }
+        self.unhealthy = false;
+        self.record(
+            now,
+            TaskEventKind::Killed { error: Name::from("the driver did not stop the task in time") },
+        );
+        self.ended(now, Ended::Failure)
     }
 
     fn restart(&mut self, now: Timestamp, revive: bool, reason: Name, delay: Nanos) -> Vec<Action> {
@@ -402,7 +432,7 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. }
-            | Stage::Stopping { .. }
+            | Stage::Stopping(_)
             | Stage::Waiting
             | Stage::Preparing(_)
             | Stage::Dead => Vec::new(),
@@ -431,19 +461,12 @@ impl TaskMachine {
         match self.stage {
             Stage::Delaying { until } if until <= now => self.send_stop(now),
             Stage::BackingOff { until } if until <= now => self.prepare(now, None),
-            Stage::Stopping { destroy_at } if destroy_at <= now => {
-                self.record(
-                    now,
-                    TaskEventKind::Killed { error: Name::from("the driver did not stop the task in time") },
-                );
-                self.ended(now, Ended::Failure)
-            }
+            Stage::Stopping(ref mut stop) => Vec::from_iter(stop.tick(now, &self.rules)),
             Stage::Waiting
             | Stage::Preparing(_)
             | Stage::Starting
             | Stage::Running
             | Stage::Delaying { .. }
-            | Stage::Stopping { .. }
             | Stage::BackingOff { .. }
             | Stage::Dead => Vec::new(),
         }

@@ -13,7 +13,7 @@ use model::{CONSUL_IDENTITY, Job, Task};
 pub enum Step {
     /// Its directories, and the check that nothing is asked for that is not obeyed.
     Directory,
-    /// The CSI volumes of its group; waits until they are mounted.
+    /// The volumes of its group; waits until their storage is there.
     Volumes,
     /// Tokens with which it says who it is; waits for a server.
     Identities,
@@ -36,7 +36,7 @@ impl Step {
     pub(super) fn of(task: &Task, job: &Job) -> Vec<Self> {
         let payload = task.dispatch_payload.is_some() && job.payload.is_some();
         let identities = task.identity.iter().chain(&task.identities).any(|one| one.env || one.file);
-        let volumes = job.task_groups.iter().any(|group| group.csi_volumes().next().is_some());
+        let volumes = job.task_groups.iter().any(|group| !group.volumes.is_empty());
         let steps = [
             (Self::Directory, true),
             (Self::Volumes, volumes),

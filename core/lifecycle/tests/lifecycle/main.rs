@@ -2,12 +2,15 @@
 
 mod alloc_order;
 mod check_results;
+mod disk;
 mod events;
 mod garbage;
 mod offers;
+mod poststart;
 mod reattach;
 mod reconcile;
 mod restart;
 mod restart_delays;
 mod rolling_restart;
 mod script;
+mod stops;

@@ -169,6 +169,7 @@ fn a_stop_waits_for_the_shutdown_delay_and_is_enforced() {
          0s web prepared
          0s web started
          5s stop
+         19s web killed
          60s forget",
         expect![[r#"
             0s begin
@@ -185,6 +186,8 @@ fn a_stop_waits_for_the_shutdown_delay_and_is_enforced() {
             8s (tick)
                 web: stop by SIGTERM within 5s
             18s (tick)
+                web: kill
+            19s web killed
                 web: destroy
                 cleanup
                 report complete (All tasks have completed) web=dead unhealthy

@@ -32,11 +32,12 @@ fn only_the_new_process_counts_towards_health() {
                 report running (Tasks are running) web=running, restarting
             21s turn
             30s (tick)
+                web: kill
+            35s web exit 0
                 web: destroy
                 report pending (No tasks have started) web=pending, restarting
-            30s (tick)
+            35s (tick)
                 web: prepare
-            35s web exit 0
             36s web prepared
                 web: start
             36s web started

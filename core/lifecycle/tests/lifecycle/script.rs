@@ -213,6 +213,7 @@ fn show_task(action: &task::Action) -> String {
         task::Action::Interrupt => "interrupt".to_owned(),
         task::Action::Start => "start".to_owned(),
         task::Action::Stop { signal, timeout } => format!("stop by {signal} within {timeout}"),
+        task::Action::Kill => "kill".to_owned(),
         task::Action::Destroy => "destroy".to_owned(),
     }
 }
@@ -280,6 +281,15 @@ fn parse_event(words: &str) -> Event {
             kind: Name::from(TaskEventKind::DOWNLOAD_PROGRESS),
             message: Name::default(),
             details: BTreeMap::new(),
+        }),
+        "stop failed" => task::Event::StopFailed { message: Name::from("no daemon") },
+        "kill failed" => task::Event::KillFailed { message: Name::from("no daemon") },
+        "killed" => task::Event::Killed,
+        "untracked" => task::Event::Exited(Exit {
+            code: 0,
+            signal: 0,
+            oom_killed: false,
+            error: Name::from("not found"),
         }),
         "misconfigured" => task::Event::InvalidConfig { message: Name::from("no such key") },
         "start refused" => task::Event::StartFailed { message: Name::from("bad config"), recoverable: false },

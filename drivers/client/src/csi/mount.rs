@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lifecycle::Phase;
 use model::{
     AllocId, CsiClaim, CsiError, CsiErrorKind, CsiPlugin, NodeCapability, Sharing, TaskEventKind,
     VolumeRequest, Writers, csi_backoff,
@@ -35,13 +34,6 @@ pub(crate) async fn mount_all(
     alloc: &AllocContext,
     notes: &Notes,
 ) -> Result<(), SetupError> {
-    // A task that cleans up has to run even if the volumes never came.
-    if alloc
-        .task(notes.task())
-        .is_some_and(|task| Phase::of(task) == Phase::Poststop && task.volume_mounts.is_empty())
-    {
-        return Ok(());
-    }
     let Some(group) = alloc.task_group() else { return Ok(()) };
     for ask in group.csi_volumes().collect::<Vec<_>>() {
         mount(shared, alloc, ask, notes).await.map_err(|error| {

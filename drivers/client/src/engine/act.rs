@@ -22,6 +22,7 @@ use crate::csi;
 use crate::message::Message;
 use crate::notes::Notes;
 use crate::proxies;
+use crate::remains;
 use crate::templates;
 
 impl Engine {
@@ -152,7 +153,7 @@ impl Engine {
                 watcher = slot.watcher.take();
                 slot.followers.drain(..).for_each(|follower| follower.abort());
             }
-            task::Action::Start | task::Action::Stop { .. } => {}
+            task::Action::Start | task::Action::Stop { .. } | task::Action::Kill => {}
         }
         let before: Vec<Ended> = runner.slot(task).last.take().into_iter().collect();
         let ended = self.chain(before, async move {
@@ -164,9 +165,9 @@ impl Engine {
                 task::Action::Interrupt => None,
                 task::Action::Start => Some(operate::start(&shared, &context, &notes).await),
                 task::Action::Stop { signal, timeout } => {
-                    operate::stop(&shared, &context, &name, &signal, timeout).await;
-                    None
+                    operate::stop(&shared, &context, &name, &signal, timeout).await
                 }
+                task::Action::Kill => Some(operate::kill(&shared, &context, &name).await),
                 task::Action::Destroy => {
                     if let Some(watcher) = watcher {
                         watcher.abort();
@@ -298,7 +299,9 @@ impl Engine {
         // Nothing comes after it.
         drop(self.chain(before, async move {
             for task in held {
-                operate::forget(&shared, &context, &task).await;
+                if remains::forget(&shared, &context, &task).await.is_err() {
+                    remains::postpone(&shared, &context);
+                }
             }
             operate::remove(&shared, context).await;
             shared.allocs.hide(id);

@@ -15,6 +15,7 @@ use super::handover::Handover;
 use crate::alloc_dir::{create_alloc, remove_secrets};
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
+use crate::remains::{self, forget};
 use crate::shared::Shared;
 use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
 use crate::{csi, devices, dns, downloads, network, permissions, proxies, services, setup};
@@ -124,10 +125,11 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         return failed(format!("cannot let the task's user into its directories: {error}"), true);
     }
     record_service_environment(shared, context, task);
-    let id = config.id.clone();
-    if shared.db.has_handle(context.id, task) {
-        // The run before this one ended on a full disk.
-        forget(shared, context, task).await;
+    // The run before this one ended on a full disk, or could not be destroyed.
+    if shared.db.has_handle(context.id, task)
+        && let Err(error) = forget(shared, context, task).await
+    {
+        return failed(format!("cannot remove the task's previous run: {}", with_causes(&error)), true);
     }
     let starting = shared.db.starting();
     match downloads::start_task(&*driver, config, notes).await {
@@ -143,10 +145,10 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     learn_address(shared, context, task, &*driver).await;
     match shared.db.synced().await {
         Ok(()) => task::Event::Started,
-        Err(error) => {
-            destroy_with(&*driver, &id).await;
-            failed(error.to_string(), true)
-        }
+        Err(error) => match forget(shared, context, task).await {
+            Ok(()) => failed(error.to_string(), true),
+            Err(left) => failed(format!("{error}; {}", with_causes(&left)), true),
+        },
     }
 }
 
@@ -178,16 +180,16 @@ pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> Exit {
     }
 }
 
-/// Asks a task to stop.
+/// Asks a task to stop. Only a failure is an event: the exit comes from the task's watcher.
 pub(super) async fn stop(
     shared: &Arc<Shared>,
     context: &AllocContext,
     task: &Name,
     signal: &str,
     timeout: Nanos,
-) {
-    let Some(asked) = context.task(task) else { return };
-    let Some(driver) = shared.drivers.get(&asked.driver) else { return };
+) -> Option<task::Event> {
+    let asked = context.task(task)?;
+    let driver = shared.drivers.get(&asked.driver)?;
     // What the job does not say is the driver's to decide: images have signals of their own.
     let signal = (!asked.kill_signal.is_empty()).then(|| {
         signal.parse().unwrap_or_else(|error| {
@@ -196,21 +198,30 @@ pub(super) async fn stop(
         })
     });
     let request = StopRequest { signal, timeout: timeout.to_duration() };
-    if let Err(error) = driver.stop(&context.task_id(task), request).await {
-        // The machine destroys it when nothing happens.
-        tracing::warn!(alloc = %context.id, %task, error = with_causes(&error), "cannot stop the task");
+    let error = driver.stop(&context.task_id(task), request).await.err()?;
+    Some(task::Event::StopFailed { message: with_causes(&error).into() })
+}
+
+/// Ends a task by force. Its handle stays until the end is recorded.
+pub(super) async fn kill(shared: &Shared, context: &AllocContext, task: &Name) -> task::Event {
+    let Some(driver) = context.driver(&shared.drivers, task) else { return task::Event::Killed };
+    match driver.destroy(&context.task_id(task)).await {
+        Ok(()) => task::Event::Killed,
+        Err(error) => task::Event::KillFailed { message: with_causes(&error).into() },
     }
 }
 
 /// Kills what is left of a task and forgets it, once its end is recorded: an agent that is killed in between finds either.
 ///
 /// On a full disk only the driver knows how the task ended, and the next agent would run it again without that. So a task that
-/// has ended keeps its handle then, until it is started again or its allocation is removed.
+/// has ended keeps its handle then, as does one that cannot be destroyed. Its next start tries again, or else [`remains`].
 pub(super) async fn destroy(shared: &Arc<Shared>, context: &AllocContext, task: &Name) {
     context.credentials.close(task);
     dns::remove_container(shared, &context.task_id(task));
-    if shared.db.synced().await.is_ok() || !has_ended(shared, context, task).await {
-        forget(shared, context, task).await;
+    if (shared.db.synced().await.is_ok() || !has_ended(shared, context, task).await)
+        && let Err(error) = forget(shared, context, task).await
+    {
+        tracing::warn!(alloc = %context.id, %task, error = with_causes(&error), "cannot destroy the task yet");
     }
 }
 
@@ -219,20 +230,6 @@ async fn has_ended(shared: &Shared, context: &AllocContext, task: &Name) -> bool
     let Some(driver) = context.driver(&shared.drivers, task) else { return false };
     let exit = tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&context.task_id(task))).await;
     matches!(exit, Ok(Ok(exit)) if exit.err.is_none())
-}
-
-/// Has the driver kill and forget a task, and drops its handle.
-pub(super) async fn forget(shared: &Shared, context: &AllocContext, task: &Name) {
-    if let Some(driver) = context.driver(&shared.drivers, task) {
-        destroy_with(&*driver, &context.task_id(task)).await;
-    }
-    shared.db.remove_handle(context.id, task);
-}
-
-async fn destroy_with(driver: &dyn Driver, id: &TaskId) {
-    if let Err(error) = driver.destroy(id).await {
-        tracing::warn!(task = %id, error = with_causes(&error), "cannot destroy the task");
-    }
 }
 
 /// Removes the volumes, the network and the secrets of an allocation that has ended.
@@ -250,6 +247,7 @@ pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
         .flat_map(|group| &group.tasks)
         .map(|task| Name::from(task.name.as_str()))
         .collect();
+    remains::postpone_if_any(shared, &context).await;
     // Without an answer the client is shutting down, and the next one cleans up.
     let _ = shared.block(move || remove_secrets(&paths, &tasks)).await;
 }

@@ -17,13 +17,21 @@ pub(super) fn redact(credentials: &TaskCredentials, task: &str, event: &mut Even
 fn texts(event: &mut Event) -> Vec<&mut Name> {
     match event {
         Event::PrepareFailed { kind, .. } | Event::Note(kind) => texts_of_kind(kind),
-        Event::StartFailed { message, .. } | Event::InvalidConfig { message } => vec![message],
+        Event::StartFailed { message, .. }
+        | Event::InvalidConfig { message }
+        | Event::StopFailed { message }
+        | Event::KillFailed { message } => vec![message],
         Event::Exited(exit) => vec![&mut exit.error],
         Event::Restart { reason, .. }
         | Event::InputsChanged { reason }
         | Event::Unhealthy { reason }
         | Event::Fail { reason } => vec![reason],
-        Event::Start | Event::Prepared | Event::Started | Event::Stop { .. } | Event::Tick => Vec::new(),
+        Event::Start
+        | Event::Prepared
+        | Event::Started
+        | Event::Killed
+        | Event::Stop { .. }
+        | Event::Tick => Vec::new(),
     }
 }
 

@@ -270,7 +270,9 @@ async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
     if let Some(Err(error)) = undone {
         tracing::warn!(%alloc, %error, "a network was not removed cleanly");
     }
-    shared.drivers.remove_network(alloc).await;
+    if let Err(error) = shared.drivers.remove_network(alloc).await {
+        tracing::warn!(%alloc, %error, "a driver cannot remove its network yet");
+    }
     shared.db.put_network(alloc, None);
 }
 

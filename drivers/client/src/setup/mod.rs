@@ -7,6 +7,7 @@ mod artifacts;
 mod directory;
 mod outage;
 mod payload;
+mod volumes;
 
 use std::sync::Arc;
 
@@ -39,7 +40,7 @@ pub(crate) async fn run(
         // A simulated node has no files.
         _ if context.paths.is_none() => Ok(()),
         // On the heap, or every operation on any task would be as large as the largest of them.
-        Step::Volumes => Box::pin(crate::csi::mount_all(shared, context, notes)).await,
+        Step::Volumes => Box::pin(volumes::prepare(shared, context, notes)).await,
         Step::Identities => or_reuse(Box::pin(fetch_identities(shared, context, notes))).await,
         Step::Tokens => Box::pin(fetch_tokens(shared, context, notes)).await,
         Step::Mesh => Box::pin(crate::proxies::prepare(shared, context, notes)).await,

@@ -19,6 +19,7 @@ pub(crate) mod render_budget;
 mod throttles;
 pub(crate) mod watchers;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(crate) use allocs::SharedAlloc;
@@ -43,6 +44,7 @@ use crate::drivers::Drivers;
 use crate::node_record::NodeRecord;
 use crate::reports::Reports;
 use crate::state_db::StateDb;
+use crate::volumes::Volumes;
 use crate::{Config, ServerLink};
 
 /// The state that the loops of a client share.
@@ -66,6 +68,9 @@ pub(crate) struct Shared {
     pub(crate) csi_mounts: Mounts,
     /// Allocations whose directories are to be removed once nothing is mounted in them.
     pub(crate) postponed: watch::Sender<Vec<AllocPaths>>,
+    /// Ended allocations of which a driver still holds something.
+    pub(crate) remains: watch::Sender<BTreeMap<AllocId, Arc<context::AllocContext>>>,
+    pub(crate) volumes: Volumes,
     pub(crate) networks: Networks,
     pub(crate) dns: Dns,
     /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
@@ -94,6 +99,7 @@ impl Shared {
         let consul = Consul::new(&parts.db);
         Self {
             vault: parts.config.vault.clone().map(VaultServer::new),
+            volumes: Volumes::read(&parts.config.volumes, &parts.db),
             config: parts.config,
             node: parts.node,
             drivers: parts.drivers,
@@ -101,6 +107,7 @@ impl Shared {
             csi_plugins: Plugins::default(),
             csi_mounts: Mounts::read(&parts.db),
             postponed: watch::Sender::default(),
+            remains: watch::Sender::default(),
             db: parts.db,
             reports: Reports::default(),
             link: parts.link,

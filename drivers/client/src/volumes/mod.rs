@@ -1,10 +1,14 @@
-//! Dynamic volumes of this node: made and deleted by plugins, kept in mind over restarts, offered with the node.
+//! Dynamic volumes of this node: made and deleted by plugins, restored after restarts, offered with the node.
 //!
 //! Limits: a volume is a directory; what a plugin does beside it is its own business.
 
+mod change;
 mod plugin;
+mod presence;
 mod store;
 
+pub use change::VolumeError;
+pub(crate) use change::{create, delete, register};
 pub use plugin::PluginError;
-pub use store::VolumeError;
-pub(crate) use store::{Volumes, create, delete, register};
+pub(crate) use presence::{check, restore};
+pub(crate) use store::{Absence, Volumes, describe};

@@ -19,7 +19,7 @@ use serde::de::DeserializeOwned;
 use crate::VolumeSettings;
 
 /// Name of the plugin that is built in.
-const MKDIR: &str = "mkdir";
+pub(super) const MKDIR: &str = "mkdir";
 /// Its version, as the job language's clients know it.
 const MKDIR_VERSION: &str = "0.0.1";
 /// The timeout of a plugin program.

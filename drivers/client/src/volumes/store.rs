@@ -1,169 +1,107 @@
-//! Records of the dynamic volumes.
+//! Records of the dynamic volumes, and whether each is usable.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use model::{DynamicVolume, HostVolume, Name, Node};
+use model::{HostVolume, Name, Node};
 use parking_lot::Mutex;
+use text::with_causes;
+use tokio::sync::{Notify, RwLock};
 
-use super::plugin::{self, Plugin, PluginError};
+use super::plugin::{self, PluginError};
 use crate::node_record::NodeRecord;
 use crate::state_db::{NodeVolume, StateDb};
-use crate::{NameFilter, VolumeSettings};
+use crate::{Config, VolumeSettings};
 
-/// Dynamic volumes of a node at most.
-const MAX_VOLUMES: usize = 10_000;
+/// The reason why tasks cannot use a volume.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum Absence {
+    /// An earlier agent recorded it. It is offered meanwhile, so that a restart does not disturb placement.
+    #[error("it is being restored")]
+    Unverified,
+    #[error("{path}: {error}")]
+    Path { path: String, error: Arc<std::io::Error> },
+    #[error("nothing is mounted at {0}")]
+    Unmounted(String),
+    #[error("{}", with_causes(.0))]
+    Plugin(Arc<PluginError>),
+}
 
-/// An error from an operation on a volume.
-#[derive(Debug, thiserror::Error)]
-pub enum VolumeError {
-    /// The host has another volume of that name.
-    #[error("this node has another volume {0:?}")]
-    NameTaken(String),
-    /// There are too many.
-    #[error("this node has {MAX_VOLUMES} volumes already")]
-    TooMany,
-    /// The path to register is not a directory.
-    #[error("{path} is not a directory of this node", path = path.display())]
-    NoDirectory {
-        /// The path.
-        path: PathBuf,
-    },
-    /// Its plugin failed.
-    #[error(transparent)]
-    Plugin(#[from] PluginError),
-    /// It could not be recorded, and was not kept.
-    #[error("the volume could not be recorded")]
-    NotRecorded,
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    pub(super) volume: NodeVolume,
+    pub(super) absence: Option<Absence>,
+}
+
+impl Entry {
+    pub(super) const fn is_offered(&self) -> bool {
+        matches!(self.absence, None | Some(Absence::Unverified))
+    }
 }
 
 /// The dynamic volumes of a node, by id.
 #[derive(Debug)]
 pub(crate) struct Volumes {
-    settings: VolumeSettings,
-    db: StateDb,
-    known: Mutex<BTreeMap<String, NodeVolume>>,
-    /// One change at a time, so that a name is never given twice.
-    changing: tokio::sync::Mutex<()>,
+    pub(super) settings: VolumeSettings,
+    pub(super) db: StateDb,
+    pub(super) known: Mutex<BTreeMap<String, Entry>>,
+    /// Changes take turns, so that a name is never given twice. Restorations share the lock.
+    pub(super) changing: RwLock<()>,
+    /// Notified when a volume goes missing.
+    pub(super) missing: Notify,
 }
 
 impl Volumes {
-    /// Those that an earlier agent recorded. Blocks.
+    /// Those that an earlier agent recorded.
     pub(crate) fn read(settings: &VolumeSettings, db: &StateDb) -> Self {
+        let unverified = |(id, volume)| (id, Entry { volume, absence: Some(Absence::Unverified) });
         Self {
             settings: settings.clone(),
             db: db.clone(),
-            known: Mutex::new(db.read_volumes()),
-            changing: tokio::sync::Mutex::default(),
+            known: Mutex::new(db.read_volumes().into_iter().map(unverified).collect()),
+            changing: RwLock::default(),
+            missing: Notify::new(),
         }
     }
 
-    /// Adds the volumes to a node, and the versions of the plugins that make them.
-    pub(crate) async fn describe(&self, fingerprints: &NameFilter, node: &mut Node) {
-        if fingerprints.allows("host_volume_plugins") {
-            for (name, version) in plugin::versions(&self.settings).await {
-                let key = format!("plugins.host_volume.{name}.version");
-                node.attributes.insert(Name::from(key), Name::from(version));
+    pub(super) fn get(&self, id: &str) -> Option<NodeVolume> {
+        self.known.lock().get(id).map(|entry| entry.volume.clone())
+    }
+
+    pub(super) fn named(&self, name: &str) -> Option<(String, Entry)> {
+        let known = self.known.lock();
+        known
+            .iter()
+            .find(|(_, entry)| entry.volume.name == name)
+            .map(|(id, entry)| (id.clone(), entry.clone()))
+    }
+
+    /// Tells the servers which volumes are here.
+    pub(super) fn announce(&self, record: &NodeRecord) {
+        record.change(|node| {
+            node.host_volumes.retain(|_, volume| volume.id.is_empty());
+            for (id, entry) in self.known.lock().iter().filter(|(_, entry)| entry.is_offered()) {
+                offer(node, id, &entry.volume);
             }
-        }
-        self.offer(node);
+        });
     }
+}
 
-    /// Makes the dynamic volumes of a node those that are here.
-    fn offer(&self, node: &mut Node) {
-        node.host_volumes.retain(|_, volume| volume.id.is_empty());
-        for (id, volume) in self.known.lock().iter() {
-            let offered = HostVolume {
-                path: Name::from(volume.path.as_str()),
-                id: Name::from(id.as_str()),
-                ..HostVolume::default()
-            };
-            node.host_volumes.entry(Name::from(volume.name.as_str())).or_insert(offered);
+/// Adds the recorded volumes to a node, and the versions of the plugins that make them.
+pub(crate) async fn describe(config: &Config, db: &StateDb, node: &mut Node) {
+    if config.fingerprints.allows("host_volume_plugins") {
+        for (name, version) in plugin::versions(&config.volumes).await {
+            let key = format!("plugins.host_volume.{name}.version");
+            node.attributes.insert(Name::from(key), Name::from(version));
         }
     }
+    for (id, volume) in db.read_volumes() {
+        offer(node, &id, &volume);
+    }
 }
 
-/// Has a plugin make a volume, records it and offers it.
-pub(crate) async fn create(
-    volumes: &Volumes,
-    record: &NodeRecord,
-    wanted: &DynamicVolume,
-) -> Result<NodeVolume, VolumeError> {
-    let _one_at_a_time = volumes.changing.lock().await;
-    check_name(volumes, wanted)?;
-    let plugin = Plugin::find(&volumes.settings, &wanted.plugin_id)?;
-    let made = plugin.create(&volumes.settings, wanted).await?;
-    let volume = NodeVolume { name: wanted.name.clone(), path: made.path, bytes: made.bytes };
-    if let Err(error) = keep(volumes, record, wanted, &volume).await {
-        if let Err(left) = plugin.delete(&volumes.settings, wanted, &volume.path).await {
-            tracing::warn!(volume = wanted.id, path = volume.path, error = %left, "left behind");
-        }
-        return Err(error);
-    }
-    Ok(volume)
-}
-
-/// Offers a directory that is there.
-pub(crate) async fn register(
-    volumes: &Volumes,
-    record: &NodeRecord,
-    wanted: &DynamicVolume,
-) -> Result<NodeVolume, VolumeError> {
-    let _one_at_a_time = volumes.changing.lock().await;
-    check_name(volumes, wanted)?;
-    let path = Path::new(&wanted.host_path);
-    if !path.is_absolute() || !path.is_dir() {
-        return Err(VolumeError::NoDirectory { path: path.to_owned() });
-    }
-    let volume = NodeVolume {
-        name: wanted.name.clone(),
-        path: wanted.host_path.clone(),
-        bytes: wanted.capacity_bytes,
-    };
-    keep(volumes, record, wanted, &volume).await?;
-    Ok(volume)
-}
-
-/// Has its plugin delete a volume, and forgets it; one that is not here is fine.
-pub(crate) async fn delete(
-    volumes: &Volumes,
-    record: &NodeRecord,
-    volume: &DynamicVolume,
-) -> Result<(), VolumeError> {
-    let _one_at_a_time = volumes.changing.lock().await;
-    let known = volumes.known.lock().get(&volume.id).cloned();
-    let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
-    // One without a plugin was here before, and stays.
-    if !volume.plugin_id.is_empty() && !path.is_empty() {
-        Plugin::find(&volumes.settings, &volume.plugin_id)?.delete(&volumes.settings, volume, path).await?;
-    }
-    volumes.known.lock().remove(&volume.id);
-    volumes.db.put_volume(&volume.id, None);
-    record.change(|node| volumes.offer(node));
-    volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
-}
-
-fn check_name(volumes: &Volumes, wanted: &DynamicVolume) -> Result<(), VolumeError> {
-    let known = volumes.known.lock();
-    let other = known.iter().any(|(id, volume)| *id != wanted.id && volume.name == wanted.name);
-    if other || volumes.settings.configured.contains_key(&wanted.name) {
-        return Err(VolumeError::NameTaken(wanted.name.clone()));
-    }
-    if known.len() >= MAX_VOLUMES { Err(VolumeError::TooMany) } else { Ok(()) }
-}
-
-async fn keep(
-    volumes: &Volumes,
-    record: &NodeRecord,
-    wanted: &DynamicVolume,
-    volume: &NodeVolume,
-) -> Result<(), VolumeError> {
-    volumes.db.put_volume(&wanted.id, Some(volume));
-    if volumes.db.synced().await.is_err() {
-        volumes.db.put_volume(&wanted.id, None);
-        return Err(VolumeError::NotRecorded);
-    }
-    volumes.known.lock().insert(wanted.id.clone(), volume.clone());
-    record.change(|node| volumes.offer(node));
-    Ok(())
+fn offer(node: &mut Node, id: &str, volume: &NodeVolume) {
+    let offered =
+        HostVolume { path: Name::from(volume.path.as_str()), id: Name::from(id), ..HostVolume::default() };
+    node.host_volumes.entry(Name::from(volume.name.as_str())).or_insert(offered);
 }

@@ -9,11 +9,13 @@ use sandbox::secrets::{self, Secrets};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
 use crate::reattach::long_job;
+use crate::volumes::{offered, wanted};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_end_that_could_not_be_recorded_is_learnt_by_the_next_agent", end_is_learnt),
     ("a_task_whose_end_could_not_be_recorded_is_restarted", restarted),
     ("a_task_whose_end_could_not_be_recorded_goes_with_its_allocation", removed),
+    ("a_volume_that_cannot_be_recorded_is_deleted_only_if_it_is_new", volumes),
 ];
 
 /// A small file system for a host's state, gone with the value.
@@ -108,5 +110,37 @@ fn removed() {
         assert_eq!(disk.executors(), 1);
         host.servers.remove(alloc);
         disk.no_executor_is_left().await;
+    });
+}
+
+fn volumes() {
+    block_on(async {
+        let host = Host::new();
+        let disk = SmallDisk::mount(&host);
+        let (mut config, dir) = (host.config(), host.dir.path().join("volumes"));
+        config.volumes.dir.clone_from(&dir);
+        let client = host.client_with(config).await;
+        client.create_volume(&wanted("known", "known")).await.expect("made");
+        // The servers know this one, but the client has lost its record.
+        std::fs::create_dir(dir.join("unrecorded")).expect("directory");
+        std::fs::write(disk.0.join("filler"), vec![1; 16 << 20]).expect_err("the disk is full");
+
+        for (id, modify_time, stays) in [("known", 1, true), ("unrecorded", 1, true), ("new", 0, false)] {
+            // More than the database's file has room for.
+            let volume = model::DynamicVolume { modify_time, ..wanted(id, &"x".repeat(2 << 20)) };
+            let error = client.create_volume(&volume).await.map(drop).expect_err(id);
+            assert!(matches!(error, client::VolumeError::NotRecorded), "{id}: {error}");
+            assert_eq!(dir.join(id).exists(), stays, "{id}");
+        }
+
+        disk.make_room();
+        let recording = async {
+            while client.create_volume(&wanted("later", "later")).await.is_err() {
+                tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+            }
+        };
+        tokio::time::timeout(std::time::Duration::from_secs(20), recording).await.expect("recorded");
+        drop(client);
+        assert_eq!(offered(&host.client().await), ["known known", "later later"]);
     });
 }

@@ -2,6 +2,7 @@
 //! under, hence its own `main`; `NOMADCTL_BINARY` names another one, such as a program that is to be released.
 
 mod consul;
+mod containers;
 mod credentials;
 mod escapes;
 mod exec;
@@ -24,6 +25,7 @@ mod setup;
 mod sim;
 mod states;
 mod templates;
+mod volume_recovery;
 mod volumes;
 
 use harness::Need::{self, All, Isolation, Program, Root};
@@ -34,6 +36,7 @@ const EVERY_DRIVER: Need = All(&[Isolation, DOCKER, Program("/usr/bin/java"), Pr
 
 const GROUPS: &[Group] = &[
     (&[], consul::TESTS),
+    (&[DOCKER], containers::TESTS),
     (&[], credentials::TESTS),
     (&[], escapes::TESTS),
     (&[Root], escapes::AS_ROOT),
@@ -61,6 +64,8 @@ const GROUPS: &[Group] = &[
     (&[], services::TESTS),
     (&[], sim::TESTS),
     (&[], states::TESTS),
+    (&[], volume_recovery::TESTS),
+    (&[Root], volume_recovery::AS_ROOT),
     (&[], volumes::TESTS),
     (&[Isolation], volumes::ISOLATED),
 ];

@@ -12,7 +12,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[("a_dynamic_volume_is_offered_until_
 pub(crate) const ISOLATED: &[(&str, fn())] =
     &[("tasks_mount_volumes_and_write_only_where_they_may", mounted)];
 
-fn wanted(id: &str, name: &str) -> DynamicVolume {
+pub(crate) fn wanted(id: &str, name: &str) -> DynamicVolume {
     DynamicVolume {
         id: id.to_owned(),
         name: name.to_owned(),
@@ -22,7 +22,7 @@ fn wanted(id: &str, name: &str) -> DynamicVolume {
     }
 }
 
-fn offered(client: &Client) -> Vec<String> {
+pub(crate) fn offered(client: &Client) -> Vec<String> {
     client.node().host_volumes.iter().map(|(name, volume)| format!("{name} {}", volume.id)).collect()
 }
 

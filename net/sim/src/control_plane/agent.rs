@@ -376,6 +376,10 @@ impl Agent {
                 });
                 None
             }
+            task::Action::Kill => {
+                self.processes(|processes| processes.destroy(self.node, id));
+                Some(task::Event::Killed)
+            }
             task::Action::Destroy => {
                 self.processes(|processes| processes.destroy(self.node, id));
                 records.change(id, |record| record.started = false);

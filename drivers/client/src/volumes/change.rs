@@ -1,0 +1,199 @@
+//! Creating, registering and deleting volumes at the servers' request. A failed change undoes only what it did.
+
+use std::path::{Path, PathBuf};
+
+use model::DynamicVolume;
+
+use super::plugin::{Plugin, PluginError};
+use super::presence::is_mount_point;
+use super::store::{Entry, Volumes};
+use crate::node_record::NodeRecord;
+use crate::state_db::NodeVolume;
+
+/// Dynamic volumes of a node at most.
+const MAX_VOLUMES: usize = 10_000;
+
+/// An error from an operation on a volume.
+#[derive(Debug, thiserror::Error)]
+pub enum VolumeError {
+    /// The host has another volume of that name.
+    #[error("this node has another volume {0:?}")]
+    NameTaken(String),
+    /// The host has another volume of that name, which it does not offer at present.
+    #[error("this node has another volume {name:?}, which is unavailable: {reason}")]
+    NameTakenByUnavailable {
+        /// The name.
+        name: String,
+        /// The reason why that volume is unavailable.
+        reason: String,
+    },
+    /// The request to adopt a volume describes a different one.
+    #[error("cannot adopt this node's volume of that name: its {field} is {actual:?}")]
+    Mismatch {
+        /// The property that differs.
+        field: &'static str,
+        /// Its value on this node.
+        actual: String,
+    },
+    /// There are too many.
+    #[error("this node has {MAX_VOLUMES} volumes already")]
+    TooMany,
+    /// The path to register is not a directory.
+    #[error("{path} is not a directory of this node", path = path.display())]
+    NoDirectory {
+        /// The path.
+        path: PathBuf,
+    },
+    /// Its plugin failed.
+    #[error(transparent)]
+    Plugin(#[from] PluginError),
+    /// The change could not be recorded.
+    #[error("the volume could not be recorded")]
+    NotRecorded,
+}
+
+/// Has a plugin make or update a volume, records it and offers it.
+pub(crate) async fn create(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    wanted: &DynamicVolume,
+) -> Result<NodeVolume, VolumeError> {
+    let _one_at_a_time = volumes.changing.write().await;
+    let before = admit(volumes, wanted)?;
+    let plugin = Plugin::find(&volumes.settings, &wanted.plugin_id)?;
+    let made = plugin.create(&volumes.settings, wanted).await?;
+    let volume = NodeVolume {
+        name: wanted.name.clone(),
+        mounted: is_mount_point(&made.path).await.unwrap_or(false),
+        path: made.path,
+        bytes: made.bytes,
+        namespace: wanted.namespace.clone(),
+        request: Some(Box::new(wanted.clone())),
+    };
+    let Err(error) = keep(volumes, record, wanted, &volume).await else { return Ok(volume) };
+
+    // Either side may have lost its state, so only a volume that neither knew is certain to be empty.
+    let is_first = before.is_none() && is_new_to_servers(wanted);
+    let is_shared =
+        volumes.known.lock().values().any(|other| Path::new(&other.volume.path).starts_with(&volume.path));
+    if is_first
+        && !is_shared
+        && let Err(left) = plugin.delete(&volumes.settings, wanted, &volume.path).await
+    {
+        tracing::warn!(volume = wanted.id, path = volume.path, error = %left, "left behind");
+    }
+    Err(error)
+}
+
+/// Offers a directory that is there.
+pub(crate) async fn register(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    wanted: &DynamicVolume,
+) -> Result<NodeVolume, VolumeError> {
+    let _one_at_a_time = volumes.changing.write().await;
+    let before = admit(volumes, wanted)?;
+    let path = Path::new(&wanted.host_path);
+    if !path.is_absolute() || !path.is_dir() {
+        return Err(VolumeError::NoDirectory { path: path.to_owned() });
+    }
+    let request = before.and_then(|before| {
+        let request = before.request?;
+        if is_stored(wanted) && !wanted.plugin_id.is_empty() {
+            return Some(Box::new(wanted.clone()));
+        }
+        // Its plugin still has to restore it.
+        (Path::new(&before.path) == path).then_some(request)
+    });
+    let volume = NodeVolume {
+        name: wanted.name.clone(),
+        path: wanted.host_path.clone(),
+        bytes: wanted.capacity_bytes,
+        namespace: wanted.namespace.clone(),
+        request,
+        mounted: is_mount_point(&wanted.host_path).await.unwrap_or(false),
+    };
+    keep(volumes, record, wanted, &volume).await?;
+    Ok(volume)
+}
+
+/// Has its plugin delete a volume, and forgets it; one that is not here is fine.
+pub(crate) async fn delete(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    volume: &DynamicVolume,
+) -> Result<(), VolumeError> {
+    let _one_at_a_time = volumes.changing.write().await;
+    let known = volumes.get(&volume.id);
+    let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
+    // One without a plugin was here before, and stays.
+    if !volume.plugin_id.is_empty() && !path.is_empty() {
+        Plugin::find(&volumes.settings, &volume.plugin_id)?.delete(&volumes.settings, volume, path).await?;
+    }
+    volumes.known.lock().remove(&volume.id);
+    volumes.db.put_volume(&volume.id, None);
+    volumes.announce(record);
+    volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
+}
+
+/// Whether this is the servers' own record of a volume, which they send to undo an update.
+const fn is_stored(wanted: &DynamicVolume) -> bool {
+    wanted.create_index != 0
+}
+
+/// Whether the servers have no record of a volume: an update carries the time of the creation. If this node has one, they are
+/// adopting it.
+const fn is_new_to_servers(wanted: &DynamicVolume) -> bool {
+    !is_stored(wanted) && wanted.create_time == wanted.modify_time
+}
+
+/// Checks a request before anything is changed. Returns the volume that it updates or adopts.
+fn admit(volumes: &Volumes, wanted: &DynamicVolume) -> Result<Option<NodeVolume>, VolumeError> {
+    let name = wanted.name.clone();
+    if volumes.settings.configured.contains_key(&name) {
+        return Err(VolumeError::NameTaken(name));
+    }
+    if let Some((_, other)) = volumes.named(&name).filter(|(id, _)| *id != wanted.id) {
+        return Err(match other.absence.as_ref().filter(|_| !other.is_offered()) {
+            Some(absence) => VolumeError::NameTakenByUnavailable { name, reason: absence.to_string() },
+            None => VolumeError::NameTaken(name),
+        });
+    }
+    let Some(before) = volumes.get(&wanted.id) else {
+        return if volumes.known.lock().len() >= MAX_VOLUMES { Err(VolumeError::TooMany) } else { Ok(None) };
+    };
+    if is_new_to_servers(wanted) {
+        let plugin = before.request.as_ref().map_or("", |request| &request.plugin_id);
+        for (field, actual, asked) in
+            [("namespace", &*before.namespace, &wanted.namespace), ("plugin", plugin, &wanted.plugin_id)]
+        {
+            if !actual.is_empty() && !asked.is_empty() && actual != asked {
+                return Err(VolumeError::Mismatch { field, actual: actual.to_owned() });
+            }
+        }
+    }
+    Ok(Some(before))
+}
+
+async fn keep(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    wanted: &DynamicVolume,
+    volume: &NodeVolume,
+) -> Result<(), VolumeError> {
+    let before = volumes.get(&wanted.id);
+    if let Some(before) = &before
+        && is_new_to_servers(wanted)
+        && Path::new(&before.path) != Path::new(&volume.path)
+    {
+        return Err(VolumeError::Mismatch { field: "path", actual: before.path.clone() });
+    }
+    volumes.db.put_volume(&wanted.id, Some(volume));
+    if volumes.db.synced().await.is_err() {
+        volumes.db.put_volume(&wanted.id, before.as_ref());
+        return Err(VolumeError::NotRecorded);
+    }
+    volumes.known.lock().insert(wanted.id.clone(), Entry { volume: volume.clone(), absence: None });
+    volumes.announce(record);
+    Ok(())
+}

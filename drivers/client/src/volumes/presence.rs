@@ -1,0 +1,135 @@
+//! Verification that the storage behind a volume's record is there, and its restoration by the volume's plugin.
+//!
+//! A volume is verified when the agent starts and before each start of a task. A missing one is not offered. `mkdir` is never
+//! repeated: it could only put an empty directory in the place of the data. Limits: [`AT_ONCE`] plugins run at a time, and
+//! rounds are up to [`MAX_PAUSE`] apart, until every volume is back or deleted.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{FutureExt as _, StreamExt as _};
+use model::DynamicVolume;
+
+use super::plugin::{MKDIR, Plugin};
+use super::store::{Absence, Volumes};
+use crate::node_record::NodeRecord;
+use crate::state_db::NodeVolume;
+
+const AT_ONCE: usize = 8;
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const MAX_PAUSE: Duration = Duration::from_secs(15);
+
+/// Checks that a task can start on the volume of this name. A name that the node does not know is left to the task's start.
+pub(crate) async fn check(volumes: &Volumes, record: &NodeRecord, name: &str) -> Result<(), Absence> {
+    if let Some(configured) = volumes.settings.configured.get(name) {
+        return is_mount_point(&configured.path).await.map(drop);
+    }
+    let Some((id, entry)) = volumes.named(name) else { return Ok(()) };
+    if let Some(absence) = entry.absence.filter(|_| request_to_repeat(&entry.volume).is_some()) {
+        return Err(absence);
+    }
+    let found = verify(&entry.volume).await.map(drop);
+    note(volumes, record, &id, &entry.volume, found.clone().err());
+    found
+}
+
+/// Verifies the volumes of the earlier agent, and then restores those that go missing, for as long as the client runs.
+pub(crate) async fn restore(volumes: &Volumes, record: &NodeRecord) {
+    let mut ids: Vec<String> = volumes.known.lock().keys().cloned().collect();
+    let mut pause = FIRST_PAUSE;
+    loop {
+        futures::stream::iter(ids)
+            .for_each_concurrent(AT_ONCE, |id| restore_one(volumes, record, id))
+            .boxed()
+            .await;
+        if absent(volumes).is_empty() {
+            volumes.missing.notified().await;
+            pause = FIRST_PAUSE;
+        } else {
+            tokio::time::sleep(pause).await;
+            pause = (pause * 2).min(MAX_PAUSE);
+        }
+        ids = absent(volumes);
+    }
+}
+
+fn absent(volumes: &Volumes) -> Vec<String> {
+    volumes
+        .known
+        .lock()
+        .iter()
+        .filter(|(_, entry)| entry.absence.is_some())
+        .map(|(id, _)| id.clone())
+        .collect()
+}
+
+async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
+    let _unchanged = volumes.changing.read().await;
+    let Some(before) = volumes.get(&id) else { return };
+    let restored = match recreate(volumes, before.clone()).await {
+        Ok(restored) => restored,
+        Err(absence) => return note(volumes, record, &id, &before, Some(absence)),
+    };
+    if restored != before {
+        volumes.db.put_volume(&id, Some(&restored));
+        volumes.known.lock().entry(id.clone()).and_modify(|entry| entry.volume.clone_from(&restored));
+        volumes.announce(record);
+    }
+    note(volumes, record, &id, &restored, None);
+}
+
+/// Repeats the plugin's `create`, and returns the volume as it is then.
+async fn recreate(volumes: &Volumes, mut volume: NodeVolume) -> Result<NodeVolume, Absence> {
+    if let Some(request) = request_to_repeat(&volume) {
+        let made = async {
+            Plugin::find(&volumes.settings, &request.plugin_id)?.create(&volumes.settings, request).await
+        };
+        let made = made.await.map_err(|error| Absence::Plugin(Arc::new(error)))?;
+        // A device may have another name after a reboot.
+        volume.path = made.path;
+    }
+    volume.mounted = verify(&volume).await?;
+    Ok(volume)
+}
+
+fn request_to_repeat(volume: &NodeVolume) -> Option<&DynamicVolume> {
+    volume.request.as_deref().filter(|request| request.plugin_id != MKDIR)
+}
+
+/// Checks a volume's path, and returns whether it is a mount point.
+async fn verify(volume: &NodeVolume) -> Result<bool, Absence> {
+    let mounted = is_mount_point(&volume.path).await?;
+    if volume.mounted && !mounted { Err(Absence::Unmounted(volume.path.clone())) } else { Ok(mounted) }
+}
+
+/// Whether something is mounted at a path, which has to exist.
+pub(super) async fn is_mount_point(path: &str) -> Result<bool, Absence> {
+    let owned = PathBuf::from(path);
+    let looked = tokio::task::spawn_blocking(move || -> io::Result<bool> {
+        let real = owned.canonicalize()?;
+        Ok(real.parent().is_none() || sandbox::mount_table::mounts_below(&real)?.contains(&real))
+    });
+    let found = looked.await.unwrap_or_else(|error| Err(io::Error::other(error)));
+    found.map_err(|error| Absence::Path { path: path.to_owned(), error: Arc::new(error) })
+}
+
+/// Notes what was found of `volume`, unless it has been changed or deleted meanwhile.
+fn note(volumes: &Volumes, record: &NodeRecord, id: &str, volume: &NodeVolume, absence: Option<Absence>) {
+    let mut known = volumes.known.lock();
+    let Some(entry) = known.get_mut(id).filter(|entry| entry.volume == *volume) else { return };
+    let was_offered = entry.is_offered();
+    entry.absence.clone_from(&absence);
+    drop(known);
+
+    match absence {
+        Some(reason) if was_offered => {
+            tracing::warn!(volume = id, name = volume.name, %reason, "a host volume is unavailable");
+            volumes.missing.notify_one();
+        }
+        None if !was_offered => tracing::info!(volume = id, name = volume.name, "a host volume is back"),
+        Some(_) | None => return,
+    }
+    volumes.announce(record);
+}

@@ -1,0 +1,149 @@
+//! Host volumes whose storage goes missing, or that the servers have forgotten.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::sync::Arc;
+
+use client::{Client, VolumeError};
+use model::{AllocId, ClientStatus, DynamicVolume, HostVolume, VolumeRequest};
+use sandbox::secrets;
+
+use crate::fixture::{Host, block_on, eventually, id, shell, text};
+use crate::volumes::{offered, wanted};
+
+pub(crate) const TESTS: &[(&str, fn())] = &[
+    ("a_task_waits_until_the_plugin_has_restored_its_volume", restored),
+    ("a_missing_directory_is_awaited_and_not_replaced_by_an_empty_one", missing),
+    ("a_task_that_waits_for_a_configured_volume_can_be_stopped", configured),
+    ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
+];
+
+pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_for_its_volume", unmounted)];
+
+/// Fills its volume with the request's parameters, unless the file `broken` lies beside it.
+const PLUGIN: &str = r#"#!/bin/sh
+[ $1 = fingerprint ] && exec echo '{"version": "1.0.0"}'
+[ -e $DHV_PLUGIN_DIR/broken ] && { echo no disk >&2; exit 1; }
+mkdir -p $DHV_VOLUMES_DIR/disk
+printf %s $DHV_PARAMETERS >$DHV_VOLUMES_DIR/disk/table
+echo "{\"path\": \"$DHV_VOLUMES_DIR/disk\"}"
+"#;
+
+/// Assigns a task that prints the file `table` of the volume `data`, and sees that it is held up for `reason`.
+async fn waiting_reader(host: &Host, path: &str, reason: &str) -> AllocId {
+    let (mut job, alloc) = (shell("batch", 0, &format!("cat {path}/table")), id());
+    let ask = VolumeRequest {
+        volume_type: "host".to_owned(),
+        source: "data".to_owned(),
+        ..VolumeRequest::default()
+    };
+    job.task_groups[0].volumes.insert("data".to_owned(), ask);
+    host.servers.assign(&Arc::new(job), &[alloc]);
+    host.reach(alloc, ClientStatus::Pending).await;
+    eventually(|| host.events(alloc).contains(reason), || host.events(alloc)).await;
+    assert!(!host.events(alloc).contains("Started"));
+    alloc
+}
+
+/// Sees that the volume is withdrawn until `repair` has run, and returns what the task then reads.
+async fn read_after(host: &Host, client: &Client, alloc: AllocId, repair: impl FnOnce()) -> String {
+    eventually(|| offered(client).is_empty(), || "the volume is offered".to_owned()).await;
+    repair();
+    host.reach(alloc, ClientStatus::Complete).await;
+    assert_eq!(offered(client), ["data v-1"]);
+    text(client, alloc, "alloc/logs/web.stdout.0")
+}
+
+fn restored() {
+    block_on(async {
+        let host = Host::new();
+        let plugins = host.config().volumes.plugin_dir;
+        fs::create_dir_all(&plugins).expect("directory");
+        fs::write(plugins.join("disk"), PLUGIN).expect("plugin");
+        fs::set_permissions(plugins.join("disk"), fs::Permissions::from_mode(0o755)).expect("mode");
+        let volume = DynamicVolume { plugin_id: "disk".to_owned(), ..wanted("v-1", "data") };
+        let path = host.client().await.create_volume(&volume).await.expect("made").path;
+
+        fs::remove_file(format!("{path}/table")).expect("table");
+        fs::write(plugins.join("broken"), "").expect("file");
+        let client = host.client().await;
+        let alloc = waiting_reader(&host, &path, "no disk").await;
+        let repair = || fs::remove_file(plugins.join("broken")).expect("file");
+        assert_eq!(read_after(&host, &client, alloc, repair).await, r#"{"mode":"0777"}"#);
+    });
+}
+
+fn missing() {
+    block_on(async {
+        let host = Host::new();
+        let path = host.client().await.create_volume(&wanted("v-1", "data")).await.expect("made").path;
+        let away = host.dir.path().join("away");
+        fs::write(format!("{path}/table"), "rows").expect("table");
+        fs::rename(&path, &away).expect("moved");
+
+        let client = host.client().await;
+        let alloc = waiting_reader(&host, &path, "No such file").await;
+        let taken = client.create_volume(&wanted("v-2", "data")).await;
+        assert!(matches!(taken, Err(VolumeError::NameTakenByUnavailable { .. })), "{taken:?}");
+        assert_eq!(
+            read_after(&host, &client, alloc, || fs::rename(&away, &path).expect("back")).await,
+            "rows"
+        );
+    });
+}
+
+fn unmounted() {
+    block_on(async {
+        let host = Host::new();
+        let path = host.dir.path().join("disk").display().to_string();
+        secrets::create(Path::new(&path), 1).expect("mounted");
+        let client = host.client().await;
+        let volume = DynamicVolume { host_path: path.clone(), ..wanted("v-1", "data") };
+        client.register_volume(&volume).await.expect("registered");
+        secrets::remove(Path::new(&path)).expect("unmounted");
+        fs::create_dir_all(&path).expect("mount point");
+
+        waiting_reader(&host, &path, "nothing is mounted").await;
+        assert!(offered(&client).is_empty());
+        secrets::create(Path::new(&path), 1).expect("mounted");
+        eventually(|| offered(&client) == ["data v-1"], || "the volume is withdrawn".to_owned()).await;
+        secrets::remove(Path::new(&path)).expect("unmounted");
+    });
+}
+
+fn configured() {
+    block_on(async {
+        let host = Host::new();
+        let (mut config, path) = (host.config(), host.dir.path().join("disk").display().to_string());
+        let volume = HostVolume { path: path.as_str().into(), ..HostVolume::default() };
+        config.volumes.configured.insert("data".to_owned(), volume);
+        let _client = host.client_with(config).await;
+        let alloc = waiting_reader(&host, &path, "No such file").await;
+        host.servers.stop(alloc);
+        assert!(!host.reach(alloc, ClientStatus::Complete).await.contains("Started"));
+    });
+}
+
+fn adopted() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let volume = DynamicVolume { namespace: "shop".to_owned(), ..wanted("v-1", "data") };
+        let made = client.create_volume(&volume).await.expect("made");
+        let same = DynamicVolume { host_path: made.path.clone(), ..volume.clone() };
+        for (differing, other) in [
+            ("namespace", DynamicVolume { namespace: "bank".to_owned(), ..same.clone() }),
+            ("plugin", DynamicVolume { plugin_id: "disk".to_owned(), ..same.clone() }),
+            ("path", DynamicVolume { host_path: host.dir.path().display().to_string(), ..same.clone() }),
+        ] {
+            let refused = client.register_volume(&other).await;
+            assert!(
+                matches!(refused, Err(VolumeError::Mismatch { field, .. }) if field == differing),
+                "{refused:?}"
+            );
+        }
+        assert_eq!(client.register_volume(&same).await.expect("adopted"), made);
+        assert_eq!(client.create_volume(&volume).await.expect("adopted"), made);
+    });
+}
