@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use crate::run::{cargo, root, stage, tests};
 
 /// The version and commit of every release, newest first.
-const RELEASES: [(&str, &str); 2] = [("0.2.0", "f6d9b113"), ("0.1.0", "c7db3fa")];
+const RELEASES: [(&str, &str); 3] = [("0.3.0", "209f1e68"), ("0.2.0", "f6d9b113"), ("0.1.0", "c7db3fa")];
 
 /// Upgrades a cluster of a release under load, and takes it back. The default is the last release.
 pub(crate) fn released(version: Option<&str>) -> Result<()> {

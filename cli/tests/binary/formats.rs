@@ -127,7 +127,7 @@ fn differences(old: &Value, new: &Value, at: &str, found: &mut Vec<String>) {
 
 /// An agent of this version goes on with the data directory of each release, and restores its snapshot.
 pub(crate) fn released_data_open() {
-    for release in ["c7db3fa", "f6d9b113"] {
+    for release in ["c7db3fa", "f6d9b113", "209f1e68"] {
         open_data_of(release);
     }
 }

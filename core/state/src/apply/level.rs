@@ -24,8 +24,9 @@ use crate::snapshot_format::level_of_start;
 /// |---|---|
 /// | 0 | 0.1.0 (c7db3fa), whose servers do not tell a level |
 /// | 1 | 0.2.0 (f6d9b113) |
-/// | 2 | 0.3.0, in development: the level of everything new |
-pub const FEATURE_LEVEL: u8 = 2;
+/// | 2 | 0.3.0 (209f1e68) |
+/// | 3 | 0.4.0, in development: the level of everything new |
+pub const FEATURE_LEVEL: u8 = 3;
 
 impl Command {
     /// The feature level that a server needs to carry this command out.
