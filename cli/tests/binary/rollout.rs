@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::cluster::{DevCluster, SETTLE};
 use crate::process::{eventually, run};
+use crate::shell_job::{Lines, shell_job};
 
 /// The settings that differ between the versions of the service.
 struct Version {
@@ -155,5 +156,33 @@ pub(crate) fn progress_deadline_is_kept() {
     let now = deployment(&cluster);
     assert_eq!((&now["Status"], &now["JobVersion"]), (&Value::from("failed"), &Value::from(1)));
     eventually(SETTLE, || (answers(&cluster) == ["first", "first", "sick"]).then_some(()));
+    cluster.interrupt();
+}
+
+/// Submitting an unchanged job reports the deployment of its version, both while that runs and after it has failed.
+pub(crate) fn retry_of_a_failed_version_fails() {
+    const UPDATE: &str =
+        "update {\n min_healthy_time = \"2s\"\n healthy_deadline = \"3s\"\n progress_deadline = \"4s\"\n}";
+    let mut cluster = DevCluster::start("retry", &["-servers", "1", "-clients", "1"]);
+    for kind in ["service", "system"] {
+        let lines = Lines { job: &format!("type = {kind:?}"), group: UPDATE, ..Lines::default() };
+        let file = cluster.dir.write("job.hcl", &shell_job(kind, "exit 1", lines));
+        let file = file.to_str().unwrap();
+        cluster.nomadctl(&["job", "run", "-detach", file]).expect(0);
+        eventually(SETTLE, || cluster.get(&format!("/v1/job/{kind}/deployment")).is_object().then_some(()));
+
+        for _ in 0..2 {
+            let printed = cluster.nomadctl(&["job", "run", file]).expect(1);
+            assert!(printed.contains("Description = Failed due to"), "{printed}");
+            cluster.nomadctl(&["system", "gc"]).expect(0);
+        }
+
+        let response = cluster.nomadctl(&["job", "run", "-json-output", file]).expect(0);
+        let response: Value = serde_json::from_str(&response).unwrap();
+        let eval = response["EvalID"].as_str().unwrap();
+        let monitor = cluster.nomadctl(&["eval", "status", "-json-output", "-monitor", eval]);
+        assert!(monitor.stderr.contains("Deployment did not succeed"), "{}", monitor.stderr);
+        monitor.expect(1);
+    }
     cluster.interrupt();
 }

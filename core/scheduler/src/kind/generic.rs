@@ -49,6 +49,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     let created = settle(&mut deployments, eval, &job, &mut outcomes, options.now);
     let active = deployments.current.as_ref().filter(|deployment| deployment.status.is_active());
     let deployment = created.as_ref().map(|created| created.id).or(active.map(|active| active.id));
+    let submitted = deployments.of_submission(eval);
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
@@ -75,7 +76,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
 
     builder.hold = next_hold(&scope, &builder, &outcomes);
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
-    outcome.eval.deployment = deployment.unwrap_or(eval.deployment);
+    outcome.eval.deployment = deployment.or(submitted).unwrap_or(eval.deployment);
     outcome
 }
 

@@ -37,6 +37,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let diff = scope.diff(&eval.job, allocs, &cluster.candidate_set().ids);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
+    let submitted = deployments.of_submission(eval);
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
     if let Some(plans) = options.in_flight {
         placer.reserve(plans);
@@ -66,7 +67,9 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     writer.update(updates, failed);
     writer.place(missing);
     let blocked = std::mem::take(&mut writer.blocked);
-    finish(builder, followups, &placer, &blocked, options)
+    let mut outcome = finish(builder, followups, &placer, &blocked, options);
+    outcome.eval.deployment = submitted.unwrap_or(outcome.eval.deployment);
+    outcome
 }
 
 /// A group with the allocations to replace and those to update where they run.

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, Job, Name, Timestamp,
+    Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, EvalTrigger, Job,
+    Name, Timestamp,
 };
 use state::State;
 
@@ -40,6 +41,15 @@ impl Deployments {
             found.current = Some(Arc::clone(latest));
         }
         found
+    }
+
+    /// Returns the running or failed deployment of the version that an evaluation submits. Whoever follows the evaluation
+    /// needs its result, even if the job is unchanged and there is nothing to schedule.
+    pub(crate) fn of_submission(&self, eval: &Eval) -> Option<DeploymentId> {
+        let current = self.current.as_ref()?;
+        let is_submission = matches!(eval.trigger, EvalTrigger::JobRegister | EvalTrigger::JobScaling);
+        let decides = current.status.is_active() || current.status == DeploymentStatus::Failed;
+        (is_submission && decides).then_some(current.id)
     }
 
     fn cancel(&mut self, deployment: &Deployment, why: &str) {
