@@ -2,8 +2,9 @@
 //!
 //! Every step goes through directories that were opened below the staging directory or the allocation's, and no link is followed.
 //! Taken over are files, directories, and links that stay within what was fetched; they lose setuid bits and the child as
-//! their owner.
+//! their owner. Any other link becomes an empty file, so nothing is ever read or written through it.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io;
@@ -73,7 +74,7 @@ pub(crate) fn take_over(
     };
     let name = destination.to_string_lossy();
     let (result, to) = open().map_err(InstallError::io(&name))?;
-    let mover = Mover { result: &result, owner: owner.unwrap_or(us) };
+    let mut mover = Mover { result: &result, owner: owner.unwrap_or(us), outward_links: BTreeSet::new() };
     mover.check(&result, Path::new(""), 0)?;
     mover.merge(&result, &to, Path::new(""))?;
     match owner {
@@ -94,11 +95,13 @@ fn own(file: impl std::os::fd::AsFd, owner: Owner, mode: u32) -> io::Result<()> 
 struct Mover<'a> {
     result: &'a Root,
     owner: Owner,
+    /// The paths of the links that lead out of `result`.
+    outward_links: BTreeSet<PathBuf>,
 }
 
 impl Mover<'_> {
     /// Checks everything before anything is moved: links are followed as they were fetched.
-    fn check(&self, from: &Root, path: &Path, depth: usize) -> Result<(), InstallError> {
+    fn check(&mut self, from: &Root, path: &Path, depth: usize) -> Result<(), InstallError> {
         let refused = |path: &Path, what| InstallError::Refused { path: path.display().to_string(), what };
         if depth > MAX_DEPTH {
             return Err(refused(path, "too deep"));
@@ -113,7 +116,9 @@ impl Mover<'_> {
                 }
                 FileType::RegularFile => {}
                 FileType::Symlink if self.stays_inside(from, &name, &path) => {}
-                FileType::Symlink => return Err(refused(&path, "a link that leads out of what was fetched")),
+                FileType::Symlink => {
+                    self.outward_links.insert(path);
+                }
                 _ => return Err(refused(&path, "neither a file nor a directory")),
             }
         }
@@ -125,7 +130,10 @@ impl Mover<'_> {
         for name in names(from).map_err(InstallError::io(&path.to_string_lossy()))? {
             let path = path.join(&name);
             let what = path.to_string_lossy();
-            if let Some((from, to)) = self.place(from, to, &name).map_err(InstallError::io(&what))? {
+            if self.outward_links.contains(&path) {
+                let placed = replace_with_empty_file(to, &name).and_then(|file| own(file, self.owner, 0o644));
+                placed.map_err(InstallError::io(&what))?;
+            } else if let Some((from, to)) = self.place(from, to, &name).map_err(InstallError::io(&what))? {
                 self.merge(&from, &to, &path)?;
             }
         }
@@ -177,9 +185,7 @@ impl Mover<'_> {
             renamed => return Ok(renamed?),
         }
 
-        remove_if_present(to, name)?;
-        let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-        let mut copy = File::from(openat(to, name, flags, Mode::from_raw_mode(0o600))?);
+        let mut copy = replace_with_empty_file(to, name)?;
         if let Err(error) = io::copy(&mut file, &mut copy) {
             // Half a file would leave no room for the task's tokens.
             remove_if_present(to, name)?;
@@ -188,18 +194,28 @@ impl Mover<'_> {
         own(&copy, self.owner, mode)
     }
 
-    /// Whether a link leads to something in the result, or to nothing yet and not upwards.
+    /// Whether a link leads to something in the result, or to a place in it where nothing is yet.
     fn stays_inside(&self, from: &Root, name: &OsStr, path: &Path) -> bool {
         match self.result.resolves(path) {
             Ok(()) => true,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let target = readlinkat(from, name, Vec::new()).unwrap_or_default();
                 let target = PathBuf::from(OsStr::from_bytes(target.as_bytes()));
-                target.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+                // Leading `..` climb real directories. A later one could follow a name that becomes a link.
+                let parts = target.components().filter(|part| *part != Component::CurDir);
+                let levels_up = parts.clone().take_while(|part| *part == Component::ParentDir).count();
+                levels_up < path.components().count()
+                    && parts.skip(levels_up).all(|part| matches!(part, Component::Normal(_)))
             }
             Err(_) => false,
         }
     }
+}
+
+fn replace_with_empty_file(dir: &Root, name: &OsStr) -> io::Result<File> {
+    remove_if_present(dir, name)?;
+    let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
+    Ok(File::from(openat(dir, name, flags, Mode::from_raw_mode(0o600))?))
 }
 
 fn remove_if_present(dir: &Root, name: &OsStr) -> io::Result<()> {

@@ -113,7 +113,7 @@ fn addresses() {
     assert_eq!(Host::new().fetch_as(&at("plain"), Mode::File, "web/local/to/n", &[]), "to/n=p");
     assert_eq!(Host::new().fetch(&at("x.zip//d*")), "b=zip");
     let torn = Host::new().fetch(&at("x.tar.gz//dir"));
-    assert_eq!(torn, "never: soft is a link that leads out of what was fetched");
+    assert!(torn.ends_with(" soft="), "the target of the link was left behind: {torn}");
     assert_eq!(
         Host::new().fetch(&at("plain?archive=tar")),
         "again: cannot read the archive: failed to read entire block"

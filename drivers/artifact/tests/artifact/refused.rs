@@ -12,6 +12,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("downloads_and_archives_stop_at_their_budget", budgets),
     ("a_download_that_nobody_waits_for_ends", abandoned),
     ("links_and_devices_of_an_archive_lead_nowhere", links),
+    ("outward_links_become_empty_files", outward_links),
 ];
 
 pub(crate) const WITH_LANDLOCK: &[(&str, fn())] =
@@ -113,8 +114,6 @@ fn links() {
     };
     let site = Site::new(
         vec![
-            ("/soft.tar", archive(tar::EntryType::Symlink, "/etc/passwd")),
-            ("/up.tar", archive(tar::EntryType::Symlink, "../../../other")),
             ("/hard.tar", archive(tar::EntryType::Link, "../../secret")),
             ("/fifo.tar", archive(tar::EntryType::Fifo, "x")),
             ("/device.tar", archive(tar::EntryType::Block, "x")),
@@ -123,8 +122,6 @@ fn links() {
     );
     let host = Host::new();
     for (path, expected) in [
-        ("soft.tar", "never: evil is a link that leads out of what was fetched"),
-        ("up.tar", "never: evil is a link that leads out of what was fetched"),
         ("hard.tar", "never: the archive holds a path that leads out of it: \"../../secret\""),
         ("fifo.tar", "never: the archive holds a device or a pipe: \"evil\""),
         ("device.tar", "never: the archive holds a device or a pipe: \"evil\""),
@@ -132,4 +129,32 @@ fn links() {
         assert_eq!(host.fetch(&format!("http://{}/{path}", site.address)), expected, "{path}");
     }
     assert_eq!(tree(&host.local()), "");
+}
+
+fn outward_links() {
+    // Each link's path and target, and whether it is kept.
+    let links = [
+        ("app/detour", "missing/../../../other", false),
+        ("app/log", "../shared/log", true),
+        ("app/root", "..", true),
+        ("app/up", "../../other", false),
+        ("bin/alias", "env", false),
+        ("bin/env", "/usr/bin/env", false),
+        ("loop", "loop", false),
+        ("through", "app/root/../other", false),
+    ];
+    let mut builder = tar::Builder::new(Vec::new());
+    for (path, target, _) in links {
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(tar::EntryType::Symlink);
+        header.set_size(0);
+        header.set_mode(0o777);
+        builder.append_link(&mut header, path, target).expect("entry");
+    }
+    let site = Site::new(vec![("/links.tar", Page::Bytes(builder.into_inner().expect("archive")))], None);
+
+    let expected = links.map(
+        |(path, target, is_kept)| if is_kept { format!("{path} -> {target}") } else { format!("{path}=") },
+    );
+    assert_eq!(Host::new().fetch(&format!("http://{}/links.tar", site.address)), expected.join(" "));
 }
