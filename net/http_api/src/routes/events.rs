@@ -4,7 +4,7 @@
 //! 10 s. What is missing at its beginning is said in the first line. From then on it has every event; a reader that is
 //! too slow for that gets a line with an error, which says where to go on, and the end.
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -221,7 +221,16 @@ impl Feed {
         let lock_ids = LockIds::for_reader(&self.authorized);
         let events =
             applied.changes.iter().filter_map(|change| Event::of(applied.cause, change, logged, lock_ids));
-        events.filter(shown).map(|event| event.to_json(applied.index)).collect()
+
+        // An entry may write an object several times. Readers get it once, as it was written last.
+        let mut seen = HashSet::new();
+        let is_latest = |event: &Event| {
+            seen.insert((event.topic, event.kind, event.namespace.clone(), event.key.clone()))
+        };
+        let latest = events.rev().filter(shown).filter(is_latest);
+        let mut events: Vec<Value> = latest.map(|event| event.to_json(applied.index)).collect();
+        events.reverse();
+        events
     }
 
     fn is_wanted(&self, event: &Event) -> bool {

@@ -47,6 +47,26 @@ async fn a_stream_without_an_index_begins_with_the_oldest_entry_that_is_kept() {
 }
 
 #[tokio::test]
+async fn a_registration_is_one_event_for_every_kind_of_job() {
+    let world = World::populated().await;
+    let task = json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "/bin/true" } });
+    for (field, value) in [
+        ("ParameterizedJob", json!({ "Payload": "optional" })),
+        ("Periodic", json!({ "Spec": "@yearly" })),
+        ("Priority", json!(50)),
+    ] {
+        let mut job =
+            json!({ "ID": field, "Type": "batch", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+        job[field] = value;
+        assert_eq!(world.put("/v1/jobs", &json!({ "Job": job })).await.status, 200);
+
+        let events = first_batch(&world, &format!("topic=Job:{field}")).await;
+        let types: Vec<_> = events.iter().map(|event| event["Type"].as_str().unwrap()).collect();
+        assert_eq!(types, ["JobRegistered"], "{field}");
+    }
+}
+
+#[tokio::test]
 async fn what_is_removed_is_sent_as_it_last_was() {
     let world = World::populated().await;
     let job = world.get("/v1/job/web").await.json();
