@@ -10,7 +10,7 @@ use std::sync::Arc;
 use api::{LeaderlessReads, NEVER_MS};
 use clap::FromArgMatches;
 use frontend::format::{Clock, go_duration};
-use frontend::{CommandError, CommandResult, Context, Environment, Exit, OutputMode, PROGRAM, Ui};
+use frontend::{CommandError, CommandResult, Context, Environment, Exit, Hints, OutputMode, PROGRAM, Ui};
 use serde_json::{Value, json};
 use text::nearest_name;
 
@@ -264,11 +264,12 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
     }
 
     ui.set_mode(json_flags::take(command, &mut flags));
+    let hints = Hints::new(&name, &flags);
     let all = [PROGRAM].iter().chain(path).map(|&word| word.to_owned()).chain(flags);
     // The tree is gone before a command runs, which an agent does for months.
     let matches = root.try_get_matches_from(all);
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
-        Ok(cli) => execute(invocation, ui, cli),
+        Ok(cli) => execute(invocation, ui, &hints, cli),
         Err(error) => {
             let text = error.to_string();
             let text = text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default().trim();
@@ -285,7 +286,7 @@ fn move_to_front(flag: &str) -> String {
     format!("Flags come before arguments: move {name} to the front")
 }
 
-fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
+fn execute(invocation: &Invocation, ui: &Ui, hints: &Hints, cli: Cli) -> i32 {
     let leaderless = Arc::new(LeaderlessReads::default());
     let context = Context {
         ui,
@@ -294,6 +295,7 @@ fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
         env: &invocation.env,
         clock: &invocation.clock,
         args: &invocation.args,
+        hints,
         leaderless: &leaderless,
         wanted_ui: &parking_lot::Mutex::default(),
     };

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use wire::ca::Expiry;
 
 use crate::format::Clock;
-use crate::{CommandError, Environment, GlobalArgs, Ui};
+use crate::{CommandError, Environment, GlobalArgs, Hints, Ui};
 
 /// Output, environment and clock of a command.
 #[derive(Clone, Copy, Debug)]
@@ -27,8 +27,10 @@ pub struct Context<'a> {
     pub env: &'a Environment,
     /// The present.
     pub clock: &'a Clock,
-    /// The words after the program's name, for hints that repeat the command.
+    /// The words after the program's name.
     pub args: &'a [String],
+    /// Builds the commands that are suggested to the user.
+    pub hints: &'a Hints,
     /// Whether answers came from a server that knows no leader.
     pub leaderless: &'a Arc<LeaderlessReads>,
     /// The address of the web interface, from `-ui` until a page of it has been named.
@@ -88,19 +90,8 @@ impl Context<'_> {
         if token.is_empty() {
             return;
         }
-        let mut words = self.args.iter();
-        let mut kept: Vec<&str> = vec![crate::PROGRAM];
-        while let Some(word) = words.next() {
-            match word.trim_start_matches('-') {
-                "page-token" => drop(words.next()),
-                other if other.starts_with("page-token=") => {}
-                _ => kept.push(word),
-            }
-        }
-        let command = kept.join(" ");
-        self.ui.print(&format!(
-            "\nResults have been paginated. To get the next page run:\n\n{command} -page-token {token}"
-        ));
+        let command = self.hints.next_page(token);
+        self.ui.print(&format!("\nResults have been paginated. To get the next page run:\n\n{command}"));
     }
 
     /// Points to a page of the web interface when `NOMAD_CLI_SHOW_HINTS` asks for it; `-ui` opens it as well.

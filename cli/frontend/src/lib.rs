@@ -11,6 +11,7 @@ mod error_kind;
 pub mod follow;
 pub mod format;
 mod global;
+mod hints;
 mod http_address;
 pub mod job_file;
 pub mod logs;
@@ -25,6 +26,8 @@ pub use environment::Environment;
 pub use error::{CommandError, CommandResult, Exit};
 pub use error_kind::ErrorKind;
 pub use global::GlobalArgs;
+pub use hints::{Hints, shell_quote};
+pub use signals::is_signal_ignored;
 pub use span::span;
 pub use ui::{Captured, OutputMode, Ui};
 

@@ -13,8 +13,7 @@ use signal_hook::low_level::emulate_default_handler;
 /// Has a thread wait for a fatal signal, close the connection, and then let the signal take its course.
 pub(crate) fn close_on_signal(closer: QuicCloser) -> io::Result<()> {
     // What `nohup` or a shell has disabled stays disabled.
-    let ignored = ignored_signals().unwrap_or(0);
-    let fatal = [SIGHUP, SIGINT, SIGTERM].into_iter().filter(|signal| ignored & (1 << (signal - 1)) == 0);
+    let fatal = [SIGHUP, SIGINT, SIGTERM].into_iter().filter(|signal| !is_signal_ignored(*signal));
     let mut signals = Signals::new(fatal)?;
 
     std::thread::Builder::new().name("signals".to_owned()).spawn(move || {
@@ -24,6 +23,12 @@ pub(crate) fn close_on_signal(closer: QuicCloser) -> io::Result<()> {
         }
     })?;
     Ok(())
+}
+
+/// Whether this process ignores a signal, as it does SIGHUP under `nohup`.
+#[must_use]
+pub fn is_signal_ignored(signal: i32) -> bool {
+    ignored_signals().is_some_and(|mask| mask & (1 << (signal - 1)) != 0)
 }
 
 /// Returns the mask of the signals that this process ignores.

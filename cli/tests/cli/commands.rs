@@ -192,7 +192,11 @@ fn a_plan_exits_with_0_without_changes_and_with_1_for_others() {
         let agent = Agent::start(&[("PUT /v1/job/quick/plan", 200, &plan(update))]);
         let ran = with_file(&agent, &["job", "plan"], JOB);
         assert_eq!((ran.code, ran.err.as_str()), (code, ""), "{update}");
-        assert!(ran.out.contains("nomadctl job run -check-index 7 job.nomad.hcl"), "{}", ran.out);
+        assert!(
+            ran.out.contains("nomadctl job run -check-index 7 -address=ADDRESS job.nomad.hcl"),
+            "{}",
+            ran.out
+        );
     }
     let agent = Agent::start(&[("PUT /v1/job/quick/plan", 500, "1 error occurred:\n\t* bad\n\n")]);
     let ran = with_file(&agent, &["plan"], JOB);

@@ -186,7 +186,13 @@ fn an_evaluation_names_the_nearest_misses_where_the_agent_knows_them() {
         "NodesExhausted":2,"DimensionExhausted":{"memory":2},"NearestMiss":[{"Reason":"memory","Exhausted":true,
         "Nodes":2,"OnlyReason":1,"NodeName":"client-2","Short":120,"Asked":2048,"Unit":"MiB"}]}}}"#;
     let clock = frontend::format::Clock::fixed(crate::NOW_NS);
-    let text = show::eval_status(&serde_json::from_str(eval).unwrap(), &[], &clock, Length::Short);
+    let text = show::eval_status(
+        &serde_json::from_str(eval).unwrap(),
+        &[],
+        &frontend::Hints::default(),
+        &clock,
+        Length::Short,
+    );
     let misses = text.split("\n\n").find(|section| section.starts_with("Nearest Misses")).unwrap();
     expect![[r#"
         Nearest Misses

@@ -17,6 +17,7 @@ mod flags;
 mod fmt;
 mod follow;
 mod gpus;
+mod hints;
 mod import;
 mod job_text;
 mod jobs;

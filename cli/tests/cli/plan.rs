@@ -90,7 +90,13 @@ fn comparable(text: &str) -> String {
 
 fn page(response: &PlanResponse) -> PlanPage<'_> {
     let detail = Detail::Folded;
-    PlanPage { plan: response, diff: true, detail, flags: "", path: "new.nomad.hcl", colour: false }
+    PlanPage {
+        plan: response,
+        diff: true,
+        detail,
+        run_command: "nomadctl job run new.nomad.hcl",
+        colour: false,
+    }
 }
 
 #[test]

@@ -62,5 +62,5 @@ fn a_name_is_not_sent_as_a_prefix() {
         );
     }
     let (ran, _) = run_on(&["alloc", "logs"], "GET /v1/allocations", [&[], &[]], "shop");
-    assert!(ran.err.contains("job allocs shop"), "{}", ran.err);
+    assert!(ran.err.contains("job allocs -address=") && ran.err.contains(" shop' lists"), "{}", ran.err);
 }

@@ -375,7 +375,13 @@ fn an_evaluation_shows_what_it_planned() {
         Plan Annotations
         Task Group  Ignore  Place  Stop  InPlace  Destructive
         front       0       2      0     0        0"#]]
-    .assert_eq(&show::eval_status(&answer("eval-placed"), &[], &clock(), Length::Short));
+    .assert_eq(&show::eval_status(
+        &answer("eval-placed"),
+        &[],
+        &frontend::Hints::default(),
+        &clock(),
+        Length::Short,
+    ));
     let evals: Vec<EvalView> = answer("evals-list");
     let text = show::eval_list(&evals, Length::Short);
     assert!(text.starts_with("ID        Priority  Triggered By"), "{text}");

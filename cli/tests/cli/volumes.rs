@@ -175,7 +175,7 @@ fn snapshots_of_volumes_are_made_listed_and_deleted() {
 
         Results have been paginated. To get the next page run:
 
-        nomadctl volume snapshot list -address ADDRESS -plugin ebs -page-token n
+        nomadctl volume snapshot list -address=ADDRESS -plugin=ebs -page-token n
     "#]],
     );
     check_csi(

@@ -40,8 +40,9 @@ impl BootstrapArgs {
         if !unproven.is_empty() {
             context.ui.warn(&format!(
                 "These servers joined while nothing was asked of them, and hold all state and keys: {}. Remove those that are not \
-                 yours: nomadctl operator raft remove-peer",
-                unproven.join(", ")
+                 yours: {}",
+                unproven.join(", "),
+                context.hints.command("operator raft remove-peer")
             ));
         }
         Ok(Exit::OK)

@@ -27,7 +27,7 @@ pub(crate) async fn look_for(
     let asked = IdPrefix::new(prefix)?.matches(list, |alloc| &alloc.id).await;
     let mut found = asked.map_err(|error| CommandError::request("querying allocation", &error))?;
     match found.len() {
-        0 => Err(no_match(prefix)),
+        0 => Err(no_match(context, prefix)),
         1 => Ok(PrefixMatch::One(Box::new(found.remove(0)))),
         _ => {
             let table = show::alloc_table(&found, context.clock, length);
@@ -36,13 +36,13 @@ pub(crate) async fn look_for(
     }
 }
 
-fn no_match(prefix: &str) -> CommandError {
+fn no_match(context: &Context<'_>, prefix: &str) -> CommandError {
     let error = CommandError::not_found(format!("No allocation(s) with prefix or id {prefix:?} found"));
     if is_hexadecimal(prefix) {
         return error;
     }
-    error
-        .hint(format!("If that is a job, '{} job allocs {prefix}' lists its allocations.", frontend::PROGRAM))
+    let command = format!("{} {}", context.hints.command("job allocs"), frontend::shell_quote(prefix));
+    error.hint(format!("If that is a job, '{command}' lists its allocations."))
 }
 
 /// Returns the only allocation whose id begins so, or with `job` the newest running one of that job; with `group` it has to

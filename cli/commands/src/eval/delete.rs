@@ -34,12 +34,13 @@ impl DeleteArgs {
         let answer =
             asked.map_err(|error| CommandError::request("querying scheduler configuration", &error))?;
         if !answer.value.scheduler_config.pause_eval_broker {
-            context.ui.print(
+            let set_config = context.hints.command("operator scheduler set-config");
+            context.ui.print(&format!(
                 "To delete evaluations you must first pause the eval broker by running \
-                 \"nomadctl operator scheduler set-config -pause-eval-broker=true\"\n\
+                 \"{set_config} -pause-eval-broker=true\"\n\
                  After the deletion is complete, unpause the eval broker by running \
-                 \"nomadctl operator scheduler set-config -pause-eval-broker=false\"",
-            );
+                 \"{set_config} -pause-eval-broker=false\""
+            ));
             return Err(CommandError::failed("Eval broker is not paused"));
         }
         let filter = self.filter.as_deref().unwrap_or("");

@@ -58,7 +58,7 @@ impl StatusArgs {
             return self.output.print_data(context.ui, &reply.raw);
         }
         let placed = client.evals().allocations(id).await.map_err(querying)?.value;
-        context.ui.print(&show::eval_status(&reply.value, &placed, context.clock, length));
+        context.ui.print(&show::eval_status(&reply.value, &placed, context.hints, context.clock, length));
         context.web_hint(&client, "evaluation details", &format!("evaluations?currentEval={id}"));
         Ok(Exit::OK)
     }

@@ -39,25 +39,29 @@ pub(crate) struct AdoptArgs {
 
 impl AdoptArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        const LIST: &str = "'nomadctl job adopt -all -dry-run' lists what clients run for another cluster";
+        let dry_run = context.hints.command("job adopt -all -dry-run");
+        let list = format!("'{dry_run}' lists what clients run for another cluster");
         self.output.check()?;
         let job = self.job.as_deref().unwrap_or_default();
         if self.all != job.is_empty() {
-            return Err(CommandError::usage("This command takes either one job or -all").hint(LIST));
+            return Err(CommandError::usage("This command takes either one job or -all").hint(list));
         }
         let query = Query::default().with("job", job).with("dry_run", self.dry_run.to_string());
         let asked = context.client(&self.global)?.operator().adopt_jobs(query).await;
         let reply = asked.map_err(|error| CommandError::request("adopting jobs", &error))?;
         if reply.value.is_empty() && !self.all {
             return Err(
-                CommandError::not_found(format!("No client runs job {job:?} for another cluster")).hint(LIST)
+                CommandError::not_found(format!("No client runs job {job:?} for another cluster")).hint(list)
             );
         }
         self.output.print(context.ui, &reply.raw, || self.table(&reply.value))?;
         if reply.value.iter().all(|job| job.refusal.is_empty()) {
             return Ok(Exit::OK);
         }
-        context.ui.warn("What is left out keeps running. Create what it lacks and adopt it again, or end it with 'nomadctl node stop-foreign NODE'.");
+        context.ui.warn(&format!(
+            "What is left out keeps running. Create what it lacks and adopt it again, or end it with '{} NODE'.",
+            context.hints.command("node stop-foreign")
+        ));
         Ok(Exit::LEFT_OUT)
     }
 

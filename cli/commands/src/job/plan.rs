@@ -6,7 +6,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Detail, Length, OutputArgs};
 use frontend::job_file::{JobFile, JobFileArgs};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Exit, Hints, shell_quote};
 
 use crate::show::{self, PlanPage};
 
@@ -77,8 +77,7 @@ impl PlanArgs {
             plan: &reply.value,
             diff: self.diff,
             detail: if self.verbose { Detail::Whole } else { Detail::Folded },
-            flags: &self.repeated_flags(),
-            path: &self.path,
+            run_command: &self.run_command(context.hints, reply.value.job_modify_index),
             colour: context.colour(&self.global),
         };
         context.ui.print(&show::plan(&page, context.clock, Length::verbose(self.verbose)));
@@ -92,12 +91,26 @@ impl PlanArgs {
         Ok(exit)
     }
 
-    /// Returns the flags that running the job needs again, each with a space behind it.
-    fn repeated_flags(&self) -> String {
-        let vars = self.file.vars.iter().map(|var| format!("-var={var:?} "));
-        let files =
-            self.file.var_files.iter().map(|path| format!("-var-file={:?} ", path.display().to_string()));
-        vars.chain(files).collect()
+    /// Returns the command that submits the planned job to the same target.
+    fn run_command(&self, hints: &Hints, index: u64) -> String {
+        let file = &self.file;
+        let mut words = vec![hints.command(&format!("job run -check-index {index}"))];
+        words.extend(file.json.then(|| "-json".to_owned()));
+        words.extend((!file.hcl2_strict).then(|| "-hcl2-strict=false".to_owned()));
+        words.extend(file.vault_namespace.iter().map(|namespace| quoted_flag("vault-namespace", namespace)));
+        words.extend(file.vars.iter().map(|var| quoted_flag("var", var)));
+        words.extend(file.var_files.iter().map(|path| quoted_flag("var-file", &path.to_string_lossy())));
+        words.push(shell_quote(&self.path));
+        words.join(" ")
+    }
+}
+
+/// Writes a flag with double quotes, as Nomad does, unless a shell would interpret something between them.
+fn quoted_flag(name: &str, value: &str) -> String {
+    if value.contains(['"', '$', '`', '\\', '!']) {
+        format!("-{name}={}", shell_quote(value))
+    } else {
+        format!("-{name}=\"{value}\"")
     }
 }
 

@@ -5,10 +5,11 @@ use api::{Client, RegisterRequest, Reply};
 use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json, ordered_json};
 use frontend::job_file::{JobFile, JobFileArgs};
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, Hints, shell_quote};
 use model::JobDraft;
 use serde_json::{Value, json};
 
+use super::empty_disks::warn_of_empty_disks;
 use super::launch::next_launch;
 use super::wait::WaitArgs;
 use crate::show;
@@ -89,6 +90,7 @@ impl RunArgs {
             context.ui.print(&ordered_json(&json!({ "Job": file.job })));
             return Ok(Exit::OK);
         }
+        let hints = scoped_hints(context, &client, &file);
         let client = file.scope(&client);
         self.check_wait(&file)?;
         let mut reply = self.register(&client, &file).await?;
@@ -105,7 +107,7 @@ impl RunArgs {
             }
             warn_of_mistakes(context, &file);
             if (1..reply.value.index).contains(&reply.value.job_modify_index) && !self.wait.is_wanted() {
-                context.ui.warn(&unchanged_notice(&file));
+                context.ui.warn(&unchanged_notice(&file, &hints));
             }
             self.report(&client, context, &file, &reply.value).await?
         };
@@ -173,7 +175,10 @@ impl RunArgs {
             return Ok(Exit::OK);
         }
         context.web_hint(client, "this job", &page);
-        Monitor::new(client, context, Length::verbose(self.verbose)).follow(&answer.eval_id).await
+        let length = Length::verbose(self.verbose);
+        let exit = Monitor::new(client, context, length).follow(&answer.eval_id).await?;
+        warn_of_empty_disks(client, context, file, answer.index, length).await;
+        Ok(exit)
     }
 }
 
@@ -185,11 +190,29 @@ fn warn_of_mistakes(context: &Context<'_>, file: &JobFile) {
     }
 }
 
-fn unchanged_notice(file: &JobFile) -> String {
+/// Returns hints that reach the job even if its file names another region or namespace than `client` has.
+fn scoped_hints(context: &Context<'_>, client: &Client, file: &JobFile) -> Hints {
+    let config = client.config();
+    let mut hints = context.hints.clone();
+    for (flag, field, current) in
+        [("region", "Region", &config.region), ("namespace", "Namespace", &config.namespace)]
+    {
+        if let Some(value) = file.text(field).filter(|value| Some(*value) != current.as_deref()) {
+            hints.set(flag, value);
+        }
+    }
+    hints
+}
+
+fn unchanged_notice(file: &JobFile, hints: &Hints) -> String {
     let id = file.text("ID").unwrap_or_default();
     let notice = format!("Job {id:?} is unchanged: no new version was created.");
     match file.text("Type") {
         Some("batch" | "sysbatch") => notice,
-        _ => format!("{notice} To restart its tasks, run '{} job restart {id}'.", frontend::PROGRAM),
+        _ => format!(
+            "{notice} To restart its tasks, run '{} {}'.",
+            hints.command("job restart"),
+            shell_quote(id)
+        ),
     }
 }

@@ -115,6 +115,7 @@ impl StatusArgs {
             allocs,
             devices: devices.map(|reply| reply.value).unwrap_or_default(),
             short: self.short,
+            hints: context.hints.clone(),
             stats: self.stats,
             ..NodePage::default()
         };

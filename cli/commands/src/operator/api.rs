@@ -4,7 +4,7 @@ use api::{ApiError, Body, Method, Query, Request, Response};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::JsonLines;
-use frontend::{CommandError, CommandResult, Exit, Ui};
+use frontend::{CommandError, CommandResult, Exit, Ui, shell_quote};
 use serde_json::json;
 
 /// Largest body that is read from stdin, in bytes.
@@ -50,12 +50,6 @@ pub(crate) struct ApiArgs {
     path: String,
 }
 
-/// A word as a shell takes it.
-fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/:.-_,=%+@".contains(c);
-    if word.chars().all(plain) { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
-}
-
 impl ApiArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
@@ -63,13 +57,13 @@ impl ApiArgs {
         if self.dryrun {
             let address = context.http_address(&client);
             let mut headers: String =
-                self.headers.iter().map(|header| format!(" -H {}", quoted(header))).collect();
+                self.headers.iter().map(|header| format!(" -H {}", shell_quote(header))).collect();
             if client.config().token.is_some() {
                 // The secret itself is not for the history of a shell.
                 headers.push_str(" -H \"X-Nomad-Token: $NOMAD_TOKEN\"");
             }
             let url = format!("{address}{}", client.path_and_query(&request));
-            let curl = format!("curl -X {}{headers} {}", request.method, quoted(&url));
+            let curl = format!("curl -X {}{headers} {}", request.method, shell_quote(&url));
             context
                 .ui
                 .report(&curl, &json!({ "Method": request.method.as_str(), "URL": url, "Command": curl }));

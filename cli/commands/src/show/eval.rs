@@ -1,6 +1,7 @@
 //! Evaluations.
 
 use api::view::{AllocStub, EvalView, PlanAnnotations, TaskGroupUpdate};
+use frontend::Hints;
 use frontend::format::{Clock, KeyValue, Length, Table, metric_lines, short_id, why_lines};
 
 use super::alloc_table;
@@ -46,7 +47,13 @@ pub(super) fn failures(eval: &EvalView) -> String {
 
 /// Returns an evaluation with what it did, without a final line break.
 #[must_use]
-pub fn eval_status(eval: &EvalView, placed: &[AllocStub], clock: &Clock, length: Length) -> String {
+pub fn eval_status(
+    eval: &EvalView,
+    placed: &[AllocStub],
+    hints: &Hints,
+    clock: &Clock,
+    length: Length,
+) -> String {
     let mut sections = vec![head(eval, clock, length)];
     if !eval.related_evals.is_empty() && length == Length::Full {
         sections.push(format!("Related Evaluations\n{}", related(eval, length)));
@@ -73,7 +80,7 @@ pub fn eval_status(eval: &EvalView, placed: &[AllocStub], clock: &Clock, length:
             })
             .collect();
         sections.push(format!("Failed Placements\n{}", groups.join("\n\n")));
-        sections.extend(nearest_misses(eval));
+        sections.extend(nearest_misses(eval, hints));
         if !eval.blocked_eval.is_empty() {
             let blocked = length.id(&eval.blocked_eval);
             sections
@@ -84,11 +91,11 @@ pub fn eval_status(eval: &EvalView, placed: &[AllocStub], clock: &Clock, length:
 }
 
 /// Says which node came closest for each reason, where the agent knows it.
-fn nearest_misses(eval: &EvalView) -> Option<String> {
+fn nearest_misses(eval: &EvalView, hints: &Hints) -> Option<String> {
     let told = eval.failed_tg_allocs.iter().filter(|(_, metric)| !metric.nearest_miss.is_empty());
     let lines: Vec<String> = told.flat_map(|(group, metric)| why_lines(group, metric)).collect();
     let id = &eval.id;
-    let hint = format!("'{} explain eval {}' says what would help now", frontend::PROGRAM, short_id(id));
+    let hint = format!("'{} {}' says what would help now", hints.command("explain eval"), short_id(id));
     (!lines.is_empty()).then(|| format!("Nearest Misses\n{}\n{hint}", lines.join("\n")))
 }
 

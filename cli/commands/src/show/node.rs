@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocView, DeviceGroupView, HostStats, NodeView, ResourceUsage};
+use frontend::Hints;
 use frontend::format::{Clock, KeyValue, Length, Table, go_duration, ibytes, mebibytes};
 
 /// Everything that is shown of a node.
@@ -24,6 +25,8 @@ pub struct NodePage {
     pub stats: bool,
     /// Shows nothing but the node itself and its allocations.
     pub short: bool,
+    /// Builds the suggested commands.
+    pub hints: Hints,
 }
 
 /// Returns the page of a node, without a final line break.
@@ -31,7 +34,7 @@ pub struct NodePage {
 pub fn node_status(page: &NodePage, clock: &Clock, length: Length) -> String {
     let full = length == Length::Full;
     let mut sections = vec![head(page, full)];
-    sections.extend(foreign(&page.node, length));
+    sections.extend(foreign(&page.node, &page.hints, length));
     if page.short {
         sections.push(format!("Allocations\n{}", allocations(&page.allocs, clock, length)));
         return sections.join("\n\n");
@@ -95,7 +98,7 @@ fn head(page: &NodePage, full: bool) -> String {
 }
 
 /// Lists the node's foreign allocations, with instructions for ending them.
-fn foreign(node: &NodeView, length: Length) -> Option<String> {
+fn foreign(node: &NodeView, hints: &Hints, length: Length) -> Option<String> {
     let mut table = Table::new(&["ID", "Namespace", "Job ID", "Task Group"]);
     let named = |(key, value): (&String, &String)| {
         let id = key.strip_prefix(primitives::FOREIGN_ALLOC)?.to_owned();
@@ -111,9 +114,11 @@ fn foreign(node: &NodeView, length: Length) -> Option<String> {
     rows.into_iter().for_each(|row| table.row(row));
     Some(format!(
         "Allocations of Another Cluster\n{}\nThey go on until a snapshot of that cluster is restored. Without one:\n\
-         nomadctl job adopt -all               takes them over\n\
-         nomadctl node stop-foreign {}   ends them",
+         {}               takes them over\n\
+         {} {}   ends them",
         table.render(),
+        hints.command("job adopt -all"),
+        hints.command("node stop-foreign"),
         length.id(&node.id)
     ))
 }

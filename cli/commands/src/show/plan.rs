@@ -12,10 +12,8 @@ pub struct PlanPage<'a> {
     pub diff: bool,
     /// The level of detail of the differences.
     pub detail: Detail,
-    /// Arguments that the hint repeats, with a space behind each.
-    pub flags: &'a str,
-    /// Path of the job file.
-    pub path: &'a str,
+    /// The command that submits the job.
+    pub run_command: &'a str,
     /// Colours the differences.
     pub colour: bool,
 }
@@ -33,14 +31,12 @@ pub fn plan(page: &PlanPage<'_>, clock: &Clock, length: Length) -> String {
     sections.extend(warnings_block(&plan.warnings));
     sections.extend(preemptions(plan, length));
     sections.push(format!(
-        "Job Modify Index: {index}\nTo submit the job with version verification run:\n\n{program} job run \
-         -check-index {index} {flags}{path}\n\nWhen running the job with the check-index flag, the job will only \
+        "Job Modify Index: {index}\nTo submit the job with version verification run:\n\n{command}\n\n\
+         When running the job with the check-index flag, the job will only \
          be run if the\njob modify index given matches the server-side version. If the index has\nchanged, \
          another user has modified the job and the plan's results are\npotentially invalid.",
         index = plan.job_modify_index,
-        program = frontend::PROGRAM,
-        flags = page.flags,
-        path = page.path
+        command = page.run_command
     ));
     sections.join("\n\n")
 }

@@ -47,7 +47,7 @@ pub(super) const RULES: [Rule; 5] = [
     Rule {
         id: "quiet-log",
         reason: "a log at level DEBUG or TRACE hides what matters and fills disks",
-        fix: "log_level = \"INFO\"; nomadctl monitor -log-level=debug shows more while it runs",
+        fix: "log_level = \"INFO\"; nomadctl monitor<target> -log-level=debug shows more while it runs",
         check: |facts| {
             let level = text(facts.config()?, "LogLevel");
             let loud = ["debug", "trace"].iter().any(|loud| level.eq_ignore_ascii_case(loud));

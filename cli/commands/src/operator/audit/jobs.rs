@@ -9,7 +9,7 @@ pub(super) const RULES: [Rule; 4] = [
     Rule {
         id: "scheduling-goes-on",
         reason: "a broker that was paused, or registration that was refused for a while, is easily forgotten",
-        fix: "nomadctl operator scheduler set-config -pause-eval-broker=false -reject-job-registration=false",
+        fix: "nomadctl operator scheduler set-config<target> -pause-eval-broker=false -reject-job-registration=false",
         check: |facts| {
             let config = &facts.get("scheduler")?["SchedulerConfig"];
             let off = ["PauseEvalBroker", "RejectJobRegistration"];
@@ -21,7 +21,7 @@ pub(super) const RULES: [Rule; 4] = [
     Rule {
         id: "nothing-waits-for-room",
         reason: "allocations that wait are missing, and the next failure of a node finds no capacity either",
-        fix: "nomadctl explain job <job> says what would help; add nodes or ask for less",
+        fix: "nomadctl explain job<target> <job> says what would help; add nodes or ask for less",
         check: |facts| {
             let waits = |job: &&Value| {
                 let groups = job["JobSummary"]["Summary"].as_object();

@@ -24,7 +24,7 @@ pub(super) const RULES: [Rule; 5] = [
     Rule {
         id: "nodes-are-there",
         reason: "a node that is down is either a fault that nobody mends or a record that nobody needs",
-        fix: "mend it, or forget it: nomadctl system gc",
+        fix: "mend it, or forget it: nomadctl system gc<target>",
         check: |facts| {
             let away = names(facts.list("nodes")?, "Name", |node| text(node, "Status") != "ready");
             Ok(unless_any(&away, "not ready"))

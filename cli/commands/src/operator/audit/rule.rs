@@ -1,5 +1,6 @@
 //! One rule, and what came of it.
 
+use frontend::Hints;
 use serde_json::{Value, json};
 
 use super::facts::Facts;
@@ -13,7 +14,7 @@ pub(super) struct Rule {
     pub(super) id: &'static str,
     /// The risk of breaking it.
     pub(super) reason: &'static str,
-    /// The remedy for a violation.
+    /// The remedy for a violation. `<target>` stands for the flags that choose the audited cluster.
     pub(super) fix: &'static str,
     /// Whether it is kept.
     pub(super) check: fn(&Facts) -> Findings,
@@ -43,8 +44,13 @@ impl Checked {
         }
     }
 
-    pub(super) fn to_json(&self) -> Value {
-        let Rule { id, reason, fix, .. } = self.rule;
+    pub(super) fn fix(&self, hints: &Hints) -> String {
+        self.rule.fix.replace("<target>", &hints.target_flags())
+    }
+
+    pub(super) fn to_json(&self, hints: &Hints) -> Value {
+        let Rule { id, reason, .. } = self.rule;
+        let fix = self.fix(hints);
         json!({ "ID": id, "Status": self.status(), "Details": self.details(), "Reason": reason, "Fix": fix })
     }
 }

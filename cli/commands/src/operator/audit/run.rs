@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Exit, Hints};
 use serde_json::Value;
 
 use super::facts::Facts;
@@ -31,8 +31,8 @@ impl AuditArgs {
         asked.map_err(|error| CommandError::request("asking the agent", &error))?;
         let checked = check(&Facts::read(&client).await);
         let broken = checked.iter().any(|one| one.status() == "fail");
-        let all: Value = checked.iter().map(Checked::to_json).collect();
-        self.output.print(context.ui, &all, || report(&checked))?;
+        let all: Value = checked.iter().map(|rule| rule.to_json(context.hints)).collect();
+        self.output.print(context.ui, &all, || report(context.hints, &checked))?;
         Ok(if broken { Exit::RULE_BROKEN } else { Exit::OK })
     }
 }
@@ -47,11 +47,12 @@ fn check(facts: &Facts) -> Vec<Checked> {
 }
 
 /// Broken rules first, then those that could not be checked, then the number of the others.
-fn report(checked: &[Checked]) -> String {
+fn report(hints: &Hints, checked: &[Checked]) -> String {
     let of = |status: &'static str| checked.iter().filter(move |one| one.status() == status);
     let mut text = String::new();
     for one in of("fail") {
-        let Rule { id, reason, fix, .. } = one.rule;
+        let Rule { id, reason, .. } = one.rule;
+        let fix = one.fix(hints);
         text.push_str(&format!("{id}: {}\n    Why: {reason}\n    Fix: {fix}\n\n", one.details().join("; ")));
     }
     for one in of("unknown") {
@@ -107,7 +108,10 @@ mod tests {
 
     #[test]
     fn a_good_cluster_keeps_every_rule() {
-        assert_eq!(report(&check(&Facts::of(&good()))), "32 rules: 32 kept, 0 broken, 0 not checked");
+        assert_eq!(
+            report(&Hints::default(), &check(&Facts::of(&good()))),
+            "32 rules: 32 kept, 0 broken, 0 not checked"
+        );
     }
 
     #[test]
@@ -117,7 +121,7 @@ mod tests {
         facts.retain(|fact| fact.0 != "tokens");
         facts.push(("tokens", json!([token("ann"), token("")])));
 
-        let report = report(&check(&Facts::of(&facts)));
+        let report = report(&Hints::default(), &check(&Facts::of(&facts)));
         assert!(report.contains("never expiring: ann, 3b540e77\n"), "{report}");
     }
 
@@ -169,6 +173,6 @@ mod tests {
             bad-versions-are-taken-back: not checked: services was not read
 
             32 rules: 29 kept, 1 broken, 2 not checked"#]]
-        .assert_eq(&report(&check(&Facts::of(&facts))));
+        .assert_eq(&report(&Hints::default(), &check(&Facts::of(&facts))));
     }
 }

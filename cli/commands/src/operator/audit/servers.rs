@@ -9,7 +9,7 @@ pub(super) const RULES: [Rule; 6] = [
     Rule {
         id: "three-servers",
         reason: "fewer than three voting servers do not survive the loss of one",
-        fix: "start further servers with the same bootstrap_expect, or join them: nomadctl server join",
+        fix: "start further servers with the same bootstrap_expect, or join them: nomadctl server join<target>",
         check: |facts| {
             let voters = voters(facts)?;
             Ok(unless(voters >= 3, format!("{voters} servers vote")))
@@ -18,7 +18,7 @@ pub(super) const RULES: [Rule; 6] = [
     Rule {
         id: "odd-number-of-servers",
         reason: "an even number of voters survives no more failures than one less, and takes longer to agree",
-        fix: "add a server or take one away: nomadctl operator raft remove-peer",
+        fix: "add a server or take one away: nomadctl operator raft remove-peer<target>",
         check: |facts| {
             let voters = voters(facts)?;
             Ok(unless(voters % 2 == 1, format!("{voters} servers vote")))
@@ -27,7 +27,7 @@ pub(super) const RULES: [Rule; 6] = [
     Rule {
         id: "healthy-servers",
         reason: "a server that is down or behind is missing when the next one fails",
-        fix: "look at nomadctl operator autopilot health and at the log of that server",
+        fix: "look at nomadctl operator autopilot health<target> and at the log of that server",
         check: |facts| {
             let ill = names(servers(facts)?, "Name", |server| server["Healthy"] != true);
             Ok(unless_any(&ill, "not healthy"))
@@ -64,7 +64,7 @@ pub(super) const RULES: [Rule; 6] = [
     Rule {
         id: "dead-servers-are-removed",
         reason: "a dead server that still counts as a voter makes the next failure worse",
-        fix: "nomadctl operator autopilot set-config -cleanup-dead-servers=true",
+        fix: "nomadctl operator autopilot set-config<target> -cleanup-dead-servers=true",
         check: |facts| {
             let cleans = facts.get("autopilot")?["CleanupDeadServers"] == true;
             Ok(unless(cleans, "cleanup_dead_servers is off"))

@@ -16,7 +16,7 @@ pub(super) const RULES: [Rule; 12] = [
     Rule {
         id: "acl-enabled",
         reason: "without ACLs anybody who reaches the API can run anything on every node",
-        fix: "acl { enabled = true } on every agent, then nomadctl acl bootstrap",
+        fix: "acl { enabled = true } on every agent, then nomadctl acl bootstrap<target>",
         check: |facts| Ok(unless(facts.config()?["ACL"]["Enabled"] == true, "ACLs are off")),
     },
     Rule {
@@ -43,7 +43,7 @@ pub(super) const RULES: [Rule; 12] = [
         id: "certificates-last",
         reason: "an agent whose certificate has expired drops out at its next restart, all of one day together",
         fix: "make new ones with nomadctl tls cert create, put them in place and send the agents SIGHUP; without a tls block, \
-              nomadctl tls ca rotate gives the region a new CA",
+              nomadctl tls ca rotate<target> gives the region a new CA",
         check: |facts| {
             let gauges = facts.get("metrics")?["Gauges"].as_array().map(Vec::as_slice).unwrap_or_default();
             let days = |gauge: &Value| gauge["Value"].as_f64().unwrap_or(f64::MAX) / 86_400.0;
@@ -65,7 +65,7 @@ pub(super) const RULES: [Rule; 12] = [
     Rule {
         id: "anonymous-only-reads",
         reason: "what the policy \"anonymous\" allows is allowed to everybody without a token",
-        fix: "take write rights out of it: nomadctl acl policy apply anonymous <file>",
+        fix: "take write rights out of it: nomadctl acl policy apply<target> anonymous <file>",
         check: |facts| {
             tokens(facts)?;
             let rules = facts.get("anonymous").map_or("", |policy| text(policy, "Rules"));
@@ -77,7 +77,7 @@ pub(super) const RULES: [Rule; 12] = [
     Rule {
         id: "few-management-tokens",
         reason: "a management token can do everything, and nobody keeps track of many",
-        fix: "give people tokens with policies or roles: nomadctl acl token create -policy …",
+        fix: "give people tokens with policies or roles: nomadctl acl token create<target> -policy …",
         check: |facts| {
             let many = token_labels(tokens(facts)?, |token| token["Type"] == "management");
             Ok(if many.len() > FEW { unless_any(&many, "management tokens") } else { Vec::new() })
@@ -86,7 +86,7 @@ pub(super) const RULES: [Rule; 12] = [
     Rule {
         id: "tokens-end",
         reason: "a token that never expires is still valid when its owner has left",
-        fix: "create tokens with -ttl, or have people log in: nomadctl acl auth-method create",
+        fix: "create tokens with -ttl, or have people log in: nomadctl acl auth-method create<target>",
         check: |facts| {
             let endless = token_labels(tokens(facts)?, |token| {
                 token["Type"] == "client"
@@ -98,7 +98,7 @@ pub(super) const RULES: [Rule; 12] = [
     Rule {
         id: "no-bootstrap-token",
         reason: "the first token is nobody's in particular: its use cannot be traced to a person",
-        fix: "make a management token for each operator, then delete it: nomadctl acl token delete",
+        fix: "make a management token for each operator, then delete it: nomadctl acl token delete<target>",
         check: |facts| {
             let first = names(tokens(facts)?, "AccessorID", |token| text(token, "Name") == "Bootstrap Token");
             Ok(unless_any(&first, "still there"))
@@ -107,7 +107,7 @@ pub(super) const RULES: [Rule; 12] = [
     Rule {
         id: "young-root-key",
         reason: "the longer a key encrypts variables and signs identities, the more is lost with it",
-        fix: "nomadctl operator root keyring rotate -full",
+        fix: "nomadctl operator root keyring rotate<target> -full",
         check: |facts| {
             let active = facts.list("keys")?.iter().find(|key| text(key, "State") == "active");
             let age = active.and_then(|key| key["CreateTime"].as_i64()).map(days_since).unwrap_or(0);

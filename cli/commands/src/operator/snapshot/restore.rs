@@ -51,12 +51,14 @@ impl RestoreArgs {
             Some(0) => {}
             Some(unreadable) => context.ui.warn(&format!(
                 "Warning: variables that cannot be read: {unreadable}. No server has their root keys. Write them anew with \
-                 `nomadctl var put`, or restore a snapshot that was saved with -key-file"
+                 `{}`, or restore a snapshot that was saved with -key-file",
+                context.hints.command("var put")
             )),
-            None if inspected.variables() > 0 => context.ui.warn(
-                "Warning: the servers are too old to take root keys from a snapshot: see with `nomadctl var get` whether \
+            None if inspected.variables() > 0 => context.ui.warn(&format!(
+                "Warning: the servers are too old to take root keys from a snapshot: see with `{}` whether \
                  variables can be read",
-            ),
+                context.hints.command("var get")
+            )),
             None => {}
         }
         Ok(Exit::OK)
