@@ -18,6 +18,7 @@ fn main() -> ExitCode {
         Some(mesh::SUBCOMMAND) => mesh::main(),
         Some(resolver::SUBCOMMAND) => resolver::main(),
         Some(agent::job_parser::SUBCOMMAND) => agent::job_parser::main(),
+        Some(commands::lock_supervisor::SUBCOMMAND) => commands::lock_supervisor::main(),
         _ => {
             frontend::format::set_renderer(render::Renderer::new(executor::link::Program::current().path));
             exit_code(nomadctl::run(&Invocation::from_process(), &Ui::standard()))

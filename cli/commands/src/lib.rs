@@ -66,6 +66,7 @@ use self::system::SystemCommand;
 use self::unlicensed::{LicenseCommand, RecommendationCommand, SentinelCommand};
 use self::var::VarCommand;
 use self::volume::VolumeCommand;
+pub use var::lock_supervisor;
 
 subcommands! {
     /// The top-level commands of this crate.

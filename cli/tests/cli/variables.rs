@@ -89,23 +89,39 @@ fn a_specification_and_items_of_the_command_line_make_one_variable() {
     }
 }
 
+/// Runs a command in a process of its own, which can start the binary again as a supervisor.
+fn run_binary(words: &[&str]) -> crate::Ran {
+    let output =
+        std::process::Command::new(env!("CARGO_BIN_EXE_nomadctl")).args(words).env_clear().output().unwrap();
+    let [out, err] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    crate::Ran { code: output.status.code().unwrap(), out, err }
+}
+
 #[test]
 fn a_program_runs_while_its_lock_is_held() {
     let held =
         json!({ "Path": "cli/lock", "Lock": { "ID": "l1", "TTL": "10s", "LockDelay": "15s" } }).to_string();
     let lock = "PUT /v1/var/cli/lock";
-    // What the program prints goes past this process.
     let agent = Agent::start(&[(lock, 200, &held), (lock, 200, "{}")]);
-    let ran =
-        run(&["var", "lock", "-ttl", "10s", "-address", &agent.address, "cli/lock", "/bin/true", "holding"]);
+    let ran = run_binary(&[
+        "var",
+        "lock",
+        "-ttl",
+        "10s",
+        "-address",
+        &agent.address,
+        "cli/lock",
+        "/bin/true",
+        "holding",
+    ]);
     assert_eq!((ran.code, ran.out.as_str(), ran.err.as_str()), (0, "", ""));
     let asked = agent.asked();
     assert!(asked[0].contains("lock-acquire"), "{asked:?}");
     assert!(asked[1].contains("lock-release") && asked[1].contains(r#""ID":"l1""#), "{asked:?}");
     let agent = Agent::start(&[(lock, 200, &held), (lock, 200, "{}"), (lock, 409, "{}")]);
     let words = ["var", "lock", "-address", &agent.address, "cli/lock", "exit", "3"];
-    assert_eq!(run(&words).code, 1, "the program failed");
-    let ran = run(&["var", "lock", "-early-return", "-address", &agent.address, "cli/lock", "echo"]);
+    assert_eq!(run_binary(&words).code, 1, "the program failed");
+    let ran = run_binary(&["var", "lock", "-early-return", "-address", &agent.address, "cli/lock", "echo"]);
     assert_eq!(ran.err, "Somebody else holds the lock of variable \"cli/lock\"\n");
 }
 

@@ -5,28 +5,31 @@
 //!                                                  └── renewal refused or too late ──▶ the program is ended
 //! ```
 
-use std::process::ExitStatus;
+use std::io;
 use std::time::Duration;
 
 use api::view::VariableView;
 use api::{Client, LockAction, Query};
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
-use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
-use tokio::process::{Child, Command};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, is_signal_ignored, span};
+use futures::stream::{self, Stream, StreamExt as _};
+use serde_json::json;
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep};
+
+use super::lease::Lease;
+use super::lock_supervisor::{Outcome, Supervisor};
 
 /// Time between two tries while nobody holds the lock but it is not given out yet.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Longest time between two tries with -backoff.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-/// The time a program has to exit after its lock was lost.
-const GRACE: Duration = Duration::from_secs(10);
 
 /// Run a program while holding the lock of a variable
 ///
 /// Waits until the lock is free. The variable is created if it does not exist; an existing one keeps its items. If the
-/// lock is lost, the program is terminated.
+/// lock is lost or this command is terminated, so are the program and all processes that it started. Those that it leaves
+/// behind when it exits are terminated too. The lock is released once they are gone.
 #[derive(clap::Args, Debug)]
 #[group(id = frontend::WITHOUT_JSON)]
 pub(crate) struct LockArgs {
@@ -77,27 +80,32 @@ impl LockArgs {
                 CommandError::failed(format!("Invalid value {text:?} for -{name}: write it as 15s"))
             })
         };
-        let (ttl, _) = (duration("ttl", &self.ttl)?, duration("delay", &self.delay)?);
+        let (ttl, delay) = (duration("ttl", &self.ttl)?, duration("delay", &self.delay)?);
         let pause = match self.backoff.as_deref() {
             None | Some("") => PAUSE,
             Some(text) => duration("backoff", text)?.min(LONGEST_PAUSE),
         };
-        let (path, program) = (self.path.as_str(), self.program.as_slice());
+        let path = self.path.as_str();
         let client = context.client_without_signals(&self.global)?;
-        let held = self.acquire(context, &client, path, pause).await?;
+        let (held, confirmed) = self.acquire(context, &client, path, pause).await?;
         let id = held.lock.map(|lock| lock.id).unwrap_or_default();
         self.say(context, &format!("Lock of variable {path:?} acquired"));
-        let lock =
-            AcquiredLock { client: &client, path, body: json!({ "Path": path, "Lock": { "ID": id } }) };
-        let status = match self.command(context, program).spawn() {
-            Ok(child) => self.guard(context, &lock, child, ttl).await,
-            Err(error) => Err(CommandError::failed(format!("Error starting {:?}: {error}", program[0]))),
-        };
-        let released = lock.tell(LockAction::Release).await;
-        if let Err(error) = &released {
+        let mut lease = Lease { client: &client, path, id, ttl, delay, confirmed };
+
+        let (outcome, result) = self.guard(context, &mut lease).await.unwrap_or_else(|error| {
+            let message = format!("Error starting {:?}: {error}", self.program[0]);
+            (Outcome::Failed, Err(CommandError::failed(message)))
+        });
+        if outcome == Outcome::Survivors {
+            return Err(CommandError::failed(
+                "Processes of the program may still be running: the lock is left to expire",
+            ));
+        }
+
+        if let Err(error) = lease.release().await {
             self.say(context, &format!("The lock could not be released: {error}"));
         }
-        if status?.success() { Ok(Exit::OK) } else { Ok(Exit::FAILED) }
+        result
     }
 
     fn say(&self, context: &Context<'_>, text: &str) {
@@ -106,19 +114,20 @@ impl LockArgs {
         }
     }
 
-    /// Waits for the lock and takes it.
+    /// Waits for the lock and takes it. Also returns when the successful request was sent.
     async fn acquire(
         &self,
         context: &Context<'_>,
         client: &Client,
         path: &str,
         mut pause: Duration,
-    ) -> Result<VariableView, CommandError> {
+    ) -> Result<(VariableView, Instant), CommandError> {
         let body = json!({ "Path": path, "Lock": { "TTL": self.ttl, "LockDelay": self.delay } });
         let mut failures = 0;
         loop {
+            let sent = Instant::now();
             match client.variables().lock(path, LockAction::Acquire, body.clone()).await {
-                Ok(reply) => return Ok(reply.value),
+                Ok(reply) => return Ok((reply.value, sent)),
                 Err(error) if error.status() == Some(409) && self.early_return => {
                     return Err(CommandError::failed(format!(
                         "Somebody else holds the lock of variable {path:?}"
@@ -143,63 +152,58 @@ impl LockArgs {
         }
     }
 
-    fn command(&self, context: &Context<'_>, program: &[String]) -> Command {
+    fn command_line(&self, context: &Context<'_>) -> Vec<String> {
         if !self.shell {
-            let mut command = Command::new(&program[0]);
-            command.args(&program[1..]);
-            return command;
+            return self.program.clone();
         }
-        let mut command = Command::new(context.env.get("SHELL").unwrap_or("/bin/sh"));
-        command.arg("-c").arg(program.join(" "));
-        command
+        let shell = context.env.get("SHELL").unwrap_or("/bin/sh");
+        vec![shell.to_owned(), "-c".to_owned(), self.program.join(" ")]
     }
 
-    /// Renews the lock until the program has ended; ends the program when the lock is lost.
+    /// Runs the program and renews the lock until all its processes are gone. Fails only if nothing was started.
     async fn guard(
         &self,
         context: &Context<'_>,
-        lock: &AcquiredLock<'_>,
-        mut child: Child,
-        ttl: Duration,
-    ) -> Result<ExitStatus, CommandError> {
-        let failed =
-            |error: std::io::Error| CommandError::failed(format!("Error waiting for the program: {error}"));
-        let mut safe_until = Instant::now() + ttl;
+        lease: &mut Lease<'_>,
+    ) -> io::Result<(Outcome, CommandResult)> {
+        if !lease.is_valid() {
+            return Err(io::Error::new(io::ErrorKind::TimedOut, "acquiring the lock took most of its TTL"));
+        }
+        let mut signals = catch_signals()?;
+        let mut supervisor = Supervisor::spawn(&self.command_line(context))?;
+        let mut lost = Box::pin(lease.keep_alive());
+        let mut signal_exit = None;
+
         loop {
             tokio::select! {
-                status = child.wait() => return status.map_err(failed),
-                // The program gets the signal as well; what it makes of it decides.
-                _ = tokio::signal::ctrl_c() => continue,
-                () = sleep(ttl / 3) => {}
-            }
-            let asked = Instant::now();
-            let lost = match lock.tell(LockAction::Renew).await {
-                Ok(_) => {
-                    safe_until = asked + ttl;
-                    false
+                outcome = supervisor.wait() => {
+                    let exit = if outcome == Outcome::Succeeded { Exit::OK } else { Exit::FAILED };
+                    return Ok((outcome, Ok(signal_exit.unwrap_or(exit))));
                 }
-                Err(error) => error.status() == Some(409) || Instant::now() + ttl / 3 >= safe_until,
-            };
-            if lost {
-                self.say(context, "The lock is lost: the program is ended");
-                end(&mut child).await;
-                return Err(CommandError::failed("Lock lost: the program was ended"));
+                Some(number) = signals.next() => {
+                    // The terminal sends Ctrl-C to the program as well, which decides what it means.
+                    if number != SIGINT {
+                        signal_exit = Some(Exit(128 + number));
+                        supervisor.terminate();
+                    }
+                }
+                deadline = &mut lost => {
+                    let outcome = supervisor.stop_by(deadline).await;
+                    return Ok((outcome, Err(CommandError::failed("Lock lost: the program was ended"))));
+                }
             }
         }
     }
 }
 
-/// A lock that this process holds.
-struct AcquiredLock<'a> {
-    client: &'a Client,
-    path: &'a str,
-    body: Value,
-}
-
-impl AcquiredLock<'_> {
-    async fn tell(&self, action: LockAction) -> Result<VariableView, api::ApiError> {
-        Ok(self.client.variables().lock(self.path, action, self.body.clone()).await?.value)
+/// Catches the signals that would end this process, and yields their numbers.
+fn catch_signals() -> io::Result<impl Stream<Item = i32> + Unpin> {
+    let mut streams = Vec::new();
+    for number in [SIGHUP, SIGINT, SIGTERM].into_iter().filter(|number| !is_signal_ignored(*number)) {
+        let mut caught = signal(SignalKind::from_raw(number))?;
+        streams.push(stream::poll_fn(move |task| caught.poll_recv(task)).map(move |()| number));
     }
+    Ok(stream::select_all(streams))
 }
 
 /// Waits until the variable has no lock, and a moment in case of its delay.
@@ -211,17 +215,5 @@ async fn wait_until_free(client: &Client, path: &str) {
         let _ = client.variables().get(path, query).await;
     } else {
         sleep(PAUSE).await;
-    }
-}
-
-/// Asks a program to end, and ends it when it does not.
-async fn end(child: &mut Child) {
-    let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
-    if let Some(pid) = pid {
-        // It may have ended by itself meanwhile.
-        let _ = kill_process(pid, Signal::TERM);
-    }
-    if tokio::time::timeout(GRACE, child.wait()).await.is_err() {
-        let _ = child.kill().await;
     }
 }
