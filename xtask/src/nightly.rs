@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 27] = [
+const PARTS: [Part; 30] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -27,10 +27,15 @@ const PARTS: [Part; 27] = [
         stage("large plans", tests_of_release("binary", "large_plans")?.env("NOMADCTL_NODES", "5000"))
     }),
     ("csi", csi),
+    ("storage", || {
+        let mut drills = tests("binary", "postgresql_survives");
+        stage("PostgreSQL on each kind of storage", drills.env("NOMADCTL_STORAGE_ACTS", "30"))
+    }),
     ("release-build", release_build),
     ("compare", || compare::compare(&["--binary", &release()?.to_string_lossy()])),
     ("sequences", || compare::sequences(&["--no-shrink", "--binary", &release()?.to_string_lossy()])),
     ("released", || released::released(None)),
+    ("released-0.2.0", || released::released(Some("0.2.0"))),
     ("released-0.1.0", || released::released(Some("0.1.0"))),
     ("cgroup2", || cgroup2::cgroup2(&[])),
     ("web", || stage("web interface", tests_of_release("binary", "web_")?.env("NOMADCTL_WEB_FULL", "1"))),
@@ -48,6 +53,7 @@ const PARTS: [Part; 27] = [
     ("outages", || {
         stage("network outages", tests("binary", "network_outages").env("NOMADCTL_OUTAGES", "20"))
     }),
+    ("persist", || stage("dev restarts", tests("binary", "kept_disks").env("NOMADCTL_RESTARTS", "50"))),
     ("crash", || crash::crash(&[])),
     ("churn", || churn::churn(&["--for", "40m"])),
 ];

@@ -9,6 +9,8 @@ pub(crate) mod postgres;
 mod storage;
 pub(crate) mod volumes;
 
+pub(crate) use storage::PROGRAMS;
+
 fn is_long() -> bool {
     std::env::var_os("NOMADCTL_CSI_LONG").is_some()
 }

@@ -16,7 +16,7 @@ use crate::separate::Hosts;
 use crate::work_dir::WorkDir;
 
 /// The directory with the programs `csi-driver` and `mock`.
-pub(super) static PROGRAMS: LazyLock<PathBuf> = LazyLock::new(|| {
+pub(crate) static PROGRAMS: LazyLock<PathBuf> = LazyLock::new(|| {
     let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("csi/");
     let mut build = Command::new("go");
     build.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../testdata/csi-driver")).env("CGO_ENABLED", "0");

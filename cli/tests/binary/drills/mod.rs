@@ -4,6 +4,7 @@ mod disk;
 mod expiry;
 mod keys;
 mod outage;
+pub(crate) mod postgres;
 mod power;
 mod unit;
 
