@@ -24,6 +24,7 @@ mod services;
 mod setup;
 mod sim;
 mod states;
+mod survivors;
 mod templates;
 mod volume_recovery;
 mod volumes;
@@ -64,6 +65,7 @@ const GROUPS: &[Group] = &[
     (&[], services::TESTS),
     (&[], sim::TESTS),
     (&[], states::TESTS),
+    (&[Root, survivors::FREEZER], survivors::TESTS),
     (&[], volume_recovery::TESTS),
     (&[Root], volume_recovery::AS_ROOT),
     (&[], volumes::TESTS),
