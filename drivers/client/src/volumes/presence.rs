@@ -5,7 +5,7 @@
 //! rounds are up to [`MAX_PAUSE`] apart, until every volume is back or deleted.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -68,7 +68,7 @@ fn absent(volumes: &Volumes) -> Vec<String> {
 async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
     let _unchanged = volumes.changing.read().await;
     let Some(before) = volumes.get(&id) else { return };
-    let restored = match recreate(volumes, before.clone()).await {
+    let restored = match recreate(volumes, &id, before.clone()).await {
         Ok(restored) => restored,
         Err(absence) => return note(volumes, record, &id, &before, Some(absence)),
     };
@@ -81,7 +81,7 @@ async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
 }
 
 /// Repeats the plugin's `create`, and returns the volume as it is then.
-async fn recreate(volumes: &Volumes, mut volume: NodeVolume) -> Result<NodeVolume, Absence> {
+async fn recreate(volumes: &Volumes, id: &str, mut volume: NodeVolume) -> Result<NodeVolume, Absence> {
     if let Some(request) = request_to_repeat(&volume) {
         let made = async {
             Plugin::find(&volumes.settings, &request.plugin_id)?.create(&volumes.settings, request).await
@@ -89,9 +89,20 @@ async fn recreate(volumes: &Volumes, mut volume: NodeVolume) -> Result<NodeVolum
         let made = made.await.map_err(|error| Absence::Plugin(Arc::new(error)))?;
         // A device may have another name after a reboot.
         volume.path = made.path;
+    } else if let Some(path) = moved_path(volumes, id, Path::new(&volume.path)).await {
+        volume.path = path;
     }
     volume.mounted = verify(&volume).await?;
     Ok(volume)
+}
+
+/// Returns the new path of a volume that has been moved along with the directory of all volumes.
+async fn moved_path(volumes: &Volumes, id: &str, recorded: &Path) -> Option<String> {
+    let current = volumes.settings.dir.join(id);
+    let has_moved = recorded.ends_with(id)
+        && !tokio::fs::try_exists(recorded).await.ok()?
+        && tokio::fs::try_exists(&current).await.ok()?;
+    has_moved.then(|| current.to_string_lossy().into_owned())
 }
 
 fn request_to_repeat(volume: &NodeVolume) -> Option<&DynamicVolume> {
