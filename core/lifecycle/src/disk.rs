@@ -76,7 +76,7 @@ pub enum Outcome {
 pub enum Absence {
     /// It never had the disk, has passed it on, or was deleted.
     NoDisk,
-    /// Its node is down or disconnected.
+    /// Its node is down, or disconnected beyond its grace.
     NodeDown,
     /// It is on another node, and the group does not set `migrate`.
     NotMigrated,

@@ -154,13 +154,13 @@ impl Client {
     }
 
     /// Packs the data that an allocation leaves to the one that replaces it, as a tar archive that is read while it is
-    /// made. `None` while it runs, and while others are being packed.
+    /// made, and returns that with its directory. `None` while it runs, and while others are being packed.
     ///
     /// # Errors
     /// `NotFound`.
-    pub fn data(&self, alloc: AllocId) -> std::io::Result<Option<File>> {
+    pub fn data(&self, alloc: AllocId) -> std::io::Result<Option<(File, std::path::PathBuf)>> {
         let paths = self.paths(alloc)?;
-        migrate::send(&self.shared, alloc, paths)
+        Ok(migrate::send(&self.shared, alloc, paths.clone())?.map(|archive| (archive, paths.root)))
     }
 
     /// Returns the allocations that are here.

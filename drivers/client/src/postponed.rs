@@ -10,10 +10,16 @@ use crate::shared::Shared;
 /// Time between two attempts.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Removes the directory of an allocation, now or once nothing is mounted in it.
+/// Removes the directory of an allocation, now or once nothing is mounted in it. A dev cluster's sticky disk is parked instead.
 pub(crate) async fn remove_or_postpone(shared: &Shared, paths: AllocPaths) -> io::Result<()> {
-    let own = paths.clone();
-    let removed = shared.block(move || remove_alloc(&own)).await.unwrap_or(Ok(()));
+    let (own, store) = (paths.clone(), shared.config.disks.clone());
+    let remove = move || {
+        if let Some(store) = store {
+            store.lock()?.park(&own)?;
+        }
+        remove_alloc(&own)
+    };
+    let removed = shared.block(remove).await.unwrap_or(Ok(()));
     if removed.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::ResourceBusy) {
         shared.postponed.send_modify(|postponed| postponed.push(paths));
     }

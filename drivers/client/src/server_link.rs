@@ -3,10 +3,11 @@
 //! The link reconnects by itself. When a call or the watch says that the connection is gone, the client registers
 //! again and asks for a new watch: the first push of each watch is complete.
 
-use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use driver::BoxFuture;
+use futures::stream::BoxStream;
+use hyper::body::Bytes;
 use model::catalog::CatalogPush;
 use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
@@ -46,11 +47,10 @@ pub trait ServerLink: Send + Sync + 'static {
     /// Asks for the node's allocations: all of them first, then what changes. The channel closes with the connection.
     fn watch(&self) -> mpsc::Receiver<AllocPush>;
 
-    /// Writes the data of an allocation that ran on another node to `to`, as [`Client::data`](crate::Client::data) packs
-    /// it, and closes that.
-    fn data(&self, request: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
-        let _ = (request, to);
-        Box::pin(async { Err(LinkError::Refused("this link moves no data".to_owned())) })
+    /// Asks for the data of an allocation that ran on another node.
+    fn data(&self, request: DataRequest) -> BoxFuture<'_, (DataAnswer, DataPlace)> {
+        let _ = request;
+        Box::pin(async { (DataAnswer::NotFound, DataPlace::default()) })
     }
 
     /// Has identities of an allocation that runs here signed: tokens with which its tasks say who they are. One that
@@ -111,12 +111,26 @@ pub struct DataRequest {
 }
 
 /// The outcome of a [`DataRequest`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DataAnswer {
-    /// All of it was written.
-    Sent,
+    /// The data, as [`Client::data`](crate::Client::data) packs it.
+    Archive(BoxStream<'static, std::io::Result<Bytes>>),
     /// The allocation has not ended, or its node is busy: ask again.
     NotYet,
+    /// The allocation or its files are unknown.
+    NotFound,
+    /// The servers have given its node up.
+    NodeDown,
+    /// The servers or its node cannot be reached, for this reason.
+    Unreachable(String),
+}
+
+/// The place of an allocation's data, as far as it is known. Agents of earlier versions do not tell.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DataPlace {
+    /// The name of its node.
+    pub node: Option<String>,
+    /// The allocation's directory there.
+    pub path: Option<String>,
 }
 
 /// The servers' response to a registration.

@@ -48,7 +48,7 @@ impl LocalClient for ApiClient {
         self.0.open(alloc, path)
     }
 
-    fn data(&self, alloc: AllocId) -> io::Result<Option<File>> {
+    fn data(&self, alloc: AllocId) -> io::Result<Option<(File, std::path::PathBuf)>> {
         self.0.data(alloc)
     }
 

@@ -215,8 +215,9 @@ pub trait LocalClient: Send + Sync {
     /// Opens a file below the allocation's directory; never one outside.
     fn open(&self, alloc: AllocId, path: &str) -> std::io::Result<File>;
 
-    /// Packs the data that an allocation leaves to the one that replaces it, as a tar archive; `None` for later.
-    fn data(&self, alloc: AllocId) -> std::io::Result<Option<File>>;
+    /// Packs the data that an allocation leaves to the one that replaces it, as a tar archive, and names its directory;
+    /// `None` for later.
+    fn data(&self, alloc: AllocId) -> std::io::Result<Option<(File, std::path::PathBuf)>>;
 
     /// Returns the host's figures, as `/v1/client/stats` shows them.
     fn host_stats(&self) -> Value;

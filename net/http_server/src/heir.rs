@@ -1,4 +1,4 @@
-//! The header by which an allocation asks for the data of the one that it replaces.
+//! The headers by which an allocation asks for the data of the one that it replaces, and learns where that is.
 
 use http::HeaderName;
 use primitives::{AllocId, SecretId};
@@ -6,6 +6,10 @@ use sha2::{Digest as _, Sha256};
 
 /// Says which allocation replaces the one that is asked for, and proves that its node asks.
 pub const HEIR: HeaderName = HeaderName::from_static("x-nomad-heir");
+/// Tells an heir the name of the node that has the data, percent-encoded.
+pub const DATA_NODE: HeaderName = HeaderName::from_static("x-nomad-data-node");
+/// Tells an heir the directory that has the data, percent-encoded.
+pub const DATA_PATH: HeaderName = HeaderName::from_static("x-nomad-data-path");
 
 /// Returns the value of [`HEIR`] by which the node with this secret asks for the data of `previous`.
 #[must_use]

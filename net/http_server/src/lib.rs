@@ -45,7 +45,7 @@ pub use call::Call;
 pub use error::ApiError;
 pub use exec::{CommandInput, CommandOutput, TaskCommand};
 pub use guard::{Guard, GuardError};
-pub use heir::{HEIR, heir_proof};
+pub use heir::{DATA_NODE, DATA_PATH, HEIR, heir_proof};
 pub use page::{Order, Page, PageKey, paginate};
 pub use query::Query;
 pub use requests::counted_routes;

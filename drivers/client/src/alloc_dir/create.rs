@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path};
 
-use rustix::fs::{Gid, Mode, Uid, fchmod, fchown, fstat};
+use rustix::fs::{AtFlags, FileType, Gid, Mode, Uid, fchmod, fchown, fstat, statat};
 use sandbox::beneath::{Links, Root};
 use sandbox::secrets;
 
@@ -51,7 +51,7 @@ pub(crate) fn create_alloc(paths: &AllocPaths) -> Result<(), CreateError> {
     // Tasks of any user write here.
     let shared = open_to_all(&root, SHARED)?;
     for name in ["data", "logs", "tmp"] {
-        open_to_all(&shared, name)?;
+        create_once(&shared, name)?;
     }
     Ok(())
 }
@@ -69,7 +69,7 @@ pub(crate) fn create_task(
     // It is where the task begins, and many programs write to where they are.
     let own = open_to_all(&root, task)?;
     for name in ["local", "tmp"] {
-        open_to_all(&own, name)?;
+        create_once(&own, name)?;
     }
     secrets::create(&paths.task(task).secrets, secrets_mb).map_err(io_error("secrets"))?;
     let secrets = own.open_dir(Path::new("secrets"), Links::Refused).map_err(io_error("secrets"))?;
@@ -128,6 +128,15 @@ pub(crate) fn write_payload(
 
 fn open(paths: &AllocPaths) -> Result<Root, CreateError> {
     Root::open(&paths.root).map_err(io_error("the allocation's directory"))
+}
+
+/// As [`open_to_all`], but an existing directory keeps the owner and mode that a task gave it. Databases insist on theirs.
+fn create_once(parent: &Root, name: &str) -> Result<(), CreateError> {
+    let found = statat(parent, name, AtFlags::SYMLINK_NOFOLLOW);
+    if found.is_ok_and(|found| FileType::from_raw_mode(found.st_mode) == FileType::Directory) {
+        return Ok(());
+    }
+    open_to_all(parent, name).map(drop)
 }
 
 /// Makes a directory that every user may write to, whatever our umask.

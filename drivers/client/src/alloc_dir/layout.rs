@@ -1,6 +1,7 @@
 //! Layout of an allocation's directory.
 
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use driver::TaskDirs;
 use model::AllocId;
@@ -24,6 +25,16 @@ impl AllocPaths {
     /// The paths of `alloc` below the client's directory.
     pub(crate) fn new(alloc_dir: &Path, alloc: AllocId) -> Self {
         Self { root: alloc_dir.join(alloc.to_string()) }
+    }
+
+    /// Lists the allocations that have a directory in `alloc_dir`, which need not exist. Blocks.
+    pub(crate) fn all_in(alloc_dir: &Path) -> io::Result<Vec<(AllocId, Self)>> {
+        let entries = match fs::read_dir(alloc_dir) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries?.collect::<io::Result<Vec<_>>>()?,
+        };
+        let ids = entries.iter().filter_map(|entry| entry.file_name().to_str()?.parse::<AllocId>().ok());
+        Ok(ids.map(|id| (id, Self::new(alloc_dir, id))).collect())
     }
 
     /// The directory that the tasks share.

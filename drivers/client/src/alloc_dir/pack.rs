@@ -20,7 +20,7 @@ use sandbox::beneath::{Links, Root};
 use tar::{Builder, EntryType, Header};
 
 use super::layout::{AllocPaths, SHARED, check_task_name};
-use super::sticky::has_disk;
+use super::sticky::{check_whole, has_disk, is_absent};
 
 /// Name of the last entry.
 pub(super) const COMPLETE: &str = "complete";
@@ -38,6 +38,7 @@ const MAX_NAMES: usize = 1 << 20;
 pub(crate) fn pack(paths: &AllocPaths, tasks: &[Name], to: impl Write) -> io::Result<()> {
     let mut archive = Builder::new(to);
     if has_disk(paths) {
+        check_whole(paths)?;
         add_disk(&mut archive, paths, tasks)?;
     }
     let mut end = Header::new_gnu();
@@ -55,8 +56,8 @@ fn add_disk(archive: &mut Builder<impl Write>, paths: &AllocPaths, tasks: &[Name
         .map(|task| Path::new(&**task).join("local"));
     for dir in std::iter::once(shared).chain(own) {
         match root.open_dir(&dir, Links::Refused) {
-            // The task never started.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            // The task never started, or has put something else there.
+            Err(error) if is_absent(&error) => {}
             found => add_dir(archive, &found?, &dir, 0)?,
         }
     }

@@ -2,12 +2,16 @@
 //!
 //! An allocation is *vacant* before the disk has reached it, and after it has passed it on. A file in its directory says
 //! so, which tells an empty disk from one that is elsewhere, also after a crash.
+//!
+//! A disk has several parts: `alloc/data` and each task's `local`. They move all or not at all. Meanwhile a file in the old
+//! directory names the new one, so that the next agent can undo the move.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::{fs, io};
 
-use model::Name;
-use rustix::fs::renameat;
+use model::{AllocId, Name};
+use rustix::fs::{RenameFlags, renameat, renameat_with};
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root};
 
@@ -15,8 +19,9 @@ use super::create::create_root;
 use super::layout::{AllocPaths, SHARED, check_task_name};
 
 const VACANT: &str = ".vacant";
-/// Entries of an allocation's directory that are searched for data.
-const MAX_TASKS: usize = 1_024;
+const LEAVING: &str = ".leaving";
+/// Entries of one directory that are looked at.
+const MAX_ENTRIES: usize = 1_024;
 
 /// Whether an allocation's directory holds its disk.
 pub(crate) fn has_disk(paths: &AllocPaths) -> bool {
@@ -34,46 +39,108 @@ pub(crate) fn mark_occupied(paths: &AllocPaths) -> io::Result<()> {
     fs::remove_file(paths.root.join(VACANT))
 }
 
-/// Moves the shared data and each task's `local` of `from`, which has ended, to `to`, whose shared directories exist.
-/// What the old one does not have is left as it is.
-pub(crate) fn take_data(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
-    let old = match Root::open(&from.root) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        old => old?,
-    };
-    let new = Root::open(&to.root)?;
-    take(&old, &new, SHARED, "data")?;
-    for task in tasks.iter().filter(|task| check_task_name(task).is_ok()) {
-        new.create_dir(&Path::new(&**task).join("local"), 0o777)?;
-        take(&old, &new, task, "local")?;
+/// Moves the disk of `from`, which has ended, to `to`, which is vacant. After an error both are as they were.
+pub(crate) fn move_disk(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
+    check_whole(from)?;
+    let heir = to.root.file_name().unwrap_or_default();
+    let moved = fs::write(from.root.join(LEAVING), heir.as_encoded_bytes())
+        .and_then(|()| move_parts(from, to, tasks))
+        .and_then(|()| mark_occupied(to));
+    settle(from, Some(to));
+    moved
+}
+
+/// Completes or undoes the moves between these directories that a crash has interrupted.
+pub(crate) fn settle_moves(dirs: &[(AllocId, AllocPaths)]) {
+    for (_, from) in dirs {
+        if let Ok(heir) = fs::read_to_string(from.root.join(LEAVING)) {
+            settle(from, dirs.iter().find(|(id, _)| id.to_string() == heir).map(|(_, to)| to));
+        }
     }
+}
+
+/// Fails if a move of the disk could be neither completed nor undone.
+pub(super) fn check_whole(paths: &AllocPaths) -> io::Result<()> {
+    let Ok(heir) = fs::read_to_string(paths.root.join(LEAVING)) else { return Ok(()) };
+    Err(io::Error::other(format!("its move to allocation {heir} is unfinished until the agent restarts")))
+}
+
+/// Whether any part of an allocation's disk has something in it.
+pub(crate) fn has_data(paths: &AllocPaths) -> io::Result<bool> {
+    Ok(is_filled(&Root::open(&paths.root)?, SHARED, "data") || !tasks_with_data(paths)?.is_empty())
+}
+
+/// Returns the tasks of an allocation that have something in their `local`.
+pub(crate) fn tasks_with_data(paths: &AllocPaths) -> io::Result<Vec<Name>> {
+    let root = Root::open(&paths.root)?;
+    let names = root.names(MAX_ENTRIES)?.into_iter();
+    Ok(names.filter(|task| task != SHARED && is_filled(&root, task, "local")).map(Name::from).collect())
+}
+
+/// Whether an error from opening a part of a disk means that there is no such directory.
+pub(super) fn is_absent(error: &io::Error) -> bool {
+    matches!(Errno::from_io_error(error), Some(Errno::NOENT | Errno::NOTDIR | Errno::LOOP))
+}
+
+/// A directory that cannot be read counts as filled.
+fn is_filled(root: &Root, parent: &str, name: &str) -> bool {
+    let entries = root.open_dir(&Path::new(parent).join(name), Links::Refused).and_then(|dir| dir.entries(1));
+    entries.map_or_else(|error| !is_absent(&error), |names| !names.is_empty())
+}
+
+/// Ends a move. It stands if `to` has been marked as occupied, and is undone otherwise.
+fn settle(from: &AllocPaths, to: Option<&AllocPaths>) {
+    let leaving = from.root.join(LEAVING);
+    let settled = match to {
+        Some(to) if has_disk(to) => fs::rename(leaving, from.root.join(VACANT)),
+        Some(to) => tasks_with_data(to)
+            .and_then(|tasks| move_parts(to, from, &tasks))
+            .and_then(|()| fs::remove_file(leaving)),
+        None => fs::remove_file(leaving),
+    };
+    if let Err(error) = settled {
+        tracing::warn!(dir = %from.root.display(), %error, "cannot finish or undo the move of a sticky disk");
+    }
+}
+
+fn move_parts(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
+    let (old, new) = (Root::open(&from.root)?, Root::open(&to.root)?);
+    let locals = tasks.iter().filter(|task| check_task_name(task).is_ok()).map(|task| (&**task, "local"));
+    std::iter::once((SHARED, "data"))
+        .chain(locals)
+        .filter(|(parent, name)| is_filled(&old, parent, name))
+        .try_for_each(|(parent, name)| move_part(&old, &new, parent, name))
+}
+
+fn move_part(old: &Root, new: &Root, parent: &str, name: &str) -> io::Result<()> {
+    let from = old.open_dir(Path::new(parent), Links::Refused)?;
+    let to = new.create_dir(Path::new(parent), 0o777)?;
+    match renameat(&from, name, &to, name) {
+        // If something is there, it is the same data: an agent that was killed since had fetched it.
+        Ok(()) | Err(Errno::NOTEMPTY | Errno::EXIST) => {}
+        // Only who may write to a directory can give it another parent, and a container may have made this one its own.
+        // So the parents trade places, and their other entries go back.
+        Err(Errno::ACCESS) => {
+            renameat_with(old, parent, new, parent, RenameFlags::EXCHANGE)?;
+            exchange_entries(&from, &to, name)?;
+        }
+        Err(error) => return Err(error.into()),
+    }
+    // Only for whoever looks at the old allocation.
+    let _ = old.create_dir(&Path::new(parent).join(name), 0o777);
     Ok(())
 }
 
-/// Returns the tasks of an allocation that have something in their `local`, as far as that can be read.
-pub(crate) fn tasks_with_data(paths: &AllocPaths) -> Vec<Name> {
-    let Ok(root) = Root::open(&paths.root) else { return Vec::new() };
-    let has_data = |task: &String| {
-        let local = root.open_dir(&Path::new(task).join("local"), Links::Refused);
-        task != SHARED && local.and_then(|local| local.entries(1)).is_ok_and(|names| !names.is_empty())
-    };
-    root.names(MAX_TASKS).unwrap_or_default().into_iter().filter(has_data).map(Name::from).collect()
-}
-
-/// Moves a directory to the place of an empty one. Where something is already, that was taken before: by an agent that was
-/// killed since.
-fn take(old: &Root, new: &Root, parent: &str, name: &str) -> io::Result<()> {
-    let from = match old.open_dir(Path::new(parent), Links::Refused) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        from => from?,
-    };
-    let to = new.open_dir(Path::new(parent), Links::Refused)?;
-    match renameat(&from, name, &to, name) {
-        // The old allocation can still be looked at.
-        Ok(()) => old.create_dir(&Path::new(parent).join(name), 0o777).map(|_| ()),
-        Err(Errno::NOENT | Errno::NOTEMPTY | Errno::EXIST) => Ok(()),
-        Err(error) => Err(error.into()),
+/// Exchanges the entries of two directories, except for one name.
+fn exchange_entries(one: &Root, other: &Root, except: &str) -> io::Result<()> {
+    let names = BTreeSet::from_iter([one.entries(MAX_ENTRIES)?, other.entries(MAX_ENTRIES)?].concat());
+    for name in names.iter().filter(|name| *name != except) {
+        // Other directories that the container owns have to stay with the disk.
+        let _ = renameat_with(one, name, other, name, RenameFlags::EXCHANGE)
+            .or_else(|_| renameat_with(one, name, other, name, RenameFlags::NOREPLACE))
+            .or_else(|_| renameat_with(other, name, one, name, RenameFlags::NOREPLACE));
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -84,23 +151,25 @@ mod tests {
     #[test]
     fn data_moves_and_nothing_else_does() {
         let dir = tempfile::tempdir().expect("directory");
-        let [old, new] = [1, 2].map(|id| AllocPaths::new(dir.path(), model::AllocId(id)));
+        let [old, new] = [1, 2].map(|id| AllocPaths::new(dir.path(), AllocId(id)));
         create_alloc(&old).expect("alloc");
         create_task(&old, "web", None, 1).expect("task");
         for file in ["alloc/data/a", "alloc/logs/b", "web/local/c"] {
             fs::write(old.root.join(file), "x").expect(file);
         }
         create_alloc(&new).expect("alloc");
-        take_data(&old, &new, &["web".into(), "other".into()]).expect("moved");
+        mark_vacant(&new).expect("vacant");
+        move_disk(&old, &new, &["web".into(), "other".into()]).expect("moved");
         create_task(&new, "web", None, 1).expect("task");
         let there = |file: &str| new.root.join(file).exists();
         assert_eq!(["alloc/data/a", "alloc/logs/b", "web/local/c"].map(there), [true, false, true]);
         assert!(!old.root.join("alloc/data/a").exists() && old.root.join("alloc/data").exists());
-        take_data(&old, &new, &["web".into()]).expect("again");
+        assert!(has_disk(&new) && !has_disk(&old));
+        mark_vacant(&new).expect("vacant");
+        move_disk(&old, &new, &["web".into()]).expect("again");
         assert!(there("alloc/data/a") && there("web/local/c"), "it stays where it is");
         for paths in [&old, &new] {
             remove_alloc(paths).expect("removed");
         }
-        take_data(&old, &new, &[]).expect("an old one that is gone is fine");
     }
 }

@@ -27,6 +27,8 @@ pub use shared_host::SharedHost;
 pub use sim::{SimGpus, SimMachine, SimNode};
 pub use volumes::VolumeSettings;
 
+use crate::disk_store::DiskStore;
+
 /// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
 pub const COMPATIBLE_WITH: &str = "2.0.5";
 
@@ -85,6 +87,8 @@ pub struct Config {
     pub eager_checks: bool,
     /// Set if other clients run in this process.
     pub shared_host: Option<SharedHost>,
+    /// Set in a dev cluster, whose clients share their sticky disks.
+    pub disks: Option<DiskStore>,
     /// Makes it a simulated node: no files, no processes, no fingerprint.
     pub sim: Option<SimNode>,
 }
@@ -122,6 +126,7 @@ impl Config {
             ephemeral: false,
             eager_checks: false,
             shared_host: None,
+            disks: None,
             sim: None,
         }
     }

@@ -10,7 +10,6 @@ use model::{AllocId, Name, RunState, Timestamp};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
-use super::handover::{Handover, Location};
 use super::operate;
 use super::redact::redact;
 use super::run::Engine;
@@ -237,31 +236,8 @@ impl Engine {
         self.set_last(id, ended);
     }
 
-    /// Returns the handover of a sticky disk, if the allocation is to get one.
-    fn plan_handover(&mut self, id: AllocId) -> Option<Handover> {
-        let runner = self.runners.get(&id).filter(|runner| runner.inherits_disk())?;
-        let group = runner.context.task_group()?;
-        let locate = |id: AllocId| match self.runners.get(&id) {
-            Some(other) if other.machine.is_over() => (id, Location::EndedHere),
-            Some(_) => (id, Location::RunningHere),
-            None => (id, Location::Elsewhere),
-        };
-        let notes = |task: &str| Notes::new(self.sender.clone(), id, &Name::from(task));
-
-        let (moving, stopped) = oneshot::channel();
-        let handover = Handover {
-            heir: id,
-            paths: runner.context.paths.clone()?,
-            tasks: group.tasks.iter().map(|task| notes(&task.name)).collect(),
-            predecessors: runner.predecessors().map(locate).collect(),
-            migrate: group.ephemeral_disk.as_ref()?.migrate,
-            stopped: (runner.stop_told.is_none() && !self.is_leaving()).then_some(stopped),
-        };
-        self.runners.get_mut(&id)?.moving = Some(moving);
-        Some(handover)
-    }
-
     fn cleanup(&mut self, id: AllocId) {
+        let release_disk = self.release_disk(id);
         let shared = Arc::clone(&self.shared);
         let Some(runner) = self.runners.get_mut(&id) else { return };
         // Who replaces it may have the same ports, and is prepared beside this.
@@ -271,6 +247,9 @@ impl Engine {
         shared.allocs.show_cleanup(id, true);
         let ended = self.chain(before, async move {
             operate::cleanup(&shared, context).await;
+            if let Some(release_disk) = release_disk {
+                release_disk.await;
+            }
             shared.allocs.show_cleanup(id, false);
         });
         self.set_last(id, ended);

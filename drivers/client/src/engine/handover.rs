@@ -1,67 +1,91 @@
-//! Handover of a sticky disk to a new allocation, from the newest predecessor that has it.
+//! Handover of a sticky disk to a new allocation, as `lifecycle::disk` decides.
 //!
-//! Predecessors that were stopped while they waited never got the disk, and are skipped. Nothing here fails an allocation:
-//! without the disk it starts empty, and its tasks get an event with the reason.
+//! The heir is vacant until it has the disk or a reason to start empty. If it fails or is stopped before that, the data stays
+//! where it was, for the heir's replacement.
 
 use std::io;
+use std::time::Duration;
 
+use lifecycle::alloc::Event;
+use lifecycle::disk::{Absence, Approach, EmptyStart, Location, Outcome, Search, Step, approach};
 use model::{AllocId, Name, TaskEventKind};
 use text::with_causes;
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
-use super::runner::Runner;
 use crate::alloc_dir::{
-    AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data, tasks_with_data,
+    AllocPaths, has_disk, mark_occupied, mark_vacant, move_disk, remove_alloc, tasks_with_data,
 };
+use crate::disk_store::{DiskLabel, DiskStore};
+use crate::message::Message;
 use crate::migrate::{self, MoveError};
 use crate::notes::{Notes, hook_event};
+use crate::server_link::DataPlace;
 use crate::shared::Shared;
 
-/// The type of the task events.
-const EVENT: &str = "Ephemeral Disk";
+/// The time after which a wait gets a task event.
+const LONG_WAIT: Duration = Duration::from_secs(3);
 
-/// Where a predecessor is, as far as this client knows.
-#[derive(Clone, Copy)]
-pub(super) enum Location {
-    EndedHere,
-    RunningHere,
-    Elsewhere,
-}
-
-/// The reason why a predecessor's disk was not taken over.
-#[derive(Debug, thiserror::Error)]
-enum HandoverError {
-    #[error("it never had the data, or its directory was garbage collected")]
-    NoDisk,
-    #[error("it is still running")]
-    StillRunning,
-    #[error("it is not on this node, and ephemeral_disk does not set migrate")]
-    NotMigrated,
-    #[error("this allocation was stopped")]
-    Stopped,
-    #[error(transparent)]
-    Fetch(#[from] MoveError),
-    #[error("cannot move the data")]
-    Io(#[from] io::Error),
+/// An allocation that is to get a disk.
+#[derive(Clone)]
+pub(super) struct Heir {
+    pub(super) id: AllocId,
+    pub(super) paths: AllocPaths,
+    pub(super) tasks: Vec<Name>,
+    /// Newest first.
+    pub(super) predecessors: Vec<AllocId>,
+    pub(super) label: DiskLabel,
 }
 
 /// The handover to one allocation.
 pub(super) struct Handover {
-    pub(super) heir: AllocId,
-    pub(super) paths: AllocPaths,
-    pub(super) tasks: Vec<Notes>,
-    /// Newest first.
-    pub(super) predecessors: Vec<(AllocId, Location)>,
+    pub(super) heir: Heir,
     /// Whether the disk may come from another node.
     pub(super) migrate: bool,
+    /// Whether there are signs of an earlier run, whose data the user may expect.
+    pub(super) job_ran_before: bool,
+    pub(super) engine: mpsc::Sender<Message>,
     /// Resolves once the heir is told to stop; none if it already was.
     pub(super) stopped: Option<oneshot::Receiver<()>>,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum HandoverError {
+    #[error("the allocation was stopped")]
+    Stopped,
+    #[error(
+        "cannot take over the data of allocation {}, which is kept in {} on {}",
+        .holder.short(),
+        .place.path.clone().unwrap_or_else(|| format!("<alloc_dir>/{}", .holder)),
+        .place.node.as_deref().unwrap_or("its node"),
+    )]
+    Failed { holder: AllocId, place: DataPlace, source: MoveError },
+    #[error("cannot prepare the ephemeral disk")]
+    Io(#[from] io::Error),
+}
+
+/// One attempt to get a disk.
+struct Attempt {
+    holder: AllocId,
+    place: DataPlace,
+    /// After a success, the tasks whose data stayed behind.
+    result: Result<Vec<Name>, MoveError>,
+}
+
+/// A handover under way.
+struct Run<'a> {
+    handover: &'a Handover,
+    shared: &'a Shared,
+    stopped: oneshot::Receiver<()>,
+    search: Search,
+    began: Instant,
+    has_told_wait: bool,
 }
 
 impl Handover {
     /// Marks the heir as vacant, before its directories are made. Returns false if an earlier agent did the handover.
     pub(super) async fn begin(&self, shared: &Shared) -> io::Result<bool> {
-        let paths = self.paths.clone();
+        let paths = self.heir.paths.clone();
         on_disk(shared, move || {
             if has_disk(&paths) && !paths.moved().root.exists() {
                 return Ok(false);
@@ -71,121 +95,214 @@ impl Handover {
         .await
     }
 
-    /// Brings the disk into the heir's directories. An heir that is stopped first stays vacant.
+    /// Brings the disk into the heir's directories, or fails the heir.
     pub(super) async fn run(mut self, shared: &Shared) {
-        let Some(mut stopped) = self.stopped.take() else { return };
-
-        let mut failure = None;
-        for &(id, location) in &self.predecessors {
-            let taken = match (location, shared.paths(id)) {
-                (Location::RunningHere, _) => Err(HandoverError::StillRunning),
-                (Location::EndedHere, Some(source)) => self.take(shared, source).await,
-                _ if self.migrate => self.fetch(shared, id, &mut stopped).await,
-                _ => Err(HandoverError::NotMigrated),
-            };
-            match taken {
-                Ok(()) | Err(HandoverError::Stopped) => return,
-                // Any other reason tells the user more.
-                Err(HandoverError::NoDisk) if failure.is_some() => {}
-                Err(error) => failure = Some((id, error)),
-            }
-        }
-
-        if let Some((id, error)) = failure {
-            self.start_empty(shared, id, &error).await;
-        }
-    }
-
-    async fn take(&self, shared: &Shared, source: AllocPaths) -> Result<(), HandoverError> {
-        let paths = self.paths.clone();
-        let tasks: Vec<Name> = self.tasks.iter().map(|notes| Name::from(notes.task())).collect();
-        let left_behind = on_disk(shared, move || {
-            if !has_disk(&source) {
-                return Err(HandoverError::NoDisk);
-            }
-            take_data(&source, &paths, &tasks)?;
-            mark_occupied(&paths)?;
-            // The data is safe either way: later allocations look at the heir first.
-            let _ = mark_vacant(&source);
-            Ok(tasks_with_data(&source).into_iter().filter(|task| !tasks.contains(task)).collect::<Vec<_>>())
-        })
-        .await?;
-
-        if !left_behind.is_empty() {
-            let names = left_behind.join(", ");
-            self.note(format!(
-                "Starting without the local data of tasks that the group no longer has: {names}"
-            ))
-            .await;
-        }
-        Ok(())
-    }
-
-    async fn fetch(
-        &self,
-        shared: &Shared,
-        predecessor: AllocId,
-        stopped: &mut oneshot::Receiver<()>,
-    ) -> Result<(), HandoverError> {
-        let fetched = tokio::select! {
-            fetched = migrate::fetch(shared, &self.paths, self.heir, predecessor) => fetched.map_err(HandoverError::from),
-            _ = stopped => Err(HandoverError::Stopped),
-        };
-        let staging = self.paths.moved();
-        let taken = match fetched {
-            Ok(()) => self.take(shared, staging.clone()).await,
-            Err(error) => Err(error),
+        let Some(stopped) = self.stopped.take() else { return };
+        let (search, began) = (Search::default(), Instant::now());
+        let mut run = Run { handover: &self, shared, stopped, search, began, has_told_wait: false };
+        let result = match &shared.config.disks {
+            Some(store) => run.search_store(store).await,
+            None => run.search_predecessors().await,
         };
 
-        if let Err(error) = on_disk(shared, move || remove_alloc(&staging)).await {
-            tracing::warn!(alloc = %self.heir, %error, "cannot remove the staging directory of a migration");
-        }
-        taken
-    }
-
-    async fn start_empty(&self, shared: &Shared, predecessor: AllocId, error: &HandoverError) {
-        let message = format!(
-            "Starting without the data of allocation {}: {}",
-            predecessor.short(),
-            with_causes(error)
-        );
-        self.note(message).await;
-
-        let paths = self.paths.clone();
-        if let Err(error) = on_disk(shared, move || mark_occupied(&paths)).await {
-            tracing::warn!(alloc = %self.heir, %error, "the disk will not pass to this allocation's replacement");
+        match result {
+            Ok(()) | Err(HandoverError::Stopped) => {}
+            Err(error @ (HandoverError::Failed { .. } | HandoverError::Io(_))) => {
+                let message = with_causes(&error);
+                tracing::warn!(alloc = %self.heir.id, "{message}");
+                let event = Event::PrepareFailed { message: message.into() };
+                // The engine is gone only when the client is.
+                let _ = self.engine.send(Message::Alloc { id: self.heir.id, event }).await;
+            }
         }
     }
 
-    async fn note(&self, message: String) {
-        tracing::warn!(alloc = %self.heir, "{message}");
-        for notes in &self.tasks {
-            notes.hook(EVENT, message.clone()).await;
+    /// Says why the heir starts empty: for `reason`, or else because it has no predecessor.
+    async fn announce_empty(&self, reason: Option<EmptyStart>) {
+        let fresh = EmptyStart::without_predecessor(self.heir.label.canary, self.job_ran_before);
+        if let Some(reason) = reason.or(fresh) {
+            self.announce(reason.to_string()).await;
+        }
+    }
+
+    async fn announce(&self, message: String) {
+        tracing::warn!(alloc = %self.heir.id, "{message}");
+        self.note(hook_event(TaskEventKind::EPHEMERAL_DISK, message)).await;
+    }
+
+    async fn note(&self, event: TaskEventKind) {
+        for task in &self.heir.tasks {
+            Notes::new(self.engine.clone(), self.heir.id, task).note(event.clone()).await;
         }
     }
 }
 
-/// Returns the event for a sticky allocation that has no predecessor although its job has run before.
-pub(super) fn fresh_disk_event<'a>(
-    runner: &Runner,
-    mut on_node: impl Iterator<Item = &'a Runner>,
-) -> Option<TaskEventKind> {
-    let context = &runner.context;
-    let disk = context.task_group()?.ephemeral_disk.as_ref()?;
-    if !disk.is_sticky() || !runner.previous.is_none() || runner.stop_told.is_some() {
-        return None;
+impl Run<'_> {
+    async fn search_predecessors(&mut self) -> Result<(), HandoverError> {
+        let handover = self.handover;
+        for &holder in &handover.heir.predecessors {
+            let mut place = DataPlace::default();
+            loop {
+                let attempt = self.attempt(holder, place).await?;
+                place = attempt.place.clone();
+                match self.follow(attempt).await? {
+                    Progress::Done => return Ok(()),
+                    Progress::Again => {}
+                    Progress::Next => break,
+                }
+            }
+        }
+
+        handover.announce_empty(self.search.empty_start()).await;
+        let paths = handover.heir.paths.clone();
+        Ok(on_disk(self.shared, move || mark_occupied(&paths)).await?)
     }
 
-    let is_earlier_instance =
-        |other: &Runner| other.context.id != context.id && other.context.is_same_instance(context);
-    let reason = if runner.canary {
-        "a canary does not take over the data of the allocation that it runs beside"
-    } else if context.job.version > 0 || on_node.any(is_earlier_instance) {
-        "this allocation replaces no other, as after a stop of the job or with a higher count"
-    } else {
-        return None;
-    };
-    Some(hook_event(EVENT, format!("Starting with an empty disk: {reason}")))
+    async fn search_store(&mut self, store: &DiskStore) -> Result<(), HandoverError> {
+        loop {
+            let (heir, store) = (self.handover.heir.clone(), store.clone());
+            let Some(attempt) = on_disk(self.shared, move || heir.claim(&store)).await? else { break };
+            match self.follow(attempt).await? {
+                Progress::Done => return Ok(()),
+                // The store offers only directories that have a disk, so never this one again.
+                Progress::Next | Progress::Again => {}
+            }
+        }
+
+        let previous = self.handover.heir.predecessors.first();
+        self.handover.announce_empty(previous.map(|id| EmptyStart::Without(*id, Absence::NoDisk))).await;
+        Ok(())
+    }
+
+    /// Tries to get the disk of a predecessor. `place` is what earlier attempts have found out.
+    async fn attempt(&mut self, holder: AllocId, mut place: DataPlace) -> Result<Attempt, HandoverError> {
+        let (shared, heir) = (self.shared, self.handover.heir.clone());
+        let (view, source) = (shared.allocs.get(holder), AllocPaths::new(&shared.config.alloc_dir, holder));
+        let location = match &view {
+            Some(view) if view.has_ended() => Location::EndedHere,
+            Some(_) => Location::RunningHere,
+            None => Location::Elsewhere,
+        };
+        if location != Location::Elsewhere {
+            place = place_of(&shared.node.current().name, &source);
+        }
+
+        let result = match approach(location, self.handover.migrate) {
+            Approach::Blocked(Outcome::Absent(absence)) => Err(MoveError::Absent(absence)),
+            Approach::Blocked(_) => Err(MoveError::InUse),
+            // Its directory may be half removed.
+            Approach::Take if view.is_some_and(|view| !view.has_dir) => {
+                Err(MoveError::Absent(Absence::NoDisk))
+            }
+            Approach::Take => on_disk(shared, move || heir.take(&source, Carry::OwnTasks)).await,
+            Approach::Fetch => {
+                let fetched = tokio::select! {
+                    fetched = migrate::fetch(shared, heir.paths.moved(), heir.id, holder, &mut place) => Some(fetched),
+                    _ = &mut self.stopped => None,
+                };
+                let taken = on_disk(shared, move || io::Result::Ok(heir.take_staged(fetched))).await?;
+                taken.ok_or(HandoverError::Stopped)?
+            }
+        };
+        Ok(Attempt { holder, place, result })
+    }
+
+    /// Carries out the step that follows an attempt.
+    async fn follow(
+        &mut self,
+        Attempt { holder, place, result }: Attempt,
+    ) -> Result<Progress, HandoverError> {
+        let source = match result {
+            Ok(left_behind) if left_behind.is_empty() => return Ok(Progress::Done),
+            Ok(left_behind) => {
+                let names = left_behind.join(", ");
+                let message =
+                    format!("Starting without the local data of tasks that the group no longer has: {names}");
+                self.handover.announce(message).await;
+                return Ok(Progress::Done);
+            }
+            Err(error) => error,
+        };
+
+        let pause = match self.search.decide(self.began.elapsed(), holder, source.outcome()) {
+            Step::Start => return Ok(Progress::Done),
+            Step::Next => return Ok(Progress::Next),
+            Step::Fail => return Err(HandoverError::Failed { holder, place, source }),
+            Step::Wait(pause) => pause,
+        };
+        if self.began.elapsed() >= LONG_WAIT && !std::mem::replace(&mut self.has_told_wait, true) {
+            let message = format!("Waiting for the data of allocation {}: {source}", holder.short());
+            self.handover.note(TaskEventKind::Setup { message: message.into() }).await;
+        }
+        tokio::select! {
+            () = tokio::time::sleep(pause) => Ok(Progress::Again),
+            _ = &mut self.stopped => Err(HandoverError::Stopped),
+        }
+    }
+}
+
+/// The state of a search after an attempt.
+enum Progress {
+    Done,
+    Again,
+    Next,
+}
+
+/// The tasks whose `local` moves with a disk.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Carry {
+    OwnTasks,
+    /// Also those that the group no longer has, since they may come back.
+    AllTasks,
+}
+
+/// These block.
+impl Heir {
+    /// Moves the disk of `source` here, and returns the tasks whose data stayed behind.
+    fn take(&self, source: &AllocPaths, carry: Carry) -> Result<Vec<Name>, MoveError> {
+        if !has_disk(source) {
+            return Err(MoveError::Absent(Absence::NoDisk));
+        }
+        let (moving, left_behind): (Vec<Name>, Vec<Name>) = tasks_with_data(source)?
+            .into_iter()
+            .partition(|task| carry == Carry::AllTasks || self.tasks.contains(task));
+        move_disk(source, &self.paths, &moving)?;
+        Ok(left_behind)
+    }
+
+    /// Takes what was fetched, unless that failed or was given up, and removes the staging directory.
+    fn take_staged(&self, fetched: Option<Result<(), MoveError>>) -> Option<Result<Vec<Name>, MoveError>> {
+        let staging = self.paths.moved();
+        let taken = fetched.map(|fetched| fetched.and_then(|()| self.take(&staging, Carry::OwnTasks)));
+        discard(&staging);
+        taken
+    }
+
+    /// Tries to take its disk from a dev cluster's store. If there is none, its empty one becomes its disk in the same step.
+    fn claim(&self, store: &DiskStore) -> io::Result<Option<Attempt>> {
+        let disks = store.lock()?;
+        disks.label(&self.paths, &self.label)?;
+        let Some(found) = disks.find(&self.label, &self.predecessors)? else {
+            return mark_occupied(&self.paths).map(|()| None);
+        };
+
+        let carry = if store.persists { Carry::AllTasks } else { Carry::OwnTasks };
+        let result = if found.in_use { Err(MoveError::InUse) } else { self.take(&found.paths, carry) };
+        if result.is_ok() && found.is_parked {
+            discard(&found.paths);
+        }
+        Ok(Some(Attempt { holder: found.holder, place: place_of("this machine", &found.paths), result }))
+    }
+}
+
+fn discard(paths: &AllocPaths) {
+    if let Err(error) = remove_alloc(paths) {
+        tracing::warn!(dir = %paths.root.display(), %error, "cannot clean up after the handover of a disk");
+    }
+}
+
+fn place_of(node: &str, paths: &AllocPaths) -> DataPlace {
+    DataPlace { node: Some(node.to_owned()), path: Some(paths.root.display().to_string()) }
 }
 
 async fn on_disk<T: Send + 'static, E: From<io::Error> + Send + 'static>(

@@ -6,6 +6,7 @@
 mod act;
 mod checks;
 mod control;
+mod disks;
 mod foreign;
 mod garbage;
 mod handover;

@@ -11,7 +11,6 @@ use lifecycle::reconcile::{Step, reconcile};
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, AllocUpdate, Job, Name, Nanos, Node, TaskEventKind};
 
-use super::handover::fresh_disk_event;
 use super::restore::recover_task;
 use super::run::Engine;
 use super::runner::Runner;
@@ -191,7 +190,6 @@ impl Engine {
             let (machine, actions) = AllocMachine::new(now, prepared.rules.clone());
             self.insert(assignment, prepared, machine);
             self.act(id, actions);
-            self.note_fresh_disk(id);
         } else {
             let recovered: Vec<Name> = super::restore::recovered(&found);
             let rules = prepared.rules.clone();
@@ -248,18 +246,6 @@ impl Engine {
         for (task, note) in notes {
             let event = lifecycle::task::Event::Note(TaskEventKind::Setup { message: Name::from(note) });
             self.tell(id, Event::Task { task, event });
-        }
-    }
-
-    /// Tells the tasks of a new allocation why their sticky disk is empty, if it has no predecessor.
-    fn note_fresh_disk(&mut self, id: AllocId) {
-        let Some(runner) = self.runners.get(&id) else { return };
-        let Some(kind) = fresh_disk_event(runner, self.runners.values()) else { return };
-
-        let context = Arc::clone(&runner.context);
-        for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
-            let event = lifecycle::task::Event::Note(kind.clone());
-            self.tell(id, Event::Task { task: Name::from(task.name.as_str()), event });
         }
     }
 

@@ -87,6 +87,7 @@ impl Engine {
     pub(crate) fn restore(&mut self, restored: Vec<Restored>) {
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
+        self.restore_disks();
         for TakenOver { id, running, actions, has_dir } in known {
             if running.is_empty() && self.runners.get(&id).is_some_and(|runner| !runner.machine.is_over()) {
                 self.unconfirmed.insert(id, Vec::new());

@@ -106,12 +106,11 @@ impl Runner {
         self.predecessors().any(|id| id == other) || self.victims.contains(&other)
     }
 
-    /// Whether it is to start with a predecessor's disk. Once a task has run, it has data of its own.
+    /// Whether it is to start with an earlier allocation's disk, if there is one. Once a task has run, it has data of its own.
     pub(super) fn inherits_disk(&self) -> bool {
         let disk = || self.context.task_group()?.ephemeral_disk.as_ref();
         let mut tasks = self.machine.reported().into_iter().flat_map(|update| update.tasks.values());
-        !self.previous.is_none()
-            && !self.machine.is_over()
+        !self.machine.is_over()
             && disk().is_some_and(EphemeralDisk::is_sticky)
             && tasks.all(|state| state.started_at.is_never())
     }

@@ -32,6 +32,13 @@ pub(crate) struct SharedAlloc {
     credentials: TaskCredentials,
 }
 
+impl SharedAlloc {
+    /// Whether neither a task nor a handover writes to its disk any more.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.wait.is_none() && self.tasks.iter().all(|(_, state)| *state == RunState::Dead)
+    }
+}
+
 /// The views of all allocations.
 #[derive(Default)]
 pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, SharedAlloc>>);

@@ -1,16 +1,23 @@
 //! Data that follows its allocation to another node.
 
+use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 
-use client::AllocWait;
-use model::{ClientStatus, EphemeralDisk, Job};
+use client::{AllocWait, Client, ShutdownMode};
+use model::{AllocId, ClientStatus, EphemeralDisk, Job};
 
-use crate::fixture::{Host, block_on, eventually, id, shell};
+use crate::fixture::{Host, block_on, eventually, id, shell, within};
+use crate::servers::TransferFault;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("data_follows_to_another_node_once_the_old_allocation_has_ended", follows),
     ("an_allocation_that_waits_for_data_can_be_stopped", stopped),
     ("every_start_without_earlier_data_has_an_event", explained),
+    ("a_failed_move_is_undone_and_the_next_allocation_gets_the_disk", failed_move),
+    ("a_failed_transfer_fails_the_allocation_and_names_the_data", failed_transfer),
+    ("a_stalled_transfer_is_tried_again", stalled_transfer),
+    ("a_move_that_a_crash_interrupted_is_undone", interrupted_move),
 ];
 
 /// A job that writes down how often its data was used.
@@ -82,5 +89,85 @@ fn explained() {
 
         host.servers.assign_changed(&job(), canary, |assignment| assignment.deployment = Some(true));
         assert!(events(canary).await.contains("empty disk: a canary"));
+    });
+}
+
+/// Runs an allocation that leaves something in both parts of its disk.
+async fn leave_disk(host: &Host) -> (Arc<Client>, AllocId) {
+    let (client, holder) = (Arc::new(host.client().await), id());
+    host.servers.assign(&job(), &[holder]);
+    host.pid(holder).await;
+    fs::write(host.path(holder, "web/local/state"), "").expect("file");
+    host.servers.stop(holder);
+    host.reach(holder, ClientStatus::Complete).await;
+    (client, holder)
+}
+
+async fn assert_inherits(host: &Host, heir: AllocId) {
+    host.pid(heir).await;
+    assert_eq!(fs::read_to_string(host.path(heir, "alloc/data/lives")).expect("data"), "x\nx\n");
+    assert!(host.path(heir, "web/local/state").exists());
+}
+
+/// Asserts that `heir` fails without a start and says where the data is, and that its replacement gets all of it.
+async fn assert_fails_safely((old, holder): (&Host, AllocId), (new, heir): (&Host, AllocId)) {
+    new.servers.assign_after(&job(), heir, holder);
+    let events = new.reach(heir, ClientStatus::Failed).await;
+    let place = format!("kept in {}/allocs/{holder} on ", old.dir.path().display());
+    assert!(events.contains(&place) && !events.contains("Started"), "{events}");
+    assert!(old.path(holder, "alloc/data/lives").exists());
+
+    let next = id();
+    new.servers.assign_changed(&job(), next, |next| (next.previous, next.earlier) = (heir, vec![holder]));
+    assert_inherits(new, next).await;
+}
+
+fn failed_move() {
+    block_on(async {
+        let (host, heir) = (Host::new(), id());
+        let (_client, holder) = leave_disk(&host).await;
+        // The shared data moves first. Then this file is in the way of the task's directory.
+        fs::create_dir(host.path(heir, "")).expect("directory");
+        fs::write(host.path(heir, "web"), "").expect("file");
+        assert_fails_safely((&host, holder), (&host, heir)).await;
+    });
+}
+
+fn failed_transfer() {
+    block_on(async {
+        let (old, new) = (Host::new(), Host::new());
+        let ((from, holder), _to) = (leave_disk(&old).await, new.client().await);
+        new.servers.lend(&from);
+        new.servers.spoil_next_transfer(TransferFault::EndsEarly);
+        assert_fails_safely((&old, holder), (&new, id())).await;
+    });
+}
+
+fn stalled_transfer() {
+    block_on(async {
+        let (old, new, heir) = (Host::new(), Host::new(), id());
+        let ((from, holder), _to) = (leave_disk(&old).await, new.client().await);
+        new.servers.lend(&from);
+        new.servers.spoil_next_transfer(TransferFault::Stalls);
+        new.servers.assign_after(&job(), heir, holder);
+        within(Duration::from_mins(1), || new.servers.asked_for_data() > 1, || "it hangs".to_owned()).await;
+        assert_inherits(&new, heir).await;
+    });
+}
+
+fn interrupted_move() {
+    block_on(async {
+        let (host, lost, heir) = (Host::new(), id(), id());
+        let (client, holder) = leave_disk(&host).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(1) }).await;
+        drop(client);
+        fs::create_dir_all(host.path(lost, "alloc")).expect("directory");
+        fs::write(host.path(lost, ".vacant"), "").expect("file");
+        fs::write(host.path(holder, ".leaving"), lost.to_string()).expect("file");
+        fs::rename(host.path(holder, "alloc/data"), host.path(lost, "alloc/data")).expect("moved");
+
+        let _client = host.client().await;
+        host.servers.assign_after(&job(), heir, holder);
+        assert_inherits(&host, heir).await;
     });
 }

@@ -1,12 +1,12 @@
 //! Servers as a client sees them: they take every report and push what a test assigns.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::os::fd::OwnedFd;
+use std::io::Read as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{BoxFuture, Client, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
+use client::{BoxFuture, Client, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink};
+use futures::{StreamExt as _, stream};
 use model::link::{AllocPush, Assignment};
 use model::lookup::{Finding, Findings, FoundService, Items, LookUp, Question};
 use model::{
@@ -46,6 +46,16 @@ struct State {
     asked: u32,
     /// Leaves questions about data open.
     mute: bool,
+    /// The fault of the next transfer.
+    transfer_fault: Option<TransferFault>,
+}
+
+/// The fate of a transfer after its first block.
+#[derive(Clone, Copy)]
+pub(crate) enum TransferFault {
+    Stalls,
+    /// As when the sender cannot read a file.
+    EndsEarly,
 }
 
 /// The services that templates can look up.
@@ -158,6 +168,10 @@ impl Servers {
     /// Answers no question about data from now on.
     pub(crate) fn mute(&self) {
         self.0.lock().mute = true;
+    }
+
+    pub(crate) fn spoil_next_transfer(&self, fault: TransferFault) {
+        self.0.lock().transfer_fault = Some(fault);
     }
 
     /// Returns the number of requests for data so far.
@@ -307,7 +321,7 @@ impl ServerLink for Servers {
         self.answer(|state| state.drain = Some(deadline))
     }
 
-    fn data(&self, asked: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
+    fn data(&self, asked: DataRequest) -> BoxFuture<'_, (DataAnswer, DataPlace)> {
         let (other, open) = {
             let mut state = self.0.lock();
             state.asked += 1;
@@ -317,13 +331,22 @@ impl ServerLink for Servers {
             if open {
                 return std::future::pending().await;
             }
-            let refused = || LinkError::Refused("no other node".to_owned());
-            let archive = other.ok_or_else(refused)?.data(asked.previous).expect("known");
-            let Some(mut archive) = archive else { return Ok(DataAnswer::NotYet) };
-            let copied =
-                tokio::task::spawn_blocking(move || std::io::copy(&mut archive, &mut File::from(to)));
-            copied.await.expect("a thread").expect("copied");
-            Ok(DataAnswer::Sent)
+            let Some(other) = other else { return (DataAnswer::NodeDown, DataPlace::default()) };
+            let Some((mut file, dir)) = other.data(asked.previous).expect("known") else {
+                return (DataAnswer::NotYet, DataPlace::default());
+            };
+            let mut bytes = Vec::new();
+            tokio::task::block_in_place(|| file.read_to_end(&mut bytes)).expect("archive");
+            let rest = bytes.split_off(512);
+            let piece = |bytes: Vec<u8>| stream::iter([std::io::Result::Ok(hyper::body::Bytes::from(bytes))]);
+            let fault = self.0.lock().transfer_fault.take();
+            let archive = match fault {
+                None => piece(bytes).chain(piece(rest)).boxed(),
+                Some(TransferFault::Stalls) => piece(bytes).chain(stream::pending()).boxed(),
+                Some(TransferFault::EndsEarly) => piece(bytes).boxed(),
+            };
+            let place = DataPlace { node: Some("other".to_owned()), path: Some(dir.display().to_string()) };
+            (DataAnswer::Archive(archive), place)
         })
     }
 

@@ -2,11 +2,10 @@
 //!
 //! Limits: [`PUSHES`] pushes wait for the client.
 
-use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
+use client::{BoxFuture, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink};
 use futures::FutureExt as _;
 use model::catalog::CatalogPush;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
@@ -70,8 +69,8 @@ impl ServerLink for Link {
         self.tell(ClientMessage::Update(updates))
     }
 
-    fn data(&self, request: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
-        Box::pin(self.0.data(request, to))
+    fn data(&self, request: DataRequest) -> BoxFuture<'_, (DataAnswer, DataPlace)> {
+        Box::pin(super::alloc_data::ask(self.0.api(), request))
     }
 
     fn events(&self, events: Vec<NodeEvent>) -> BoxFuture<'_, Result<(), LinkError>> {

@@ -8,6 +8,7 @@
 //! Limits: one connection at a time; a call takes at most [`CALL_LIMIT`]; servers are tried in turn, and what
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
+mod alloc_data;
 mod call_failure;
 mod catalog;
 mod clock_check;
@@ -22,17 +23,10 @@ pub mod simulated;
 mod tests;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::extract::Request;
-use client::{DataAnswer, DataRequest, LinkError};
-use futures::StreamExt;
-use http::StatusCode;
-use http_server::{HEIR, heir_proof};
 pub use link::Link;
 pub use local_api::LocalApi;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
@@ -40,12 +34,10 @@ use model::{Nanos, Secret};
 use notice::Candidates;
 use parking_lot::{Mutex, MutexGuard};
 use server::{CLIENT_FRAME, FromServer, ToServer};
-use tokio::io::AsyncWriteExt;
-use tokio::net::unix::pipe;
 use tokio::sync::{Semaphore, mpsc};
 use trust::Trust;
 use wire::frame::CallError;
-use wire::{Client, Connection, Endpoint, Region, with_causes, with_port};
+use wire::{Client, Connection, Endpoint, Region, with_port};
 
 pub use crate::server_link::call_failure::CallFailure;
 use crate::server_link::generations::Generations;
@@ -206,33 +198,6 @@ impl QuicLink {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock()
-    }
-
-    /// Has this agent's own API find the data of an allocation, and writes it to `to`.
-    async fn data(&self, request: DataRequest, to: OwnedFd) -> Result<DataAnswer, LinkError> {
-        let unavailable = |text: String| LinkError::Unavailable(text);
-        let api = self.api().ok_or_else(|| unavailable("the agent is starting or has stopped".to_owned()))?;
-        let DataRequest { previous, heir, secret } = request;
-        let asked = Request::get(format!("/v1/client/allocation/{previous}/snapshot"))
-            .header(HEIR, heir_proof(heir, previous, secret))
-            .body(Body::empty());
-        let response = api.ask(asked.map_err(|error| unavailable(error.to_string()))?).await;
-        let (status, mut pieces) = (response.status(), response.into_body().into_data_stream());
-        if status == StatusCode::CONFLICT {
-            return Ok(DataAnswer::NotYet);
-        }
-        if !status.is_success() {
-            return Err(unavailable(format!("the API answers {status}")));
-        }
-        let mut to = pipe::Sender::from_owned_fd(to).map_err(|error| unavailable(error.to_string()))?;
-        while let Some(piece) = pieces.next().await {
-            let piece = piece.map_err(|error| unavailable(with_causes(&error)))?;
-            // Whoever unpacks has given up, and says why.
-            if to.write_all(&piece).await.is_err() {
-                break;
-            }
-        }
-        Ok(DataAnswer::Sent)
     }
 
     /// Returns its traffic counters.

@@ -65,7 +65,7 @@ impl LocalClient for Files {
         File::open(path)
     }
 
-    fn data(&self, _: AllocId) -> io::Result<Option<File>> {
+    fn data(&self, _: AllocId) -> io::Result<Option<(File, PathBuf)>> {
         unreachable!("only files are asked for")
     }
 

@@ -2,16 +2,19 @@
 //!
 //! Whoever may read its files may ask, and so may the node of the allocation that replaces it: it proves by its secret
 //! which node it is. The proof is made for one allocation, so that it is of no use to those who pass it on.
+//!
+//! Such an heir is told where the data is, and whether a node that cannot be reached is worth waiting for (503) or not (410).
 
-use model::AllocId;
+use http::{HeaderName, HeaderValue, StatusCode};
+use model::{AllocId, Node, NodeStatus};
 
 use super::files::{on_disk, pieces};
-use super::locate::{CallTarget, alloc_id, place, place_for_heir};
+use super::locate::{CallTarget, alloc_id, place, place_for_heir, unknown_alloc};
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, HEIR, Position, Reply, Route, heir_proof};
+use crate::{ApiError, Call, DATA_NODE, DATA_PATH, HEIR, Position, Reply, Route, heir_proof};
 
 /// The endpoint.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -28,23 +31,61 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 
 async fn snapshot<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
-    let found = if asks_for_heir(&call, id) {
-        place_for_heir(&mut call, id).await
-    } else {
-        place(&mut call, id).await
+    if asks_for_heir(&call, id) {
+        return answer_heir(&mut call, id).await;
+    }
+    let target = place(&mut call, id).await?;
+    // On a client, the server that passed the request on has checked the proof.
+    let is_for_heir = call.parts.headers.contains_key(HEIR);
+    archive(target, id, is_for_heir).await
+}
+
+async fn answer_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Reply, ApiError> {
+    let target = place_for_heir(call, id).await;
+    let state = call.backend.snapshot();
+    let alloc = state.alloc(id).ok_or_else(|| unknown_alloc(id))?;
+    let is_own_node = call.backend.local_client().is_some_and(|client| client.node() == alloc.node);
+
+    let reply = match target {
+        Ok(target) => archive(target, id, true).await?,
+        Err(error) if is_own_node => return Err(error),
+        Err(_) if state.node(alloc.node).is_some_and(|node| is_expected_back(node)) => {
+            Reply::empty().with_status(StatusCode::SERVICE_UNAVAILABLE)
+        }
+        Err(_) => Reply::empty().with_status(StatusCode::GONE),
     };
-    let local = match found? {
+    Ok(with_text(reply, DATA_NODE, &alloc.node_name))
+}
+
+/// A node is disconnected within seconds, also while its agent restarts. It is given up only after its grace.
+const fn is_expected_back(node: &Node) -> bool {
+    match node.status {
+        NodeStatus::Init | NodeStatus::Ready => true,
+        NodeStatus::Disconnected => node.awaited,
+        NodeStatus::Down => false,
+    }
+}
+
+async fn archive(target: CallTarget, id: AllocId, names_path: bool) -> Result<Reply, ApiError> {
+    let local = match target {
         CallTarget::Elsewhere(reply) => return Ok(reply),
         CallTarget::Here(local) => local,
     };
-    let archive = on_disk(move || local.data(id)).await?;
-    let archive = archive.ok_or_else(|| {
-        ApiError::new(
-            http::StatusCode::CONFLICT,
-            format!("allocation {id} has not ended, or its node is busy"),
-        )
+    let (archive, dir) = on_disk(move || local.data(id)).await?.ok_or_else(|| {
+        ApiError::new(StatusCode::CONFLICT, format!("allocation {id} has not ended, or its node is busy"))
     })?;
-    Ok(Reply::new(ReplyBody::Stream("application/x-tar", pieces(archive))))
+    let reply = Reply::new(ReplyBody::Stream("application/x-tar", pieces(archive)));
+    Ok(if names_path { with_text(reply, DATA_PATH, &dir.to_string_lossy()) } else { reply })
+}
+
+/// Adds a percent-encoded header, also to the answer of another agent.
+fn with_text(mut reply: Reply, name: HeaderName, text: &str) -> Reply {
+    let Ok(value) = HeaderValue::try_from(text::percent_encode(text)) else { return reply };
+    if let ReplyBody::Response(response) = &mut reply.body {
+        response.headers_mut().insert(name, value);
+        return reply;
+    }
+    reply.with_header(name, value)
 }
 
 /// Whether the node of an allocation asks that replaces this one and is to take its data over.
