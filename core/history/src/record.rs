@@ -242,6 +242,7 @@ open_words! {
         AllocLost = "alloc-lost",
         AllocCompleted = "alloc-completed",
         AllocFailed = "alloc-failed",
+        DiskEmpty = "disk-empty",
         TaskRestarted = "task-restarted",
         TaskFailed = "task-failed",
         CheckFailed = "check-failed",
@@ -297,6 +298,7 @@ impl Action {
             | Self::AllocPreempted
             | Self::AllocLost
             | Self::AllocFailed
+            | Self::DiskEmpty
             | Self::TaskFailed
             | Self::CheckFailed
             | Self::NodeDown => Severity::Problem,

@@ -5,6 +5,7 @@ mod adopt;
 mod allocs;
 mod deployments;
 mod dispatch;
+mod empty_disks;
 mod ended;
 mod eval;
 mod find;

@@ -3,7 +3,7 @@
 use api::view::{
     AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, ServiceView, UnmetDependency,
 };
-use frontend::follow::{dependency_lines, deployment_block, is_lost};
+use frontend::follow::{dependency_lines, deployment_block, empty_disks, is_lost};
 use frontend::format::{Clock, KeyValue, Length, Table, metric_lines};
 
 use super::alloc_table;
@@ -61,6 +61,7 @@ pub fn job_status(page: &JobPage, clock: &Clock, length: Length) -> String {
         sections.push(format!("Dependencies\n{}", dependency_lines(&page.dependencies).join("\n")));
     }
     sections.extend(lost_work(page));
+    sections.extend(empty_disks(&page.allocs, length));
     sections.extend(preempted(&page.allocs));
     sections.extend(placement_failure(&page.evals));
     sections.extend(page.queue_position.as_ref().map(|position| format!("Queue\n{position}")));

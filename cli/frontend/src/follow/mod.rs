@@ -7,6 +7,7 @@
 mod dependencies;
 mod deployment;
 mod drain;
+mod empty_disks;
 mod eval;
 mod lost_work;
 mod monitor;
@@ -19,6 +20,7 @@ mod unhealthy;
 pub use dependencies::{dependency_lines, unmet_dependencies};
 pub use deployment::deployment_block;
 pub use drain::DrainMonitor;
+pub use empty_disks::empty_disks;
 pub use eval::{EvalMonitor, Verdict};
 pub use lost_work::is_lost;
 pub use monitor::{Monitor, monitor_deployment, say};

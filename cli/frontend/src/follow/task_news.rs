@@ -1,4 +1,4 @@
-//! News about a task that is starting: the progress of its downloads, or the reason why it failed.
+//! News about a task that is starting: the progress of its downloads, an empty disk, or the reason why it failed.
 
 use std::fmt;
 
@@ -35,6 +35,7 @@ pub struct TaskNews {
 #[serde(rename_all = "snake_case")]
 pub(super) enum NewsKind {
     Downloading,
+    EmptyDisk,
     StartFailed,
     Exited,
     Unhealthy,
@@ -45,7 +46,7 @@ impl fmt::Display for TaskNews {
         let message = self.message.lines().map(printable).collect::<Vec<_>>().join("\n  ");
         write!(f, "Task {:?} in allocation {:?}", self.task, self.length.id(&self.alloc))?;
         match self.kind {
-            NewsKind::Downloading => write!(f, ": {message}")?,
+            NewsKind::Downloading | NewsKind::EmptyDisk => write!(f, ": {message}")?,
             NewsKind::StartFailed => write!(f, " could not start: {message}")?,
             NewsKind::Exited => write!(f, " failed: {message}")?,
             NewsKind::Unhealthy => write!(f, " did not become healthy")?,

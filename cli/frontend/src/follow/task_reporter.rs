@@ -8,6 +8,7 @@ use std::time::Duration;
 use api::Client;
 use api::view::{AllocStub, TaskEventView};
 
+use super::empty_disks::empty_start;
 use super::task_news::{NewsKind, TaskNews, download, failure};
 use crate::format::Length;
 use crate::logs::Log;
@@ -39,6 +40,7 @@ struct TaskKey {
 #[derive(Debug, Default)]
 struct Reported {
     download: String,
+    empty_disk: bool,
     failures: BTreeSet<String>,
 }
 
@@ -97,6 +99,13 @@ impl TaskReporter {
                 };
                 let reported = self.reported.entry(key.clone()).or_default();
 
+                if let Some(event) = empty_start(state)
+                    && alloc.modify_time.saturating_sub(event.time) < RECOVERED_AFTER_NS
+                    && !std::mem::replace(&mut reported.empty_disk, true)
+                {
+                    found.push(news(NewsKind::EmptyDisk, event));
+                }
+
                 if let Some((kind, event)) = failure(state)
                     && (state.state != "running"
                         || alloc.modify_time.saturating_sub(event.time) < RECOVERED_AFTER_NS)
@@ -121,7 +130,7 @@ impl TaskReporter {
 
 async fn add_last_lines(client: &Client, news: &mut TaskNews) {
     let streams: &[&'static str] = match news.kind {
-        NewsKind::Downloading | NewsKind::StartFailed => &[],
+        NewsKind::Downloading | NewsKind::EmptyDisk | NewsKind::StartFailed => &[],
         // Some programs, such as Redis, write their errors to stdout.
         NewsKind::Exited => &["stderr", "stdout"],
         NewsKind::Unhealthy => &["stderr"],

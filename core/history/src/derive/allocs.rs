@@ -10,7 +10,7 @@ use super::Records;
 use super::checks::HealthChange;
 use crate::{Action, Record, Subject};
 
-/// Returns the allocations of which a command reports a failure or an end, as they are before it. Most reports say neither.
+/// Returns the allocations of which a command reports a failure, an empty disk or an end, as they are before it. Few reports do.
 pub(super) fn reported(state: &State, command: &Command) -> Vec<Arc<Alloc>> {
     let Command::UpdateAllocs { updates, .. } = command else { return Vec::new() };
     let is_eventful = |update: &&AllocUpdate| {
@@ -19,6 +19,7 @@ pub(super) fn reported(state: &State, command: &Command) -> Vec<Arc<Alloc>> {
             || kinds.any(|kind| {
                 matches!(kind, TaskEventKind::Restarting { .. } | TaskEventKind::RestartSignal { .. })
                     || kind.failure().is_some()
+                    || empty_disk(kind).is_some()
             })
     };
 
@@ -108,6 +109,12 @@ impl Records<'_> {
                 fates.add(alloc, Fate::Reported(action, words));
             }
         }
+        for (old, new) in pairs() {
+            // Every task gets the event, perhaps in a report of its own.
+            if let (None, Some(message)) = (empty_start(old), empty_start(new)) {
+                fates.add(new, Fate::Reported(Action::DiskEmpty, message.to_owned()));
+            }
+        }
         // However a task ends that is being stopped, it has not crashed.
         for (old, new) in pairs().filter(|(old, _)| !old.desired.is_terminal()) {
             for (name, task) in new.tasks.iter() {
@@ -186,6 +193,16 @@ fn stopped(alloc: &Alloc, reason: StopReason) -> Option<Fate> {
         StopReason::None | StopReason::InPlace => (Action::AllocReplaced, "stopped"),
     };
     Some(Fate::Stopped(action, words))
+}
+
+/// Returns the message which says that an allocation started without earlier data.
+fn empty_start(alloc: &Alloc) -> Option<&str> {
+    alloc.tasks.values().flat_map(|task| &task.events).find_map(|event| empty_disk(&event.kind))
+}
+
+fn empty_disk(event: &TaskEventKind) -> Option<&str> {
+    let TaskEventKind::Hook { kind, message, .. } = event else { return None };
+    (**kind == *TaskEventKind::EPHEMERAL_DISK).then_some(&**message)
 }
 
 /// Returns the failures and restarts that a report adds to a task. An exit that was asked for is no failure.
