@@ -29,6 +29,7 @@ mod crowds;
 mod csi;
 mod dev;
 mod dev_loop;
+mod disks;
 mod drains;
 mod drills;
 mod followed_logs;
@@ -42,6 +43,7 @@ mod json_walk;
 mod large_jobs;
 mod large_plans;
 mod launches;
+mod locks;
 mod lost_output;
 mod main_job;
 mod moving;
@@ -112,6 +114,11 @@ const GROUPS: &[Group] = &[
         ],
     ),
     (&[PYTHON], &[("usage_includes_shared_memory", usage::includes_shared_memory)]),
+    (&[Root, Program("setpriv")], &[("kept_disks_move_without_root", disks::persist::data_of_another_user)]),
+    (
+        &[RELEASE],
+        &[("disks_kept_by_a_released_dev_cluster_are_found", disks::persist::directory_of_the_last_release)],
+    ),
     (&[Root], &[("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room)]),
     (
         &[NETWORKS, PYTHON, Program("iptables")],
@@ -147,6 +154,7 @@ const GROUPS: &[Group] = &[
 
 const DRILL_GROUPS: &[Group] = &[
     (&[], DRILLS),
+    (&[CSI, POSTGRES], drills::postgres::TESTS),
     (&[NETWORKS, PYTHON, Isolation, networking::PROGRAMS], networking::TESTS),
     (&[Isolation], &[("a_night_is_told_after_gc_and_a_change_of_leader", night::is_told_in_the_morning)]),
     (
@@ -186,6 +194,9 @@ const TESTS: &[Test] = &[
     ("a_detached_dev_cluster_resumes_interrupted_work_with_its_data", dev_loop::detaches_and_resumes),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
     ("a_sticky_disk_survives_a_restart_of_a_kept_dev_cluster", sticky::survives_a_restart_of_a_kept_cluster),
+    ("kept_disks_survive_restarts_of_a_crowded_cluster", disks::persist::crowded_restarts),
+    ("kept_disks_survive_changes_of_their_job", disks::persist::changes_of_the_job),
+    ("kept_disks_survive_changes_of_the_cluster", disks::persist::changes_of_the_cluster),
     ("a_sticky_disk_survives_updates_in_quick_succession", sticky::survives_quick_updates),
     ("a_task_that_lists_its_own_service_restarts_once", peers::restarts_once_and_sees_itself),
     ("a_drain_moves_two_allocations_at_a_time", drains::two_leave_at_a_time),
@@ -222,6 +233,9 @@ const TESTS: &[Test] = &[
     ("an_import_that_broke_off_is_repeated", moving::a_broken_import_is_repeated),
     ("tls_acls_and_https_are_set_up_in_any_order", strict_setup::every_order_works),
     ("certificates_of_tls_init_renew_themselves", strict_setup::old_certificates_renew_themselves),
+    ("a_retry_of_a_failed_version_fails", rollout::retry_of_a_failed_version_fails),
+    ("var_lock_is_released_after_the_last_process", locks::released_after_the_last_process),
+    ("var_lock_ends_all_work_with_the_lock", locks::work_ends_with_the_lock),
     ("bad_input_is_refused_and_changes_nothing", bad_input::refused),
     ("what_released_versions_stored_opens", formats::released_data_open),
 ];
@@ -274,6 +288,8 @@ const WITH_NETWORKS: &[Test] = &[
 const DRILLS: &[Test] = &[
     ("tasks_outlive_a_killed_client_agent", separate::client_agent_restarts),
     ("an_agent_is_killed_in_every_state_of_an_allocation", states::killed_in_every_state),
+    ("every_empty_sticky_disk_is_announced", disks::handover::empty_starts_are_announced),
+    ("a_sticky_disk_outlasts_a_failed_migration", disks::handover::a_failed_migration_is_retried),
     ("no_acknowledged_write_is_lost_when_servers_are_killed", separate::servers_are_killed),
     ("servers_lose_power_and_no_task_notices", drills::lost_power),
     ("a_service_manager_is_told_and_upgrades_its_agent", drills::service_manager),

@@ -74,9 +74,12 @@ pub(crate) fn survives_quick_updates() {
     }
 
     run(&cluster, "sticky", "b", Some(0));
-    assert_eq!(next_start(&cluster, 0), "b");
-    let events = cluster.await_running("db", 1)[0]["TaskStates"].to_string();
-    assert!(events.contains("Starting without the data of allocation"), "{events}");
+    assert_eq!(next_start(&cluster, 0), "a.z.z.z.b", "dev clients share their disks");
+
+    let port = cluster.address.rsplit_once(':').unwrap().1;
+    cluster.nomadctl(&["dev", "-http-port", port, "kill", "client-0"]).expect(0);
+    run(&cluster, "sticky", "c", Some(1));
+    assert_eq!(next_start(&cluster, 0), "a.z.z.z.b.c");
     cluster.interrupt();
 }
 

@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use agent::dev::{DevOptions, load_config};
+use agent::dev::{DevOptions, WantedShape, load_config};
 use frontend::subcommands::one_thread;
 use frontend::{CommandError, CommandResult, Context, ErrorKind};
 
 use super::control::Request;
+use super::disks::DisksRequest;
 use super::{detach, serve};
 
 /// Port of the first server's HTTP API unless told otherwise.
@@ -20,24 +21,25 @@ const DEFAULT_PORT: u16 = 4646;
 /// only run job files that you trust. See 'nomadctl help development'.
 ///
 /// 'dev status' shows a running cluster with its jobs and services, and 'dev stop' ends it. If several run, choose one
-/// with -http-port or -persist.
+/// with -http-port or -persist. 'dev disks' lists the sticky disks that -persist keeps, and 'dev disks delete ID' deletes one.
 ///
 /// To inject faults into a running cluster, use another terminal: 'dev partition east west' cuts two regions or agents
 /// off from each other, 'dev kill server-2' kills an agent, 'dev slow client-1 200ms' delays its traffic, and 'dev
 /// heal' ends all faults.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DevArgs {
-    /// Number of servers in each region
-    #[arg(long, value_name = "count", default_value_t = 3)]
-    servers: usize,
+    /// Number of servers in each region. Default: 3, or as last time with -persist
+    #[arg(long, value_name = "count")]
+    servers: Option<usize>,
 
-    /// Number of clients in each region; they share this machine evenly
-    #[arg(long, value_name = "count", default_value_t = 3)]
-    clients: usize,
+    /// Number of clients in each region; they share this machine evenly. Default: 3, or as last time with -persist
+    #[arg(long, value_name = "count")]
+    clients: Option<usize>,
 
-    /// Number of regions, federated: east, west, north and south; a single one is called global
-    #[arg(long, value_name = "count", default_value_t = 1)]
-    regions: usize,
+    /// Number of regions, federated: east, west, north and south; a single one is called global. Default: 1, or as last
+    /// time with -persist
+    #[arg(long, value_name = "count")]
+    regions: Option<usize>,
 
     /// Number of simulated nodes, which run tasks of mock_driver
     #[arg(long, value_name = "count", default_value_t = 0)]
@@ -93,7 +95,7 @@ pub(crate) struct DevArgs {
     #[arg(long, value_name = "level")]
     log_level: Option<String>,
 
-    /// Job files to run; or status, stop, partition, kill, slow or heal with its arguments
+    /// Job files to run; or status, stop, disks, partition, kill, slow or heal with its arguments
     #[arg(value_name = "job file")]
     pub(super) jobs: Vec<String>,
 }
@@ -105,7 +107,11 @@ impl DevArgs {
     /// An argument is wrong, or the cluster does not start or answer.
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let request = Request::parse(&self.jobs)?;
-        self.check_flags(request.as_ref())?;
+        let disks = DisksRequest::parse(&self.jobs)?;
+        self.check_flags(request.is_some() || disks.is_some())?;
+        if let Some(disks) = disks {
+            return disks.run(self.http_port, self.persist.as_deref(), context);
+        }
         if let Some(request) = request {
             return one_thread()?.block_on(request.send(self.http_port, self.persist.as_deref(), context));
         }
@@ -123,35 +129,42 @@ impl DevArgs {
     }
 
     /// Refuses flags that would have no effect.
-    fn check_flags(&self, request: Option<&Request>) -> Result<(), CommandError> {
+    fn check_flags(&self, is_request: bool) -> Result<(), CommandError> {
         let needs_jobs = self.watches() || !self.vars.is_empty() || !self.var_files.is_empty();
-        let problem =
-            if request.is_some() && (needs_jobs || self.logs || self.detach || !self.config.is_empty()) {
-                "-config, -detach, -logs, -var, -var-file and -watch are for starting a cluster"
-            } else if needs_jobs && self.jobs.is_empty() {
-                "-var, -var-file, -watch and -watch-path need a job file"
-            } else if self.watches() && self.jobs.iter().any(|path| path == "-") {
-                "-watch cannot follow a job on standard input"
-            } else if self.watches() && self.jobs.iter().any(|path| Path::new(path).is_dir()) {
-                "A directory is not a job file: to watch it, use -watch-path"
-            } else {
-                return Ok(());
-            };
+        let problem = if is_request && (needs_jobs || self.logs || self.detach || !self.config.is_empty()) {
+            "-config, -detach, -logs, -var, -var-file and -watch are for starting a cluster"
+        } else if needs_jobs && self.jobs.is_empty() {
+            "-var, -var-file, -watch and -watch-path need a job file"
+        } else if self.watches() && self.jobs.iter().any(|path| path == "-") {
+            "-watch cannot follow a job on standard input"
+        } else if self.watches() && self.jobs.iter().any(|path| Path::new(path).is_dir()) {
+            "A directory is not a job file: to watch it, use -watch-path"
+        } else {
+            return Ok(());
+        };
         Err(CommandError::usage(problem))
     }
 
     /// Reads the configuration, and returns the cluster that the flags describe.
-    pub(super) fn options(&self) -> Result<DevOptions, CommandError> {
+    pub(super) fn options(&self, context: &Context<'_>) -> Result<DevOptions, CommandError> {
         let mut config = load_config(&self.config)
             .map_err(|error| CommandError::caused_by(error).of_kind(ErrorKind::Invalid))?;
         if let Some(level) = &self.log_level {
             config.log_level.clone_from(level);
         }
 
+        let wanted = WantedShape { regions: self.regions, servers: self.servers, clients: self.clients };
+        let shape = wanted.resolve(self.persist.as_deref());
+        if !wanted.is_met_by(shape) {
+            context.ui.warn(&format!(
+                "Resuming with {shape}, since the kept cluster needs these agents. See 'nomadctl help development'."
+            ));
+        }
+
         Ok(DevOptions {
-            regions: self.regions,
-            servers: self.servers,
-            clients: self.clients,
+            regions: shape.regions,
+            servers: shape.servers,
+            clients: shape.clients,
             sim_nodes: self.sim_nodes,
             sim_fleet: match &self.sim_fleet {
                 Some(path) => agent::dev::load_fleet(path).map_err(CommandError::caused_by)?,

@@ -16,8 +16,8 @@ use super::status::ClusterStatus;
 const STOP_TIMEOUT: Duration = Duration::from_mins(2);
 const STOP_POLL: Duration = Duration::from_millis(20);
 
-/// The words that begin a [`Request`], for shell completion.
-pub(crate) const VERBS: [&str; 6] = ["status", "stop", "partition", "kill", "slow", "heal"];
+/// The words that begin a request, for shell completion.
+pub(crate) const VERBS: [&str; 7] = ["status", "stop", "disks", "partition", "kill", "slow", "heal"];
 
 /// A request to a running cluster.
 pub(super) enum Request {
@@ -118,7 +118,7 @@ async fn stop(cluster: &Record) -> Result<(), CommandError> {
     Ok(())
 }
 
-fn control_error(error: ControlError) -> CommandError {
+pub(super) fn control_error(error: ControlError) -> CommandError {
     let kind = match error {
         ControlError::NoCluster => ErrorKind::NotFound,
         ControlError::Several(_) => ErrorKind::Ambiguous,

@@ -5,6 +5,7 @@
 mod args;
 mod control;
 mod detach;
+mod disks;
 mod job_source;
 mod job_status;
 mod output;

@@ -29,7 +29,7 @@ pub(super) fn run(args: &DevArgs, context: &Context<'_>) -> CommandResult {
     let output = Output { ui: context.ui, prints_events: Cell::new(!args.detach) };
     let project = Project::load(args, context, &output)?;
 
-    let options = args.options()?;
+    let options = args.options(context)?;
     log::start(&options.config.log_settings().map_err(CommandError::caused_by)?)
         .map_err(CommandError::caused_by)?;
     for note in options.config.notes.iter().cloned().chain(options.config.gap_warnings()) {

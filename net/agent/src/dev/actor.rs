@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, ConfigError};
-use client::{SharedHost, ShutdownMode};
+use client::{DiskStore, SharedHost, ShutdownMode};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use model::JobKind;
@@ -124,7 +124,7 @@ pub(super) struct Stage {
     pub(super) host: SharedHost,
     pub(super) persist: bool,
     /// Whether servers start without scheduling. A kept cluster waits for all its clients, or the first one back would get
-    /// the allocations whose sticky disks are on the others.
+    /// all the work.
     pub(super) awaits_clients: bool,
     /// Regions, one at least.
     pub(super) regions: usize,
@@ -259,6 +259,7 @@ impl Stage {
         network::configure(&mut client, cluster, actor.number);
         set_driver_defaults(&mut client.drivers, &config);
         client.ephemeral = !self.persist;
+        client.disks = Some(DiskStore { dir: self.dir.clone(), persists: self.persist });
         client.eager_checks = true;
         Ok(Parts { client: Some(client), servers, ..self.parts(actor, &dir, config, http)? })
     }

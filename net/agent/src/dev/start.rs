@@ -20,6 +20,7 @@ use wire::{Region, Role};
 use super::actor::{self, Actor, Stage, cgroup};
 use super::folder;
 use super::network::bridge;
+use super::shape::{LastRun, Shape};
 use super::sim_runtime::SimRuntime;
 use super::suspend::suspend;
 use crate::dev::owner::{self, Record};
@@ -75,6 +76,8 @@ pub struct DevCluster {
     simulated: Option<Fleet>,
     sim_runtime: SimRuntime,
     record: Record,
+    /// Set once a persistent cluster has been ready.
+    kept_shape: Option<Shape>,
     report: DevReport,
     orders: mpsc::Receiver<PendingOrder>,
     tasks: JoinSet<()>,
@@ -161,6 +164,7 @@ impl DevCluster {
             simulated: None,
             sim_runtime: SimRuntime::default(),
             record,
+            kept_shape: None,
             report,
             orders,
             tasks,
@@ -208,6 +212,12 @@ impl DevCluster {
             self.record.http_port =
                 address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()).unwrap_or(0);
             self.record.save().map_err(|source| HostError::File { path: self.record.path(), source })?;
+        }
+        if self.record.persist {
+            let shape =
+                Shape { regions: options.regions, servers: options.servers, clients: options.clients };
+            LastRun { shape, stopped: false }.save(&self.record.dir)?;
+            self.kept_shape = Some(shape);
         }
         Ok(())
     }
@@ -359,6 +369,11 @@ impl DevCluster {
             // The block takes only the fields that it names, and the fleet needs its threads until here.
             drop(self.sim_runtime);
             self.tasks.shutdown().await;
+            if let Some(Err(error)) =
+                self.kept_shape.map(|shape| LastRun { shape, stopped: true }.save(&self.record.dir))
+            {
+                tracing::warn!(%error, "the next start cannot have fewer clients");
+            }
             clean(&self.record).await;
         })
     }
