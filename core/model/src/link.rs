@@ -19,7 +19,7 @@ use crate::{
     Nanos, Node, NodeEvent, Secret, SignedIdentity, Timestamp,
 };
 
-/// The newest version of this protocol that this release knows: 1 is 0.1.0, 2 is 0.2.0.
+/// The newest version of this protocol that this release knows: 1 is 0.1.0, 2 is 0.2.0, 3 is 0.3.0.
 pub const LINK_VERSION: u16 = 3;
 /// The oldest version that is still spoken.
 pub const OLDEST_LINK_VERSION: u16 = 1;
@@ -229,6 +229,18 @@ pub struct AllocPush {
     /// Whether the next message goes on with this push, which counts only as a whole. Never said to clients of version 1.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more: bool,
+    /// All sticky disks of the node that must not be deleted. None if they are the same as before, and from servers before 0.4.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disks: Option<Vec<(AllocId, DiskNeed)>>,
+}
+
+/// The place where a sticky disk is needed once its allocation has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DiskNeed {
+    /// On its node.
+    Local,
+    /// Possibly on another node, which fetches it. Its own node should stay up for that.
+    Remote,
 }
 
 /// The data that a client needs about an allocation.

@@ -15,7 +15,7 @@ impl AllocPush {
     /// joins them has the same push again.
     #[must_use]
     pub fn cut(self, most: usize, size: impl Fn(&Job) -> usize) -> Vec<Self> {
-        let Self { jobs, mut allocs, ended, removed, .. } = self;
+        let Self { jobs, mut allocs, ended, removed, disks, .. } = self;
         let sizes: Vec<usize> = jobs.iter().map(|job| size(job)).collect();
         let head = || Self {
             index: self.index,
@@ -46,7 +46,7 @@ impl AllocPush {
             let job = u32::try_from(piece.jobs.len() - 1).unwrap_or(u32::MAX);
             piece.allocs.push(Assignment { job, ..assignment });
         }
-        pieces.push(Self { ended, removed, more: false, ..piece });
+        pieces.push(Self { ended, removed, disks, more: false, ..piece });
         pieces
     }
 
@@ -58,6 +58,7 @@ impl AllocPush {
         self.allocs.extend(next.allocs.into_iter().map(shifted));
         self.ended.extend(next.ended);
         self.removed.extend(next.removed);
+        self.disks = next.disks;
         self.more = next.more;
     }
 }
@@ -108,6 +109,7 @@ mod tests {
     fn pieces_hold_so_much_and_are_the_same_push_together() {
         let job = |id: &str| Arc::new(Job { id: id.to_owned(), ..Job::default() });
         let push = AllocPush {
+            disks: Some(vec![(crate::AllocId(7), crate::link::DiskNeed::Remote)]),
             index: 9,
             complete: true,
             report: true,
@@ -129,8 +131,9 @@ mod tests {
             }
             assert_eq!(said(&joined), said(&push));
             let rest = |push: &AllocPush| {
-                let AllocPush { index, complete, report, ended, removed, cluster, more, .. } = push.clone();
-                (index, complete, report, ended, removed, cluster, more)
+                let AllocPush { index, complete, report, ended, removed, cluster, more, disks, .. } =
+                    push.clone();
+                (index, complete, report, ended, removed, cluster, more, disks)
             };
             assert_eq!(rest(&joined), rest(&push));
         }

@@ -23,6 +23,7 @@ mod shared_metrics;
 mod snapshot;
 pub mod snapshot_format;
 mod sorted_set;
+pub mod storage;
 mod store;
 pub mod tables;
 mod texts;

@@ -12,7 +12,8 @@ use model::{
     PublicationPhase, Writers,
 };
 use state::State;
-use state::tables::{CsiQueue, CsiUse};
+use state::storage::CsiQueue;
+use state::tables::CsiUse;
 
 /// The next thing to do for a volume on one node.
 #[derive(Debug, Clone, PartialEq)]

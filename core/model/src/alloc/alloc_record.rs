@@ -153,6 +153,12 @@ impl Alloc {
         self.job.group(&self.group)
     }
 
+    /// Its ephemeral disk, if that passes to its replacement.
+    #[must_use]
+    pub fn sticky_disk(&self) -> Option<&crate::EphemeralDisk> {
+        self.task_group()?.sticky_disk()
+    }
+
     /// Its gang in its version of the job.
     #[must_use]
     pub fn gang(&self) -> Option<GangGroups<'_>> {

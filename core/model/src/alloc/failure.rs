@@ -24,6 +24,15 @@ impl TaskState {
         self.failed || (self.restarts > 0 && self.last_failure().is_some())
     }
 
+    /// Whether a restart was requested after its last start.
+    #[must_use]
+    pub fn awaits_restart(&self) -> bool {
+        let newest_first = self.events.iter().rev().map(|event| &event.kind);
+        newest_first
+            .take_while(|kind| !matches!(kind, TaskEventKind::Started))
+            .any(|kind| matches!(kind, TaskEventKind::RestartSignal { .. }))
+    }
+
     /// The last thing that went wrong with it. An exit that was asked for is no failure.
     fn last_failure(&self) -> Option<String> {
         let (mut last, mut requested) = (None, false);

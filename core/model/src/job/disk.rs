@@ -91,3 +91,28 @@ impl EphemeralDisk {
         self.sticky || self.migrate
     }
 }
+
+impl crate::TaskGroup {
+    /// Its ephemeral disk, if that passes from an allocation to its replacement.
+    #[must_use]
+    pub fn sticky_disk(&self) -> Option<&EphemeralDisk> {
+        self.ephemeral_disk.as_ref().filter(|disk| disk.is_sticky())
+    }
+
+    /// The host volumes to which its instances return.
+    pub fn sticky_volumes(&self) -> impl Iterator<Item = &crate::VolumeRequest> {
+        self.volumes.values().filter(|volume| volume.sticky && volume.volume_type != "csi")
+    }
+
+    /// Whether the volumes of an instance depend on its number.
+    #[must_use]
+    pub fn has_volumes_by_instance(&self) -> bool {
+        self.volumes.values().any(|volume| volume.per_alloc || volume.sticky)
+    }
+
+    /// Whether each instance has data of its own, so that one cannot stand in for another.
+    #[must_use]
+    pub fn is_stateful(&self) -> bool {
+        self.sticky_disk().is_some() || self.has_volumes_by_instance()
+    }
+}

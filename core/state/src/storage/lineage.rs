@@ -6,8 +6,9 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId};
+use model::{Alloc, AllocId, Job, NodeId, TaskGroup};
 
+use super::VolumeOwners;
 use crate::State;
 
 const MAX_CHAIN: usize = 1_024;
@@ -18,6 +19,29 @@ impl State {
         let first = if newest.is_none() { None } else { self.alloc(newest) };
         successors(first, |alloc| if has_started(alloc) { None } else { self.alloc(alloc.previous) })
             .take(MAX_CHAIN)
+    }
+
+    /// Returns the node with the data of an instance, whose next allocation replaces `previous`.
+    #[must_use]
+    pub fn data_node(
+        &self,
+        job: &Job,
+        group: &TaskGroup,
+        index: u32,
+        previous: Option<&Alloc>,
+    ) -> Option<NodeId> {
+        let mut volumes = group.sticky_volumes();
+        volumes.find_map(|request| VolumeOwners::of(self, job, &group.name, request).home(index)).or_else(
+            || {
+                let (disk, previous) = group.sticky_disk().zip(previous)?;
+                // A disk that cannot move is where the group last ran.
+                if disk.migrate {
+                    Some(previous.node)
+                } else {
+                    self.lineage(previous.id).last().map(|alloc| alloc.node)
+                }
+            },
+        )
     }
 
     /// Returns the allocations that replace `alloc`, oldest first, for as long as they have not started.

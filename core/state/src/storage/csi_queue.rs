@@ -5,8 +5,8 @@
 
 use model::{AllocId, CsiPublication, CsiVolume, NodeId, Sharing, Writers};
 
-use super::CsiUse;
 use crate::State;
+use crate::tables::CsiUse;
 
 /// The live allocations of a volume, oldest first.
 #[derive(Debug, Default)]

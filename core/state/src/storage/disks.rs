@@ -1,0 +1,56 @@
+//! Sticky disks whose allocations ended before a replacement could be placed.
+//!
+//! That happens during a reschedule delay, when a client shuts down with its tasks, or when no node has room at the time.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use model::{Alloc, ClientStatus, DesiredStatus, Job, StopReason, Timestamp};
+
+/// Returns those of a service's or batch job's allocations whose disks go to the next allocation of the same instance.
+pub fn unclaimed_disks<'a, I: Iterator<Item = &'a Arc<Alloc>>>(job: &Job, allocs: I) -> Vec<&'a Arc<Alloc>> {
+    let mut latest: BTreeMap<(&str, u32), &Arc<Alloc>> = BTreeMap::new();
+    for alloc in allocs.filter(|alloc| alloc.job.create_index == job.create_index && !alloc.is_canary()) {
+        let known = latest.entry((&alloc.group, alloc.index)).or_insert(alloc);
+        if took_over_at(known) < took_over_at(alloc) {
+            *known = alloc;
+        }
+    }
+
+    // Only the same work continues with what an interrupted attempt left.
+    let is_same_work = |alloc: &Alloc| !job.kind().is_batch() || alloc.job.version == job.version;
+    latest.into_values().filter(|alloc| may_be_unclaimed(alloc) && is_same_work(alloc)).collect()
+}
+
+/// The part of [`unclaimed_disks`] that needs no look at other allocations.
+pub(super) fn may_be_unclaimed(alloc: &Alloc) -> bool {
+    // One that was kept at its client's return still names the replacement that it had meanwhile.
+    (alloc.next.is_none() || reconnected_at(alloc).is_some()) && was_interrupted(alloc)
+}
+
+/// Orders the allocations of an instance by when each last became the one that stands for it.
+pub(super) fn took_over_at(alloc: &Alloc) -> (Timestamp, u64) {
+    (reconnected_at(alloc).unwrap_or(alloc.create_time), alloc.create_index)
+}
+
+fn reconnected_at(alloc: &Alloc) -> Option<Timestamp> {
+    let states = &alloc.rare.as_ref()?.states;
+    states.iter().rfind(|state| state.status != ClientStatus::Unknown).map(|state| state.time)
+}
+
+/// Whether an allocation was ended although its job still wanted it.
+fn was_interrupted(alloc: &Alloc) -> bool {
+    match alloc.desired {
+        // A member of a gang that has finished runs again if another one fails.
+        DesiredStatus::Run if alloc.client == ClientStatus::Complete => {
+            !alloc.job.kind().is_batch() || alloc.gang().is_some()
+        }
+        DesiredStatus::Run => alloc.client_terminal(),
+        DesiredStatus::Stop => {
+            let is_final =
+                alloc.transition().migrate_disable_placement == Some(true) && alloc.gang().is_none();
+            !is_final && !matches!(alloc.reason, StopReason::NotNeeded | StopReason::Reconnected)
+        }
+        DesiredStatus::Evict => true,
+    }
+}

@@ -1,0 +1,16 @@
+//! Ownership of data: which instance may use a volume or a sticky disk, and how long either has to be kept.
+//!
+//! Data belongs to an *instance*, a number within a group, and passes from each of its allocations to the next. Placement, drains
+//! and garbage collection ask here, and clients get the answers with their pushes. Everything is derived from allocations and
+//! volume claims, so ownership has no stored form.
+
+mod csi_queue;
+mod disks;
+mod lineage;
+mod retention;
+mod volumes;
+
+pub use csi_queue::CsiQueue;
+pub use disks::unclaimed_disks;
+pub use retention::Retention;
+pub use volumes::VolumeOwners;

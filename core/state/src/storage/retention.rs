@@ -1,0 +1,114 @@
+//! The disks, and the records of allocations, that must not be deleted yet.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::link::DiskNeed;
+use model::{Alloc, AllocId, ClientStatus, Job, JobKey, JobKind, JobStatus, Name, StopReason, TaskGroup};
+
+use super::disks::{may_be_unclaimed, unclaimed_disks};
+use super::volumes::VolumeOwners;
+use crate::State;
+
+/// Answers for one state. A job's allocations are walked only for one that may hold data, and then once.
+#[derive(Debug)]
+pub struct Retention<'a> {
+    state: &'a State,
+    unclaimed: BTreeMap<JobKey, BTreeSet<AllocId>>,
+    /// By job, group and name of the volume.
+    volume_witnesses: BTreeMap<(JobKey, Name, String), BTreeSet<AllocId>>,
+}
+
+impl<'a> Retention<'a> {
+    /// Has looked at nothing yet.
+    #[must_use]
+    pub const fn new(state: &'a State) -> Self {
+        Self { state, unclaimed: BTreeMap::new(), volume_witnesses: BTreeMap::new() }
+    }
+
+    /// Returns where an allocation's disk is still needed; none if it may be deleted once its tasks have ended.
+    pub fn disk(&mut self, alloc: &Alloc) -> Option<DiskNeed> {
+        let state = self.state;
+        let heir = alloc.is_terminal().then(|| state.unstarted_successors(alloc).last()).flatten();
+        let last = heir.map_or(alloc, AsRef::as_ref);
+        let disk = last.sticky_disk()?;
+        if last.is_terminal() && !self.is_unclaimed(last) && !self.is_unclaimed(alloc) {
+            return None;
+        }
+
+        let stays = heir.is_some_and(|heir| heir.node == alloc.node && !heir.is_terminal())
+            || last.task_group().is_some_and(|group| group.sticky_volumes().next().is_some());
+        let may_move = disk.migrate && !stays && !alloc.job.kind().is_system() && state.node_count() > 1;
+        Some(if may_move { DiskNeed::Remote } else { DiskNeed::Local })
+    }
+
+    /// Whether the record of an ended allocation has to stay: it leads a later one to its data, or to one that is still stopping.
+    pub fn keeps_record(&mut self, alloc: &Alloc) -> bool {
+        let is_waiting = |heir: &Alloc| heir.client == ClientStatus::Pending && !heir.is_terminal();
+        self.state.unstarted_successors(alloc).any(|heir| is_waiting(heir))
+            || self.disk(alloc).is_some()
+            || self.names_volume_owner(alloc)
+    }
+
+    /// Whether a dead job has to stay, because it would find data if it ran again.
+    pub fn keeps_job(&mut self, key: &JobKey) -> bool {
+        let state = self.state;
+        let has_claims = |job: &Job| {
+            let mut groups = job.task_groups.iter().filter(|group| group.sticky_volumes().next().is_some());
+            groups.any(|group| state.volume_claims().any(|claim| claim.is_of(key, &group.name)))
+        };
+        state.job(key).is_some_and(|job| returns_to_volumes(job) && has_claims(job))
+            || state.allocs_of_job(key).any(|alloc| self.keeps_record(alloc))
+    }
+
+    /// Whether an ended allocation's disk is for one that has yet to be placed.
+    fn is_unclaimed(&mut self, alloc: &Alloc) -> bool {
+        let state = self.state;
+        let Some(job) = self.job_of(alloc).filter(|job| !job.stop) else { return false };
+        let key = job.key();
+        let version = state.serving_version(&key, &alloc.group).map_or(job, AsRef::as_ref);
+        let wants = |group: &TaskGroup| group.sticky_disk().is_some() && i64::from(alloc.index) < group.count;
+        if !version.group(&alloc.group).is_some_and(wants) {
+            return false;
+        }
+
+        match job.kind() {
+            JobKind::Sysbatch => false,
+            JobKind::Batch if job.status == JobStatus::Dead.as_str() => false,
+            JobKind::System => state.node(alloc.node).is_some_and(|node| {
+                let may_return =
+                    || !node.is_ready() || state.evals_of_job(&key).any(|eval| !eval.status.is_terminal());
+                alloc.next.is_none() && (alloc.reason != StopReason::NotNeeded || may_return())
+            }),
+            JobKind::Service | JobKind::Batch => {
+                let find = |key: &JobKey| {
+                    unclaimed_disks(job, state.allocs_of_job(key)).into_iter().map(|alloc| alloc.id).collect()
+                };
+                may_be_unclaimed(alloc)
+                    && self.unclaimed.entry(key).or_insert_with_key(find).contains(&alloc.id)
+            }
+        }
+    }
+
+    fn names_volume_owner(&mut self, alloc: &Alloc) -> bool {
+        let state = self.state;
+        alloc.task_group().into_iter().flat_map(TaskGroup::sticky_volumes).any(|request| {
+            let job = self.job_of(alloc).filter(|job| returns_to_volumes(job));
+            let Some(job) = job else { return false };
+            let find =
+                || VolumeOwners::of(state, job, &alloc.group, request).into_witnesses().into_iter().collect();
+            let key = (job.key(), Name::clone(&alloc.group), request.source.clone());
+            self.volume_witnesses.entry(key).or_insert_with(find).contains(&alloc.id)
+        })
+    }
+
+    /// Returns the current version of an allocation's job, unless that job was purged.
+    fn job_of(&self, alloc: &Alloc) -> Option<&'a Job> {
+        let job = self.state.job(&alloc.job_key())?;
+        (job.create_index == alloc.job.create_index).then_some(job)
+    }
+}
+
+/// A launched or dispatched job never runs again, and the instances of a system job cannot change their nodes.
+fn returns_to_volumes(job: &Job) -> bool {
+    job.parent_id.is_empty() && !job.kind().is_system()
+}
