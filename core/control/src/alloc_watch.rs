@@ -13,8 +13,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::link::{AllocPush, Assignment};
+use model::link::{AllocPush, Assignment, DiskNeed};
 use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Job, NodeId};
+use state::storage::Retention;
 use state::{Change, News, Snapshot, State};
 
 /// Allocations that are noted as changed; with more, all of the node's are looked at.
@@ -61,7 +62,25 @@ pub fn changed_allocs(state: &State, news: &News) -> Option<impl Iterator<Item =
         }
     };
     let changes = news.applied.iter().flat_map(|applied| &applied.changes);
-    (!news.incomplete).then(|| changes.flat_map(changed).flatten())
+    let disks = changes.clone().flat_map(|change| disks_affected_by(state, change));
+    (!news.incomplete).then(|| changes.flat_map(changed).flatten().chain(disks))
+}
+
+/// Returns the allocations whose sticky disks may be needed elsewhere, or no longer, after a change.
+fn disks_affected_by(state: &State, change: &Change) -> Vec<(NodeId, AllocId)> {
+    let place = |alloc: &Arc<Alloc>| (alloc.node, alloc.id);
+    let has_disks = |job: &Arc<Job>| job.task_groups.iter().any(|group| group.sticky_disk().is_some());
+    if let Change::Alloc { alloc, .. } = change
+        && alloc.sticky_disk().is_some()
+    {
+        state.lineage(alloc.previous).chain([alloc]).map(place).collect()
+    } else if let Change::Job(key) = change
+        && state.job_versions(key).any(has_disks)
+    {
+        state.allocs_of_job(key).filter(|alloc| alloc.is_terminal()).map(place).collect()
+    } else {
+        Vec::new()
+    }
 }
 
 /// The watch of one connection of a client.
@@ -71,6 +90,8 @@ pub struct AllocWatch {
     allocs: BTreeMap<AllocId, u64>,
     /// Those that it was told to hold back.
     waiting: BTreeSet<AllocId>,
+    /// The disks that it was told to keep.
+    disks: BTreeMap<AllocId, DiskNeed>,
     complete: bool,
     /// Index at which a saved state had been restored when it was told.
     restored: u64,
@@ -109,7 +130,8 @@ impl AllocWatch {
             }
         }
         push.jobs = jobs.jobs;
-        (!push.allocs.is_empty() || !push.removed.is_empty()).then_some(push)
+        push.disks = self.follow_disks(snapshot, ids).then(|| self.needed_disks());
+        (!push.allocs.is_empty() || !push.removed.is_empty() || push.disks.is_some()).then_some(push)
     }
 
     fn all(&mut self, snapshot: &Snapshot, node: NodeId) -> Option<AllocPush> {
@@ -144,10 +166,29 @@ impl AllocWatch {
         push.removed = self.allocs.keys().filter(|id| !present.contains_key(id)).copied().collect();
         push.jobs = jobs.jobs;
         self.waiting.retain(|id| present.contains_key(id));
-        let changed = push.complete || !push.allocs.is_empty() || !push.removed.is_empty();
+        let ids = present.keys().chain(&push.removed).copied().collect();
         self.allocs = present;
         self.complete = true;
-        changed.then_some(push)
+        push.disks = (self.follow_disks(snapshot, &ids) || push.complete).then(|| self.needed_disks());
+        (!push.allocs.is_empty() || !push.removed.is_empty() || push.disks.is_some()).then_some(push)
+    }
+
+    /// Looks at the disks of some allocations again; returns whether the client has to be told.
+    fn follow_disks(&mut self, state: &State, ids: &BTreeSet<AllocId>) -> bool {
+        let mut retention = Retention::new(state);
+        let mut changed = false;
+        for &id in ids {
+            let alloc = state.alloc(id).filter(|_| self.allocs.contains_key(&id));
+            changed |= match alloc.and_then(|alloc| retention.disk(alloc)) {
+                Some(need) => self.disks.insert(id, need) != Some(need),
+                None => self.disks.remove(&id).is_some(),
+            };
+        }
+        changed
+    }
+
+    fn needed_disks(&self) -> Vec<(AllocId, DiskNeed)> {
+        self.disks.iter().map(|(id, need)| (*id, *need)).collect()
     }
 
     /// Whether an allocation waits for what it replaces, and whether it does so no more.

@@ -9,6 +9,7 @@ use model::{
     StopReason, Timestamp,
 };
 use state::apply::{AclCommand, GcBatch};
+use state::storage::Retention;
 use state::{Command, State};
 
 /// Things in one command; more follow in further ones.
@@ -18,13 +19,16 @@ pub const BATCH: usize = 2_048;
 #[must_use]
 pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Command> {
     let mut batch = GcBatch::default();
-    let jobs = without_dependencies(state, &dead_jobs(state, now, options));
+    let mut data = Retention::new(state);
+    let mut dead = dead_jobs(state, now, options);
+    dead.retain(|key| !data.keeps_job(key));
+    let jobs = without_dependencies(state, &dead);
     let mut evals = BTreeSet::new();
     let mut allocs = BTreeSet::new();
     for eval in state.evals().filter(|eval| old_eval(state, eval, now, options, &jobs)) {
         let mut is_needed = false;
         for alloc in state.allocs_of_eval(eval.id) {
-            if old_alloc(state, alloc, now, retention_of(eval, options)) {
+            if old_alloc(state, alloc, now, retention_of(eval, options)) && !data.keeps_record(alloc) {
                 allocs.insert(alloc.id);
             } else {
                 is_needed = true;
@@ -64,11 +68,13 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
     split(batch).into_iter().chain(tokens).collect()
 }
 
-/// Whether a deployment is the one that the status of a job shows, and that job is not dead.
+/// Whether a deployment is the one that the status of a job shows, and that job may still get allocations. A failed
+/// deployment is also what tells `job run` that its version does not work.
 fn is_last_of_living_job(state: &State, deployment: &Deployment) -> bool {
     let job = state.job(&deployment.job);
-    job.is_some_and(|job| job.status != "dead" && job.create_index == deployment.job_create_index)
-        && state.latest_deployment(&deployment.job).is_some_and(|last| last.id == deployment.id)
+    job.is_some_and(|job| {
+        (job.status != "dead" || !job.stop) && job.create_index == deployment.job_create_index
+    }) && state.latest_deployment(&deployment.job).is_some_and(|last| last.id == deployment.id)
 }
 
 /// Dead jobs none of whose evaluations and allocations is needed or young.
@@ -128,7 +134,7 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
         && !alloc.desired.is_terminal()
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
     let is_old = alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention;
-    is_old && !is_awaited(state, alloc) && !awaits_room(state, alloc)
+    is_old && !awaits_room(state, alloc)
 }
 
 /// Whether an instance of a service has yet to be replaced. Its record is what exempts the replacement from holds.
@@ -139,12 +145,6 @@ fn awaits_room(state: &State, alloc: &Alloc) -> bool {
         && alloc.next.is_none()
         && alloc.reason != StopReason::NotNeeded
         && is_blocked()
-}
-
-/// Whether a replacement that has yet to start needs the allocation: for its disk, or as the link to one that still stops.
-fn is_awaited(state: &State, alloc: &Alloc) -> bool {
-    let is_waiting = |heir: &Alloc| heir.client == ClientStatus::Pending && !heir.is_terminal();
-    state.unstarted_successors(alloc).any(|heir| is_waiting(heir))
 }
 
 /// The state keeps whatever an allocation refers to, so allocations come first and jobs last.

@@ -95,6 +95,12 @@ impl State {
         bare.hash()
     }
 
+    /// Whether the pieces of a restore are being collected.
+    #[must_use]
+    pub const fn is_restoring(&self) -> bool {
+        self.restoring.is_some()
+    }
+
     /// Forgets the pieces of a restore that nobody finished.
     pub(super) fn drop_late_restore(&mut self) {
         let late = |restoring: &Arc<Restoring>| self.now.since(restoring.since) > PATIENCE;
