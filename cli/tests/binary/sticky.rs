@@ -79,7 +79,9 @@ pub(crate) fn survives_quick_updates() {
     let port = cluster.address.rsplit_once(':').unwrap().1;
     cluster.nomadctl(&["dev", "-http-port", port, "kill", "client-0"]).expect(0);
     run(&cluster, "sticky", "c", Some(1));
-    assert_eq!(next_start(&cluster, 0), "a.z.z.z.b.c");
+    assert_eq!(next_start(&cluster, 0), "c", "without -persist, a killed client is a lost node");
+    let events = cluster.await_running("db", 1)[0]["TaskStates"].to_string();
+    assert!(events.contains("Starting without the data of allocation"), "{events}");
     cluster.interrupt();
 }
 

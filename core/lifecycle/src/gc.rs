@@ -1,9 +1,36 @@
 //! Decides which directories of ended allocations a client deletes: the oldest, once there are too many or the
-//! disk fills up.
+//! disk fills up. A sticky disk that a later allocation awaits is as much in use as that of a running one.
 //!
 //! Limits: [`ClientGcOptions::at_once`] in one pass.
 
+use std::collections::BTreeMap;
+
+use model::link::{AllocPush, DiskNeed};
 use model::{AllocId, ClientGcOptions, Nanos, Timestamp};
+
+/// The sticky disks that the servers want kept.
+#[derive(Debug, Clone, Default)]
+pub struct NeededDisks(Option<BTreeMap<AllocId, DiskNeed>>);
+
+impl NeededDisks {
+    /// Takes over what a push says of them.
+    pub fn follow(&mut self, push: &AllocPush) {
+        if push.complete || push.disks.is_some() {
+            self.0 = push.disks.as_ref().map(|disks| disks.iter().copied().collect());
+        }
+    }
+
+    /// Whether an allocation's directory has to stay. Until a server has said which do, every sticky disk does.
+    #[must_use]
+    pub fn contains(&self, id: AllocId, is_sticky: bool) -> bool {
+        self.0.as_ref().map_or(is_sticky, |disks| disks.contains_key(&id))
+    }
+
+    /// The allocations whose disks another node may still have to fetch.
+    pub fn unfetched(&self) -> impl Iterator<Item = AllocId> {
+        self.0.iter().flatten().filter(|(_, need)| **need == DiskNeed::Remote).map(|(id, _)| *id)
+    }
+}
 
 /// An allocation that ended and whose directory is still there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

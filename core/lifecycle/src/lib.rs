@@ -17,6 +17,7 @@ pub mod gc;
 pub mod health;
 pub mod hook_order;
 pub mod offer;
+pub mod overlap;
 pub mod ownership;
 pub mod reattach;
 pub mod reconcile;

@@ -86,7 +86,7 @@ pub fn reattach(
                 machine.record(now, TaskEventKind::Started);
             }
             let actions =
-                if awaits_restart(machine.state()) { machine.resume_restart(now) } else { Vec::new() };
+                if machine.state().awaits_restart() { machine.resume_restart(now) } else { Vec::new() };
             (machine, actions)
         }
         TaskRecovery::Lost { message, .. } => lost(now, with(RunState::Pending), message),
@@ -97,12 +97,26 @@ pub fn reattach(
     }
 }
 
-/// Whether a restart was requested after the task's last start.
-fn awaits_restart(state: &TaskState) -> bool {
-    let newest_first = state.events.iter().rev().map(|event| &event.kind);
-    newest_first
-        .take_while(|kind| !matches!(kind, TaskEventKind::Started))
-        .any(|kind| matches!(kind, TaskEventKind::RestartSignal { .. }))
+/// Returns the reason why an earlier agent could not prepare the allocation of these tasks. It is an event of each, and unlike a
+/// task's own failure of setup it was not put to the restart policy.
+pub(crate) fn failed_preparation(tasks: &[TaskMachine]) -> Option<Name> {
+    let reason = |task: &TaskMachine| {
+        let newest_first = task.state().events.iter().rev().map(|event| &event.kind);
+        newest_first
+            .take_while(|kind| {
+                !matches!(
+                    kind,
+                    TaskEventKind::Restarting { .. }
+                        | TaskEventKind::NotRestarting { .. }
+                        | TaskEventKind::Started
+                )
+            })
+            .find_map(|kind| {
+                if let TaskEventKind::SetupFailure { message } = kind { Some(message.clone()) } else { None }
+            })
+            .filter(|_| task.is_dead())
+    };
+    tasks.iter().map(reason).collect::<Option<Vec<_>>>()?.pop()
 }
 
 fn lost(now: Timestamp, mut machine: TaskMachine, message: Name) -> (TaskMachine, Vec<Action>) {

@@ -373,18 +373,21 @@ impl Client {
         Ok(())
     }
 
-    /// Has the servers move the allocations elsewhere, and waits until they have been cleaned up here or the time is over.
+    /// Has the servers move the allocations elsewhere, and waits until they have been cleaned up here and their migrating disks
+    /// fetched, or the time is over.
     ///
     /// # Errors
     /// No server takes the request.
     pub async fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> Result<(), LinkError> {
-        *self.shared.contact.drain.lock() =
-            Some(ShutdownDrain { began: Instant::now(), deadline, ignore_system_jobs });
+        let drain = ShutdownDrain { began: Instant::now(), deadline, ignore_system_jobs };
+        *self.shared.contact.drain.lock() = Some(drain);
         self.shared.link.drain(deadline, ignore_system_jobs).await?;
         let stays = |alloc: &LocalAlloc| ignore_system_jobs && alloc.job.kind().is_system();
         let emptied = async {
             while self.allocations().iter().any(|alloc| !alloc.ended && !stays(alloc))
                 || self.shared.allocs.is_cleaning_up()
+                || (drain.may_wait_for_disks()
+                    && self.shared.contact.disks.lock().unfetched().next().is_some())
             {
                 tokio::time::sleep(LOOK).await;
             }
@@ -393,6 +396,9 @@ impl Client {
         let longest = deadline.max(Nanos::ZERO).to_duration() + self.shared.config.max_kill_timeout + CLEANUP;
         if tokio::time::timeout(longest, emptied).await.is_err() {
             tracing::warn!("some allocations were not moved in time");
+        }
+        for alloc in self.shared.contact.disks.lock().unfetched() {
+            tracing::warn!(%alloc, "no other node has fetched this allocation's disk; it stays in its directory");
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ use crate::shared::Shared;
 /// Time between two attempts.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Removes the directory of an allocation, now or once nothing is mounted in it. A dev cluster's sticky disk is parked instead.
+/// Removes the directory of an allocation, now or once nothing is mounted in it. A sticky disk of `dev -persist` is parked instead.
 pub(crate) async fn remove_or_postpone(shared: &Shared, paths: AllocPaths) -> io::Result<()> {
     let (own, store) = (paths.clone(), shared.config.disks.clone());
     let remove = move || {

@@ -15,7 +15,7 @@ use crate::Phase;
 use crate::health::{HealthInput, HealthMachine, Unhealthy};
 use crate::hook_order::may_start;
 use crate::offer::{CheckTrack, Offer};
-use crate::reattach::{Recorded, RecordedTask, TaskRecovery, reattach};
+use crate::reattach::{Recorded, RecordedTask, TaskRecovery, failed_preparation, reattach};
 use crate::restart::RestartWindow;
 use crate::task::{self, EXPIRED, StopCause, TaskMachine};
 
@@ -92,6 +92,7 @@ impl AllocMachine {
         let has_all = !recorded.rebooted || tasks.iter().all(TaskMachine::is_dead);
         let stage = if started && has_all { Stage::Running } else { Stage::Preparing };
         let mut machine = Self::with_tasks(rules, stage, tasks, health);
+        machine.failure = failed_preparation(&machine.tasks);
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }

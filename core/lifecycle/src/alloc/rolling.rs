@@ -25,7 +25,10 @@ impl Turn {
 
 impl AllocMachine {
     pub(super) fn take_turn(&mut self, now: Timestamp, request: u64, actions: &mut Vec<Action>) {
-        if self.turn.as_ref().is_some_and(|turn| turn.request == request) {
+        if let Some(turn) = self.turn.as_ref().filter(|turn| turn.request == request) {
+            // Servers that were restored from a snapshot no longer know the verdict.
+            let last = self.reported().filter(|_| turn.health.decided().is_some());
+            actions.extend(last.map(|update| Action::Report(Box::new(update.clone()))));
             return;
         }
 

@@ -1,6 +1,7 @@
 //! Garbage collection of the directories of ended allocations.
 
-use lifecycle::gc::{DiskUse, Ended, collect};
+use lifecycle::gc::{DiskUse, Ended, NeededDisks, collect};
+use model::link::{AllocPush, DiskNeed};
 use model::{ClientGcOptions, Nanos, Timestamp};
 use testkit::alloc_id;
 
@@ -51,4 +52,21 @@ fn a_full_disk_leaves_what_has_just_ended() {
 fn what_is_too_old_goes_whatever_room_there_is() {
     let options = ClientGcOptions { max_age: Nanos::from_mins(3), ..ClientGcOptions::default() };
     assert_eq!(collect(NOW, &options, EMPTY, 0, &ended(4)), [alloc_id("web", 4)]);
+}
+
+#[test]
+fn every_sticky_disk_is_needed_until_a_server_says_which() {
+    let [local, remote, other] = [1, 2, 3].map(|number| alloc_id("web", number));
+    let mut needed = NeededDisks::default();
+    assert!(needed.contains(other, true) && !needed.contains(other, false));
+
+    let disks = Some(vec![(local, DiskNeed::Local), (remote, DiskNeed::Remote)]);
+    needed.follow(&AllocPush { complete: true, disks, ..AllocPush::default() });
+    needed.follow(&AllocPush::default());
+    assert_eq!([local, remote, other].map(|id| needed.contains(id, true)), [true, true, false]);
+    assert_eq!(Vec::from_iter(needed.unfetched()), [remote]);
+
+    let of_older_server = AllocPush { complete: true, ..AllocPush::default() };
+    needed.follow(&of_older_server);
+    assert!(needed.contains(other, true) && needed.unfetched().next().is_none());
 }

@@ -6,7 +6,7 @@ use expect_test::expect;
 use lifecycle::reattach::TaskRecovery;
 use model::{Name, RunState, TaskState, TaskStates};
 
-use crate::script::{check_restored, task, with_tasks};
+use crate::script::{check_restored, check_taken_over, task, with_tasks};
 
 fn recorded(state: RunState) -> TaskStates {
     let mut task = TaskState::pending();
@@ -125,4 +125,16 @@ fn a_task_without_handle_starts_in_its_order() {
                 web: start
         "#]],
     );
+}
+
+#[test]
+fn an_allocation_that_could_not_be_prepared_stays_failed() {
+    let job = with_tasks(testkit::batch_job("web"), vec![task("web")]);
+    let expected = expect![[r#"
+        0s begin
+            web: destroy
+            cleanup
+            report failed (no room for the directory) web=dead
+    "#]];
+    check_taken_over(&job, "1s prepare failed", "", expected);
 }

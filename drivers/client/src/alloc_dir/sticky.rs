@@ -7,6 +7,7 @@
 //! directory names the new one, so that the next agent can undo the move.
 
 use std::collections::BTreeSet;
+use std::io::Read as _;
 use std::path::Path;
 use std::{fs, io};
 
@@ -22,16 +23,34 @@ const VACANT: &str = ".vacant";
 const LEAVING: &str = ".leaving";
 /// Entries of one directory that are looked at.
 const MAX_ENTRIES: usize = 1_024;
+/// Bytes of a marker file that are read.
+const MAX_MARKER: u64 = 64 << 10;
+
+/// Reads one of the agent's files in an allocation's root. A container that mounts the root may have put anything there.
+pub(crate) fn read_marker(paths: &AllocPaths, name: &str) -> io::Result<String> {
+    let file = Root::open(&paths.root)?.open_file(Path::new(name), Links::Refused)?;
+    io::read_to_string(file.take(MAX_MARKER))
+}
+
+/// Replaces whatever has a marker's name, without opening it.
+fn write_marker(paths: &AllocPaths, name: &str, content: &[u8]) -> io::Result<()> {
+    files::write_atomic_unsynced(&paths.root.join(name), content, 0o644)
+}
+
+/// Returns the destination of an unfinished move.
+fn leaving_for(paths: &AllocPaths) -> Option<AllocId> {
+    read_marker(paths, LEAVING).ok()?.parse().ok().filter(|heir: &AllocId| !heir.is_none())
+}
 
 /// Whether an allocation's directory holds its disk.
 pub(crate) fn has_disk(paths: &AllocPaths) -> bool {
-    paths.shared().is_dir() && !paths.root.join(VACANT).is_file()
+    paths.shared().is_dir() && !paths.root.join(VACANT).symlink_metadata().is_ok_and(|found| found.is_file())
 }
 
 /// Records that an allocation's disk is elsewhere. Its directory need not exist yet.
 pub(crate) fn mark_vacant(paths: &AllocPaths) -> io::Result<()> {
     create_root(paths)?;
-    fs::write(paths.root.join(VACANT), "")
+    write_marker(paths, VACANT, b"")
 }
 
 /// Records that what a vacant allocation has now is its disk.
@@ -43,7 +62,7 @@ pub(crate) fn mark_occupied(paths: &AllocPaths) -> io::Result<()> {
 pub(crate) fn move_disk(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
     check_whole(from)?;
     let heir = to.root.file_name().unwrap_or_default();
-    let moved = fs::write(from.root.join(LEAVING), heir.as_encoded_bytes())
+    let moved = write_marker(from, LEAVING, heir.as_encoded_bytes())
         .and_then(|()| move_parts(from, to, tasks))
         .and_then(|()| mark_occupied(to));
     settle(from, Some(to));
@@ -53,15 +72,15 @@ pub(crate) fn move_disk(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> i
 /// Completes or undoes the moves between these directories that a crash has interrupted.
 pub(crate) fn settle_moves(dirs: &[(AllocId, AllocPaths)]) {
     for (_, from) in dirs {
-        if let Ok(heir) = fs::read_to_string(from.root.join(LEAVING)) {
-            settle(from, dirs.iter().find(|(id, _)| id.to_string() == heir).map(|(_, to)| to));
+        if let Some(heir) = leaving_for(from) {
+            settle(from, dirs.iter().find(|(id, _)| *id == heir).map(|(_, to)| to));
         }
     }
 }
 
 /// Fails if a move of the disk could be neither completed nor undone.
 pub(super) fn check_whole(paths: &AllocPaths) -> io::Result<()> {
-    let Ok(heir) = fs::read_to_string(paths.root.join(LEAVING)) else { return Ok(()) };
+    let Some(heir) = leaving_for(paths) else { return Ok(()) };
     Err(io::Error::other(format!("its move to allocation {heir} is unfinished until the agent restarts")))
 }
 
@@ -147,6 +166,27 @@ fn exchange_entries(one: &Root, other: &Root, except: &str) -> io::Result<()> {
 mod tests {
     use super::super::{create_alloc, create_task, remove_alloc};
     use super::*;
+
+    #[test]
+    fn links_pipes_and_other_text_are_not_taken_for_markers() {
+        let dir = tempfile::tempdir().expect("directory");
+        let [old, new] = [1, 2].map(|id| AllocPaths::new(dir.path(), AllocId(id)));
+        let (outside, text) = (dir.path().join("outside"), AllocId(3).to_string());
+        fs::write(&outside, &text).expect("file");
+        for (paths, name) in [(&old, LEAVING), (&new, VACANT)] {
+            create_alloc(paths).expect("alloc");
+            std::os::unix::fs::symlink(&outside, paths.root.join(name)).expect("link");
+            assert!(has_disk(paths));
+        }
+        mark_vacant(&new).expect("vacant");
+        move_disk(&old, &new, &[]).expect("moved");
+        assert_eq!(fs::read_to_string(&outside).expect("file"), text);
+
+        rustix::fs::mkfifoat(rustix::fs::CWD, new.root.join(LEAVING), rustix::fs::Mode::RWXU).expect("pipe");
+        check_whole(&new).expect("a pipe is ignored");
+        write_marker(&new, LEAVING, b"no ID").expect("replaced");
+        check_whole(&new).expect("other text is ignored");
+    }
 
     #[test]
     fn data_moves_and_nothing_else_does() {

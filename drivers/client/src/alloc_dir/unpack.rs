@@ -16,6 +16,7 @@ use rustix::fs::{AtFlags, Gid, Mode, Uid, chownat, fchmod, fchown, linkat, symli
 use sandbox::beneath::{Links, Root};
 use tar::{Archive, Entry, EntryType};
 
+use super::layout::SHARED;
 use super::pack::{COMPLETE, INODE, MAX_DEPTH, SPARSE, kept_mode_bits};
 
 const MAX_ENTRIES: usize = 10_000_000;
@@ -36,6 +37,10 @@ pub(crate) fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result
         let path = entry.path()?.into_owned();
         if path == Path::new(COMPLETE) {
             drop(entry);
+            // Any part makes it a disk, even if a task has removed `alloc/data`.
+            if !tree.root.entries(1)?.is_empty() {
+                tree.root.create_dir(Path::new(SHARED), 0o700)?;
+            }
             // Read to its end, so that whoever writes it does not find the reader gone. All data is here by now,
             // whatever becomes of the rest.
             let _ = io::copy(&mut archive.into_inner().take(MAX_TRAILER), &mut io::sink());
@@ -173,7 +178,7 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 
-    use super::super::{AllocPaths, create_alloc, create_task, pack, remove_alloc};
+    use super::super::{AllocPaths, create_alloc, create_task, has_disk, mark_vacant, pack, remove_alloc};
     use super::*;
 
     #[test]
@@ -253,6 +258,27 @@ mod tests {
         let entries = archive.entries().expect("entries").flatten();
         let seen: Vec<_> = entries.map(|entry| (entry.header().entry_type(), entry.size())).collect();
         assert_eq!(seen[1..3], [(EntryType::Regular, SIZE); 2]);
+    }
+
+    #[test]
+    fn a_disk_arrives_without_shared_data_but_not_from_a_vacant_allocation() {
+        let dir = tempfile::tempdir().expect("directory");
+        let [old, first, second] = [1, 2, 3].map(|id| AllocPaths::new(dir.path(), model::AllocId(id)));
+        for part in ["alloc", "web/local/kept"] {
+            fs::create_dir_all(old.root.join(part)).expect(part);
+        }
+        let send = |to: &AllocPaths| {
+            let mut archive = Vec::new();
+            pack(&old, &["web".into()], &mut archive).expect("packed");
+            fs::create_dir(&to.root).expect("directory");
+            unpack(&*archive, &to.root, BLOCK).expect("unpacked");
+        };
+
+        send(&first);
+        assert!(has_disk(&first) && first.root.join("web/local/kept").exists());
+        mark_vacant(&old).expect("vacant");
+        send(&second);
+        assert!(!has_disk(&second));
     }
 
     #[test]

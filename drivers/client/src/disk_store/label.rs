@@ -1,11 +1,11 @@
 //! The label of a sticky disk in a dev cluster: a file in its allocation's directory that says whose it is.
 
-use std::{fs, io};
+use std::io;
 
 use model::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::alloc_dir::AllocPaths;
+use crate::alloc_dir::{AllocPaths, read_marker};
 
 const FILE: &str = ".disk";
 
@@ -42,7 +42,11 @@ pub struct DiskLabel {
 impl DiskLabel {
     pub(super) fn read(paths: &AllocPaths) -> io::Result<Option<Self>> {
         let path = paths.root.join(FILE);
-        match fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Self>(&bytes)?)) {
+        // The parser's message would quote the file.
+        let invalid = || io::Error::new(io::ErrorKind::InvalidData, "not a disk label");
+        match read_marker(paths, FILE)
+            .and_then(|text| serde_json::from_str::<Self>(&text).map_err(|_| invalid()))
+        {
             Ok(label) => Ok(Some(label)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(io::Error::new(error.kind(), format!("{}: {error}", path.display()))),

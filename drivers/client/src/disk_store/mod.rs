@@ -80,14 +80,15 @@ impl DiskStore {
 }
 
 impl LockedDisks<'_> {
-    /// Lists the disks by owner, the oldest first.
+    /// Lists the disks by owner, the oldest first. Those with an unreadable label are skipped.
     ///
     /// # Errors
-    /// A directory or a label cannot be read.
+    /// A directory cannot be read.
     pub fn list(&self) -> io::Result<Vec<StoredDisk>> {
         let mut disks = Vec::new();
         for (holder, paths) in self.dirs()? {
-            disks.extend(worth_keeping(&paths)?.map(|label| StoredDisk { holder, path: paths.root, label }));
+            let label = skip_unreadable(worth_keeping(&paths));
+            disks.extend(label.map(|label| StoredDisk { holder, path: paths.root, label }));
         }
         disks.sort_by_cached_key(|disk| (disk.label.owner.clone(), disk.label.created));
         Ok(disks)
@@ -121,6 +122,10 @@ impl LockedDisks<'_> {
 
         // A predecessor has no label if the group was not sticky then.
         let mut dirs = BTreeMap::from_iter(self.dirs()?);
+        // No other disk may stand in for a predecessor's that the list has skipped.
+        for paths in predecessors.iter().filter_map(|id| dirs.get(id)).filter(|paths| has_disk(paths)) {
+            DiskLabel::read(paths)?;
+        }
         for &holder in kept.iter().chain(predecessors) {
             if let Some(paths) = dirs.remove(&holder).filter(has_disk) {
                 let in_use = DiskLabel::read(&paths)?.is_some_and(|label| label.in_use);
@@ -144,15 +149,18 @@ impl LockedDisks<'_> {
         for (id, paths) in AllocPaths::all_in(alloc_dir)?.iter().filter(|(_, paths)| has_disk(paths)) {
             if let Some(label) = known.remove(id) {
                 self.label(paths, &label)?;
-            } else if let Some(label) = DiskLabel::read(paths)? {
+            } else if let Some(label) = skip_unreadable(DiskLabel::read(paths)) {
                 self.label(paths, &DiskLabel { in_use: false, ..label })?;
             }
         }
         Ok(())
     }
 
-    /// Moves the directory of an allocation that has ended out of its client's reach, if it holds data.
+    /// Moves the directory of an allocation that has ended out of its client's reach, if it holds data that persists.
     pub(crate) fn park(&self, paths: &AllocPaths) -> io::Result<()> {
+        if !self.store.persists {
+            return Ok(());
+        }
         let Some(label) = worth_keeping(paths)? else { return Ok(()) };
         self.label(paths, &DiskLabel { in_use: false, ..label })?;
         let parking = self.store.parking();
@@ -189,4 +197,52 @@ fn worth_keeping(paths: &AllocPaths) -> io::Result<Option<DiskLabel>> {
     // Its client may be removing an empty one just now.
     let may_have_data = || has_data(paths).unwrap_or_else(|error| error.kind() != io::ErrorKind::NotFound);
     Ok(DiskLabel::read(paths)?.filter(|label| label.in_use || may_have_data()))
+}
+
+fn skip_unreadable(label: io::Result<Option<DiskLabel>>) -> Option<DiskLabel> {
+    label.unwrap_or_else(|error| {
+        tracing::warn!(%error, "skipping a sticky disk whose label cannot be read");
+        None
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn add_disk(store: &DiskStore, id: AllocId) -> (AllocPaths, DiskLabel) {
+        let paths = AllocPaths::new(&store.dir.join("client-1/alloc"), id);
+        fs::create_dir_all(paths.root.join("alloc/data/rows")).expect("data");
+        let [region, namespace, job, group] = ["global", "default", "db", "main"].map(String::from);
+        let owner = DiskOwner { region, namespace, job, group, index: 0, node: None };
+        let label = DiskLabel { owner, created: model::Timestamp(1), canary: false, in_use: false };
+        label.write(&paths).expect("label");
+        (paths, label)
+    }
+
+    #[test]
+    fn only_a_persistent_store_parks_disks() {
+        for persists in [false, true] {
+            let dir = tempfile::tempdir().expect("directory");
+            let store = DiskStore { dir: dir.path().to_owned(), persists };
+            let (paths, _) = add_disk(&store, AllocId(1));
+            store.lock().expect("lock").park(&paths).expect("no error");
+            assert_eq!((store.parking().exists(), paths.root.exists()), (persists, !persists));
+        }
+    }
+
+    #[test]
+    fn an_unreadable_label_fails_only_the_heir_of_its_disk() {
+        let dir = tempfile::tempdir().expect("directory");
+        let store = DiskStore { dir: dir.path().to_owned(), persists: true };
+        let [(good, label), (bad, _)] = [1, 2].map(|id| add_disk(&store, AllocId(id)));
+        fs::remove_file(bad.root.join(".disk")).expect("label");
+        std::os::unix::fs::symlink(good.root.join(".disk"), bad.root.join(".disk")).expect("link");
+
+        let disks = store.lock().expect("lock");
+        assert_eq!(disks.list().expect("list").len(), 1);
+        assert_eq!(disks.find(&label, &[]).expect("search").map(|found| found.holder), Some(AllocId(1)));
+        assert!(disks.find(&label, &[AllocId(2)]).is_err());
+        assert!(disks.park(&bad).is_err(), "the error prevents its removal");
+    }
 }

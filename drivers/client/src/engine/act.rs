@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
 use super::operate;
+use super::overdue::Wait;
 use super::redact::redact;
 use super::run::Engine;
 use super::runner::{Ended, Runner};
@@ -191,13 +192,13 @@ impl Engine {
         let Some(heir) = self.runners.get(&id) else { return };
         let goes_first = |(other, runner): &(&AllocId, &Runner)| {
             let stops = runner.is_stopping() && **other != id;
-            stops && (heir.displaces(**other) || runner.context.is_same_instance(&heir.context))
+            stops && (heir.displaces(**other) || runner.instance().excludes(&heir.instance()))
         };
         let before = if self.may_be_stopping { self.runners.iter().find(goes_first) } else { None };
         let before = before.map(|(other, _)| *other);
         match before.or_else(|| heir.waits.then_some(heir.previous)) {
             Some(before) => {
-                self.waiting.insert(id, before);
+                self.waiting.insert(id, Wait::begin(before));
                 self.shared.allocs.show_wait(id, Some(AllocWait::Blocked));
             }
             None => self.prepare(id),
@@ -334,7 +335,7 @@ impl Engine {
         if self.runners.get(&id).is_none_or(|runner| runner.foreign) {
             self.show_foreign();
         }
-        let follows = |(heir, previous): (&AllocId, &AllocId)| (*previous == id).then_some(*heir);
+        let follows = |(heir, wait): (&AllocId, &Wait)| (wait.predecessor == id).then_some(*heir);
         let heirs: Vec<AllocId> = self.waiting.iter().filter_map(follows).collect();
         for id in heirs {
             self.prepare_when_free(id);

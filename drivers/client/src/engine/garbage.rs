@@ -1,10 +1,11 @@
 //! Deleting directories of ended allocations when there are too many.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
 use lifecycle::gc::{DiskUse, Ended, collect};
-use model::AllocId;
+use model::{AllocId, TaskGroup};
 use tokio::sync::{mpsc, oneshot};
 
 use super::operate;
@@ -70,9 +71,14 @@ impl Engine {
         self.operations.spawn(answering.boxed());
     }
 
-    /// Returns the allocations whose disks a replacement on this node may still take.
-    fn awaited_disks(&self) -> Vec<AllocId> {
-        self.runners.values().filter(|runner| runner.inherits_disk()).flat_map(Runner::predecessors).collect()
+    /// Returns the allocations whose disks a replacement may still take, on this node or another.
+    fn awaited_disks(&self) -> BTreeSet<AllocId> {
+        let needed = self.shared.contact.disks.lock();
+        let is_sticky =
+            |runner: &Runner| runner.context.task_group().and_then(TaskGroup::sticky_disk).is_some();
+        let kept = self.runners.iter().filter(|(id, runner)| needed.contains(**id, is_sticky(runner)));
+        let heirs = self.runners.values().filter(|runner| runner.inherits_disk());
+        kept.map(|(id, _)| *id).chain(heirs.flat_map(Runner::predecessors)).collect()
     }
 
     /// Deletes the directory of an allocation after everything else that goes on for it, then does `after`.

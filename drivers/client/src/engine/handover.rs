@@ -6,10 +6,8 @@
 use std::io;
 use std::time::Duration;
 
-use lifecycle::alloc::Event;
 use lifecycle::disk::{Absence, Approach, EmptyStart, Location, Outcome, Search, Step, approach};
 use model::{AllocId, Name, TaskEventKind};
-use text::with_causes;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
@@ -50,7 +48,7 @@ pub(super) struct Handover {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum HandoverError {
+pub(super) enum HandoverError {
     #[error("the allocation was stopped")]
     Stopped,
     #[error(
@@ -95,9 +93,9 @@ impl Handover {
         .await
     }
 
-    /// Brings the disk into the heir's directories, or fails the heir.
-    pub(super) async fn run(mut self, shared: &Shared) {
-        let Some(stopped) = self.stopped.take() else { return };
+    /// Brings the disk into the heir's directories. A stop is no failure: the heir just stays vacant.
+    pub(super) async fn run(mut self, shared: &Shared) -> Result<(), HandoverError> {
+        let Some(stopped) = self.stopped.take() else { return Ok(()) };
         let (search, began) = (Search::default(), Instant::now());
         let mut run = Run { handover: &self, shared, stopped, search, began, has_told_wait: false };
         let result = match &shared.config.disks {
@@ -105,16 +103,7 @@ impl Handover {
             None => run.search_predecessors().await,
         };
 
-        match result {
-            Ok(()) | Err(HandoverError::Stopped) => {}
-            Err(error @ (HandoverError::Failed { .. } | HandoverError::Io(_))) => {
-                let message = with_causes(&error);
-                tracing::warn!(alloc = %self.heir.id, "{message}");
-                let event = Event::PrepareFailed { message: message.into() };
-                // The engine is gone only when the client is.
-                let _ = self.engine.send(Message::Alloc { id: self.heir.id, event }).await;
-            }
-        }
+        if matches!(result, Err(HandoverError::Stopped)) { Ok(()) } else { result }
     }
 
     /// Says why the heir starts empty: for `reason`, or else because it has no predecessor.

@@ -11,6 +11,7 @@ mod foreign;
 mod garbage;
 mod handover;
 mod operate;
+mod overdue;
 mod push;
 mod redact;
 mod restore;

@@ -52,8 +52,12 @@ pub(super) async fn prepare_alloc(
     match shared.block(move || create_alloc(&paths)).await {
         Some(Ok(())) => {
             shared.allocs.show_dir(context.id, true);
-            if let Some(handover) = handover {
-                Box::pin(handover.run(shared)).await;
+            if let Some(handover) = handover
+                && let Err(error) = Box::pin(handover.run(shared)).await
+            {
+                let message = with_causes(&error);
+                tracing::warn!(alloc = %context.id, "{message}");
+                return failed(message);
             }
             // On the heap, so that allocations which wait for their directories stay small.
             match Box::pin(network::prepare(shared, &context)).await {

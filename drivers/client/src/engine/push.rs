@@ -25,6 +25,11 @@ impl Engine {
         if self.is_leaving() {
             return;
         }
+        self.shared.contact.disks.lock().follow(&push);
+        if push.complete && push.report {
+            // A restored state may also lack what the node has gained since, such as volumes.
+            self.shared.node.changed.notify_one();
+        }
         let adopted = if push.complete {
             self.identify_cluster(&push);
             Vec::new()

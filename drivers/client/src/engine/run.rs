@@ -10,6 +10,7 @@ use model::{AllocId, Name, Timestamp};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
+use super::overdue::Wait;
 use super::runner::Runner;
 use crate::clock;
 use crate::message::Message;
@@ -25,7 +26,7 @@ pub(crate) struct Engine {
     pub(super) shared: Arc<Shared>,
     pub(super) runners: BTreeMap<AllocId, Runner>,
     /// Those that wait for the end of the allocation that they replace, with that one.
-    pub(super) waiting: BTreeMap<AllocId, AllocId>,
+    pub(super) waiting: BTreeMap<AllocId, Wait>,
     /// Allocations of an earlier agent of which nothing runs any more, with what would start them: another client may have
     /// their work by now, so they wait for the first complete push.
     pub(super) unconfirmed: BTreeMap<AllocId, Vec<Action>>,
@@ -122,7 +123,10 @@ impl Engine {
                 let _ = reply.send(self.restart(id, task, revive));
             }
             Message::Collect { id, reply } => self.collect(id, reply),
-            Message::CollectGarbage => self.collect_garbage(),
+            Message::CollectGarbage => {
+                self.fail_overdue();
+                self.collect_garbage();
+            }
             Message::ListForeign(reply) => drop(reply.send(self.foreign_allocs())),
             Message::StopForeign { id, reply } => {
                 // Who asked may have gone away.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use lifecycle::AllocMachine;
 use lifecycle::offer::Offer;
+use lifecycle::overlap::Instance;
 use lifecycle::reconcile::Local;
 use model::{AllocId, EphemeralDisk, Name, Timestamp};
 use tokio::sync::oneshot;
@@ -89,6 +90,10 @@ impl Runner {
             foreign: self.foreign,
             waits: self.waits,
         }
+    }
+
+    pub(super) fn instance(&self) -> Instance<'_> {
+        Instance { job: &self.context.job, group: &self.context.group, index: self.context.index }
     }
 
     /// Whether it was told to stop and has not ended yet.

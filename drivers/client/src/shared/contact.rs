@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use lifecycle::gc::NeededDisks;
 use model::Nanos;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -15,6 +16,8 @@ pub(crate) struct Contact {
     heard: Mutex<Option<Instant>>,
     /// The drain that this client has asked for because its agent leaves.
     pub(crate) drain: Mutex<Option<ShutdownDrain>>,
+    /// The sticky disks that the servers last wanted kept.
+    pub(crate) disks: Mutex<NeededDisks>,
 }
 
 /// A drain before the agent leaves. Servers take any registration for the agent's return, and end the drain.
@@ -27,6 +30,12 @@ pub(crate) struct ShutdownDrain {
 }
 
 impl ShutdownDrain {
+    /// Whether there is still time for other nodes to fetch disks. A forced drain stops its tasks at once, and has the time that
+    /// they may take to end.
+    pub(crate) fn may_wait_for_disks(&self) -> bool {
+        self.deadline <= Nanos::ZERO || self.began.elapsed() < self.deadline.to_duration()
+    }
+
     /// Returns the deadline for asking again.
     pub(crate) fn remaining(&self) -> Nanos {
         if self.deadline <= Nanos::ZERO {
@@ -43,6 +52,7 @@ impl Default for Contact {
             registration: watch::Sender::new(Registration::Pending),
             heard: Mutex::new(None),
             drain: Mutex::new(None),
+            disks: Mutex::default(),
         }
     }
 }

@@ -61,7 +61,7 @@ pub(crate) async fn create(
     let _one_at_a_time = volumes.changing.write().await;
     let before = admit(volumes, wanted)?;
     let plugin = Plugin::find(&volumes.settings, &wanted.plugin_id)?;
-    let made = plugin.create(&volumes.settings, wanted).await?;
+    let made = plugin.create(&volumes.settings, wanted, None).await?;
     let volume = NodeVolume {
         name: wanted.name.clone(),
         mounted: is_mount_point(&made.path).await.unwrap_or(false),

@@ -115,16 +115,22 @@ impl Plugin {
         Err(PluginError::Unknown(name.to_owned()))
     }
 
-    /// Makes a volume; one that is there already may be changed.
+    /// Makes a volume; one that is there already may be changed. `created` is the path of one that is only to be restored.
     pub(super) async fn create(
         &self,
         settings: &VolumeSettings,
         volume: &DynamicVolume,
+        created: Option<&str>,
     ) -> Result<Made, PluginError> {
         match self {
             Self::Mkdir => make_dir(&own_dir(settings, volume)?, volume),
             Self::Program { name, path } => {
-                run(settings, name, path, "create", variables(volume, None)).await
+                let mut variables = variables(volume, created);
+                variables.extend([
+                    ("DHV_CAPACITY_MIN_BYTES", volume.min_bytes.to_string()),
+                    ("DHV_CAPACITY_MAX_BYTES", volume.max_bytes.to_string()),
+                ]);
+                run(settings, name, path, "create", variables).await
             }
         }
     }
@@ -199,13 +205,7 @@ fn variables(volume: &DynamicVolume, created: Option<&str>) -> Vec<(&'static str
         ("DHV_NODE_POOL", volume.node_pool.clone()),
         ("DHV_PARAMETERS", parameters),
     ];
-    match created {
-        Some(path) => variables.push(("DHV_CREATED_PATH", path.to_owned())),
-        None => variables.extend([
-            ("DHV_CAPACITY_MIN_BYTES", volume.min_bytes.to_string()),
-            ("DHV_CAPACITY_MAX_BYTES", volume.max_bytes.to_string()),
-        ]),
-    }
+    variables.extend(created.map(|path| ("DHV_CREATED_PATH", path.to_owned())));
     variables
 }
 
@@ -279,7 +279,7 @@ mod tests {
         let plugin = Plugin::find(&settings, "mkdir").expect("plugin");
         let wanted = volume("a-1", &[("mode", "0750"), ("uid", "65534")]);
         for _ in 0..2 {
-            let made = plugin.create(&settings, &wanted).await.expect("made");
+            let made = plugin.create(&settings, &wanted, None).await.expect("made");
             let found = fs::metadata(&made.path).expect("directory");
             assert_eq!((found.mode() & 0o7777, found.uid()), (0o750, 65_534));
         }
@@ -288,7 +288,7 @@ mod tests {
         }
         assert!(fs::read_dir(&settings.dir).expect("list").next().is_none());
         for bad in [volume("../up", &[]), volume("", &[]), volume("a", &[("size", "1")])] {
-            assert!(plugin.create(&settings, &bad).await.is_err(), "{bad:?}");
+            assert!(plugin.create(&settings, &bad, None).await.is_err(), "{bad:?}");
         }
     }
 
@@ -308,7 +308,7 @@ mod tests {
         let versions = versions(&settings).await;
         assert_eq!(versions.get("own").map(String::as_str), Some("1.2.3"));
         let plugin = Plugin::find(&settings, "own").expect("plugin");
-        let made = plugin.create(&settings, &volume("b", &[])).await.expect("made");
+        let made = plugin.create(&settings, &volume("b", &[]), None).await.expect("made");
         assert_eq!((Path::new(&made.path).is_dir(), made.bytes), (true, 7));
         let refused =
             plugin.delete(&settings, &volume("b", &[]), "/x").await.expect_err("refused").to_string();

@@ -23,8 +23,9 @@ const MAX_PAUSE: Duration = Duration::from_secs(15);
 
 /// Checks that a task can start on the volume of this name. A name that the node does not know is left to the task's start.
 pub(crate) async fn check(volumes: &Volumes, record: &NodeRecord, name: &str) -> Result<(), Absence> {
-    if let Some(configured) = volumes.settings.configured.get(name) {
-        return is_mount_point(&configured.path).await.map(drop);
+    // Docker or a prestart task may be what creates its path.
+    if volumes.settings.configured.contains_key(name) {
+        return Ok(());
     }
     let Some((id, entry)) = volumes.named(name) else { return Ok(()) };
     if let Some(absence) = entry.absence.filter(|_| request_to_repeat(&entry.volume).is_some()) {
@@ -84,7 +85,9 @@ async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
 async fn recreate(volumes: &Volumes, id: &str, mut volume: NodeVolume) -> Result<NodeVolume, Absence> {
     if let Some(request) = request_to_repeat(&volume) {
         let made = async {
-            Plugin::find(&volumes.settings, &request.plugin_id)?.create(&volumes.settings, request).await
+            Plugin::find(&volumes.settings, &request.plugin_id)?
+                .create(&volumes.settings, request, Some(&volume.path))
+                .await
         };
         let made = made.await.map_err(|error| Absence::Plugin(Arc::new(error)))?;
         // A device may have another name after a reboot.

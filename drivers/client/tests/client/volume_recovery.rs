@@ -15,7 +15,8 @@ use crate::volumes::{offered, wanted};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_waits_until_the_plugin_has_restored_its_volume", restored),
     ("a_missing_directory_is_awaited_and_not_replaced_by_an_empty_one", missing),
-    ("a_task_that_waits_for_a_configured_volume_can_be_stopped", configured),
+    ("a_task_may_create_the_path_of_a_configured_volume", configured),
+    ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
 ];
 
@@ -24,15 +25,15 @@ pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_
 /// Fills its volume with the request's parameters, unless the file `broken` lies beside it.
 const PLUGIN: &str = r#"#!/bin/sh
 [ $1 = fingerprint ] && exec echo '{"version": "1.0.0"}'
-[ -e $DHV_PLUGIN_DIR/broken ] && { echo no disk >&2; exit 1; }
+[ -e $DHV_PLUGIN_DIR/broken ] && { echo no disk at $DHV_CREATED_PATH >&2; exit 1; }
 mkdir -p $DHV_VOLUMES_DIR/disk
 printf %s $DHV_PARAMETERS >$DHV_VOLUMES_DIR/disk/table
 echo "{\"path\": \"$DHV_VOLUMES_DIR/disk\"}"
 "#;
 
-/// Assigns a task that prints the file `table` of the volume `data`, and sees that it is held up for `reason`.
-async fn waiting_reader(host: &Host, path: &str, reason: &str) -> AllocId {
-    let (mut job, alloc) = (shell("batch", 0, &format!("cat {path}/table")), id());
+/// Assigns a task whose group asks for the volume `data`.
+fn assign(host: &Host, script: &str) -> AllocId {
+    let (mut job, alloc) = (shell("batch", 0, script), id());
     let ask = VolumeRequest {
         volume_type: "host".to_owned(),
         source: "data".to_owned(),
@@ -40,6 +41,12 @@ async fn waiting_reader(host: &Host, path: &str, reason: &str) -> AllocId {
     };
     job.task_groups[0].volumes.insert("data".to_owned(), ask);
     host.servers.assign(&Arc::new(job), &[alloc]);
+    alloc
+}
+
+/// Assigns a task that prints the file `table` of the volume `data`, and sees that it is held up for `reason`.
+async fn waiting_reader(host: &Host, path: &str, reason: &str) -> AllocId {
+    let alloc = assign(host, &format!("cat {path}/table"));
     host.reach(alloc, ClientStatus::Pending).await;
     eventually(|| host.events(alloc).contains(reason), || host.events(alloc)).await;
     assert!(!host.events(alloc).contains("Started"));
@@ -68,7 +75,7 @@ fn restored() {
         fs::remove_file(format!("{path}/table")).expect("table");
         fs::write(plugins.join("broken"), "").expect("file");
         let client = host.client().await;
-        let alloc = waiting_reader(&host, &path, "no disk").await;
+        let alloc = waiting_reader(&host, &path, &format!("no disk at {path}")).await;
         let repair = || fs::remove_file(plugins.join("broken")).expect("file");
         assert_eq!(read_after(&host, &client, alloc, repair).await, r#"{"mode":"0777"}"#);
     });
@@ -119,6 +126,17 @@ fn configured() {
         let volume = HostVolume { path: path.as_str().into(), ..HostVolume::default() };
         config.volumes.configured.insert("data".to_owned(), volume);
         let _client = host.client_with(config).await;
+        host.reach(assign(&host, &format!("mkdir {path}")), ClientStatus::Complete).await;
+        assert!(Path::new(&path).is_dir());
+    });
+}
+
+fn stopped() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let path = client.create_volume(&wanted("v-1", "data")).await.expect("made").path;
+        fs::remove_dir(&path).expect("removed");
         let alloc = waiting_reader(&host, &path, "No such file").await;
         host.servers.stop(alloc);
         assert!(!host.reach(alloc, ClientStatus::Complete).await.contains("Started"));

@@ -120,7 +120,8 @@ impl Act {
                 site.stop_job("db");
                 until(|| {
                     site.cli("system gc");
-                    site.get("/v1/job/db").is_null()
+                    // A job that has claimed a sticky volume is not collected.
+                    site.get("/v1/job/db").is_null() || !site.get("/v1/volumes/claims")[0].is_null()
                 });
                 site.run_job();
             }
