@@ -21,7 +21,7 @@ use model::{
 };
 use state::{Command, State};
 
-use crate::request::{eval_of, fail, follow_up, may_move};
+use crate::request::{broken_canary, eval_of, fail, follow_up, may_move};
 use crate::token::EvalIds;
 
 /// The pause between two evaluations of a deployment, for each of its allocations: about ten times what an evaluation takes.
@@ -261,6 +261,10 @@ fn awaits_promotion(state: &State, group: &DeploymentGroup) -> bool {
 
 /// Whether as many canaries as are wanted live and are healthy; one that was moved counts no more.
 fn has_healthy_canaries(state: &State, group: &DeploymentGroup) -> bool {
+    // A person who promotes is told of it instead, and may take any time.
+    if group.auto_promote && broken_canary(state, group).is_some() {
+        return false;
+    }
     let canaries = group.placed_canaries.iter().filter_map(|id| state.alloc(*id));
     let healthy = canaries
         .filter(|alloc| !alloc.is_terminal())

@@ -6,7 +6,8 @@
 //!                     └── deadline ──▶ everything leaves ──────────────────────────┘
 //! ```
 //!
-//! As in Nomad, a drain is over once everything has been told to stop; tasks may still be shutting down then.
+//! A drain is over once the tasks have ended and their migrating disks are fetched. From its deadline on it waits for neither.
+//! A wait that is out of the ordinary becomes an event of the node.
 //!
 //! Batch work that has not ended by the deadline is stopped for good, as in Nomad: it may have had effects already, and is not
 //! begun anew elsewhere.
@@ -17,12 +18,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::link::DiskNeed;
 use model::{
-    Alloc, AllocId, AllocTransition, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind, Name, Nanos,
-    Node, NodeEvent, NodeId, Timestamp,
+    Alloc, AllocTransition, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind, Name, Nanos, Node,
+    NodeEvent, NodeId, NodeStatus, Timestamp,
 };
+use state::availability::{Condition, Wait};
+use state::storage::Retention;
 use state::{Command, State};
 
+use crate::disruptions::Disruptions;
 use crate::request::eval_of;
 use crate::token::EvalIds;
 
@@ -31,6 +36,9 @@ pub const BATCH: usize = 512;
 
 /// The time by which storage plugins may outlast the deadline of a drain.
 pub const RELEASE_GRACE: Nanos = Nanos::from_mins(3);
+
+/// The time after which the wait for a disk is worth an event.
+const SLOW_FETCH: Nanos = Nanos::from_secs(10);
 
 /// The machine.
 #[derive(Debug, Default)]
@@ -65,55 +73,91 @@ impl Drainer {
     }
 
     /// Looks at all draining nodes; returns what to propose.
-    pub fn look(&self, state: &State, now: Timestamp, ids: &mut EvalIds) -> Vec<Command> {
+    pub fn look(&self, disruptions: &mut Disruptions<'_>, ids: &mut EvalIds) -> Vec<Command> {
+        let (state, now) = (disruptions.state, disruptions.now);
+        let nodes = || self.draining.keys().filter_map(|id| state.node(*id));
         let mut commands = Vec::new();
         let mut moves = Moves::default();
-        for &id in self.draining.keys() {
-            let Some(node) = state.node(id) else { continue };
-            if !plan_node(state, now, node, &mut moves) {
-                commands.push(end_of_drain(now, node));
+        let mut waits = BTreeMap::new();
+        let mut retention = Retention::new(state);
+        for node in nodes() {
+            if plan_node(state, now, node, &mut moves) {
+                continue;
+            }
+            match unfetched_disk(state, now, node, &mut retention) {
+                None => commands.push(end_of_drain(now, node)),
+                Some(alloc) if now.since(alloc.modify_time) < SLOW_FETCH => {}
+                Some(alloc) => {
+                    let cause = format!("another node to fetch the disk of allocation {}", alloc.id.short());
+                    waits.insert(node.id, cause);
+                }
             }
         }
+
+        for alloc in moves.pace(disruptions) {
+            if !waits.contains_key(&alloc.node)
+                && let Some(wait) = disruptions.group_of(alloc).wait().filter(|wait| !wait.is_routine(now))
+            {
+                waits.insert(alloc.node, without_names(alloc, wait));
+            }
+        }
+        commands.extend(nodes().filter_map(|node| announce_wait(now, node, waits.get(&node.id)?)));
         commands.extend(moves.commands(state, now, ids));
         commands
     }
 }
 
-/// Allocations to move, and how many of each group are on the move already.
+/// Allocations to move.
 #[derive(Debug, Default)]
-struct Moves {
-    ids: Vec<(AllocId, JobKey, AllocTransition)>,
-    budget: BTreeMap<(JobKey, Name), i64>,
-    /// Healthy allocations that stay, by job and group; a job is counted when it is first needed.
-    healthy: BTreeMap<JobKey, BTreeMap<Name, i64>>,
+struct Moves<'a> {
+    leaving: Vec<&'a Alloc>,
+    /// Instances of services, which leave as far as their groups allow.
+    candidates: Vec<&'a Alloc>,
 }
 
-impl Moves {
-    /// Has an allocation leave its node. Batch work is not repeated elsewhere.
-    fn add(&mut self, alloc: &Alloc) {
-        let ends = alloc.job.kind().is_batch();
-        let transition = AllocTransition {
-            migrate: Some(true),
-            migrate_disable_placement: ends.then_some(true),
-            ..AllocTransition::default()
-        };
-        self.ids.push((alloc.id, alloc.job_key(), transition));
+impl<'a> Moves<'a> {
+    /// Has candidates leave, the broken ones first, while fewer than `migrate.max_parallel` of their group are unavailable.
+    /// Returns one that has to wait for each node and group.
+    fn pace(&mut self, disruptions: &mut Disruptions<'_>) -> Vec<&'a Alloc> {
+        let (state, now) = (disruptions.state, disruptions.now);
+        self.leaving.iter().for_each(|alloc| disruptions.group_of(alloc).stop(alloc.id));
+        self.candidates.sort_by_cached_key(|alloc| Condition::of(state, now, alloc));
+
+        let mut waiting = BTreeMap::new();
+        for alloc in self.candidates.drain(..) {
+            if disruptions.group_of(alloc).take(alloc.id, max_parallel(state, alloc)) {
+                self.leaving.push(alloc);
+            } else {
+                waiting.entry((alloc.node, alloc.job_key(), &alloc.group)).or_insert(alloc);
+            }
+        }
+        waiting.into_values().collect()
     }
 
     fn commands(self, state: &State, now: Timestamp, ids: &mut EvalIds) -> Vec<Command> {
-        self.ids
+        self.leaving
             .chunks(BATCH)
             .map(|chunk| {
-                let jobs: BTreeSet<&JobKey> = chunk.iter().map(|(_, key, _)| key).collect();
+                let jobs: BTreeSet<JobKey> = chunk.iter().map(|alloc| alloc.job_key()).collect();
                 let evals = jobs
-                    .into_iter()
+                    .iter()
                     .filter_map(|key| state.job(key))
                     .map(|job| eval_of(now, ids.next_id(), job, EvalTrigger::NodeDrain))
                     .collect();
-                let transitions = chunk.iter().map(|(id, _, transition)| (*id, *transition)).collect();
+                let transitions = chunk.iter().map(|alloc| (alloc.id, departure(alloc))).collect();
                 Command::SetAllocTransitions { transitions, evals }
             })
             .collect()
+    }
+}
+
+/// Has an allocation leave its node. Batch work is not repeated elsewhere.
+fn departure(alloc: &Alloc) -> AllocTransition {
+    let ends = alloc.job.kind().is_batch();
+    AllocTransition {
+        migrate: Some(true),
+        migrate_disable_placement: ends.then_some(true),
+        ..AllocTransition::default()
     }
 }
 
@@ -144,8 +188,8 @@ fn needs_storage_plugins(state: &State, now: Timestamp, node: NodeId, drain: &Dr
             || crate::csi::is_releasing(state, node))
 }
 
-/// Adds what may move off `node` now; returns whether anything on it has yet to be told to stop.
-fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> bool {
+/// Adds what may move off `node` now; returns whether anything on it has yet to end.
+fn plan_node<'a>(state: &'a State, now: Timestamp, node: &Node, moves: &mut Moves<'a>) -> bool {
     let Some(drain) = &node.drain else { return true };
     let forced = is_forced(drain, now);
     let mut others_left = false;
@@ -156,7 +200,7 @@ fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> b
         if kind.is_system() && drain.ignore_system_jobs {
             continue;
         }
-        left |= !alloc.is_terminal();
+        left |= !alloc.is_terminal() || awaits_client(node, now);
         if runs_storage_plugin(alloc) && needs_storage_plugins(state, now, node.id, drain) {
             continue;
         }
@@ -165,14 +209,16 @@ fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> b
             continue;
         }
         others_left = true;
-        if stays(alloc) && (forced || (kind == JobKind::Service && may_leave(state, alloc, moves))) {
-            moves.add(alloc);
+        if stays(alloc) && forced {
+            moves.leaving.push(alloc);
+        } else if stays(alloc) && kind == JobKind::Service {
+            moves.candidates.push(alloc);
         }
     }
     // System allocations serve the others and leave last.
     for alloc in system {
         if stays(alloc) && (forced || !others_left) {
-            moves.add(alloc);
+            moves.leaving.push(alloc);
         }
     }
     left
@@ -183,47 +229,74 @@ fn stays(alloc: &Alloc) -> bool {
     alloc.desired == DesiredStatus::Run && !alloc.transition().should_migrate()
 }
 
-/// Takes one of the group's moves, of which `migrate.max_parallel` may go on at a time.
-fn may_leave(state: &State, alloc: &Alloc, moves: &mut Moves) -> bool {
-    let key = alloc.job_key();
-    let budget = moves.budget.entry((key.clone(), alloc.group.clone())).or_insert_with(|| {
-        // The count of a version that waits for dependencies is not in force yet.
-        let job = state.serving_version(&key, &alloc.group).or_else(|| state.job(&key));
-        let group = job.and_then(|job| job.group(&alloc.group));
-        let parallel = group.and_then(|group| group.migrate.as_ref()).map_or(1, |rule| rule.max_parallel);
-        let count = group.map_or(0, |group| group.count);
-        let healthy = moves.healthy.entry(key.clone()).or_insert_with(|| healthy_by_group(state, &key));
-        parallel - (count - healthy.get(&alloc.group).copied().unwrap_or(0)).max(0)
-    });
-    *budget -= 1;
-    *budget >= 0
+/// Whether a drain waits for the node's client to finish: not after its deadline, and not once the node is given up.
+fn awaits_client(node: &Node, now: Timestamp) -> bool {
+    let is_lost =
+        node.status == NodeStatus::Down || (node.status == NodeStatus::Disconnected && !node.awaited);
+    !is_lost && node.drain.as_ref().is_some_and(|drain| !is_forced(drain, now))
 }
 
-fn healthy_by_group(state: &State, key: &JobKey) -> BTreeMap<Name, i64> {
-    let mut counts: BTreeMap<Name, i64> = BTreeMap::new();
-    for alloc in state.allocs_of_job(key).filter(|alloc| !alloc.is_terminal()) {
-        if !alloc.transition().should_migrate() && is_healthy(alloc) {
-            *counts.entry(alloc.group.clone()).or_default() += 1;
+/// Returns an allocation whose disk would be out of reach if the node were switched off now.
+fn unfetched_disk<'a>(
+    state: &'a State,
+    now: Timestamp,
+    node: &Node,
+    retention: &mut Retention<'_>,
+) -> Option<&'a Alloc> {
+    let mut allocs = state.allocs_on_node(node.id).filter(|_| awaits_client(node, now));
+    allocs.find(|alloc| retention.disk(alloc) == Some(DiskNeed::Remote)).map(AsRef::as_ref)
+}
+
+fn max_parallel(state: &State, alloc: &Alloc) -> usize {
+    let key = alloc.job_key();
+    // The rules of a version that waits for dependencies are not in force yet.
+    let job = state.serving_version(&key, &alloc.group).or_else(|| state.job(&key));
+    let rule = job.and_then(|job| job.group(&alloc.group)?.migrate.as_ref());
+    rule.map_or(1, |rule| usize::try_from(rule.max_parallel).unwrap_or(0))
+}
+
+/// Words the cause of a wait by IDs alone: the right to read a node is no right to see the names of jobs.
+fn without_names(waiting: &Alloc, wait: Wait<'_>) -> String {
+    let waiting = waiting.id.short();
+    match wait {
+        Wait::Instance(alloc, condition) => {
+            format!(
+                "allocation {}, which {condition}, before it moves {waiting} of the same group",
+                alloc.id.short()
+            )
+        }
+        Wait::Missing { index, .. } => {
+            format!(
+                "instance {index}, which is not placed, before it moves allocation {waiting} of the same group"
+            )
         }
     }
-    counts
 }
 
-/// Healthy by its client's word, which comes once it was well for as long as its group asks.
-fn is_healthy(alloc: &Alloc) -> bool {
-    alloc.health.is_some_and(|health| health.healthy == Some(true))
+/// Returns the event for a wait, unless this drain has it already.
+fn announce_wait(now: Timestamp, node: &Node, cause: &str) -> Option<Command> {
+    let message = format!("Node drain waits for {cause}");
+    let began = node.drain.as_ref()?.started_at;
+    if node.events.iter().any(|event| event.time >= began && *event.message == *message) {
+        return None;
+    }
+    let event = drain_event(now.max(began), &message, Some("drain_waits"));
+    Some(Command::AddNodeEvents { id: node.id, events: vec![event] })
+}
+
+fn drain_event(time: Timestamp, message: &str, flag: Option<&str>) -> NodeEvent {
+    NodeEvent {
+        time,
+        subsystem: Name::from("Drain"),
+        message: Name::from(message),
+        details: flag.map(|flag| (Name::from(flag), Name::from("true"))).into_iter().collect(),
+        create_index: 0,
+    }
 }
 
 fn end_of_drain(now: Timestamp, node: &Node) -> Command {
     let forced = node.drain.as_ref().is_some_and(|drain| is_forced(drain, now));
-    let details = forced.then(|| (Name::from("deadline_reached"), Name::from("true")));
-    let event = NodeEvent {
-        time: now,
-        subsystem: Name::from("Drain"),
-        message: Name::from("Node drain complete"),
-        details: details.into_iter().collect(),
-        create_index: 0,
-    };
+    let event = drain_event(now, "Node drain complete", forced.then_some("deadline_reached"));
     Command::SetNodeDrain {
         id: node.id,
         drain: None,

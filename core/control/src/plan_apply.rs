@@ -230,6 +230,12 @@ impl PlanApplier {
         None
     }
 
+    /// Plans that are verified, and that the state does not have yet.
+    #[must_use]
+    pub fn plans_in_flight(&self) -> &[Plan] {
+        &self.plans
+    }
+
     /// Plans that wait.
     #[must_use]
     pub fn queued(&self) -> usize {

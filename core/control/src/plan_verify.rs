@@ -13,6 +13,7 @@ use model::{
 use state::State;
 use state::apply::PlanCommit;
 
+use crate::disruptions::is_overtaken;
 use crate::request::eval_of;
 
 /// The part of a plan that passed verification.
@@ -31,11 +32,15 @@ pub struct Verified {
 pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcome) -> Verified {
     let Outcome { mut plan, eval, created } = outcome;
     plan.annotations = None;
+    let overtaken = is_overtaken(state, &plan);
+    if overtaken {
+        plan = empty(&plan);
+    }
     let wanted = plan.updates.len();
     plan.updates.retain(|update| may_update(state, update));
     let updates_dropped = plan.updates.len() < wanted;
     let checked = scheduler::verify(state, plan, in_flight);
-    let partial = updates_dropped || !checked.is_complete();
+    let partial = overtaken || updates_dropped || !checked.is_complete();
     let mut plan =
         if updates_dropped && checked.plan.all_at_once { empty(&checked.plan) } else { checked.plan };
     if partial {

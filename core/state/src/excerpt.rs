@@ -62,6 +62,7 @@ impl State {
             | Change::DeploymentRemoved(_)
             | Change::Namespace(_)
             | Change::LockRenewed(_)
+            | Change::RestartDue(_)
             | Change::Config => false,
         }
     }
@@ -101,6 +102,7 @@ impl State {
             | Change::DeploymentRemoved(_)
             | Change::Namespace(_)
             | Change::LockRenewed(_)
+            | Change::RestartDue(_)
             | Change::Config => {}
         }
     }

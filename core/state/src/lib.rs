@@ -13,6 +13,7 @@
 
 mod alloc_index;
 pub mod apply;
+pub mod availability;
 mod builder;
 mod check;
 pub mod codec;

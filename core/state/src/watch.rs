@@ -182,7 +182,7 @@ fn each_key(change: &Change, mut found: impl FnMut(WatchKey)) {
             found(WatchKey::Variable(key.clone()));
             Table::Variables
         }
-        Change::LockRenewed(_) => return,
+        Change::LockRenewed(_) | Change::RestartDue(_) => return,
         Change::Config => Table::Config,
         Change::Acl(change) => change.table(),
         Change::Volume(_) => Table::Volumes,

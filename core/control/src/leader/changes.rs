@@ -26,6 +26,7 @@ struct Touched {
     /// Jobs that are gone, and something of them changed.
     purged: BTreeSet<JobKey>,
     ended_services: BTreeSet<JobKey>,
+    restarts: BTreeSet<JobKey>,
     opened: Opened,
     variables: BTreeSet<VariableKey>,
     namespaces: BTreeSet<Name>,
@@ -99,8 +100,10 @@ impl Leader {
         for &deployment in &touched.deployments {
             self.look_at_deployment(now, deployment, actions);
         }
-        if touched.allocs || touched.publications || !touched.nodes.is_empty() {
-            self.look_at_drains(now, actions);
+        touched.restarts.iter().for_each(|job| self.restarter.note(now, job.clone()));
+        if touched.allocs || touched.publications || !touched.nodes.is_empty() || !touched.restarts.is_empty()
+        {
+            self.look_at_disruptions(now, actions);
         }
         self.clean_broker(now, actions);
     }
@@ -155,14 +158,18 @@ impl Leader {
             Change::Namespace(name) => {
                 touched.namespaces.insert(Name::clone(name));
             }
+            Change::RestartDue(key) => {
+                touched.restarts.insert(key.clone());
+            }
             Change::Config => touched.config = true,
-            Change::CsiVolume(_) => touched.opened.csi = true,
+            Change::CsiVolume(_) | Change::Volume(_) | Change::Table(state::Table::VolumeClaims) => {
+                touched.opened.csi = true
+            }
             Change::Table(state::Table::CsiVolumes) => touched.publications = true,
             Change::AllocRemoved { .. }
             | Change::Service(_)
             | Change::Table(_)
             | Change::Acl(_)
-            | Change::Volume(_)
             | Change::NodePool(_) => {}
         }
     }

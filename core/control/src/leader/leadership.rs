@@ -15,6 +15,7 @@ use super::updates::Report;
 use super::workers::ServedKinds;
 use crate::dependencies::DependencyWatcher;
 use crate::deployment::DeploymentWatcher;
+use crate::disruptions::next_poll;
 use crate::drainer::Drainer;
 use crate::eval_broker::EvalBroker;
 use crate::heartbeat::Heartbeats;
@@ -24,6 +25,7 @@ use crate::locks::Locks;
 use crate::plan_apply::PlanApplier;
 use crate::plan_queue::CallId;
 use crate::queue::{Blocked, Opened, Queue};
+use crate::restarter::Restarter;
 use crate::server::{Action, CallError, Event, ServerOptions, ServerStats, Start};
 use crate::token::EvalIds;
 
@@ -59,6 +61,7 @@ pub(crate) struct Leader {
     pub(super) watcher: DeploymentWatcher,
     pub(super) dependencies: DependencyWatcher,
     pub(super) drainer: Drainer,
+    pub(super) restarter: Restarter,
     pub(super) launcher: Launcher,
     pub(super) locks: Locks,
     pub(super) gc: GcOptions,
@@ -74,7 +77,8 @@ pub(crate) struct Leader {
     /// Nodes whose new status is proposed and not committed yet.
     pub(super) statuses_open: BTreeSet<NodeId>,
     pub(super) deployments_open: BTreeSet<DeploymentId>,
-    pub(super) drain_open: bool,
+    /// Commands of drains and rolling restarts that the snapshot does not hold yet.
+    pub(super) disruptions_open: usize,
     pub(super) updates: VecDeque<Report>,
     pub(super) updates_queued: usize,
     pub(super) updates_open: bool,
@@ -105,6 +109,7 @@ impl Leader {
             heartbeats: Heartbeats::new(options.heartbeat),
             watcher: DeploymentWatcher::new(now, options.heartbeat.failover),
             drainer: Drainer::default(),
+            restarter: Restarter::default(),
             launcher: Launcher::new(Name::clone(&options.local_zone)),
             locks: Locks::default(),
             gc: options.gc,
@@ -117,7 +122,7 @@ impl Leader {
             garbage_open: 0,
             statuses_open: BTreeSet::new(),
             deployments_open: BTreeSet::new(),
-            drain_open: false,
+            disruptions_open: 0,
             updates: VecDeque::new(),
             updates_queued: 0,
             updates_open: false,
@@ -174,7 +179,11 @@ impl Leader {
         for deployment in snapshot.deployments().filter(|deployment| deployment.status.is_active()) {
             self.look_at_deployment(now, deployment.id, actions);
         }
-        self.look_at_drains(now, actions);
+        for key in snapshot.jobs().map(|job| job.key()).filter(|key| snapshot.running_restart(key).is_some())
+        {
+            self.restarter.note(now, key);
+        }
+        self.look_at_disruptions(now, actions);
         self.check_dependencies(now, actions);
         for job in snapshot.jobs().filter(|job| job.is_periodic()) {
             self.launcher.note(&snapshot, &job.key());
@@ -272,6 +281,7 @@ impl Leader {
             self.queue.next_deadline(),
             self.majority.next_check(now, verdicts.into_iter().flatten().min()),
             self.drainer.next_deadline(now),
+            self.has_disruptions().then(|| next_poll(now)),
             self.launcher.next_deadline(),
             self.dependencies.next_deadline(now),
             self.retries.next_deadline(),

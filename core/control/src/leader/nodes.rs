@@ -6,6 +6,7 @@ use model::{DeploymentId, Nanos, NodeId, NodeStatus, Timestamp};
 
 use super::Leader;
 use super::proposals::Purpose;
+use crate::disruptions::Disruptions;
 use crate::heartbeat::Pulse;
 use crate::request;
 use crate::server::Action;
@@ -93,14 +94,23 @@ impl Leader {
         }
     }
 
-    pub(super) fn look_at_drains(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
-        if self.drain_open || self.drainer.is_idle() {
+    /// Whether a node drains, or a rolling restart awaits a step.
+    pub(super) fn has_disruptions(&self) -> bool {
+        !self.drainer.is_idle() || !self.restarter.is_idle()
+    }
+
+    /// Moves drains and rolling restarts on, once the state shows what they decided last.
+    pub(super) fn look_at_disruptions(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        if self.disruptions_open > 0 || !self.has_disruptions() {
             return;
         }
-        let snapshot = Arc::clone(&self.snapshot);
-        for command in self.drainer.look(&snapshot, now, &mut self.ids) {
-            self.drain_open = true;
-            self.propose(now, Purpose::Drain, command, actions);
+        let mut disruptions = Disruptions::new(&self.snapshot, now, self.applier.plans_in_flight());
+        let mut commands = self.drainer.look(&mut disruptions, &mut self.ids);
+        commands.extend(self.restarter.look(&mut disruptions));
+
+        self.disruptions_open = commands.len();
+        for command in commands {
+            self.propose(now, Purpose::Disruption, command, actions);
         }
     }
 }

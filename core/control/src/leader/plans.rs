@@ -9,6 +9,7 @@ use state::{Entry, Snapshot};
 use super::Leader;
 use super::proposals::Purpose;
 use super::workers::{AtWork, ServedKinds};
+use crate::disruptions::updates_instances;
 use crate::eval_broker::{EvalBroker, Progress};
 use crate::plan_apply::{Gate, PlanAnswer};
 use crate::plan_queue::{CallId, PlanError, QueuedPlan};
@@ -26,11 +27,16 @@ struct OrderGate<'a> {
     broker: &'a mut EvalBroker,
     served: &'a ServedKinds,
     queue: &'a mut Queue,
+    /// Whether a drain or a rolling restart is taking instances that `snapshot` shows as available.
+    is_disrupting: bool,
 }
 
 impl Gate for OrderGate<'_> {
     fn admit(&mut self, queued: &QueuedPlan) -> Judgement {
         let Outcome { plan, eval, .. } = &*queued.outcome;
+        if self.is_disrupting && updates_instances(plan) {
+            return Judgement::Wait;
+        }
         if plan.placements.is_empty() || self.broker.is_paused() {
             return Judgement::Go;
         }
@@ -92,9 +98,10 @@ impl Leader {
 
     /// Verifies what is queued and proposes it.
     pub(super) fn advance_plans(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        let is_disrupting = self.disruptions_open > 0;
         let Self { applier, proposals, snapshot, broker, served, queue, .. } = self;
         let snapshot: &Snapshot = snapshot;
-        let mut gate = OrderGate { now, snapshot, broker, served, queue };
+        let mut gate = OrderGate { now, snapshot, broker, served, queue, is_disrupting };
         let next_proposal = || proposals.open(Purpose::Plans);
         let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut gate);
         actions.extend(

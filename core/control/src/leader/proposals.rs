@@ -19,8 +19,8 @@ pub(super) enum Purpose {
     NodeStatus(NodeId),
     /// Moves a deployment on.
     Deployment(DeploymentId),
-    /// Moves allocations off draining nodes.
-    Drain,
+    /// Moves allocations off draining nodes, or a rolling restart on.
+    Disruption,
     /// Releases or fails groups that wait for dependencies.
     Dependencies,
     /// Launches a periodic job.
@@ -114,7 +114,7 @@ impl Leader {
                 purpose @ (Purpose::NodeStatus(..)
                 | Purpose::Deployment(_)
                 | Purpose::Dependencies
-                | Purpose::Drain
+                | Purpose::Disruption
                 | Purpose::Launch(_)
                 | Purpose::Command(_)),
             ) => self.settle_or_wait(now, id, index, purpose, actions),
@@ -157,7 +157,7 @@ impl Leader {
                 purpose @ (Purpose::Plans
                 | Purpose::NodeStatus(..)
                 | Purpose::Dependencies
-                | Purpose::Drain
+                | Purpose::Disruption
                 | Purpose::Launch(_)
                 | Purpose::Updates(_)
                 | Purpose::Garbage) => self.settle(now, purpose, actions),
@@ -194,9 +194,9 @@ impl Leader {
                 self.look_at_deployment(now, deployment, actions);
             }
             Purpose::Dependencies => self.dependencies.settle(),
-            Purpose::Drain => {
-                self.drain_open = false;
-                self.look_at_drains(now, actions);
+            Purpose::Disruption => {
+                self.disruptions_open -= 1;
+                self.look_at_disruptions(now, actions);
             }
             Purpose::Updates(_) => {
                 self.updates_open = false;

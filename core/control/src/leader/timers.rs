@@ -43,7 +43,7 @@ impl Leader {
         for deployment in self.watcher.due(confirmed) {
             self.look_at_deployment(now, deployment, actions);
         }
-        self.look_at_drains(now, actions);
+        self.look_at_disruptions(now, actions);
         self.launch_jobs(now, actions);
         for command in self.locks.tick(confirmed) {
             self.insist(now, command, actions);
@@ -62,7 +62,8 @@ impl Leader {
 
     /// Proposes to forget what is older than `options` allow, unless the last pass is not through yet.
     pub(super) fn collect_garbage(&mut self, now: Timestamp, options: &GcOptions, actions: &mut Vec<Action>) {
-        if self.garbage_open > 0 {
+        // The restored state may need what is garbage in this one.
+        if self.garbage_open > 0 || self.snapshot.is_restoring() {
             return;
         }
         let snapshot = Arc::clone(&self.snapshot);

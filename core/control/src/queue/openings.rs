@@ -23,7 +23,7 @@ pub struct Opened {
     pub removed_nodes: BTreeSet<NodeId>,
     /// Quotas and concurrency limits with more left.
     pub limits: BTreeSet<Name>,
-    /// Whether a CSI volume was registered or released.
+    /// Whether a CSI volume or a sticky one was registered or released.
     pub csi: bool,
     /// Whether the room that is left when all batch work has ended may be another.
     pub reshaped: bool,

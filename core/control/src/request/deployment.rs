@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use model::{
-    AllocId, Deployment, DeploymentId, DeploymentStatus, DeploymentUpdate, EvalId, EvalTrigger, Job, Name,
-    Timestamp,
+    AllocId, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, EvalId,
+    EvalTrigger, Job, Name, Timestamp,
 };
+use state::availability::{Condition, Wait};
 use state::{Command, State};
 
 use super::job::eval_of;
@@ -109,7 +110,23 @@ pub fn promote_deployment(
     if !deployment.status.is_active() {
         return Err(RequestError::DeploymentTerminal { verb: "promote" });
     }
+    let mut chosen =
+        deployment.groups.iter().filter(|(name, _)| groups.as_ref().is_none_or(|names| names.contains(name)));
+    if let Some(canary) = chosen.find_map(|(_, group)| broken_canary(state, group)) {
+        return Err(RequestError::BrokenCanary(canary.to_string()));
+    }
     Ok(Command::PromoteDeployment { id, groups, eval: follow_up(state, now, id, eval) })
+}
+
+/// Returns a canary that was healthy, and has crashed or fails its checks now.
+pub(crate) fn broken_canary<'a>(state: &'a State, group: &DeploymentGroup) -> Option<Wait<'a>> {
+    let live =
+        group.placed_canaries.iter().filter_map(|id| state.alloc(*id)).filter(|alloc| !alloc.is_terminal());
+    live.filter(|alloc| alloc.health.is_some_and(|health| health.canary && health.healthy == Some(true)))
+        .find_map(|alloc| {
+            let condition = Condition::of(state, state.now, alloc);
+            condition.is_broken().then_some(Wait::Instance(alloc, condition))
+        })
 }
 
 /// The command that says by hand which allocations of a deployment are healthy and which are not.

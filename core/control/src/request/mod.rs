@@ -39,6 +39,6 @@ pub use suspend::{interrupt_batch_work, redeploy_services};
 pub use volume::{PlaceVolumeError, find_orphan, place_volume};
 
 pub(crate) use alloc::{may_move, merge_updates};
-pub(crate) use deployment::{fail, follow_up};
+pub(crate) use deployment::{broken_canary, fail, follow_up};
 pub(crate) use job::{eval_of, priority_of};
 pub(crate) use node::{may_come_back, wants_new_nodes};

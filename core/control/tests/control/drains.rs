@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use control::disruptions::Disruptions;
 use control::drainer::Drainer;
 use control::request::{self, DrainNode};
 use control::{EvalIds, Event, LeaderCall};
@@ -49,9 +50,10 @@ fn moved(state: &State, now: Timestamp) -> Vec<u64> {
     let mut drainer = Drainer::default();
     let one = state.node(node(1).id).expect("there").clone();
     drainer.note(one.id, Some(&one));
-    let commands = drainer.look(state, now, &mut EvalIds::new(1));
+    let commands = drainer.look(&mut Disruptions::new(state, now, &[]), &mut EvalIds::new(1));
     let numbers = |command: Command| match command {
         Command::SetAllocTransitions { transitions, .. } => transitions,
+        Command::AddNodeEvents { .. } => Vec::new(),
         other => panic!("{other:?}"),
     };
     let ids: Vec<_> = commands.into_iter().flat_map(numbers).map(|(id, _)| id).collect();
@@ -174,7 +176,7 @@ fn the_end_of_a_drain_says_whether_its_time_was_over() {
 }
 
 #[test]
-fn a_drain_is_over_once_everything_is_told_to_stop_and_system_jobs_are_told_last() {
+fn a_drain_is_over_once_everything_has_stopped_and_system_jobs_are_told_last() {
     let mut cluster = Cluster::new(1);
     add_node(&mut cluster, 1);
     register(&mut cluster, testkit::batch_job("sums"), 1);
@@ -189,5 +191,8 @@ fn a_drain_is_over_once_everything_is_told_to_stop_and_system_jobs_are_told_last
     obey(&mut cluster);
     pass(&mut cluster, 2);
     assert!(cluster.show("logs").contains("node-1 stop/running"), "{}", cluster.show("logs"));
+    assert!(drains(&cluster));
+    obey(&mut cluster);
+    pass(&mut cluster, 2);
     assert!(!drains(&cluster));
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::csi::{Step, claim, steps};
+use control::disruptions::Disruptions;
 use control::drainer::{Drainer, RELEASE_GRACE};
 use model::{
     Alloc, AllocId, ClientStatus, ControllerCapability, CsiClaim, CsiInstance, CsiNodePlugin, CsiPlugin,
@@ -140,7 +141,10 @@ fn a_forced_drain_keeps_plugins_until_volumes_are_released_but_not_forever() {
     .unwrap();
     let mut drainer = Drainer::default();
     drainer.note(id, state.node(id).map(Arc::as_ref));
-    let leaving = |state: &State, now| match drainer.look(state, now, &mut EvalIds::new(1)).pop() {
+    let leaving = |state: &State, now| match drainer
+        .look(&mut Disruptions::new(state, now, &[]), &mut EvalIds::new(1))
+        .pop()
+    {
         Some(Command::SetAllocTransitions { transitions, .. }) => {
             transitions.iter().map(|(id, _)| id.0).collect()
         }

@@ -45,7 +45,10 @@ impl Records<'_> {
             Command::SkipLaunch { key, .. } => {
                 (key, Action::JobSkipped, "launch skipped, since the last one has not ended".to_owned())
             }
-            Command::Restart(RestartCommand::Begin { key, allocs, batch_size }) => (
+            Command::Restart(
+                RestartCommand::Begin { key, allocs, batch_size }
+                | RestartCommand::BeginPaced { key, allocs, batch_size },
+            ) => (
                 key,
                 Action::RestartChanged,
                 format!("rolling restart started: {batch_size} of {} at a time", allocs.len()),

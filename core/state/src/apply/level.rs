@@ -13,8 +13,8 @@
 use model::{AclPolicy, Job};
 
 use super::{
-    AclCommand, Command, CsiCommand, JobRegistration, KeyringCommand, QuotaCommand, VariableCommand,
-    VolumeCommand,
+    AclCommand, Command, CsiCommand, JobRegistration, KeyringCommand, QuotaCommand, RestartCommand,
+    VariableCommand, VolumeCommand,
 };
 use crate::snapshot_format::level_of_start;
 
@@ -49,7 +49,8 @@ impl Command {
             Self::SetTrackedVersions(_)
             | Self::ResolveDependencies(_)
             | Self::Intention(_)
-            | Self::Restart(_) => 2,
+            | Self::Restart(RestartCommand::Begin { .. } | RestartCommand::Cancel(_)) => 2,
+            Self::Restart(RestartCommand::BeginPaced { .. } | RestartCommand::Step { .. }) => 3,
             Self::UpsertNamespace(namespace) if namespace.isolate_network => 2,
             Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
             Self::InitCluster { .. }

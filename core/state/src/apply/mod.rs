@@ -50,7 +50,7 @@ pub use register_job::{index_conflict, is_same_specification};
 pub use reply::{Applied, ApplyError, Change, Reply, ServiceChange};
 pub(crate) use restore::Restoring;
 pub use restore::{MAX_RESTORE_BYTES, PIECE_BYTES, Piece};
-pub use rolling_restart::RestartCommand;
+pub use rolling_restart::{RestartCommand, RestartStep};
 pub use root_keys::KeyringCommand;
 pub use variables::{Resealed, VariableCommand};
 pub use volumes::VolumeCommand;

@@ -331,6 +331,8 @@ pub enum Change {
     Variable(VariableKey),
     /// The holder of a variable's lock gave a sign of life.
     LockRenewed(VariableKey),
+    /// The rolling restart of a job awaits its next step.
+    RestartDue(JobKey),
     /// The scheduler configuration.
     Config,
     /// An ACL object.

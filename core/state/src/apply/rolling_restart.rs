@@ -1,7 +1,9 @@
 //! Rolling restarts: a batch of allocations gets its turn when the one before is healthy again.
 //!
-//! No leader drives them. Each step follows from the entry that reports on an allocation, and the clients keep the deadlines:
-//! one that falls silent makes its allocations unknown or lost, which ends the restart.
+//! The end of a turn follows from the entry that reports on its allocation, and the clients keep the deadlines: one that falls
+//! silent makes its allocations unknown or lost, which ends the restart. The leader chooses each batch (`control::restarter`).
+
+use std::collections::BTreeSet;
 
 use model::{Alloc, AllocId, AllocRestart, ClientStatus, JobKey, Name};
 use serde::{Deserialize, Serialize};
@@ -13,7 +15,7 @@ use crate::txn::Txn;
 /// A write about the rolling restart of a job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RestartCommand {
-    /// Begins one.
+    /// Begins one whose batches follow each other whatever else is down: all that servers of 0.3 know.
     Begin {
         /// The job.
         key: JobKey,
@@ -24,6 +26,37 @@ pub enum RestartCommand {
     },
     /// Leaves the allocations alone that have not had their turn.
     Cancel(JobKey),
+    /// Begins one that waits for a [`Self::Step`] before each batch.
+    BeginPaced {
+        /// The job.
+        key: JobKey,
+        /// Its allocations.
+        allocs: Vec<AllocId>,
+        /// The number of allocations that restart at a time.
+        batch_size: usize,
+    },
+    /// Moves a paced one on, unless it has changed since the step was chosen.
+    Step {
+        /// The job.
+        key: JobKey,
+        /// The [`RollingRestart::modify_index`] that the leader saw.
+        seen: u64,
+        /// The step.
+        step: RestartStep,
+    },
+}
+
+/// The leader's decision between two batches.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RestartStep {
+    /// These allocations have their turn.
+    Batch(Vec<AllocId>),
+    /// None may restart now, for this reason.
+    Wait(Name),
+    /// It has waited too long, for this reason.
+    Fail(Name),
+    /// No allocation is left.
+    Finish,
 }
 
 /// The state of an allocation whose turn it is.
@@ -34,11 +67,13 @@ enum Turn {
 }
 
 impl Turn {
-    fn of(alloc: &Alloc) -> Self {
+    fn of(alloc: &Alloc, paced: bool) -> Self {
         match (alloc.client, alloc.restart().and_then(|restart| restart.healthy)) {
             (ClientStatus::Lost | ClientStatus::Unknown, _) => {
                 Self::Failed("is on a client that does not answer")
             }
+            // The next batch waits for its replacement.
+            _ if alloc.desired.is_terminal() && paced => Self::Done,
             _ if alloc.desired.is_terminal() => Self::Failed("was stopped during its restart"),
             (ClientStatus::Failed, _) => Self::Failed("has failed"),
             (ClientStatus::Complete, _) | (_, Some(true)) => Self::Done,
@@ -51,7 +86,8 @@ impl Turn {
 impl Txn<'_> {
     pub(super) fn change_restart(&mut self, command: &RestartCommand) -> Result<(), ApplyError> {
         match command {
-            RestartCommand::Begin { key, allocs, batch_size } => {
+            RestartCommand::Begin { key, allocs, batch_size }
+            | RestartCommand::BeginPaced { key, allocs, batch_size } => {
                 self.state.job(key).ok_or_else(|| ApplyError::JobNotFound(key.clone()))?;
                 if self.state.running_restart(key).is_some() {
                     return Err(ApplyError::RestartInProgress(key.clone()));
@@ -68,6 +104,7 @@ impl Txn<'_> {
                     create_time: self.now(),
                     create_index: self.index(),
                     modify_index: self.index(),
+                    paced: matches!(command, RestartCommand::BeginPaced { .. }),
                 };
                 self.begin_batch(key, restart);
             }
@@ -76,14 +113,57 @@ impl Txn<'_> {
                 let restart = restart.ok_or_else(|| ApplyError::NoRestartInProgress(key.clone()))?;
                 self.end_restart(key, restart, RestartStatus::Cancelled, "on request");
             }
+            RestartCommand::Step { key, seen, step } => {
+                let restart = self.state.running_restart(key).filter(|restart| restart.modify_index == *seen);
+                let restart = restart.filter(|restart| restart.awaits_step()).cloned();
+                self.take_step(
+                    key,
+                    restart.ok_or_else(|| ApplyError::NoRestartInProgress(key.clone()))?,
+                    step,
+                );
+            }
         }
         Ok(())
+    }
+
+    fn take_step(&mut self, key: &JobKey, mut restart: RollingRestart, step: &RestartStep) {
+        if self.state.job(key).is_some_and(|job| job.stop) {
+            return self.end_restart(key, restart, RestartStatus::Cancelled, "the job was stopped");
+        }
+
+        match step {
+            RestartStep::Finish => return self.end_restart(key, restart, RestartStatus::Successful, ""),
+            RestartStep::Fail(reason) => {
+                return self.end_restart(key, restart, RestartStatus::Failed, reason);
+            }
+            RestartStep::Wait(reason) => restart.description = Name::clone(reason),
+            RestartStep::Batch(ids) => {
+                let chosen = ids.iter().filter_map(|id| self.state.alloc(*id));
+                let live = chosen.filter(|alloc| !alloc.is_terminal() && alloc.job_key() == *key);
+                let live: BTreeSet<AllocId> = live.map(|alloc| alloc.id).collect();
+                let (batch, later): (Vec<_>, Vec<_>) =
+                    restart.remaining().iter().partition(|id| live.contains(id));
+                for id in &batch {
+                    self.set_turn(
+                        key,
+                        *id,
+                        Some(AllocRestart { request: restart.create_index, healthy: None }),
+                    );
+                }
+                restart.allocs = [restart.done(), &batch, &later].concat().into();
+                restart.next += batch.len();
+                (restart.current, restart.description) = (batch, Name::from(""));
+            }
+        }
+        self.changes.push(Change::Table(Table::Jobs));
+        self.store_restart(key, restart);
     }
 
     /// Moves on the restarts in which an allocation whose turn it is has changed.
     pub(crate) fn advance_restarts(&mut self) {
         for key in std::mem::take(&mut self.restarting) {
-            if let Some(restart) = self.state.running_restart(&key).cloned() {
+            if let Some(restart) = self.state.running_restart(&key).filter(|one| !one.awaits_step()).cloned()
+            {
                 self.advance_restart(&key, restart);
             }
         }
@@ -96,7 +176,7 @@ impl Txn<'_> {
 
         let (mut is_done, mut failure) = (true, None);
         for alloc in restart.current.iter().filter_map(|id| self.state.alloc(*id)) {
-            match Turn::of(alloc) {
+            match Turn::of(alloc, restart.paced) {
                 Turn::Restarting => is_done = false,
                 Turn::Done => {}
                 Turn::Failed(how) => {
@@ -114,9 +194,14 @@ impl Txn<'_> {
         }
     }
 
-    /// Gives the next allocations that still run their turn.
+    /// Gives the next allocations that still run their turn, or leaves that to the leader.
     fn begin_batch(&mut self, key: &JobKey, mut restart: RollingRestart) {
         self.end_turns(key, &mut restart);
+        if restart.paced {
+            self.changes.extend([Change::Table(Table::Jobs), Change::RestartDue(key.clone())]);
+            return self.store_restart(key, restart);
+        }
+
         while restart.current.len() < restart.batch_size
             && let Some(&id) = restart.allocs.get(restart.next)
         {

@@ -12,7 +12,7 @@ use crate::State;
 pub struct RollingRestart {
     /// Its status.
     pub status: RestartStatus,
-    /// The reason why it has failed or was cancelled.
+    /// The reason why it waits, has failed or was cancelled.
     pub description: Name,
     /// The allocations, in their order.
     pub allocs: Arc<[AllocId]>,
@@ -30,6 +30,29 @@ pub struct RollingRestart {
     pub create_index: u64,
     /// Index of its last change.
     pub modify_index: u64,
+    /// Whether the leader hands out the turns. Those of a restart that began beside servers of 0.3 follow each other by themselves.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub paced: bool,
+}
+
+impl RollingRestart {
+    /// The allocations whose turn is over.
+    #[must_use]
+    pub fn done(&self) -> &[AllocId] {
+        self.allocs.get(..self.next.saturating_sub(self.current.len())).unwrap_or_default()
+    }
+
+    /// The allocations that have not had their turn.
+    #[must_use]
+    pub fn remaining(&self) -> &[AllocId] {
+        self.allocs.get(self.next..).unwrap_or_default()
+    }
+
+    /// Whether it is for the leader to say how it goes on.
+    #[must_use]
+    pub fn awaits_step(&self) -> bool {
+        self.paced && self.status == RestartStatus::Running && self.current.is_empty()
+    }
 }
 
 /// The status of a [`RollingRestart`].

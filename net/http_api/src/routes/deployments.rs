@@ -98,7 +98,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let table = state.indexes.of(Table::Deployments);
         let one = found(&call, state.deployment(id), table, "deployment not found")?;
         call.authorized.require(On::Namespace(&one.job.namespace))?;
-        Ok(Read { index: one.modify_index, value: views::deployment(one) })
+        Ok(Read { index: one.modify_index, value: views::deployment_with_wait(state, one) })
     })
     .await
 }

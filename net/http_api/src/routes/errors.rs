@@ -18,6 +18,7 @@ pub(crate) fn refused(error: RequestError) -> ApiError {
         | RequestError::NoJobId
         | RequestError::Volume(_)
         | RequestError::Restart(_)
+        | RequestError::BrokenCanary(_)
         | RequestError::ChildChanged { .. } => ApiError::bad_request(text),
         RequestError::PermissionDenied => ApiError::permission_denied(),
         RequestError::RegistrationRejected

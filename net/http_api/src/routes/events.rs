@@ -350,6 +350,7 @@ impl Event {
             }
             Change::Table(_)
             | Change::LockRenewed(_)
+            | Change::RestartDue(_)
             | Change::Summary(_)
             | Change::EvalRemoved(_)
             | Change::AllocRemoved { .. }

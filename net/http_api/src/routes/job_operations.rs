@@ -86,7 +86,7 @@ async fn restart<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let groups =
         groups.map_err(|_| ApiError::bad_request("Groups must be a list of names"))?.unwrap_or_default();
 
-    let request = RestartJob { key: key.clone(), groups, batch_size };
+    let request = RestartJob { key: key.clone(), groups, batch_size, known: call.backend.feature_level() };
     let command = request::restart_job(&call.backend.snapshot(), request).map_err(refused)?;
     change_restart(&call, &key, command).await
 }

@@ -75,7 +75,9 @@ pub(super) async fn summary<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError
 pub(super) async fn deployment<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     derived(&call, &[Table::Deployments], |state| {
-        Ok(state.latest_deployment(&key).map_or(Value::Null, |latest| views::deployment(latest)))
+        Ok(state
+            .latest_deployment(&key)
+            .map_or(Value::Null, |latest| views::deployment_with_wait(state, latest)))
     })
     .await
 }

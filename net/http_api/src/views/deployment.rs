@@ -2,6 +2,7 @@
 
 use model::{Deployment, DeploymentGroup, DeploymentStatus, Timestamp};
 use serde_json::{Map, Value, json};
+use state::State;
 
 use super::{list, time};
 
@@ -23,6 +24,16 @@ pub fn deployment(deployment: &Deployment) -> Value {
         "Namespace": &*deployment.job.namespace, "Status": deployment.status.as_str(),
         "StatusDescription": &*deployment.description, "TaskGroups": groups,
     })
+}
+
+/// One deployment, whose description names the instance that it waits for.
+#[must_use]
+pub fn deployment_with_wait(state: &State, shown: &Deployment) -> Value {
+    let mut view = deployment(shown);
+    if let Some(cause) = state.deployment_wait(shown) {
+        view["StatusDescription"] = format!("{} but waits for {cause}", shown.description).into();
+    }
+    view
 }
 
 /// Renders the summary of a deployment that is shown with its job.

@@ -30,7 +30,7 @@ pub use cluster::{namespace, node_pool};
 pub(crate) use complete::{whole_alloc, whole_eval};
 pub(crate) use csi::{csi_document, csi_volume, csi_volume_stub};
 pub(crate) use csi_plugin::{csi_plugin, csi_plugin_stub, csi_plugins};
-pub use deployment::{deployment, deployment_status};
+pub use deployment::{deployment, deployment_status, deployment_with_wait};
 pub(crate) use devices::node_devices;
 pub use eval::{annotations, eval, eval_stub};
 pub use explain::{MaySee, Shown, group_explained};

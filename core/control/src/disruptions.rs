@@ -1,0 +1,65 @@
+//! The availability of groups while the leader chooses instances to drain or restart.
+//!
+//! Three parties stop instances, and each has to see what the others have decided but not yet committed. Drains and rolling restarts
+//! decide together, on one [`Disruptions`] that knows the plans in flight. A plan that updates instances waits until their commands
+//! are applied, and is made anew if [`is_overtaken`].
+
+use std::collections::BTreeMap;
+
+use model::{Alloc, JobKey, Name, Nanos, Plan, StopReason, Timestamp};
+use state::State;
+use state::availability::Availability;
+
+/// Instances also become available by the passing of time, so whoever waits for one looks this often.
+const POLL: Nanos = Nanos::from_secs(1);
+
+/// The groups that have been looked at, with what was taken of them.
+#[derive(Debug)]
+pub struct Disruptions<'a> {
+    pub(crate) state: &'a State,
+    pub(crate) now: Timestamp,
+    in_flight: &'a [Plan],
+    jobs: BTreeMap<JobKey, BTreeMap<Name, Availability<'a>>>,
+}
+
+impl<'a> Disruptions<'a> {
+    /// Begins with what is down in `state`, and what the plans `in_flight` stop.
+    #[must_use]
+    pub const fn new(state: &'a State, now: Timestamp, in_flight: &'a [Plan]) -> Self {
+        Self { state, now, in_flight, jobs: BTreeMap::new() }
+    }
+
+    /// Returns the group of an allocation. Its job is counted when it is first needed.
+    pub(crate) fn group_of(&mut self, alloc: &Alloc) -> &mut Availability<'a> {
+        let Self { state, now, in_flight, .. } = *self;
+        let groups = self.jobs.entry(alloc.job_key()).or_insert_with_key(|key| {
+            let mut groups = Availability::of_job(state, now, state.job(key).unwrap_or(&alloc.job));
+            let stops = in_flight.iter().filter(|plan| plan.job == *key).flat_map(|plan| &plan.stops);
+            for stopped in stops.filter_map(|stop| state.alloc(stop.id)) {
+                groups.entry(Name::clone(&stopped.group)).or_default().stop(stopped.id);
+            }
+            groups
+        });
+        groups.entry(Name::clone(&alloc.group)).or_default()
+    }
+}
+
+/// Returns the time of the next look, which stays the same until it has come.
+pub(crate) const fn next_poll(now: Timestamp) -> Timestamp {
+    Timestamp((now.0 / POLL.0 + 1) * POLL.0)
+}
+
+/// Whether a plan stops instances in order to update them.
+pub(crate) fn updates_instances(plan: &Plan) -> bool {
+    plan.stops.iter().any(|stop| stop.reason == StopReason::Updating)
+}
+
+/// Whether a drain or a rolling restart has taken an instance that an updating plan counted on.
+pub(crate) fn is_overtaken(state: &State, plan: &Plan) -> bool {
+    let was_taken = |alloc: &Alloc| {
+        alloc.alloc_modify_index > plan.snapshot_index
+            && !alloc.is_terminal()
+            && (alloc.transition().should_migrate() || alloc.restart().is_some())
+    };
+    updates_instances(plan) && state.allocs_of_job(&plan.job).any(|alloc| was_taken(alloc))
+}

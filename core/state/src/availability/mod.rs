@@ -1,0 +1,12 @@
+//! The one count of a group's unavailable instances, which deployments, drains and rolling restarts share.
+//!
+//! Each of them has a limit of its own, and asks [`Availability::take`] before it stops an instance. `apply` must not ask: the rules
+//! would then be part of what old logs mean.
+
+mod condition;
+mod count;
+mod wait;
+
+pub use condition::Condition;
+pub use count::Availability;
+pub use wait::Wait;
