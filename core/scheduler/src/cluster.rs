@@ -51,6 +51,8 @@ pub(crate) struct Cluster<'a> {
     most_known: usize,
     /// The current claims on the volumes of storage plugins.
     csi: CsiTable,
+    /// The instances with sticky volumes that the plan places, by group.
+    sticky: BTreeMap<String, Vec<(u32, NodeId)>>,
     /// Empty unless the job has a network and candidates share a host.
     shared_ports: SharedPorts,
 }
@@ -120,6 +122,7 @@ impl<'a> Cluster<'a> {
             most_held: OnceLock::new(),
             most_known: 0,
             csi: snapshot.csi().clone(),
+            sticky: BTreeMap::new(),
             shared_ports: SharedPorts::default(),
         };
         if job.task_groups.iter().any(|group| group.all_networks().next().is_some()) {
@@ -393,7 +396,16 @@ impl<'a> Cluster<'a> {
 
     /// Gives a new allocation its volumes of storage plugins. They stay until its client is done with it.
     pub(crate) fn mount(&mut self, row: usize, id: AllocId, job: &Job, group: &TaskGroup, index: u32) {
-        self.csi.take(id, self.candidate_set.rows[row].id, job, group, index);
+        let node = self.candidate_set.rows[row].id;
+        self.csi.take(id, node, job, group, index);
+        if group.sticky_volumes().next().is_some() {
+            self.sticky.entry(group.name.clone()).or_default().push((index, node));
+        }
+    }
+
+    /// Returns the instances of a group that the plan has placed on sticky volumes.
+    pub(crate) fn on_sticky_volumes(&self, group: &str) -> &[(u32, NodeId)] {
+        self.sticky.get(group).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the current claims on the volumes of storage plugins.

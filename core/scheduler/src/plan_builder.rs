@@ -29,7 +29,7 @@ pub(crate) struct PlanBuilder<'a> {
     pub(crate) hold: Option<Arc<Hold>>,
     /// Quota of the job's namespace; empty without one.
     quota: Name,
-    /// Whether the job asks for volumes of storage plugins.
+    /// Whether the job asks for volumes of storage plugins, or sticky ones: either can become free without a change of a node.
     asks_csi: bool,
     /// The last run of each group, version and deployment among the first `indexed` runs.
     last_runs: BTreeMap<(Name, u64, DeploymentId), usize>,
@@ -52,7 +52,7 @@ impl<'a> PlanBuilder<'a> {
         let queued = groups.map(|group| (Name::from(group.name.as_str()), 0)).collect::<BTreeMap<_, _>>();
         let quota = QuotaLedger::of(snapshot, &eval.job).name();
         let mut groups = job.into_iter().flat_map(|job| &job.task_groups);
-        let asks_csi = groups.any(|group| group.csi_volumes().next().is_some());
+        let asks_csi = groups.any(|group| group.csi_volumes().chain(group.sticky_volumes()).next().is_some());
         Self {
             plan,
             eval,

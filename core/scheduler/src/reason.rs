@@ -30,6 +30,8 @@ pub enum Reason {
     SecretsProviderMissing,
     /// The node does not have a host volume of the group, or has given it to another allocation.
     HostVolumeMissing,
+    /// The node has a sticky volume of that name, but not the one of this instance.
+    StickyVolume(String),
     /// A volume of a storage plugin cannot be mounted on the node.
     CsiVolume(String),
     /// `distinct_hosts`: another allocation of the group or job is there.
@@ -97,9 +99,10 @@ impl fmt::Display for Reason {
                 write!(f, "unhealthy driver {driver}: {description}")
             }
             Self::DeviceMissing => f.write_str(Self::DEVICE_MISSING),
-            Self::Network(text) | Self::CsiVolume(text) | Self::DistinctProperty { text, .. } => {
-                f.write_str(text)
-            }
+            Self::Network(text)
+            | Self::StickyVolume(text)
+            | Self::CsiVolume(text)
+            | Self::DistinctProperty { text, .. } => f.write_str(text),
             Self::SecretsProviderMissing => f.write_str(Self::SECRETS_PROVIDER_MISSING),
             Self::HostVolumeMissing => f.write_str(Self::HOST_VOLUME_MISSING),
             Self::DistinctHosts => f.write_str("distinct_hosts"),

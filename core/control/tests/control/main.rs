@@ -2,6 +2,7 @@
 
 mod absences;
 mod autopilot;
+mod availability;
 mod blocked;
 mod broker;
 mod cluster;
@@ -36,10 +37,13 @@ mod requests;
 mod rollbacks;
 mod servers;
 mod shares;
+mod sticky_disks;
+mod sticky_volumes;
 mod system_updates;
 mod terms;
 mod tracked_versions;
 mod turns;
+mod twins;
 mod volumes;
 mod what_if;
 mod workers;

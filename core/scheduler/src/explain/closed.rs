@@ -128,6 +128,7 @@ fn resource_of(reason: &Reason) -> Option<Resource> {
         | Reason::Network(_)
         | Reason::SecretsProviderMissing
         | Reason::HostVolumeMissing
+        | Reason::StickyVolume(_)
         | Reason::CsiVolume(_)
         | Reason::DistinctHosts
         | Reason::DistinctProperty { .. }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Constraint, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE, Job, Name, Node, TaskGroup};
+use model::{Constraint, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE, Job, Name, Node, NodeId, TaskGroup};
 use state::State;
 
 use super::constraint::Check;
@@ -87,6 +87,12 @@ impl GroupFilter {
         self
     }
 
+    /// The same filters after the plan has placed these instances of the group.
+    pub(crate) fn beside(mut self, placed: &[(u32, NodeId)]) -> Self {
+        placed.iter().for_each(|(index, node)| self.volumes.assign(*index, *node));
+        self
+    }
+
     /// The same filters after a look that ruled classes out.
     pub(crate) fn after(self, ruled_out: Option<&BTreeSet<u64>>) -> Self {
         Self { ruled_out: ruled_out.cloned().unwrap_or_default(), ..self }
@@ -109,7 +115,7 @@ impl GroupFilter {
 
     /// Whether nodes of one kind can get different verdicts.
     pub(crate) fn is_unique(&self) -> bool {
-        self.job_escaped || self.escaped || self.network.is_unique()
+        self.job_escaped || self.escaped || self.network.is_unique() || self.volumes.is_unique()
     }
 
     /// Looks at every node; `index` is the number of the allocation to place.

@@ -31,7 +31,9 @@ impl GroupFilter {
         if let Some(attribute) = self.secrets.missing(node) {
             reasons.push((Reason::SecretsProviderMissing, without(attribute)));
         }
-        if let Some(volume) = self.volumes.missing(node, index) {
+        if let Some(text) = self.volumes.claim_in_the_way(node, index) {
+            reasons.push((Reason::StickyVolume(text), Lack::Plain));
+        } else if let Some(volume) = self.volumes.missing(node, index) {
             reasons.push((Reason::HostVolumeMissing, without(&volume)));
         }
         reasons

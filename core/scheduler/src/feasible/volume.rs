@@ -2,17 +2,17 @@
 //! must be of the job's namespace and may be used only in the ways that it was made for.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
-use model::{HostVolume, Job, Node, TaskGroup, VolumeRequest};
+use model::{HostVolume, Job, Node, NodeId, TaskGroup, VolumeRequest};
 use state::State;
+use state::storage::VolumeOwners;
 
 /// One volume of the group.
 #[derive(Debug, Clone)]
 struct Request {
     ask: VolumeRequest,
-    /// Ids of the volumes that the group stays with; none while any will do.
-    held: Option<BTreeSet<String>>,
+    /// Set for a new placement if the volume is sticky.
+    owners: Option<VolumeOwners>,
 }
 
 impl Request {
@@ -26,9 +26,6 @@ impl Request {
             return !ask.sticky;
         }
         let Some(terms) = &volume.terms else { return false };
-        if self.held.as_ref().is_some_and(|held| !held.contains(&*volume.id)) {
-            return false;
-        }
         let fits = |wanted: &str, offered: &str| wanted.is_empty() || wanted == offered;
         let mut modes = terms.modes.iter();
         *terms.namespace == *namespace
@@ -51,22 +48,48 @@ impl VolumeCheck {
         let of_hosts = group.volumes.values().filter(|volume| volume.volume_type != "csi");
         Self {
             namespace: job.namespace.clone(),
-            requests: of_hosts.map(|volume| Request { ask: volume.clone(), held: None }).collect(),
-            per_alloc: group.volumes.values().any(|volume| volume.per_alloc),
+            requests: of_hosts.map(|volume| Request { ask: volume.clone(), owners: None }).collect(),
+            per_alloc: group.has_volumes_by_instance(),
         }
     }
 
-    /// Keeps a sticky group with its volumes, once as many of them are claimed as it has allocations.
+    /// Keeps each instance with its sticky volumes. Those of a system job cannot leave theirs.
     pub(crate) fn hold(&mut self, state: &State, job: &Job, group: &TaskGroup) {
-        let key = job.key();
-        for request in self.requests.iter_mut().filter(|request| request.ask.sticky) {
-            let claims = state
-                .volume_claims()
-                .filter(|claim| claim.volume_name == request.ask.source && claim.is_of(&key, &group.name));
-            let held: BTreeSet<String> = claims.map(|claim| claim.volume_id.clone()).collect();
-            let enough = i64::try_from(held.len()).is_ok_and(|held| held > 0 && held >= group.count);
-            request.held = enough.then_some(held);
+        for request in
+            self.requests.iter_mut().filter(|request| request.ask.sticky && !job.kind().is_system())
+        {
+            request.owners = Some(VolumeOwners::of(state, job, &group.name, &request.ask));
         }
+    }
+
+    /// Gives the sticky volumes of a node to an instance that the plan has placed there.
+    pub(crate) fn assign(&mut self, index: u32, node: NodeId) {
+        for owners in self.requests.iter_mut().filter_map(|request| request.owners.as_mut()) {
+            owners.assign(index, node);
+        }
+    }
+
+    /// Whether nodes with like volumes can get different verdicts.
+    pub(crate) fn is_unique(&self) -> bool {
+        self.requests.iter().any(|request| request.owners.is_some())
+    }
+
+    /// Says which claim keeps an instance off a node, if one does.
+    pub(crate) fn claim_in_the_way(&self, node: &Node, index: u32) -> Option<String> {
+        self.requests.iter().find_map(|Request { ask, owners }| {
+            let (source, owners) =
+                (&ask.source, owners.as_ref().filter(|owners| !owners.admits(index, node.id))?);
+            match owners.home(index) {
+                Some(home) => Some(format!(
+                    "instance {index} has its sticky volume {source:?} on node {}",
+                    home.short()
+                )),
+                None => node
+                    .host_volumes
+                    .contains_key(source.as_str())
+                    .then(|| format!("sticky volume {source:?} is not free for instance {index}")),
+            }
+        })
     }
 
     /// The first volume that the node cannot give to the allocation of this number.
@@ -75,6 +98,7 @@ impl VolumeCheck {
         let mut missing = sources.filter(|(request, source)| {
             let volume = node.host_volumes.get(&**source);
             !volume.is_some_and(|volume| request.is_met_by(volume, &self.namespace))
+                || request.owners.as_ref().is_some_and(|owners| !owners.admits(index, node.id))
         });
         missing.next().map(|(_, source)| source)
     }

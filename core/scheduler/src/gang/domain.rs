@@ -54,9 +54,12 @@ impl Domain {
 struct Places {
     free: u64,
     empty: u64,
+    /// The members of the whole gang whose data is there.
+    homes: u64,
 }
 
-/// Returns at least one domain: first those that take all members, the tightest first, then those that take the most.
+/// Returns at least one domain: first those with the data of the most members, then those that take all members, the tightest
+/// first, then those that take the most.
 pub(crate) fn domains(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Vec<Domain> {
     let order = gang.order();
     let largest = gang.members[order[0]].group;
@@ -70,7 +73,10 @@ pub(crate) fn domains(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Vec<Do
     };
     let (required, all) = (of_largest(gang.required), of_largest(gang.members.len()));
     let mut values: Vec<_> = survey(placer, gang, largest, &Target::parse(same)).into_iter().collect();
-    values.sort_by_key(|(_, places)| (Reverse(places.free.min(all)), places.free));
+    values.sort_by_key(|(_, places)| (Reverse(places.homes), Reverse(places.free.min(all)), places.free));
+
+    // The survey has seen only the nodes with the volumes of the first member.
+    let required = if gang.job.task_groups[largest].has_volumes_by_instance() { 1 } else { required };
 
     let domain = |value: String, places: Places| Domain {
         constraint: Some(Constraint { ltarget: same.clone(), rtarget: value, operand: "=".to_owned() }),
@@ -120,6 +126,9 @@ fn survey(
         if pass.verdict(row) == Verdict::Open {
             places.free += times(has.minus(cluster.used(row)), ask, free_devices, devices).clamp(1, per_node);
         }
+    }
+    for value in gang.members.iter().filter_map(|member| value_of(member.request.preferred?)) {
+        values.entry(value).and_modify(|places| places.homes += 1);
     }
     placer.close(gang.job, group);
     values

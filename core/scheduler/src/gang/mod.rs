@@ -1,6 +1,6 @@
 //! All-or-nothing placement: the members are tried on a copy of the plan, which replaces the plan if enough of them fit.
 //!
-//! Limits: members are placed greedily, the largest first, so a gang of unlike groups may miss a packing that exists.
+//! Limits: members are placed greedily, first those that return to their data and then the largest, so a gang of unlike groups may miss a packing that exists.
 
 mod domain;
 
@@ -76,7 +76,7 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
     let domains = domains(&mut base, gang);
     let mut closest: Option<Trial<'_>> = None;
     for (domain, preempts) in attempts(&domains, placer.preempts()) {
-        let trial = Trial::run(&base, gang, domain, preempts);
+        let trial = Trial::best(&base, gang, domain, preempts);
         if trial.placed.len() >= gang.required {
             return trial.accept(placer, gang);
         }
@@ -112,13 +112,42 @@ struct Trial<'a> {
 }
 
 impl<'a> Trial<'a> {
-    fn run(base: &Placer<'a>, gang: &GangRequest<'_>, domain: &Domain, preempts: bool) -> Self {
+    /// Lets as many members as possible return to their data: all, else the required ones, else those that find their room free.
+    fn best(base: &Placer<'a>, gang: &GangRequest<'_>, domain: &Domain, preempts: bool) -> Self {
+        let has_data = gang.members.iter().any(|member| member.request.preferred.is_some());
+        let mut returning = if has_data { vec![gang.members.len(), gang.required] } else { Vec::new() };
+        returning.dedup();
+
+        let has_lowest_ranks = |trial: &Self| trial.placed.iter().all(|(rank, _)| *rank < trial.placed.len());
+        returning
+            .into_iter()
+            .map(|returning| Self::run(base, gang, domain, preempts, returning))
+            .find(|trial| trial.placed.len() >= gang.required && has_lowest_ranks(trial))
+            .unwrap_or_else(|| Self::run(base, gang, domain, preempts, 0))
+    }
+
+    /// The first `returning` members are placed ahead of all others if they fit where their data is.
+    fn run(
+        base: &Placer<'a>,
+        gang: &GangRequest<'_>,
+        domain: &Domain,
+        preempts: bool,
+        returning: usize,
+    ) -> Self {
         let mut trial =
             Self { placer: base.clone(), job: domain.restrict(gang.job), placed: Vec::new(), stuck: None };
         trial.placer.set_preemption(preempts);
         trial.placer.expect(gang.members.len());
 
-        for position in gang.order() {
+        let mut order = gang.order();
+        order.retain(|&position| {
+            let Member { group, request } = &gang.members[position];
+            let at_home = || trial.placer.place_at_home(&trial.job, *group, &mut request.clone());
+            let Some(placed) = (position < returning).then(at_home).flatten() else { return true };
+            trial.placed.push((position, placed));
+            false
+        });
+        for position in order {
             let Member { group, request } = &gang.members[position];
             let Some(mut placed) = trial.placer.try_place(&trial.job, *group, &mut request.clone()) else {
                 trial.stuck = Some(position);

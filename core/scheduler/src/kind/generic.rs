@@ -14,8 +14,8 @@ use crate::options::Options;
 use crate::place::{Placer, RuledOut};
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, Scope, Taint, UnclaimedDisks, is_joining, reconcile_gang,
-    reconcile_group, reconcile_held, reconcile_held_gang, settle, taint,
+    Deployments, Followups, GroupOutcome, Scope, Taint, UnclaimedDisks, await_silent_nodes, is_joining,
+    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle, taint,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -70,7 +70,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         yields: eval.role == Some(QueueRole::Yield),
         placer: &mut placer,
         builder: &mut builder,
-        unplaceable: BTreeSet::new(),
+        failures: BTreeMap::new(),
     };
     writer.write(&outcomes);
 
@@ -129,12 +129,17 @@ fn reconcile(
                 let group = scope.job.task_groups.get(at);
                 let disks = UnclaimedDisks::find(scope, group, &allocs);
                 let mut outcome = reconcile_group(scope, name, group, allocs, followups, &mut can_stay);
-                disks.assign(&mut outcome.place);
+                disks.assign(&mut outcome);
                 outcome
             }
         });
     }
     // A gang of an earlier version may have groups of which nothing else is left.
     outcomes.extend(of_gangs.into_values());
+
+    outcomes.iter_mut().for_each(|outcome| await_silent_nodes(scope, outcome));
+    if let Some(cause) = outcomes.iter().find_map(|outcome| outcome.wait.as_ref()) {
+        followups.wait_for(scope.snapshot, scope.now, cause);
+    }
     (outcomes, stay.into_ruled_out())
 }

@@ -8,6 +8,7 @@ use model::{
     InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
 };
 use state::Snapshot;
+use state::availability::Availability;
 
 use super::generic::{self, FOLLOWUP_SALT};
 use super::stay::Stay;
@@ -165,12 +166,16 @@ impl SystemWriter<'_, '_> {
         self.open_deployment(&sorted);
         let mut unproven = count_unproven(self.snapshot, self.deployment);
         self.retry(failed, &mut unproven);
+        let replaces = sorted.iter().any(|(_, replaced, _)| !replaced.is_empty());
+        let mut groups =
+            if replaces { Availability::of_job(self.snapshot, self.now, &job) } else { BTreeMap::new() };
         for (name, replaced, in_place) in sorted {
             self.builder.desired_of(&name).in_place_update += in_place.len() as u64;
             for alloc in &in_place {
                 self.builder.update_in_place(alloc, self.job.version, self.deployment);
             }
-            self.replace(&name, &replaced, unproven.get(&name).copied().unwrap_or(0));
+            let availability = groups.remove(&name).unwrap_or_default();
+            self.replace(&name, replaced, unproven.get(&name).copied().unwrap_or(0), availability);
         }
     }
 
@@ -190,9 +195,26 @@ impl SystemWriter<'_, '_> {
         }
     }
 
-    fn replace(&mut self, name: &Name, allocs: &[Arc<Alloc>], unproven: usize) {
+    fn replace(
+        &mut self,
+        name: &Name,
+        mut allocs: Vec<Arc<Alloc>>,
+        unproven: usize,
+        mut availability: Availability<'_>,
+    ) {
         let (limit, canary) = self.limit(name, allocs.len(), unproven);
-        let now = allocs.len().min(limit);
+        let update = self.update_of(name).filter(|_| !self.has_rolled_out());
+        let max_parallel =
+            update.and_then(|update| usize::try_from(update.max_parallel).ok()).unwrap_or(usize::MAX);
+        allocs.sort_by_cached_key(|alloc| availability.condition(alloc.id));
+        let now =
+            allocs.iter().take(limit).take_while(|alloc| availability.take(alloc.id, max_parallel)).count();
+        if now < allocs.len().min(limit)
+            && let Some(cause) = availability.wait()
+        {
+            self.followups.wait_for(self.snapshot, self.now, &cause.to_string());
+        }
+
         let desired = self.builder.desired_of(name);
         // A replacement counts twice: as an update and as the placement that it leads to.
         let twice = self.job.kind() == model::JobKind::System;

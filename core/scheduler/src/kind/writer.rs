@@ -1,11 +1,11 @@
 //! Turning the outcomes of a service or batch job's groups into stops, updates and placements.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocMetric, ClientStatus, DeploymentId, InPlaceUpdate, Job, NodeId, Obstacle, PlacementRare,
-    StopReason,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
+    PlacementRare, StopReason, TaskGroup,
 };
 use state::{Snapshot, State};
 
@@ -13,6 +13,9 @@ use crate::gang::{GangRequest, Member, place_gang};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop, next_tracker};
+
+/// The failures after which a group is given up whose instances have volumes of their own, so that one does not speak for the next.
+const MAX_FAILURES: usize = 256;
 
 /// Writes the outcomes of all groups into the plan.
 pub(super) struct Writer<'w, 'a> {
@@ -24,27 +27,39 @@ pub(super) struct Writer<'w, 'a> {
     pub(super) yields: bool,
     pub(super) placer: &'w mut Placer<'a>,
     pub(super) builder: &'w mut PlanBuilder<'a>,
-    /// Job versions and positions of the groups that found no node. An older version may fit where its canary does not.
-    pub(super) unplaceable: BTreeSet<(u64, usize)>,
+    /// The placements that found no node, by job version and position of the group. An older version may fit where its canary does not.
+    pub(super) failures: BTreeMap<(u64, usize), usize>,
+}
+
+/// The placements of a group that still need a node.
+struct Unplaced<'o> {
+    /// Those whose predecessors go on if they find none.
+    updates: Vec<PendingPlacement>,
+    others: Vec<&'o PendingPlacement>,
 }
 
 impl Writer<'_, '_> {
     /// Writes outcomes that are in the order of the job's groups.
     pub(super) fn write(&mut self, outcomes: &[GroupOutcome]) {
         outcomes.iter().for_each(|outcome| self.stop_and_update(outcome));
+        let stopping: Vec<_> =
+            outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
+        stopping.iter().for_each(|alloc| self.placer.stop(alloc));
+        let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
         for (group, outcome) in outcomes.iter().enumerate() {
-            self.replace(outcome);
+            self.replace(outcome, &unplaced[group].updates);
             if outcome.place.is_empty() {
                 self.placer.close(self.job, group);
             }
         }
         for (group, outcome) in outcomes.iter().enumerate() {
-            self.place(outcome);
+            self.place(outcome, &unplaced[group].others);
             if let Some(start) = &outcome.gang {
                 self.start_gang(start);
             }
             self.placer.close(self.job, group);
         }
+        self.stop_again(stopping);
     }
 
     /// Stops and updates come first: they make room.
@@ -70,45 +85,125 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// Replaces allocations one by one; one whose replacement finds no node goes on.
-    fn replace(&mut self, outcome: &GroupOutcome) {
-        self.placer.expect(outcome.destructive.len() + outcome.place.len());
-        for (index, alloc) in &outcome.destructive {
-            self.placer.stop(alloc);
-            let place = PendingPlacement {
-                index: *index,
-                previous: Some(Arc::clone(alloc)),
-                reschedule: false,
-                stop_previous: false,
-                lost: false,
-                canary: false,
-                job: Arc::clone(self.job),
-            };
-            if self.place_one(outcome, &place, &mut Vec::new()) {
-                self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
-            } else {
-                self.placer.unstop(alloc);
-            }
+    /// Returns the predecessors of stateful instances that an earlier plan has stopped. Their room counts as free: the instances wait
+    /// for them to end anyway, and would otherwise find their own nodes full.
+    fn stopping_predecessors(&self, outcome: &GroupOutcome) -> Vec<Arc<Alloc>> {
+        let members = outcome.gang.iter().flat_map(|start| &start.members).map(|(_, place)| place);
+        let placed = outcome.place.iter().chain(members).filter_map(|place| place.previous.as_ref());
+        placed
+            .chain(outcome.destructive.iter().map(|(_, alloc)| alloc))
+            .filter(|previous| previous.task_group().is_some_and(TaskGroup::is_stateful))
+            .flat_map(|previous| self.snapshot.lineage(previous.id))
+            .filter(|alloc| alloc.desired == DesiredStatus::Stop && !alloc.client_terminal())
+            .cloned()
+            .collect()
+    }
+
+    /// Repeats the stops on whose room the plan may count, for the plan applier. A plan without placements must not: that would
+    /// wake its own blocked evaluation.
+    fn stop_again(&mut self, stopping: Vec<Arc<Alloc>>) {
+        if stopping.is_empty() {
+            return;
+        }
+        let placements = self.builder.plan.placements.iter().flat_map(|run| &run.placements);
+        let used: BTreeSet<NodeId> = placements.map(|placement| placement.node).collect();
+        for alloc in stopping.into_iter().filter(|alloc| used.contains(&alloc.node)) {
+            self.builder.stop(&Stop::new(alloc, StopReason::None));
         }
     }
 
-    fn place(&mut self, outcome: &GroupOutcome) {
-        self.placer.expect(outcome.place.len());
+    /// Places the instances that fit where their data is, before others take that room. Returns the rest.
+    fn return_home<'o>(&mut self, outcome: &'o GroupOutcome) -> Unplaced<'o> {
+        let update = |(index, alloc): &(u32, Arc<Alloc>)| PendingPlacement {
+            index: *index,
+            previous: Some(Arc::clone(alloc)),
+            reschedule: false,
+            stop_previous: false,
+            lost: false,
+            canary: false,
+            job: Arc::clone(self.job),
+        };
+        let mut unplaced = Unplaced {
+            updates: outcome.destructive.iter().map(update).collect(),
+            others: outcome.place.iter().collect(),
+        };
+        if self.yields || !self.job.group(&outcome.group).is_some_and(TaskGroup::is_stateful) {
+            return unplaced;
+        }
+
+        unplaced.updates.retain(|place| !self.update(place, |writer| writer.place_at_home(outcome, place)));
+        unplaced.others.retain(|place| {
+            let leaving = place.previous.as_deref().filter(|_| place.stop_previous);
+            !self.in_room_of(leaving, |writer| writer.place_at_home(outcome, place))
+        });
+        unplaced
+    }
+
+    fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
+        let Some(at) = place.job.group_position(&outcome.group) else { return false };
+        let mut request = request(self.snapshot, &place.job, at, place);
+        let Some(placed) = self.placer.place_at_home(&place.job, at, &mut request) else { return false };
+        self.record(outcome, place, placed);
+        true
+    }
+
+    /// Replaces allocations one by one.
+    fn replace(&mut self, outcome: &GroupOutcome, updates: &[PendingPlacement]) {
+        self.placer.expect(updates.len() + outcome.place.len());
+        for place in updates {
+            self.update(place, |writer| writer.place_one(outcome, place, &mut Vec::new()));
+        }
+    }
+
+    /// Stops a predecessor if `attempt` places its replacement, and returns whether it did.
+    fn update(&mut self, place: &PendingPlacement, attempt: impl FnOnce(&mut Self) -> bool) -> bool {
+        let is_placed = self.in_room_of(place.previous.as_deref(), attempt);
+        if let Some(previous) = place.previous.as_ref().filter(|_| is_placed) {
+            self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
+        }
+        is_placed
+    }
+
+    /// Frees the room of an allocation for an attempt at a placement, and gives it back if that fails.
+    fn in_room_of(&mut self, leaving: Option<&Alloc>, attempt: impl FnOnce(&mut Self) -> bool) -> bool {
+        let Some(alloc) = leaving else { return attempt(self) };
+        self.placer.stop(alloc);
+        let is_placed = attempt(self);
+        if !is_placed {
+            self.placer.unstop(alloc);
+        }
+        is_placed
+    }
+
+    fn place(&mut self, outcome: &GroupOutcome, placements: &[&PendingPlacement]) {
+        self.placer.expect(placements.len());
         let mut surplus = outcome.surplus.clone();
-        for place in &outcome.place {
-            let placed = self.place_one(outcome, place, &mut surplus);
-            let Some(previous) = &place.previous else { continue };
-            if placed && place.stop_previous {
-                let over = previous.client_terminal();
-                let reason = if over { StopReason::None } else { StopReason::Rescheduled };
-                self.builder.stop(&Stop::new(Arc::clone(previous), reason));
-            } else if !placed && place.reschedule {
+        for place in placements {
+            if !self.place_one(outcome, place, &mut surplus)
+                && let Some(previous) = place.previous.as_ref().filter(|_| place.reschedule)
+            {
                 self.builder.reschedule_failed(previous);
             }
         }
     }
 
-    /// Places one allocation; after a first failure the others of the group are only counted. A canary that finds no
+    /// Adds an allocation that has found a node to the plan.
+    fn record(&mut self, outcome: &GroupOutcome, place: &PendingPlacement, placed: Placed) {
+        let extras = Extras { index: place.index, canary: place.canary, rare: self.rare(place) };
+        self.builder.place(&place.job, &outcome.group, self.deployment_of(&place.job), placed, extras);
+        if let Some(previous) = place.previous.as_ref().filter(|_| place.stop_previous) {
+            let reason = if previous.client_terminal() { StopReason::None } else { StopReason::Rescheduled };
+            self.builder.stop(&Stop::new(Arc::clone(previous), reason));
+        }
+    }
+
+    fn has_given_up(&self, job: &Job, group: usize) -> bool {
+        self.failures.get(&(job.version, group)).is_some_and(|failures| {
+            *failures >= MAX_FAILURES || self.yields || !job.task_groups[group].has_volumes_by_instance()
+        })
+    }
+
+    /// Places one allocation; once the group is given up, its others are only counted. A canary that finds no
     /// room may take that of the `surplus`.
     fn place_one(
         &mut self,
@@ -118,7 +213,7 @@ impl Writer<'_, '_> {
     ) -> bool {
         let group = &*outcome.group;
         let at = place.job.group_position(group);
-        let Some(at) = at.filter(|at| !self.unplaceable.contains(&(place.job.version, *at))) else {
+        let Some(at) = at.filter(|at| !self.has_given_up(&place.job, *at)) else {
             self.builder.fail(group, None);
             return false;
         };
@@ -134,12 +229,11 @@ impl Writer<'_, '_> {
 
         match result {
             Ok(placed) => {
-                let extras = Extras { index: place.index, canary: place.canary, rare: self.rare(place) };
-                self.builder.place(&place.job, group, self.deployment_of(&place.job), placed, extras);
+                self.record(outcome, place, placed);
                 true
             }
             Err(metric) => {
-                self.unplaceable.insert((place.job.version, at));
+                *self.failures.entry((place.job.version, at)).or_default() += 1;
                 self.builder.fail(group, Some(metric));
                 false
             }
@@ -251,16 +345,9 @@ pub(super) fn gang_request<'a>(snapshot: &State, start: &'a GangStart) -> GangRe
 
 /// Builds the request for a placement, with the nodes to prefer and to avoid.
 fn request(snapshot: &State, job: &Job, group: usize, place: &PendingPlacement) -> Request {
-    let mut request = Request { index: place.index, ..Request::default() };
+    let preferred = snapshot.data_node(job, &job.task_groups[group], place.index, place.previous.as_deref());
+    let mut request = Request { index: place.index, preferred, ..Request::default() };
     let Some(previous) = &place.previous else { return request };
-    let disk = job.task_groups[group].ephemeral_disk.as_ref();
-    let volumes = &job.task_groups[group].volumes;
-    if disk.is_some_and(|disk| disk.migrate) || volumes.values().any(|volume| volume.sticky) {
-        request.preferred = Some(previous.node);
-    } else if disk.is_some_and(|disk| disk.sticky) {
-        // The disk cannot move, so it is where the group last ran.
-        request.preferred = snapshot.lineage(previous.id).last().map(|alloc| alloc.node);
-    }
     let mut penalty: BTreeSet<NodeId> = BTreeSet::new();
     if previous.client == ClientStatus::Failed {
         penalty.insert(previous.node);

@@ -8,7 +8,6 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
 use model::{DeviceAsk, Job, Node, Numa, Spread, Task, TaskGroup};
-use state::State;
 
 use super::cohorts::CohortCache;
 use super::picks::DevicePicker;
@@ -26,6 +25,8 @@ pub(crate) struct GroupFeasibility {
     group: usize,
     /// Tells most device requests apart without a look at the job.
     devices_hash: u64,
+    /// Whether the job's namespace was isolated, which the filters depend on.
+    is_isolated: bool,
     pub(crate) filter: GroupFilter,
     pub(crate) feasibility: Feasibility,
     /// The verdict of the filters, by row.
@@ -120,24 +121,23 @@ impl GroupFeasibility {
         ruled_out: Option<&BTreeSet<u64>>,
         index: u32,
     ) -> Arc<Self> {
-        let (candidate_set, state) = (cluster.candidate_set(), cluster.snapshot());
         let task_group = &job.task_groups[group];
-        let once = ruled_out.is_some() || task_group.volumes.values().any(|one| one.per_alloc || one.sticky);
-        if once {
-            return Arc::new(Self::new(candidate_set, state, job, group, ruled_out, index));
+        if ruled_out.is_some() || task_group.has_volumes_by_instance() {
+            return Arc::new(Self::new(cluster, job, group, ruled_out, index));
         }
         let devices_hash = hash_devices(task_group);
+        let is_isolated = cluster.snapshot().is_isolated(&job.namespace);
         let is_same = |feasible: &Self| {
-            if feasible.devices_hash != devices_hash {
+            if (feasible.devices_hash, feasible.is_isolated) != (devices_hash, is_isolated) {
                 return false;
             }
             let theirs = (&*feasible.job, &feasible.job.task_groups[feasible.group]);
             (Arc::ptr_eq(&feasible.job, job) && feasible.group == group)
                 || asks_alike(theirs, (job, task_group))
         };
-        let recent = candidate_set.feasible.get_or_init(RecentGroups::default);
+        let recent = cluster.candidate_set().feasible.get_or_init(RecentGroups::default);
         recent.get_or_make(is_same, || {
-            let mut feasible = Self::new(candidate_set, state, job, group, None, index);
+            let mut feasible = Self::new(cluster, job, group, None, index);
             let same_nodes =
                 |other: &Self| other.affinity == feasible.affinity && other.verdicts == feasible.verdicts;
             if let Some(other) = recent.find(same_nodes) {
@@ -148,15 +148,18 @@ impl GroupFeasibility {
     }
 
     fn new(
-        candidate_set: &Arc<CandidateSet>,
-        state: &State,
+        cluster: &Cluster<'_>,
         job: &Arc<Job>,
         group: usize,
         ruled_out: Option<&BTreeSet<u64>>,
         index: u32,
     ) -> Self {
         let task_group = &job.task_groups[group];
-        let filter = GroupFilter::new(job, task_group).holding(state, job, task_group).after(ruled_out);
+        let (candidate_set, state) = (cluster.candidate_set(), cluster.snapshot());
+        let filter = GroupFilter::new(job, task_group)
+            .holding(state, job, task_group)
+            .beside(cluster.on_sticky_volumes(&task_group.name))
+            .after(ruled_out);
         let feasibility = filter.evaluate(candidate_set.view(), index);
         let affinity =
             NodeAffinity::of(job, task_group).map(|affinity| affinity.scores(candidate_set.view()));
@@ -164,6 +167,7 @@ impl GroupFeasibility {
             job: Arc::clone(job),
             group,
             devices_hash: hash_devices(task_group),
+            is_isolated: state.is_isolated(&job.namespace),
             filter,
             filter_profiles: OnceLock::new(),
             verdicts: Vec::new(),

@@ -253,6 +253,11 @@ impl GroupPass {
         volume.or_else(mounted).or_else(|| self.counted.reason(row))
     }
 
+    /// Whether a row passes the filters, but another allocation has its host volume.
+    pub(super) fn awaits_volume(&self, cluster: &mut Cluster<'_>, row: usize) -> bool {
+        self.feasible.verdicts[row] == Verdict::Open && self.lacks_volume(cluster, row)
+    }
+
     /// Whether a host volume of a row is another allocation's own, or would have to be the group's.
     fn lacks_volume(&self, cluster: &mut Cluster<'_>, row: usize) -> bool {
         let may_lack = match self.volumes {

@@ -11,6 +11,7 @@ mod group_feasibility;
 mod group_pass;
 mod holders;
 mod holds;
+mod home;
 mod metrics;
 mod miss_groups;
 mod near_miss;

@@ -384,6 +384,8 @@ impl<'a> Placer<'a> {
         let (pass, cluster) = self.pass(job, group, request.index);
         let Some(row) = cluster.row(node) else { return Err(Rejection::Filtered) };
         let chosen = match pass.verdict(row) {
+            // Like room, the volume is free again when its user ends.
+            Verdict::Filtered(_) if pass.awaits_volume(cluster, row) => None,
             Verdict::Filtered(_) => return Err(Rejection::Filtered),
             Verdict::Open | Verdict::Exhausted(_) if let Some(metric) = over_quota => {
                 return Err(Rejection::Exhausted(metric));

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, DeploymentGroup, StopReason};
+use model::{Alloc, AllocId, ClientStatus, DeploymentGroup, StopReason};
 
 use super::outcome::{GroupOutcome, Stop};
 use super::scope::Scope;
@@ -29,6 +29,8 @@ pub(super) fn clean_up(
     let mut gone = BTreeSet::new();
     for alloc in allocs.iter().filter(|alloc| placed.contains(&alloc.id)) {
         match classify(scope.snapshot, alloc, scope.now) {
+            // It has ended with its client, as when a dev cluster stops, and nothing would reschedule it.
+            Class::Untainted if alloc.client == ClientStatus::Complete => {}
             // One whose client is away is replaced as such, if at all.
             Class::Untainted | Class::Disconnecting | Class::Reconnecting => {
                 standing.insert(alloc.id);

@@ -65,7 +65,12 @@ pub(super) fn reconnect(
             let stop = Stop::new(Arc::clone(alloc), StopReason::Rescheduled);
             Stop { client: Some(ClientStatus::Failed), ..stop }
         } else if is_outdated(scope, alloc) {
-            Stop::new(Arc::clone(alloc), StopReason::NotNeeded)
+            // If nothing has taken its place, its disk is still the instance's.
+            let is_awaited = alloc.sticky_disk().is_some() && !has_heir(scope, alloc);
+            Stop::new(
+                Arc::clone(alloc),
+                if is_awaited { StopReason::Updating } else { StopReason::NotNeeded },
+            )
         } else {
             return true;
         };

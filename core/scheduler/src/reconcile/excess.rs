@@ -21,6 +21,8 @@ pub(super) struct Excess<'a> {
     /// How many are rescheduled at once, and so hold a place in the count.
     pub(super) rescheduled: usize,
     pub(super) count: usize,
+    /// Each number has data of its own, so the highest ones stop even if others are moving.
+    pub(super) is_stateful: bool,
 }
 
 impl Excess<'_> {
@@ -64,7 +66,7 @@ impl Excess<'_> {
         if left == 0 {
             return doubles;
         }
-        if !self.migrate.is_empty() {
+        if !self.migrate.is_empty() && !self.is_stateful {
             let mut migrating = Names::new(0, self.migrate.iter().map(|alloc| alloc.index));
             let highest = migrating.highest(left);
             let taken = take_some(self.migrate, left, |alloc| highest.contains(&alloc.index));

@@ -1,9 +1,14 @@
 //! Evaluations that look again later, in batches: what is due within five seconds shares one.
 
-use model::{Eval, EvalId, EvalTrigger, Name, Nanos, Timestamp};
+use model::{Eval, EvalId, EvalStatus, EvalTrigger, Name, Nanos, Timestamp};
+use state::State;
 
 /// The batching window: everything due within this time of a batch's first item shares its evaluation.
 const BATCH: Nanos = Nanos::from_secs(5);
+
+/// The first pause of a wait; each further one is longer by as much.
+const FIRST_PAUSE: Nanos = Nanos::from_secs(1);
+const LONGEST_PAUSE: Nanos = Nanos::from_secs(30);
 
 /// Evaluations to create.
 #[derive(Debug, Clone)]
@@ -34,6 +39,24 @@ impl<'a> Followups<'a> {
         eval.wait_until = wait_until;
         self.created.push(eval);
         self.created.last_mut().expect("one was just pushed")
+    }
+
+    /// Has the job looked at again soon, because it waits for something whose end causes no evaluation.
+    pub(crate) fn wait_for(&mut self, state: &State, now: Timestamp, cause: &str) {
+        let is_poll = |eval: &Eval| eval.trigger == EvalTrigger::RollingUpdate;
+        let is_ahead = |eval: &Eval| {
+            eval.id != self.eval.id && eval.status == EvalStatus::Pending && eval.wait_until > now
+        };
+        if self.created.iter().any(is_poll)
+            || state.evals_of_job(&self.eval.job).any(|eval| is_poll(eval) && is_ahead(eval))
+        {
+            return;
+        }
+
+        let last =
+            if is_poll(self.eval) { self.eval.wait_until.since(self.eval.create_time) } else { Nanos::ZERO };
+        let pause = Nanos(last.0 + FIRST_PAUSE.0).clamp(FIRST_PAUSE, LONGEST_PAUSE);
+        self.create(EvalTrigger::RollingUpdate, &format!("created to wait for {cause}"), now + pause);
     }
 
     /// The evaluation for each time, in the order of the times given; times must be sorted.

@@ -16,9 +16,10 @@ use model::{Alloc, ClientStatus, DesiredStatus, GangGroups, StopReason, TaskGrou
 use super::delay::ended_at;
 use super::difference::needs_replacement;
 use super::followup::Followups;
-use super::group::{deployment_state, note_later, update_of};
+use super::group::{deployment_state, note_later};
 use super::outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 use super::reschedule::{is_held_back, sort};
+use super::rollout::update_of;
 use super::scope::Scope;
 use super::taint::{Class, classify};
 
@@ -68,6 +69,7 @@ impl Reconciler<'_> {
         let mut older = self.members.iter().filter(|alloc| !scope.held && !scope.is_current(alloc));
         older.any(|alloc| {
             (scope.batch && alloc.is_terminal())
+                || scope.failed_before_stop(alloc)
                 || needs_replacement(&alloc.job, scope.job, &alloc.group)
                 || scope.job.group(&alloc.group).is_none_or(|group| !can_stay(alloc, group))
         })

@@ -5,11 +5,10 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocId, ClientStatus, DeploymentGroup, Eval, EvalId, EvalStatus, Name, Nanos, StopReason,
-    TaskGroup, Timestamp, Update,
+    TaskGroup, Timestamp,
 };
 
 use super::canary::{clean_up, take};
-use super::difference::needs_replacement;
 use super::disconnect::{has_heir, mark_unknown, reconnect};
 use super::doubles::Bearers;
 use super::excess::Excess;
@@ -18,6 +17,7 @@ use super::names::Names;
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::place::{PlacementSources, version};
 use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
+use super::rollout::{Step, Updates, sort_updates, update_of};
 use super::scope::Scope;
 use super::surplus;
 use super::taint::{Class, classify, replaces};
@@ -36,22 +36,18 @@ impl Kinds {
     fn all(&self) -> impl Iterator<Item = &Arc<Alloc>> {
         self.untainted.iter().chain(&self.migrate).chain(&self.now).chain(&self.lost)
     }
-}
 
-/// The updates to the allocations that stay.
-#[derive(Debug, Clone, Default)]
-struct Updates {
-    destructive: Vec<Arc<Alloc>>,
-    in_place: Vec<Arc<Alloc>>,
-    /// Replaced only for their numbers, which takes neither canaries nor a deployment.
-    doubles: Vec<Arc<Alloc>>,
-    /// The number of failed ones that keep their version. They cannot become healthy, so no deployment waits for them.
-    failed: u32,
-}
-
-impl Updates {
-    fn replaced(&self) -> usize {
-        self.destructive.len() + self.doubles.len()
+    /// Replaces none of the highest numbers if there are too many. Another instance would have to go instead, with its data.
+    fn drop_beyond(&mut self, count: usize, outcome: &mut GroupOutcome) {
+        if self.all().filter(|alloc| !alloc.is_canary()).count() <= count {
+            return;
+        }
+        let is_beyond = |alloc: &Alloc| alloc.index as usize >= count && !alloc.is_canary();
+        self.lost.retain(|alloc| !is_beyond(alloc));
+        for alloc in [take(&mut self.migrate, is_beyond), take(&mut self.now, is_beyond)].concat() {
+            outcome.desired.stop += 1;
+            outcome.stops.push(Stop::new(alloc, StopReason::NotNeeded));
+        }
     }
 }
 
@@ -81,6 +77,9 @@ pub(crate) fn reconcile_group(
 
     let count = usize::try_from(group.count).unwrap_or(0);
     let serving = surplus::serving_count(scope, group, &state, kinds.all(), can_stay).unwrap_or(count);
+    if group.is_stateful() {
+        kinds.drop_beyond(serving, &mut outcome);
+    }
     let mut names = Names::new(u32::try_from(count).unwrap_or(u32::MAX), indexes(scope, &kinds));
     let canarying = state.desired_canaries > 0 && !state.promoted;
     let doubles = Excess {
@@ -90,6 +89,7 @@ pub(crate) fn reconcile_group(
         canarying,
         rescheduled: rescheduled(scope, &kinds.now, canarying),
         count: serving,
+        is_stateful: group.is_stateful(),
     }
     .stop(scope, &mut outcome, &mut names);
     let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
@@ -101,39 +101,49 @@ pub(crate) fn reconcile_group(
         outcome.surplus = surplus::beyond(count, &updates.destructive);
     }
     let canarying = state.desired_canaries > 0 && !state.promoted;
-    let limit = limit(scope, group, &kinds, &updates, canarying, count);
     let existing = settled(&kinds, &canaries, canarying);
     let (reschedule, lost) = (&kinds.now, &kinds.lost);
     let wanted = PlacementSources { count, serving, existing, reschedule, lost, canarying };
     let place = if delayed { Vec::new() } else { wanted.placements(scope, &group.name, &mut names) };
     let ready = !scope.paused() && !scope.failed() && !canarying;
-    let left = limit.saturating_sub(if ready { place.len() } else { 0 });
+    let step = Step { group, count, staying: &kinds.untainted, placed: place.len() };
     take_placements(scope, &mut outcome, place, ready);
     // The numbers of lost ones that may still run only look free.
     let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
-    destroy(&mut outcome, &updates, if ready { left } else { 0 }, &mut bearers);
+    if ready {
+        step.replace(scope, &updates, &mut bearers, &mut outcome);
+    }
     migrate(scope, &mut outcome, &kinds.migrate, canarying, &mut bearers);
     truncate(scope, &mut outcome, count);
 
+    updates.count(&mut outcome);
+    outcome.deployment = new_deployment(scope, group, &state, &updates, had_version);
     let replaced = updates.replaced();
-    outcome.desired.in_place_update += updates.in_place.len() as u64;
-    let changes = !updates.destructive.is_empty() || !updates.in_place.is_empty();
     outcome.in_place = updates.in_place;
-    let desired_total = state.desired_total.saturating_sub(updates.failed);
-    let deploys = update_of(group).is_some() && !scope.batch && desired_total > 0;
-    if scope.deployment.is_none() && deploys && (!had_version || changes) {
-        outcome.deployment = Some(DeploymentGroup { desired_total, ..state.clone() });
-    }
     outcome.complete = is_complete(&outcome, &state, &kinds.now, missing, replaced);
     outcome
 }
 
-pub(super) fn update_of(group: &TaskGroup) -> Option<&Update> {
-    group.update.as_ref().filter(|update| update.max_parallel > 0)
+/// Returns the group's state in a deployment that has to begin.
+fn new_deployment(
+    scope: &Scope<'_>,
+    group: &TaskGroup,
+    state: &DeploymentGroup,
+    updates: &Updates,
+    had_version: bool,
+) -> Option<DeploymentGroup> {
+    let changes = !updates.destructive.is_empty() || !updates.in_place.is_empty();
+    let desired_total = state.desired_total.saturating_sub(updates.failed);
+    let deploys = update_of(group).is_some() && !scope.batch && desired_total > 0;
+    (scope.deployment.is_none() && deploys && (!had_version || changes))
+        .then(|| DeploymentGroup { desired_total, ..state.clone() })
 }
 
-/// The allocations that count. What an older version of a batch job ran is ignored.
-fn remembered(scope: &Scope<'_>, outcome: &mut GroupOutcome, allocs: Vec<Arc<Alloc>>) -> Vec<Arc<Alloc>> {
+/// The allocations that count. What an older version of a batch job ran is ignored, and so is a failure before a stop.
+fn remembered(scope: &Scope<'_>, outcome: &mut GroupOutcome, mut allocs: Vec<Arc<Alloc>>) -> Vec<Arc<Alloc>> {
+    for alloc in take(&mut allocs, |alloc| scope.failed_before_stop(alloc)) {
+        outcome.stops.push(Stop::new(alloc, StopReason::NotNeeded));
+    }
     let allocs = allocs.into_iter().filter(|alloc| is_remembered(scope, alloc));
     let (old, kept): (Vec<_>, Vec<_>) =
         allocs.partition(|alloc| scope.batch && alloc.is_terminal() && !scope.is_current(alloc));
@@ -296,39 +306,6 @@ fn planned(kinds: &Kinds, outcome: &GroupOutcome) -> impl Iterator<Item = u32> {
     kinds.untainted.iter().chain(&kinds.migrate).map(|alloc| alloc.index).chain(placed)
 }
 
-fn sort_updates(
-    scope: &Scope<'_>,
-    group: &TaskGroup,
-    outcome: &mut GroupOutcome,
-    untainted: &[Arc<Alloc>],
-    doubles: &BTreeSet<AllocId>,
-    can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
-) -> Updates {
-    let mut updates = Updates::default();
-    for alloc in untainted {
-        let same = alloc.job.job_modify_index == scope.job.job_modify_index
-            && alloc.job.create_index == scope.job.create_index
-            && alloc.job.version == scope.job.version;
-        let done = same || scope.held || (scope.batch && alloc.ran_successfully());
-        if !done && (needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)) {
-            updates.destructive.push(Arc::clone(alloc));
-        } else if doubles.contains(&alloc.id) {
-            updates.doubles.push(Arc::clone(alloc));
-        } else if done {
-            outcome.desired.ignore += 1;
-        } else if alloc.client_terminal() {
-            outcome.desired.ignore += 1;
-            updates.failed += 1;
-        } else {
-            updates.in_place.push(Arc::clone(alloc));
-        }
-    }
-    for allocs in [&mut updates.destructive, &mut updates.doubles] {
-        allocs.sort_by_key(|alloc| (alloc.index, alloc.id));
-    }
-    updates
-}
-
 /// Counts the canaries that are still to be placed. A deployment that began with canaries needs them even when nothing of an
 /// older version is left.
 fn missing_canaries(
@@ -373,32 +350,6 @@ fn place_canaries(
     }));
 }
 
-/// Returns the number of allocations that may be replaced at once.
-fn limit(
-    scope: &Scope<'_>,
-    group: &TaskGroup,
-    kinds: &Kinds,
-    updates: &Updates,
-    canarying: bool,
-    count: usize,
-) -> usize {
-    let Some(update) = update_of(group).filter(|_| updates.replaced() > 0 || !kinds.migrate.is_empty())
-    else {
-        return count;
-    };
-    let max_parallel = usize::try_from(update.max_parallel).unwrap_or(0);
-    let Some(deployment) = &scope.deployment else { return max_parallel };
-    if scope.paused() || scope.failed() || canarying {
-        return 0;
-    }
-    let deployed = || kinds.untainted.iter().filter(|alloc| alloc.deployment == deployment.id);
-    let health = |alloc: &Alloc| alloc.health.and_then(|health| health.healthy);
-    if deployed().any(|alloc| health(alloc) == Some(false)) {
-        return 0;
-    }
-    max_parallel.saturating_sub(deployed().filter(|alloc| health(alloc).is_none()).count())
-}
-
 /// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
 /// lost ones and failed ones that are not held back.
 fn take_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
@@ -419,19 +370,6 @@ fn take_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<Pen
 fn rescheduled(scope: &Scope<'_>, due: &[Arc<Alloc>], canarying: bool) -> usize {
     let is_left_out = |alloc: &Alloc| (canarying && alloc.is_canary()) || is_held_back(scope, alloc);
     due.iter().filter(|alloc| !is_left_out(alloc)).count()
-}
-
-/// Replaces as many as may be at once. One that shares its number gives it up; a double waits until another is free.
-fn destroy(outcome: &mut GroupOutcome, updates: &Updates, limit: usize, bearers: &mut Bearers) {
-    let doubles =
-        updates.doubles.iter().filter_map(|alloc| Some((bearers.renumber(alloc)?, Arc::clone(alloc))));
-    outcome.destructive = doubles.take(limit).collect();
-    for alloc in updates.destructive.iter().take(limit - outcome.destructive.len()) {
-        outcome.destructive.push((bearers.renumber(alloc).unwrap_or(alloc.index), Arc::clone(alloc)));
-    }
-    let now = outcome.destructive.len();
-    outcome.desired.destructive_update += now as u64;
-    outcome.desired.ignore += (updates.replaced() - now) as u64;
 }
 
 fn migrate(

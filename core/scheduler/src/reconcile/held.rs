@@ -76,6 +76,7 @@ fn keep_serving(
     let disks = UnclaimedDisks::find(scope, group, &allocs);
     let mut outcome = reconcile_group(scope, name, group, allocs, followups, &mut |_, _| true);
     outcome.destructive.clear();
+    outcome.wait = None;
     outcome.desired.destructive_update = 0;
 
     if scope.batch {
@@ -89,6 +90,6 @@ fn keep_serving(
         placement.job = Arc::clone(inherited.or(stable).unwrap_or(scope.job));
     }
 
-    disks.assign(&mut outcome.place);
+    disks.assign(&mut outcome);
     outcome
 }

@@ -88,6 +88,8 @@ pub(crate) struct GroupOutcome {
     pub(crate) surplus: Vec<Arc<Alloc>>,
     pub(crate) notes: Vec<Note>,
     pub(crate) desired: DesiredUpdates,
+    /// The cause for which something was left to a later evaluation, as the object of "wait for".
+    pub(crate) wait: Option<String>,
     /// Nothing is left to do, as far as a deployment is concerned.
     pub(crate) complete: bool,
     /// State of the group in a deployment that is to be created.
@@ -106,6 +108,7 @@ impl GroupOutcome {
             surplus: Vec::new(),
             notes: Vec::new(),
             desired: DesiredUpdates::default(),
+            wait: None,
             complete: false,
             deployment: None,
         }

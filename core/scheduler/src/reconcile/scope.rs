@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, DeploymentStatus, Eval, Job, Timestamp};
+use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Eval, Job, Timestamp};
 use state::State;
 
 /// One job in one evaluation.
@@ -25,6 +25,16 @@ impl Scope<'_> {
     /// Whether an allocation has the job's current version.
     pub(crate) fn is_current(&self, alloc: &Alloc) -> bool {
         alloc.job.version == self.job.version && alloc.job.create_index == self.job.create_index
+    }
+
+    /// Whether a failed allocation of a service is left from before the job was last stopped. Its attempts and delays are void.
+    pub(crate) fn failed_before_stop(&self, alloc: &Alloc) -> bool {
+        let was_stopped = || {
+            let mut versions = self.snapshot.job_versions(&self.eval.job);
+            alloc.job.create_index != self.job.create_index
+                || versions.any(|job| job.stop && job.job_modify_index > alloc.create_index)
+        };
+        !self.batch && alloc.client == ClientStatus::Failed && !alloc.desired.is_terminal() && was_stopped()
     }
 
     /// Whether the deployment waits for somebody.

@@ -65,8 +65,9 @@ pub(super) fn classify(snapshot: &State, alloc: &Alloc, now: Timestamp) -> Class
     let taint = taint(snapshot, alloc);
     let group = alloc.task_group();
     let marked = was_unknown(alloc);
-    let may_reconnect =
-        matches!(alloc.client, ClientStatus::Unknown | ClientStatus::Running | ClientStatus::Failed);
+    let may_reconnect = matches!(alloc.client, ClientStatus::Unknown | ClientStatus::Running | ClientStatus::Failed)
+        // Its task is between two starts.
+        || (alloc.client == ClientStatus::Pending && !alloc.is_terminal());
     let reconnects = may_reconnect && marked.is_some();
     let wanted = alloc.desired == DesiredStatus::Run;
     let transition = alloc.transition();

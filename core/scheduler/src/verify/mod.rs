@@ -296,7 +296,8 @@ impl<'a> Verifier<'a> {
             return Ruling::Accepted;
         }
         let evicts = placement.rare.as_ref().is_some_and(|rare| !rare.preempted.is_empty());
-        if evicts || job.kind().is_system() {
+        // A runner-up's sticky volume may have gone to a later placement of the plan.
+        if evicts || job.kind().is_system() || task_group.sticky_volumes().next().is_some() {
             return Ruling::Rejected;
         }
         let filter = GroupFilter::new(job, task_group).holding(self.state, job, task_group);

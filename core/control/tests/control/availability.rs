@@ -1,0 +1,181 @@
+//! Deployments, drains and rolling restarts beside instances that are down already, and beside each other.
+
+use control::request::{self, RequestError, RestartJob};
+use model::{Alloc, Nanos};
+use state::FEATURE_LEVEL;
+use state::tables::{RestartStatus, RollingRestart};
+
+use crate::servers::counted;
+use crate::twins::Twins;
+
+/// Three instances, each on a node of its own, and a spare node.
+fn service() -> Twins {
+    let mut job = counted("db", 3);
+    job.task_groups[0].ephemeral_disk.as_mut().expect("every group has a disk").size_mb = 60_000;
+    Twins::run(4, job)
+}
+
+fn restart(twins: &mut Twins, known: u8) -> Result<(), RequestError> {
+    let request = RestartJob { key: twins.key(), groups: Vec::new(), batch_size: 1, known };
+    twins.cluster.commit(request::restart_job(&twins.cluster.state, request)?);
+    Ok(())
+}
+
+fn last_restart(twins: &Twins) -> &RollingRestart {
+    twins.cluster.state.rolling_restart(&twins.key()).expect("a restart has begun")
+}
+
+fn numbers(twins: &Twins, matches: impl Fn(&Alloc) -> bool) -> Vec<u32> {
+    twins.live().iter().filter(|alloc| matches(alloc)).map(|alloc| alloc.index).collect()
+}
+
+fn restarting(twins: &Twins) -> Vec<u32> {
+    numbers(twins, |alloc| alloc.restart().is_some())
+}
+
+fn updated(twins: &Twins) -> Vec<u32> {
+    numbers(twins, |alloc| alloc.job.version > 0)
+}
+
+#[test]
+fn a_retried_restart_begins_with_the_instance_that_the_last_one_broke() {
+    let mut twins = service();
+    for _ in 0..3 {
+        restart(&mut twins, FEATURE_LEVEL).unwrap();
+        assert_eq!(restarting(&twins), [0]);
+        twins.crash(&twins.live()[0]);
+        assert_eq!(last_restart(&twins).status, RestartStatus::Failed);
+    }
+
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    (0..3).for_each(|number| twins.recover(&twins.live()[number]));
+    assert_eq!((last_restart(&twins).status, last_restart(&twins).restarted), (RestartStatus::Successful, 3));
+}
+
+#[test]
+fn a_restart_names_the_instance_that_it_waits_for_and_gives_up_under_any_leader() {
+    let mut twins = service();
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    twins.recover(&twins.live()[0]);
+    twins.crash(&twins.live()[0]);
+    twins.recover(&twins.live()[1]);
+    let cause = format!("db.web[0] (allocation {}), which has crashed", twins.live()[0].id.short());
+    assert_eq!(*last_restart(&twins).description, format!("waiting for {cause}"));
+
+    twins.cluster.elect();
+    twins.cluster.run();
+    twins.cluster.pass(Nanos::from_mins(6));
+    assert_eq!((last_restart(&twins).status, last_restart(&twins).restarted), (RestartStatus::Failed, 2));
+    assert!(last_restart(&twins).description.ends_with(&cause));
+}
+
+#[test]
+fn beside_older_servers_a_restart_is_refused_while_an_instance_is_down() {
+    let mut twins = service();
+    restart(&mut twins, 2).unwrap();
+    assert_eq!((restarting(&twins), twins.cluster.state.level), (vec![0], 2));
+    twins.crash(&twins.live()[0]);
+    assert!(restart(&mut twins, 2).unwrap_err().to_string().contains("cannot wait for db.web[0]"));
+}
+
+#[test]
+fn a_deployment_replaces_the_broken_instance_first() {
+    let mut twins = service();
+    twins.crash(&twins.live()[2]);
+    twins.edit();
+    assert_eq!(updated(&twins), [2]);
+}
+
+#[test]
+fn a_deployment_waits_while_an_updated_instance_is_down() {
+    let mut twins = service();
+    twins.edit();
+    twins.obey();
+    twins.crash(&twins.live()[0]);
+    twins.obey();
+    assert_eq!(updated(&twins), [0, 1]);
+    let state = &twins.cluster.state;
+    let wait = state.deployment_wait(state.latest_deployment(&twins.key()).unwrap()).unwrap();
+    assert!(wait.to_string().starts_with("db.web[0]"), "{wait}");
+
+    twins.recover(&twins.live()[0]);
+    twins.cluster.pass(Nanos::from_secs(10));
+    assert_eq!(updated(&twins), [0, 1, 2]);
+}
+
+#[test]
+fn a_drain_waits_for_a_crashed_instance_and_may_always_move_that_one() {
+    let mut twins = service();
+    let before = twins.live();
+    twins.crash(&before[1]);
+    twins.drain(before[0].node, true);
+    assert_eq!(twins.live()[0].id, before[0].id);
+    let event = &twins.node(before[0].node).events.last().unwrap().message;
+    assert!(event.contains(&format!("allocation {}, which has crashed", before[1].id.short())), "{event}");
+
+    twins.drain(before[1].node, true);
+    assert_eq!((twins.live()[0].id, twins.live()[1].previous), (before[0].id, before[1].id));
+}
+
+#[test]
+fn a_drain_and_a_restart_take_turns() {
+    let mut twins = service();
+    let drained = twins.live().remove(2);
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    twins.drain(drained.node, true);
+    assert_eq!((restarting(&twins), twins.live()[2].id), (vec![0], drained.id));
+
+    twins.recover(&twins.live()[0]);
+    assert_eq!((restarting(&twins), twins.live()[2].previous), (vec![], drained.id));
+    twins.obey();
+    assert_eq!(restarting(&twins), [1]);
+}
+
+#[test]
+fn stop_and_run_starts_a_service_that_has_used_up_its_attempts() {
+    let mut job = counted("db", 1);
+    job.task_groups[0].reschedule.as_mut().unwrap().unlimited = false;
+    let mut twins = Twins::run(1, job);
+    twins.end(&twins.live()[0], true);
+    twins.submit();
+    assert_eq!(twins.live().len(), 0);
+
+    twins.stop();
+    twins.submit();
+    assert_eq!(twins.live().len(), 1);
+    assert_eq!(twins.live()[0].reschedule(), None);
+}
+
+#[test]
+fn a_restart_is_not_done_before_the_replacement_of_its_last_instance_is_healthy() {
+    let mut twins = Twins::run(1, counted("db", 1));
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    twins.edit();
+    assert_eq!((updated(&twins), last_restart(&twins).status), (vec![0], RestartStatus::Running));
+    twins.obey();
+    assert_eq!(last_restart(&twins).status, RestartStatus::Successful);
+}
+
+#[test]
+fn a_canary_is_not_promoted_while_it_is_down_and_is_replaced_if_it_ends() {
+    let mut twins = service();
+    twins.job.task_groups[0].update.as_mut().unwrap().canary = 1;
+    twins.edit();
+    twins.obey();
+    let canary = twins.live().into_iter().find(|alloc| alloc.is_canary()).unwrap();
+    let promote = |twins: &Twins| {
+        request::promote_deployment(
+            &twins.cluster.state,
+            twins.cluster.now,
+            canary.deployment,
+            None,
+            testkit::eval_id(0),
+        )
+    };
+    assert!(promote(&twins).is_ok());
+    twins.crash(&canary);
+    assert!(matches!(promote(&twins), Err(RequestError::BrokenCanary(_))));
+
+    twins.end(&canary, false);
+    assert_eq!(numbers(&twins, Alloc::is_canary), [0]);
+}

@@ -1,0 +1,89 @@
+//! Sticky host volumes on nodes that are alike: each instance returns to its own.
+
+use control::Event;
+use model::{Job, Nanos, VolumeRequest};
+use state::Command;
+use state::apply::VolumeCommand;
+
+use crate::servers::counted;
+use crate::twins::Twins;
+
+fn database(count: i64) -> Job {
+    let mut job = counted("db", count);
+    let request = VolumeRequest {
+        name: "data".to_owned(),
+        volume_type: "host".to_owned(),
+        source: "data".to_owned(),
+        access_mode: "single-node-writer".to_owned(),
+        sticky: true,
+        ..VolumeRequest::default()
+    };
+    job.task_groups[0].volumes.insert("data".to_owned(), request);
+    job
+}
+
+#[test]
+fn every_instance_returns_after_a_crash() {
+    let mut twins = Twins::run(6, database(3));
+    let homes = twins.homes();
+    twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+    twins.cluster.pass(Nanos::from_mins(1));
+    assert_eq!((homes.len(), twins.homes()), (3, homes));
+}
+
+#[test]
+fn every_instance_returns_after_a_stop_and_a_collection() {
+    let mut twins = Twins::run(6, database(3));
+    let homes = twins.homes();
+    twins.stop();
+    twins.cluster.send(Event::ForceGc);
+    twins.submit();
+    assert_eq!(twins.homes(), homes);
+}
+
+#[test]
+fn a_drained_instance_waits_for_its_node_and_holds_no_other_up() {
+    let mut twins = Twins::run(2, database(2));
+    let homes = twins.homes();
+    twins.drain(homes[0].1, true);
+    twins.obey();
+    assert_eq!(twins.homes(), homes[1..]);
+
+    twins.stop();
+    twins.submit();
+    assert_eq!(twins.homes(), homes[1..]);
+    twins.drain(homes[0].1, false);
+    assert_eq!(twins.homes(), homes);
+}
+
+#[test]
+fn deleting_its_claim_lets_a_waiting_instance_take_another_volume() {
+    let mut twins = Twins::run(2, database(1));
+    twins.drain(twins.homes()[0].1, true);
+    twins.obey();
+    assert_eq!(twins.homes(), []);
+
+    let claim = twins.cluster.state.volume_claims().next().unwrap().id.as_str().into();
+    twins.cluster.commit(Command::Volume(VolumeCommand::Release(claim)));
+    assert_eq!(twins.homes().len(), 1);
+}
+
+#[test]
+fn only_instances_that_ask_for_it_share_a_volume() {
+    let mut job = database(2);
+    assert_eq!(Twins::run(1, job.clone()).homes().len(), 1);
+    job.task_groups[0].volumes.get_mut("data").unwrap().access_mode = "single-node-multi-writer".to_owned();
+    assert_eq!(Twins::run(1, job).homes().len(), 2);
+}
+
+#[test]
+fn a_volume_stays_taken_while_an_instance_runs_on_it_without_a_claim() {
+    let mut twins = Twins::run(2, database(2));
+    let homes = twins.homes();
+    twins.drain(homes[0].1, true);
+    twins.obey();
+    for claim in twins.cluster.state.clone().volume_claims() {
+        twins.cluster.commit(Command::Volume(VolumeCommand::Release(claim.id.as_str().into())));
+    }
+    assert_eq!(twins.homes(), homes[1..]);
+}

@@ -1,0 +1,138 @@
+//! Rolling updates of a group: which allocations have to be replaced, and which of them now.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::{Alloc, AllocId, TaskGroup, Update};
+use state::availability::Availability;
+
+use super::difference::needs_replacement;
+use super::doubles::Bearers;
+use super::outcome::GroupOutcome;
+use super::scope::Scope;
+
+/// The updates to the allocations that stay.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Updates {
+    pub(super) destructive: Vec<Arc<Alloc>>,
+    pub(super) in_place: Vec<Arc<Alloc>>,
+    /// Replaced only for their numbers, which takes neither canaries nor a deployment.
+    pub(super) doubles: Vec<Arc<Alloc>>,
+    /// The number of failed ones that keep their version. They cannot become healthy, so no deployment waits for them.
+    pub(super) failed: u32,
+}
+
+impl Updates {
+    pub(super) fn replaced(&self) -> usize {
+        self.destructive.len() + self.doubles.len()
+    }
+
+    /// Adds them to the counts that `job plan` shows.
+    pub(super) fn count(&self, outcome: &mut GroupOutcome) {
+        let now = outcome.destructive.len();
+        outcome.desired.destructive_update += now as u64;
+        outcome.desired.ignore += (self.replaced() - now) as u64;
+        outcome.desired.in_place_update += self.in_place.len() as u64;
+    }
+}
+
+pub(super) fn update_of(group: &TaskGroup) -> Option<&Update> {
+    group.update.as_ref().filter(|update| update.max_parallel > 0)
+}
+
+pub(super) fn sort_updates(
+    scope: &Scope<'_>,
+    group: &TaskGroup,
+    outcome: &mut GroupOutcome,
+    untainted: &[Arc<Alloc>],
+    doubles: &BTreeSet<AllocId>,
+    can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
+) -> Updates {
+    let mut updates = Updates::default();
+    for alloc in untainted {
+        let same = alloc.job.job_modify_index == scope.job.job_modify_index
+            && alloc.job.create_index == scope.job.create_index
+            && alloc.job.version == scope.job.version;
+        let done = same || scope.held || (scope.batch && alloc.ran_successfully());
+        if !done && (needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)) {
+            updates.destructive.push(Arc::clone(alloc));
+        } else if doubles.contains(&alloc.id) {
+            updates.doubles.push(Arc::clone(alloc));
+        } else if done {
+            outcome.desired.ignore += 1;
+        } else if alloc.client_terminal() {
+            outcome.desired.ignore += 1;
+            updates.failed += 1;
+        } else {
+            updates.in_place.push(Arc::clone(alloc));
+        }
+    }
+    for allocs in [&mut updates.destructive, &mut updates.doubles] {
+        allocs.sort_by_key(|alloc| (alloc.index, alloc.id));
+    }
+    updates
+}
+
+/// One step of a rolling update.
+pub(super) struct Step<'a> {
+    pub(super) group: &'a TaskGroup,
+    pub(super) count: usize,
+    /// The allocations that are neither stopped nor moved.
+    pub(super) staying: &'a [Arc<Alloc>],
+    /// The number of allocations that are placed besides.
+    pub(super) placed: usize,
+}
+
+impl Step<'_> {
+    /// Replaces as many as may be at once, the broken ones first. One that shares its number gives it up; a double waits until
+    /// another is free.
+    pub(super) fn replace(
+        &self,
+        scope: &Scope<'_>,
+        updates: &Updates,
+        bearers: &mut Bearers,
+        outcome: &mut GroupOutcome,
+    ) {
+        let max_parallel =
+            update_of(self.group).map(|update| usize::try_from(update.max_parallel).unwrap_or(0));
+        let slots = max_parallel.map_or(self.count, |limit| self.free_slots(scope, limit));
+        if updates.replaced() == 0 || slots == 0 {
+            return;
+        }
+
+        let limit = max_parallel.filter(|_| !scope.batch).unwrap_or(usize::MAX);
+        let mut availability = Availability::new(scope.snapshot, scope.now, self.count, self.staying.iter());
+        let doubles = updates.doubles.iter().map(|alloc| (alloc, None));
+        let mut outdated: Vec<_> =
+            doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();
+        outdated.sort_by_cached_key(|(alloc, _)| availability.condition(alloc.id));
+
+        for (alloc, own_index) in outdated {
+            // A placement that finds no room must not keep the repair from a broken instance.
+            let reserved = if availability.condition(alloc.id).is_broken() { 0 } else { self.placed };
+            if outcome.destructive.len() + reserved >= slots {
+                break;
+            }
+            if !availability.allows(alloc.id, limit) {
+                outcome.wait = availability.wait().map(|cause| cause.to_string());
+                break;
+            }
+            if let Some(index) = bearers.renumber(alloc).or(own_index) {
+                availability.stop(alloc.id);
+                outcome.destructive.push((index, Arc::clone(alloc)));
+            }
+        }
+        outcome.destructive.sort_by_key(|(index, alloc)| (*index == alloc.index, alloc.index));
+    }
+
+    /// Returns what the deployment's own allocations leave of `max_parallel` until they are healthy.
+    fn free_slots(&self, scope: &Scope<'_>, max_parallel: usize) -> usize {
+        let Some(deployment) = &scope.deployment else { return max_parallel };
+        let deployed = || self.staying.iter().filter(|alloc| alloc.deployment == deployment.id);
+        let health = |alloc: &Alloc| alloc.health.and_then(|health| health.healthy);
+        if deployed().any(|alloc| health(alloc) == Some(false)) {
+            return 0;
+        }
+        max_parallel.saturating_sub(deployed().filter(|alloc| health(alloc).is_none()).count())
+    }
+}
