@@ -239,6 +239,25 @@ fn nodes_are_closed_for_new_allocations() {
 }
 
 #[test]
+fn a_cancelled_drain_is_not_reported_as_complete() {
+    let nodes = json!([{ "ID": NODE }]).to_string();
+    let draining = json!({ "ID": NODE, "Drain": true }).to_string();
+    let cancelled = json!({ "ID": NODE, "Drain": false, "LastDrain": { "Status": "canceled" } }).to_string();
+    let get = format!("GET /v1/node/{NODE}");
+    let list = format!("{get}/allocations");
+    let agent = Agent::start(&[
+        ("GET /v1/nodes", 200, &nodes),
+        (&get, 200, &draining),
+        (&get, 200, &draining),
+        (&get, 200, &cancelled),
+        (&list, 200, "[]"),
+    ]);
+    let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
+    assert_eq!(ran.code, 1, "{}", ran.out);
+    assert!(ran.err.contains("was cancelled") && !ran.out.contains("Drain complete"), "{}", ran.err);
+}
+
+#[test]
 fn a_drain_that_is_over_is_monitored_until_its_allocations_have_ended() {
     let nodes = json!([{ "ID": NODE }]).to_string();
     let idle = json!({ "ID": NODE, "Drain": false }).to_string();

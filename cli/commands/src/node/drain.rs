@@ -193,6 +193,11 @@ async fn follow(client: &Client, context: &Context<'_>, id: &str, headline: &str
         let query = || Query { index, wait: Some(WAIT), ..Query::default() };
         let node =
             patiently(|| async { client.nodes().follow(id, query()).await }).await.map_err(querying)?;
+        if !node.value.drain && node.value.last_drain.status == "canceled" {
+            return Err(CommandError::failed(format!(
+                "The drain of node {id:?} was cancelled; allocations may still run there"
+            )));
+        }
         let allocs = allocations(client, id).await?;
         for line in monitor.observe(&node.value, &allocs) {
             say(&line);

@@ -7,7 +7,7 @@
 //! Limits: an event is said once, in the order of the answers; ends when the drain is over and nothing runs that
 //! had to go.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::view::{AllocView, NodeView};
 use serde_json::{Value, json};
@@ -20,6 +20,7 @@ pub struct DrainMonitor {
     complete: bool,
     stopped: bool,
     allocs: BTreeMap<String, AllocProgress>,
+    waits: BTreeSet<String>,
 }
 
 /// The last known state of an allocation.
@@ -41,6 +42,8 @@ impl DrainMonitor {
         for alloc in allocs {
             self.alloc(alloc, &mut lines);
         }
+        let last = node.events.last().filter(|event| event.details.contains_key("drain_waits"));
+        lines.extend(last.map(|event| event.message.clone()).filter(|wait| self.waits.insert(wait.clone())));
         let over = |alloc: &&AllocView| is_over(alloc) || !leaves(alloc);
         if self.complete && !self.stopped && allocs.iter().all(|alloc| over(&alloc)) {
             self.stopped = true;

@@ -40,7 +40,8 @@ struct TaskKey {
 #[derive(Debug, Default)]
 struct Reported {
     download: String,
-    empty_disk: bool,
+    /// The allocations whose empty disks were announced.
+    empty_disks: BTreeSet<String>,
     failures: BTreeSet<String>,
 }
 
@@ -101,7 +102,7 @@ impl TaskReporter {
 
                 if let Some(event) = empty_start(state)
                     && alloc.modify_time.saturating_sub(event.time) < RECOVERED_AFTER_NS
-                    && !std::mem::replace(&mut reported.empty_disk, true)
+                    && reported.empty_disks.insert(alloc.id.clone())
                 {
                     found.push(news(NewsKind::EmptyDisk, event));
                 }

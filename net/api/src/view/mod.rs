@@ -70,7 +70,7 @@ pub use job::{
 pub use metric::{AskedResources, Metric, NearMiss, NodeScore};
 pub use node::{
     CpuUsage, DeviceInstanceStats, DeviceStat, DeviceStatGroup, DeviceStats, DriverView, HostCpu, HostDisk,
-    HostMemory, HostStats, HostVolumeView, MemoryUsage, NodeCpu, NodeDisk, NodeEvent, NodeMemory,
+    HostMemory, HostStats, HostVolumeView, LastDrain, MemoryUsage, NodeCpu, NodeDisk, NodeEvent, NodeMemory,
     NodeMetadataView, NodeReservedResources, NodeResources, NodeStub, NodeView, ResourceUsage, TaskUsage,
     UsageParts,
 };

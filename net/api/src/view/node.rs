@@ -58,6 +58,8 @@ view! {
         node_class: String,
         /// Whether it is being drained.
         drain: bool,
+        /// Its current or last drain.
+        last_drain: LastDrain,
         /// `eligible` or `ineligible`.
         scheduling_eligibility: String,
         /// Status.
@@ -84,6 +86,12 @@ view! {
         node_resources: NodeResources,
         /// The resources reserved for the host.
         reserved_resources: NodeReservedResources,
+    }
+
+    /// The current or last drain of a node.
+    LastDrain {
+        /// `draining`, `complete` or `canceled`; empty if there was none.
+        status: String,
     }
 
     /// A driver on a node.

@@ -37,11 +37,14 @@ impl Rolling<'_> {
 
         while !detach && reply.value.status == "running" {
             let ids: Vec<&str> = reply.value.restarting.iter().map(|id| self.length.id(id)).collect();
-            say(
-                self.context,
-                false,
-                &format!("{} done; restarting {}", progress(&reply.value), ids.join(", ")),
-            );
+            let doing = if ids.is_empty() {
+                reply.value.status_description.clone()
+            } else {
+                format!("restarting {}", ids.join(", "))
+            };
+            if !doing.is_empty() {
+                say(self.context, false, &format!("{} done; {doing}", progress(&reply.value)));
+            }
             reply = self.next(&reply.value).await?;
         }
 
