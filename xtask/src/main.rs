@@ -40,6 +40,8 @@ Usage: cargo xtask <tool>
   test [--install]   every check and test, as root; fails if a test lacks a program, which --install gets by apt
   sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
                      simulates three servers with crashes and checks that nothing diverges
+  sim --world combined [--seed N | --seeds A..B]
+                     mixes the features of jobs with operations and faults; one seed prints its trace
   sim --plants all   looks for every planted bug
   compare [--record] [--quick] [--binary PATH] [--jobs N] [--keep] [NAME ...]
                      replays the scenarios of testdata/compare against Nomad's recordings, as root;

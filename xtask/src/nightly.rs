@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 30] = [
+const PARTS: [Part; 31] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -47,6 +47,7 @@ const PARTS: [Part; 30] = [
     ("simulation-3", || simulation("1201..1800")),
     ("simulation-4", || simulation("1801..2400")),
     ("simulation-5", || simulation("2401..3000")),
+    ("combined", || sim::sim(&["--world", "combined", "--seeds", "1..20000"])),
     ("drills-1", || drills(&SERVERS)),
     ("drills-2", || drills(&CLIENTS)),
     ("drills-3", || drills(&CARE)),

@@ -13,16 +13,16 @@ use crate::{ControlPlane, Options, Plant, Report, run, run_with};
 
 /// Runs `seeds` with `one` on so many threads and hands each result to `tell`, in order; ends early when `tell` returns
 /// false.
-pub fn run_all(
+pub fn run_all<R: Send>(
     seeds: RangeInclusive<u64>,
     threads: usize,
-    one: impl Fn(u64) -> Report + Sync,
-    tell: impl FnMut(Report) -> bool + Send,
+    one: impl Fn(u64) -> R + Sync,
+    tell: impl FnMut(R) -> bool + Send,
 ) {
-    struct Telling<T> {
+    struct Telling<T, R> {
         tell: T,
         next: u64,
-        waiting: BTreeMap<u64, Report>,
+        waiting: BTreeMap<u64, R>,
         over: bool,
     }
     let next = AtomicU64::new(*seeds.start());

@@ -8,9 +8,12 @@
 //! Everything comes from one seed: the same seed gives the same [`Report`], down to the hash of its trace. A [`Subject`]
 //! is the machine that is simulated: [`ControlPlane`] is what ships, [`Counter`] the simplest one. Limits: only for
 //! development; one thread, no real clock, file or socket.
+//!
+//! [`combined`] is a second, cheaper world without consensus, in which the features of jobs meet.
 #![forbid(unsafe_code)]
 
 mod chaos;
+pub mod combined;
 mod control_plane;
 mod counter;
 mod host;

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use sim::combined::{self, Coverage};
 use sim::hunt::{find, run_all};
 use sim::{ControlPlane, Options, Plant, Report, run_with};
 
@@ -23,6 +24,8 @@ const HUNT: RangeInclusive<u64> = 1..=200;
 
 const USAGE: &str = "usage: sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
        sim --plants all [--threads N]
+       sim --world combined [--seed N | --seeds A..B] [--threads N]
+  --world NAME    consensus (default), or combined: features and operations without Raft; traces a single seed
   --seed N        run this seed (default 1)
   --seeds A..B    run the seeds from A to B, both included
   --for DURATION  virtual time under fire, such as 30s, 1m or 10m (default 1m)
@@ -39,7 +42,11 @@ fn main() -> Result<ExitCode> {
             return Ok(ExitCode::from(2));
         }
     };
-    let good = if plan.hunt { hunt(plan.threads)? } else { simulate(&plan)? };
+    let good = match plan.mode {
+        Mode::Consensus => simulate(&plan)?,
+        Mode::Combined => combine(&plan)?,
+        Mode::Hunt => hunt(plan.threads)?,
+    };
     Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -62,6 +69,38 @@ fn simulate(plan: &Plan) -> Result<bool> {
         |seed| run_with::<ControlPlane>(seed, plan.duration, Options { servers: servers(seed), ..options });
     run_all(plan.seeds.clone(), plan.threads, one, tell);
     written?;
+    Ok(failed == 0)
+}
+
+/// Runs the seeds of the plan in the combined world, and lists the pairs that none has reached; says whether all passed.
+fn combine(plan: &Plan) -> Result<bool> {
+    let is_traced = plan.seeds.start() == plan.seeds.end();
+    let (mut coverage, mut failed, mut written) = (Coverage::default(), 0, Ok(()));
+    let tell = |outcome: combined::Outcome| {
+        coverage.extend(&outcome.coverage);
+        let (seed, mut text) = (outcome.seed, outcome.trace.unwrap_or_default());
+        if let Some(violation) = outcome.violation {
+            failed += 1;
+            text += &format!(
+                "seed {seed} FAILED {violation}\n  repeat with: cargo xtask sim --world combined --seed {seed}\n"
+            );
+        }
+        written = write!(std::io::stdout(), "{text}");
+        written.is_ok()
+    };
+    run_all(plan.seeds.clone(), plan.threads, |seed| combined::run(seed, is_traced), tell);
+    written?;
+
+    let (mut out, unreached) = (std::io::stdout(), coverage.unreached());
+    for (feature, event) in unreached.iter().filter(|_| !is_traced) {
+        writeln!(out, "not reached: {feature:?} with {event:?}")?;
+    }
+    let (seeds, reached) = (plan.seeds.clone().count(), coverage.reached());
+    writeln!(
+        out,
+        "{failed} of {seeds} seeds failed; {reached} of {} pairs reached",
+        reached + unreached.len()
+    )?;
     Ok(failed == 0)
 }
 
@@ -104,13 +143,19 @@ fn line(report: &Report) -> String {
     line
 }
 
+enum Mode {
+    Consensus,
+    Combined,
+    /// Looks for all planted bugs.
+    Hunt,
+}
+
 /// The simulations to run.
 struct Plan {
     seeds: RangeInclusive<u64>,
     duration: Duration,
     plant: Plant,
-    /// Looks for all planted bugs instead.
-    hunt: bool,
+    mode: Mode,
     threads: usize,
 }
 
@@ -118,7 +163,7 @@ impl Plan {
     fn parse(args: &[String]) -> Result<Self> {
         let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let duration = Duration::from_secs(60);
-        let mut plan = Self { seeds: 1..=1, duration, plant: Plant::Nothing, hunt: false, threads };
+        let mut plan = Self { seeds: 1..=1, duration, plant: Plant::Nothing, mode: Mode::Consensus, threads };
         let mut args = args.iter();
         while let Some(name) = args.next() {
             let value = args.next().with_context(|| format!("{name} needs a value"))?;
@@ -130,7 +175,10 @@ impl Plan {
                 "--seeds" => plan.seeds = seeds(value)?,
                 "--for" => plan.duration = self::duration(value)?,
                 "--plant" => plan.plant = plant(value)?,
-                "--plants" if value == "all" => plan.hunt = true,
+                "--plants" if value == "all" => plan.mode = Mode::Hunt,
+                "--world" if value == "consensus" => plan.mode = Mode::Consensus,
+                "--world" if value == "combined" => plan.mode = Mode::Combined,
+                "--world" => bail!("no world is called {value:?}"),
                 "--threads" => {
                     plan.threads =
                         value.parse().with_context(|| format!("{value:?} is not a valid number"))?;

@@ -34,6 +34,12 @@ impl Random {
         self.pick(0..of) < times
     }
 
+    /// Returns one of `items`; none if there is none.
+    pub fn choose<T>(&mut self, items: impl IntoIterator<Item = T>) -> Option<T> {
+        let mut items: Vec<T> = items.into_iter().collect();
+        (!items.is_empty()).then(|| items.swap_remove(self.pick(0..items.len() as u64) as usize))
+    }
+
     /// Returns a duration between two numbers of microseconds.
     pub fn micros(&mut self, range: Range<u64>) -> Duration {
         Duration::from_micros(self.pick(range))

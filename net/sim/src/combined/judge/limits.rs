@@ -1,0 +1,142 @@
+//! No deployment, drain or rolling restart stops a healthy instance beyond its limit (`help job-files`, "Staying available").
+//!
+//! The servers cannot know of a fault at once, so an instance counts as up for [`LAG`] longer, and for as long as they have not
+//! noticed the silence of its host or heard its first report. What these operations took themselves is down at once.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use model::{Alloc, AllocId, EvalTrigger, JobKind, Nanos, NodeStatus, StopReason, Timestamp};
+use state::{Change, Command, Snapshot, State};
+
+use super::{Scene, Verdict};
+use crate::combined::job_file::GROUP;
+use crate::combined::servers::Commit;
+
+const LAG: Nanos = Nanos::from_secs(5);
+/// The time after which a process that answers is healthy by any measure.
+const PROVEN: Nanos = Nanos::from_secs(20);
+
+#[derive(Default)]
+pub(super) struct Limits {
+    /// The first and last moment of each allocation's latest stretch of answering.
+    up: BTreeMap<AllocId, (Timestamp, Timestamp)>,
+    /// The last moment at which the servers could take each for up.
+    presumed_up: BTreeMap<AllocId, Timestamp>,
+    /// The states of the last [`LAG`].
+    recent: VecDeque<(Timestamp, Snapshot)>,
+}
+
+impl Limits {
+    pub(super) fn observe(&mut self, scene: &Scene<'_>) {
+        let Scene { now, state, hosts } = *scene;
+        self.recent.retain(|(at, _)| now.since(*at) <= LAG);
+        self.recent.push_back((now, Arc::clone(state)));
+
+        for host in hosts {
+            let is_ready = state.node(host.node.id).is_some_and(|node| node.status == NodeStatus::Ready);
+            for alloc in state
+                .allocs_on_node(host.node.id)
+                .filter(|alloc| !alloc.is_terminal() && !alloc.transition().should_migrate())
+            {
+                let own =
+                    host.processes.iter().filter(|((id, _), _)| *id == alloc.id).map(|(_, process)| process);
+                let is_whole = own.count() > usize::from(alloc.job.task_groups[0].tasks.len() > 1);
+                let main = host
+                    .running(now)
+                    .find(|(id, process)| *id == alloc.id && !process.signalled)
+                    .map(|(_, process)| process);
+                // A check's result is damped before it is reported.
+                let seems_well =
+                    state.services_of_alloc(alloc.id).iter().all(|one| one.instance.health().gets_traffic());
+
+                if (is_ready && !host.is_reachable())
+                    || main.is_some_and(|process| !process.hangs || seems_well)
+                {
+                    self.presumed_up.insert(alloc.id, now);
+                }
+                if main.is_some_and(|process| !process.hangs && seems_well && process.started < now)
+                    && is_whole
+                    && is_ready
+                    && host.is_reachable()
+                {
+                    self.up.entry(alloc.id).or_insert((now, now)).1 = now;
+                }
+            }
+        }
+        self.up.retain(|_, (_, last)| *last == now);
+    }
+
+    pub(super) fn check(&mut self, commit: &Commit) -> Verdict {
+        let (state, now) = (&commit.after, commit.after.now);
+        // After a restore, the servers know nothing until the clients have reported.
+        if self.recent.iter().any(|(_, recent)| recent.restored != state.restored) {
+            self.up.clear();
+        }
+
+        for change in &commit.applied.changes {
+            let Change::Alloc { alloc, .. } = change else { continue };
+            let Some((operation, limit)) = taken_by(commit, alloc) else { continue };
+            self.presumed_up.remove(&alloc.id);
+            let was_healthy = self.up.remove(&alloc.id).is_some_and(|(since, _)| now.since(since) >= PROVEN);
+            // A gang is replaced as a whole.
+            if !was_healthy || alloc.gang().is_some() || alloc.is_canary() || alloc.job.kind().is_batch() {
+                continue;
+            }
+
+            let key = alloc.job_key();
+            let is_up =
+                |one: &&Arc<Alloc>| self.presumed_up.get(&one.id).is_some_and(|at| now.since(*at) <= LAG);
+            let has_just_returned = |one: &&Arc<Alloc>| {
+                let node = state.node(one.node).filter(|node| node.status == NodeStatus::Ready);
+                one.id != alloc.id
+                    && !one.is_terminal()
+                    && node.is_some_and(|node| now.since(node.status_updated_at) <= LAG)
+            };
+            let up =
+                commit.before.allocs_of_job(&key).filter(|one| is_up(one) || has_just_returned(one)).count();
+            let states = self.recent.iter().map(|(_, state)| state).chain([&commit.before]);
+            let wanted = states.map(|state| wanted(state, alloc)).min().unwrap_or(0);
+            if up + limit < wanted {
+                let (name, id) = (alloc.name(), alloc.id.short());
+                return Err(format!(
+                    "limit exceeded: a {operation} stops {name} ({id}), and leaves {up} of {wanted} up with a limit of {limit}"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the operation by which an entry takes an allocation, with its limit.
+fn taken_by(commit: &Commit, alloc: &Alloc) -> Option<(&'static str, usize)> {
+    let before = commit.before.alloc(alloc.id).filter(|before| !before.is_terminal())?;
+    let group = alloc.task_group()?;
+    let is_drain = matches!(&commit.command, Command::SetAllocTransitions { evals, .. }
+        if evals.iter().any(|eval| eval.trigger == EvalTrigger::NodeDrain));
+
+    if alloc.restart().is_some() && before.restart().is_none() {
+        Some(("rolling restart", commit.after.rolling_restart(&alloc.job_key())?.batch_size))
+    } else if alloc.is_terminal() && alloc.reason == StopReason::Updating {
+        Some(("deployment", usize::try_from(group.update.as_ref()?.max_parallel).ok()?))
+    } else if is_drain && !super::drains::is_overdue(&commit.before, commit.after.now, alloc.node) {
+        Some(("drain", usize::try_from(group.migrate.as_ref()?.max_parallel).ok()?))
+    } else {
+        None
+    }
+}
+
+/// Returns the number of instances that an allocation's group should have.
+fn wanted(state: &State, alloc: &Alloc) -> usize {
+    let key = alloc.job_key();
+    let Some(job) = state.serving_version(&key, GROUP).or_else(|| state.job(&key)).filter(|job| !job.stop)
+    else {
+        return 0;
+    };
+    if job.kind() == JobKind::System {
+        let is_open = |one: &Alloc| state.node(one.node).is_some_and(|node| node.is_ready());
+        state.allocs_of_job(&key).filter(|one| !one.is_terminal() && is_open(one)).count()
+    } else {
+        usize::try_from(job.task_groups[0].count).unwrap_or(0)
+    }
+}

@@ -1,0 +1,68 @@
+//! The promises of the manual as invariants, one subject a file. Each exception is one that the manual makes.
+
+mod data;
+mod drains;
+mod limits;
+mod plain_search;
+mod progress;
+mod shortcuts;
+mod writers;
+
+use model::{NodeId, NodeStatus, Timestamp};
+use state::{Snapshot, State};
+
+use super::host::Host;
+use super::servers::{Commit, Decision};
+use super::storage::Storage;
+
+/// The error says which promise was broken, and how.
+pub(super) type Verdict = Result<(), String>;
+
+/// The world at one moment.
+pub(super) struct Scene<'a> {
+    pub(super) now: Timestamp,
+    pub(super) state: &'a Snapshot,
+    pub(super) hosts: &'a [Host],
+}
+
+#[derive(Default)]
+pub(super) struct Judge {
+    data: data::Ledger,
+    writers: writers::Writers,
+    limits: limits::Limits,
+    finished: progress::FinishedWork,
+}
+
+impl Judge {
+    pub(super) fn decision(&mut self, now: Timestamp, decision: &Decision) -> Verdict {
+        self.data.note_moves(decision);
+        self.finished.check(decision)?;
+        shortcuts::check(now, decision)
+    }
+
+    pub(super) fn commit(&mut self, commit: &Commit, hosts: &[Host]) -> Verdict {
+        self.data.follow(commit);
+        self.writers.follow(commit);
+        self.finished.follow(commit)?;
+        self.limits.check(commit)?;
+        drains::check(commit, hosts)
+    }
+
+    /// Also has every main task write to its storage.
+    pub(super) fn each_second(&mut self, scene: &Scene<'_>, storage: &mut Storage) -> Verdict {
+        self.limits.observe(scene);
+        self.writers.check(scene)?;
+        self.data.write(scene, storage)
+    }
+
+    /// Checks what has to hold some time after the last fault.
+    pub(super) fn at_rest(scene: &Scene<'_>) -> Verdict {
+        scene.state.check().0.into_iter().try_for_each(Err)?;
+        progress::check(scene)
+    }
+}
+
+/// Whether the servers have given a node up.
+fn is_lost(state: &State, node: NodeId) -> bool {
+    state.node(node).is_none_or(|node| node.status != NodeStatus::Ready && !node.awaited)
+}

@@ -1,0 +1,19 @@
+//! The world in which features meet.
+
+use sim::combined::{Coverage, run};
+
+#[test]
+fn the_first_seeds_keep_every_promise_and_reach_every_pair() {
+    let mut coverage = Coverage::default();
+    for seed in 1..=300 {
+        let outcome = run(seed, false);
+        assert_eq!(outcome.violation, None, "repeat with: cargo xtask sim --world combined --seed {seed}");
+        coverage.extend(&outcome.coverage);
+    }
+    assert_eq!(coverage.unreached(), []);
+}
+
+#[test]
+fn a_seed_always_takes_the_same_course() {
+    assert_eq!(run(7, true), run(7, true));
+}
