@@ -18,7 +18,7 @@ pub(crate) fn manual() {
     }
     std::os::unix::fs::symlink(PROGRAMS.join("csi-driver"), dir.join("csi-driver")).unwrap();
     std::os::unix::fs::symlink(binary(), dir.join("nomadctl")).unwrap();
-    let (_, example) = page.split_once("## Try it").unwrap();
+    let (_, example) = page.split_once("## Try CSI").unwrap();
     let script = example.split("```").find_map(|block| block.strip_prefix("sh\n")).unwrap();
     let mut shell = Command::new("timeout");
     shell.args(["120", "sh", "-ec", &format!("PATH=$PWD:$PATH\n{script}")]).current_dir(dir);
