@@ -99,9 +99,10 @@ fn no_byte_may_be_cut_off() {
 
 #[test]
 fn strangers_and_newer_states_are_refused() {
+    const NEXT: u8 = state::FEATURE_LEVEL + 1;
     let mut other = bytes(&State::new());
-    other[8] = 3;
-    assert!(matches!(State::read_snapshot(&mut other.as_slice()), Err(ReadError::Newer { found: 3 })));
+    other[8] = NEXT;
+    assert!(matches!(State::read_snapshot(&mut other.as_slice()), Err(ReadError::Newer { found: NEXT })));
     assert!(matches!(State::read_snapshot(&mut [0; 64].as_slice()), Err(ReadError::NoSnapshot)));
     let mut huge = other;
     huge[8] = 0;
