@@ -17,3 +17,9 @@ fn the_first_seeds_keep_every_promise_and_reach_every_pair() {
 fn a_seed_always_takes_the_same_course() {
     assert_eq!(run(7, true), run(7, true));
 }
+
+/// The canary is older than the allocation that it replaces, and is drained while no node has room.
+#[test]
+fn a_promoted_canary_keeps_its_disk_while_it_waits_for_room() {
+    assert_eq!(run(20_984, false).violation, None);
+}

@@ -9,17 +9,28 @@ use model::{Alloc, ClientStatus, DesiredStatus, Job, StopReason, Timestamp};
 
 /// Returns those of a service's or batch job's allocations whose disks go to the next allocation of the same instance.
 pub fn unclaimed_disks<'a, I: Iterator<Item = &'a Arc<Alloc>>>(job: &Job, allocs: I) -> Vec<&'a Arc<Alloc>> {
-    let mut latest: BTreeMap<(&str, u32), &Arc<Alloc>> = BTreeMap::new();
+    let mut instances: BTreeMap<(&str, u32), Vec<&Arc<Alloc>>> = BTreeMap::new();
     for alloc in allocs.filter(|alloc| alloc.job.create_index == job.create_index && !alloc.is_canary()) {
-        let known = latest.entry((&alloc.group, alloc.index)).or_insert(alloc);
-        if took_over_at(known) < took_over_at(alloc) {
-            *known = alloc;
-        }
+        instances.entry((&alloc.group, alloc.index)).or_default().push(alloc);
     }
 
     // Only the same work continues with what an interrupted attempt left.
     let is_same_work = |alloc: &Alloc| !job.kind().is_batch() || alloc.job.version == job.version;
-    latest.into_values().filter(|alloc| may_be_unclaimed(alloc) && is_same_work(alloc)).collect()
+    instances
+        .values()
+        .filter_map(|allocs| unclaimed_disk(allocs))
+        .filter(|alloc| is_same_work(alloc))
+        .collect()
+}
+
+/// Returns the last interrupted allocation of one instance, unless another has taken over since.
+fn unclaimed_disk<'a>(allocs: &[&'a Arc<Alloc>]) -> Option<&'a Arc<Alloc>> {
+    let last =
+        *allocs.iter().filter(|alloc| may_be_unclaimed(alloc)).max_by_key(|alloc| took_over_at(alloc))?;
+    // A promoted canary can be older than the allocations of the version that it replaced.
+    let has_given_way = |other: &Alloc| other.is_terminal() && other.job.version < last.job.version;
+    let has_taken_over = |other: &Alloc| took_over_at(other) > took_over_at(last) && !has_given_way(other);
+    (!allocs.iter().any(|other| has_taken_over(other))).then_some(last)
 }
 
 /// The part of [`unclaimed_disks`] that needs no look at other allocations.
