@@ -122,7 +122,8 @@ impl Ledger {
             ));
         }
         // Until the servers know of an empty start, they may still send the instance back to its old disk.
-        if last.is_some() || (is_settled && write.data.rows > REACTION.to_duration().as_secs()) {
+        let is_known = is_settled && write.data.rows > REACTION.to_duration().as_secs();
+        if last.is_some() || (is_known && can_promise(state, alloc, owner.kind, write.migrates)) {
             self.promised.insert(owner, write);
         }
         Ok(())
@@ -207,6 +208,19 @@ impl Ledger {
         };
         let displaced: Vec<AllocId> = placements().filter(is_displaced).map(|one| one.id).collect();
         self.displaced.extend(displaced);
+    }
+}
+
+/// Whether an allocation's first write starts a promise.
+fn can_promise(state: &State, alloc: &Alloc, kind: Kind, migrates: bool) -> bool {
+    match kind {
+        // The move that leaves the disk behind may be decided already.
+        Kind::Disk => migrates || !alloc.transition().should_migrate(),
+        // A purge ends the job's claims.
+        Kind::StickyVolume => {
+            state.job(&alloc.job_key()).is_some_and(|job| job.create_index == alloc.job.create_index)
+        }
+        Kind::CsiVolume => true,
     }
 }
 
