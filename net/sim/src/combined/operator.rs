@@ -81,7 +81,9 @@ impl World {
     }
 
     pub(super) fn promote(&mut self, state: &State) -> Option<Hit> {
-        let waiting = state.deployments().filter(|one| one.status.is_active() && one.requires_promotion());
+        let waiting = state
+            .deployments()
+            .filter(|deployment| deployment.status.is_active() && deployment.requires_promotion());
         let deployment = self.random.choose(waiting)?;
         let command = request::promote_deployment(state, self.now, deployment.id, None, self.ids.next_id());
         self.ask(state.job(&deployment.job)?, command)
@@ -144,8 +146,11 @@ impl World {
         self.promote(&state);
 
         for job in state.jobs().filter(|job| !job.stop) {
-            let deployment = state.latest_deployment(&job.key()).filter(|one| one.job_version == job.version);
-            if !job_file::crashes(job) && deployment.is_none_or(|one| one.status != DeploymentStatus::Failed)
+            let deployment = state
+                .latest_deployment(&job.key())
+                .filter(|deployment| deployment.job_version == job.version);
+            if !job_file::crashes(job)
+                && deployment.is_none_or(|deployment| deployment.status != DeploymentStatus::Failed)
             {
                 continue;
             }

@@ -194,7 +194,7 @@ impl Ledger {
             let has_returned = |other: &&Placement| {
                 let previous = other.rare.as_ref().and_then(|rare| state.alloc(rare.previous));
                 other.node == node
-                    && previous.is_some_and(|one| state.lineage(one.id).any(|one| one.node == node))
+                    && previous.is_some_and(|last| state.lineage(last.id).any(|alloc| alloc.node == node))
             };
             plain_search::places(state, job, node, leaves) > placements().filter(has_returned).count()
                 && state.holds().all(|held| held.hold.on(node).is_none())
@@ -202,11 +202,13 @@ impl Ledger {
 
         // The members of such a gang follow each other to another rack.
         let moves_together = job.task_groups[0].gang.as_ref().is_some_and(|gang| !gang.same.is_empty())
-            && placements().any(|one| home(one).is_none_or(|node| !has_room(one, node)));
-        let is_displaced = |one: &&Placement| {
-            home(one).is_some_and(|node| node != one.node && (moves_together || !has_room(one, node)))
+            && placements().any(|placement| home(placement).is_none_or(|node| !has_room(placement, node)));
+        let is_displaced = |placement: &&Placement| {
+            home(placement)
+                .is_some_and(|node| node != placement.node && (moves_together || !has_room(placement, node)))
         };
-        let displaced: Vec<AllocId> = placements().filter(is_displaced).map(|one| one.id).collect();
+        let displaced: Vec<AllocId> =
+            placements().filter(is_displaced).map(|placement| placement.id).collect();
         self.displaced.extend(displaced);
     }
 }
@@ -237,9 +239,9 @@ fn mounts(node: NodeId, alloc: AllocId, process: &Process) -> impl Iterator<Item
     let group = &process.job.task_groups[0];
     let sticky = group
         .sticky_volumes()
-        .map(move |one| (Kind::StickyVolume, Place::HostVolume(node, one.source.clone())));
+        .map(move |volume| (Kind::StickyVolume, Place::HostVolume(node, volume.source.clone())));
     let csi = group
         .csi_volumes()
-        .map(|one| (Kind::CsiVolume, Place::CsiVolume(one.source_of(process.index).into_owned())));
+        .map(|volume| (Kind::CsiVolume, Place::CsiVolume(volume.source_of(process.index).into_owned())));
     sticky.chain(csi).chain(group.sticky_disk().map(|_| (Kind::Disk, Place::Disk(node, alloc))))
 }

@@ -47,8 +47,10 @@ impl Limits {
                     .find(|(id, process)| *id == alloc.id && !process.signalled)
                     .map(|(_, process)| process);
                 // A check's result is damped before it is reported.
-                let seems_well =
-                    state.services_of_alloc(alloc.id).iter().all(|one| one.instance.health().gets_traffic());
+                let seems_well = state
+                    .services_of_alloc(alloc.id)
+                    .iter()
+                    .all(|service| service.instance.health().gets_traffic());
 
                 if (is_ready && !host.is_reachable())
                     || main.is_some_and(|process| !process.hangs || seems_well)
@@ -93,8 +95,11 @@ impl Limits {
                     && !one.is_terminal()
                     && node.is_some_and(|node| now.since(node.status_updated_at) <= LAG)
             };
-            let up =
-                commit.before.allocs_of_job(&key).filter(|one| is_up(one) || has_just_returned(one)).count();
+            let up = commit
+                .before
+                .allocs_of_job(&key)
+                .filter(|other| is_up(other) || has_just_returned(other))
+                .count();
             let states = self.recent.iter().map(|(_, state)| state).chain([&commit.before]);
             let wanted = states.map(|state| wanted(state, alloc)).min().unwrap_or(0);
             if up + limit < wanted {
@@ -135,7 +140,7 @@ fn wanted(state: &State, alloc: &Alloc) -> usize {
     };
     if job.kind() == JobKind::System {
         let is_open = |one: &Alloc| state.node(one.node).is_some_and(|node| node.is_ready());
-        state.allocs_of_job(&key).filter(|one| !one.is_terminal() && is_open(one)).count()
+        state.allocs_of_job(&key).filter(|other| !other.is_terminal() && is_open(other)).count()
     } else {
         usize::try_from(job.task_groups[0].count).unwrap_or(0)
     }

@@ -88,6 +88,6 @@ fn all_cpu(job: &Job) -> u64 {
         .tasks
         .iter()
         .filter_map(|task| task.resources.as_ref())
-        .map(|asked| asked.cpu.unsigned_abs())
+        .map(|resources| resources.cpu.unsigned_abs())
         .sum()
 }

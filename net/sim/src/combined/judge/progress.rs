@@ -113,8 +113,9 @@ fn check_job(state: &State, job: &Job, running: &BTreeSet<AllocId>) -> Verdict {
         .filter(|index| !present.contains(index))
         .take(count.saturating_sub(present.len()))
         .collect();
-    let is_updating =
-        state.latest_deployment(&key).is_some_and(|one| one.status.is_active() && one.requires_promotion());
+    let is_updating = state
+        .latest_deployment(&key)
+        .is_some_and(|deployment| deployment.status.is_active() && deployment.requires_promotion());
 
     let fits = if group.gang.is_some() {
         !missing.is_empty() && plain_search::all_fit(state, job, &(0..).take(count).collect::<Vec<_>>())
@@ -128,7 +129,9 @@ fn check_job(state: &State, job: &Job, running: &BTreeSet<AllocId>) -> Verdict {
         ))
     } else if !is_blocked && live.len() > count {
         Err(format!("has {} instances instead of {count}", live.len()))
-    } else if !is_blocked && state.latest_deployment(&key).is_some_and(|one| one.status.is_active()) {
+    } else if !is_blocked
+        && state.latest_deployment(&key).is_some_and(|deployment| deployment.status.is_active())
+    {
         Err("is still being deployed".to_owned())
     } else {
         Ok(())
