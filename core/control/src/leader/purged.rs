@@ -23,6 +23,10 @@ impl Leader {
         keys: &BTreeSet<JobKey>,
         actions: &mut Vec<Action>,
     ) {
+        // The restored state may have the job again, and need its allocations.
+        if self.snapshot.is_restoring() {
+            return;
+        }
         let snapshot = Arc::clone(&self.snapshot);
         for command in keys.iter().flat_map(|key| rest_of(&snapshot, key)) {
             self.propose(now, Purpose::Garbage, command, actions);
