@@ -32,7 +32,7 @@ pub struct Verified {
 pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcome) -> Verified {
     let Outcome { mut plan, eval, created } = outcome;
     plan.annotations = None;
-    let overtaken = is_overtaken(state, &plan);
+    let overtaken = is_overtaken(state, &plan) || repeats_finished_work(state, &plan);
     if overtaken {
         plan = empty(&plan);
     }
@@ -63,6 +63,16 @@ pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcom
         ..PlanResult::default()
     };
     Verified { commit: PlanCommit { plan, evals }, result, partial }
+}
+
+/// Whether a plan gives up batch work whose success was reported after the plan's snapshot.
+fn repeats_finished_work(state: &State, plan: &Plan) -> bool {
+    let given_up = plan.stops.iter().filter(|stop| stop.client.is_some());
+    given_up.filter_map(|stop| state.alloc(stop.id)).any(|alloc| {
+        alloc.job.kind().is_batch()
+            && alloc.client == ClientStatus::Complete
+            && alloc.modify_index > plan.snapshot_index
+    })
 }
 
 /// Whether an update in place is possible on the node as it is now. What exists may be changed on a node that

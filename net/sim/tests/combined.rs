@@ -23,3 +23,14 @@ fn a_seed_always_takes_the_same_course() {
 fn a_promoted_canary_keeps_its_disk_while_it_waits_for_room() {
     assert_eq!(run(20_984, false).violation, None);
 }
+
+/// The report is committed between the scheduler's decision and its plan.
+#[test]
+fn work_that_succeeds_as_its_node_is_given_up_does_not_run_again() {
+    assert_eq!(run(30_819, false).violation, None);
+}
+
+#[test]
+fn a_purge_during_a_restore_leaves_the_restored_job_its_volumes() {
+    assert_eq!(run(30_882, false).violation, None);
+}
