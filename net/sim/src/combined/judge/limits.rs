@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, EvalTrigger, JobKind, Nanos, NodeStatus, StopReason, Timestamp};
+use model::{Alloc, AllocId, EvalTrigger, JobKind, Nanos, NodeId, NodeStatus, StopReason, Timestamp};
 use state::{Change, Command, Snapshot, State};
 
 use super::{Scene, Verdict};
@@ -25,6 +25,8 @@ pub(super) struct Limits {
     presumed_up: BTreeMap<AllocId, Timestamp>,
     /// The states of the last [`LAG`].
     recent: VecDeque<(Timestamp, Snapshot)>,
+    /// The last moment at which each node had a drain with `-force`. Another drain may replace that before it takes effect.
+    forced: BTreeMap<NodeId, Timestamp>,
 }
 
 impl Limits {
@@ -76,9 +78,16 @@ impl Limits {
             self.up.clear();
         }
 
+        let forced = state
+            .nodes()
+            .filter(|node| node.drain.as_ref().is_some_and(|drain| drain.deadline < Nanos::ZERO));
+        self.forced.extend(forced.map(|node| (node.id, now)));
+
         for change in &commit.applied.changes {
             let Change::Alloc { alloc, .. } = change else { continue };
-            let Some((operation, limit)) = taken_by(commit, alloc) else { continue };
+            let was_forced =
+                self.forced.get(&alloc.node).is_some_and(|at| now.since(*at) <= Nanos::from_secs(1));
+            let Some((operation, limit)) = taken_by(commit, alloc, was_forced) else { continue };
             self.presumed_up.remove(&alloc.id);
             let was_healthy = self.up.remove(&alloc.id).is_some_and(|(since, _)| now.since(since) >= PROVEN);
             // A gang is replaced as a whole.
@@ -114,7 +123,7 @@ impl Limits {
 }
 
 /// Returns the operation by which an entry takes an allocation, with its limit.
-fn taken_by(commit: &Commit, alloc: &Alloc) -> Option<(&'static str, usize)> {
+fn taken_by(commit: &Commit, alloc: &Alloc, was_forced: bool) -> Option<(&'static str, usize)> {
     let before = commit.before.alloc(alloc.id).filter(|before| !before.is_terminal())?;
     let group = alloc.task_group()?;
     let is_drain = matches!(&commit.command, Command::SetAllocTransitions { evals, .. }
@@ -124,7 +133,10 @@ fn taken_by(commit: &Commit, alloc: &Alloc) -> Option<(&'static str, usize)> {
         Some(("rolling restart", commit.after.rolling_restart(&alloc.job_key())?.batch_size))
     } else if alloc.is_terminal() && alloc.reason == StopReason::Updating {
         Some(("deployment", usize::try_from(group.update.as_ref()?.max_parallel).ok()?))
-    } else if is_drain && !super::drains::is_overdue(&commit.before, commit.after.now, alloc.node) {
+    } else if is_drain
+        && !was_forced
+        && !super::drains::is_overdue(&commit.before, commit.after.now, alloc.node)
+    {
         Some(("drain", usize::try_from(group.migrate.as_ref()?.max_parallel).ok()?))
     } else {
         None
