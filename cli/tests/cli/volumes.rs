@@ -34,6 +34,22 @@ fn a_volume_is_made_and_deleted() {
     check("volume-delete", &[(&*format!("DELETE {path}"), 200, "{}")]);
 }
 
+#[test]
+fn deleting_a_claimed_volume_names_the_job() {
+    let id = "333dc0f2-6a0f-e033-d1a3-ac9aa3d47fc5";
+    let claims = json!([
+        { "JobID": "db", "TaskGroupName": "main", "VolumeID": id },
+        { "JobID": "cache", "TaskGroupName": "main", "VolumeID": "another" },
+    ]);
+    let agent = Agent::start(&[
+        ("GET /v1/volumes/claims", 200, &claims.to_string()),
+        (&format!("DELETE /v1/volume/host/{id}"), 200, "{}"),
+    ]);
+    let ran = run(&["volume", "delete", "-address", &agent.address, "-type", "host", id]);
+    let warning = r#"Group "main" of job "db" keeps its data on this volume, and will start without it."#;
+    assert_eq!((ran.code, ran.err.trim()), (0, warning));
+}
+
 /// Runs a command of container storage; `asked` are the requests that it makes, `shown` what it prints.
 fn check_csi(words: &[&str], answers: &[(&str, u16, &str)], asked: &[&str], shown: Expect) {
     let agent = Agent::start(answers);

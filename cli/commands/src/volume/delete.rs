@@ -54,7 +54,9 @@ impl DeleteArgs {
                 && !client.csi().plugins(api::Query::default()).await.is_ok_and(|all| all.value.is_empty());
             let is_vague = self.id.is_empty() || may_be_name;
             let question = format!("{:?} matches the host volume {id}. Delete it with its data?", self.id);
-            if is_vague && !context.ui.confirm(&question) {
+            if (is_vague && !context.ui.confirm(&question))
+                || !self.may_end_claims(context, &client, &id).await
+            {
                 return Err(CommandError::failed("Nothing was deleted"));
             }
             (client.volumes().delete(&id, self.force).await, id)
@@ -66,5 +68,24 @@ impl DeleteArgs {
         let result = json!({ "ID": id, "Deleted": true });
         context.ui.report(&format!("Successfully deleted volume {:?}!", self.id), &result);
         Ok(Exit::OK)
+    }
+
+    /// Warns of the jobs that would return to a host volume, and asks if somebody is there to answer.
+    async fn may_end_claims(&self, context: &Context<'_>, client: &api::Client, id: &str) -> bool {
+        // The right to delete a volume does not include listing claims.
+        let claims = client.volumes().claims(api::Query::default()).await;
+        let mut claims = claims.map(|reply| reply.value).unwrap_or_default();
+        claims.retain(|claim| claim.volume_id == id);
+        for claim in &claims {
+            context.ui.warn(&format!(
+                "Group {:?} of job {:?} keeps its data on this volume, and will start without it.",
+                claim.task_group_name, claim.job_id
+            ));
+        }
+
+        claims.is_empty()
+            || self.force
+            || !context.ui.input_is_terminal()
+            || context.ui.confirm("Delete it anyway?")
     }
 }
