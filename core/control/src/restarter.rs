@@ -42,7 +42,7 @@ impl Restarter {
         let state = disruptions.state;
         let mut commands = Vec::new();
         self.due.retain(|key, since| {
-            let Some(restart) = state.rolling_restart(key).filter(|one| one.awaits_step()) else {
+            let Some(restart) = state.rolling_restart(key).filter(|restart| restart.awaits_step()) else {
                 return false;
             };
             let command = |step| RestartCommand::Step { key: key.clone(), seen: restart.modify_index, step };

@@ -26,6 +26,13 @@ impl NeededDisks {
         self.0.as_ref().map_or(is_sticky, |disks| disks.contains_key(&id))
     }
 
+    /// Whether a disk has to outlive its allocation, which `push` lacks because the servers were restored from an older snapshot.
+    /// Ask before [`Self::follow`].
+    #[must_use]
+    pub fn is_orphaned_by(&self, push: &AllocPush, id: AllocId, is_sticky: bool) -> bool {
+        push.complete && push.report && self.contains(id, is_sticky)
+    }
+
     /// The allocations whose disks another node may still have to fetch.
     pub fn unfetched(&self) -> impl Iterator<Item = AllocId> {
         self.0.iter().flatten().filter(|(_, need)| **need == DiskNeed::Remote).map(|(id, _)| *id)

@@ -162,7 +162,8 @@ impl Txn<'_> {
     /// Moves on the restarts in which an allocation whose turn it is has changed.
     pub(crate) fn advance_restarts(&mut self) {
         for key in std::mem::take(&mut self.restarting) {
-            if let Some(restart) = self.state.running_restart(&key).filter(|one| !one.awaits_step()).cloned()
+            if let Some(restart) =
+                self.state.running_restart(&key).filter(|restart| !restart.awaits_step()).cloned()
             {
                 self.advance_restart(&key, restart);
             }

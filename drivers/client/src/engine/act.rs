@@ -275,7 +275,7 @@ impl Engine {
         self.shared.db.remove_alloc(id, names, (!shared_job).then_some(&**job));
         self.shared.reports.forget(id);
         let (shared, context) = (Arc::clone(&self.shared), Arc::clone(&runner.context));
-        let before = runner.take_all();
+        let (before, keeps_disk) = (runner.take_all(), runner.keeps_disk);
         // Nothing comes after it.
         drop(self.chain(before, async move {
             for task in held {
@@ -283,7 +283,11 @@ impl Engine {
                     remains::postpone(&shared, &context);
                 }
             }
-            operate::remove(&shared, context).await;
+            if keeps_disk {
+                operate::remove_all_but_data(&shared, context).await;
+            } else {
+                operate::remove(&shared, context).await;
+            }
             shared.allocs.hide(id);
         }));
     }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use lifecycle::reconcile::Step;
+use model::link::AllocPush;
 use model::{AllocId, Name};
 use tokio::sync::oneshot;
 
@@ -39,6 +41,19 @@ impl Engine {
         };
         self.runners.get_mut(&id)?.moving = Some(moving);
         Some(handover)
+    }
+
+    /// Learns which disks the servers need, and spares those that they have lost track of.
+    pub(super) fn follow_needed_disks(&mut self, push: &AllocPush, steps: &[Step<'_>]) {
+        let mut needed = self.shared.contact.disks.lock();
+        for step in steps {
+            if let Step::Forget(id) = step
+                && let Some(runner) = self.runners.get_mut(id)
+            {
+                runner.keeps_disk |= needed.is_orphaned_by(push, *id, runner.has_sticky_disk());
+            }
+        }
+        needed.follow(push);
     }
 
     /// Returns the operation that frees the disk of an ended allocation for the other clients of a dev cluster.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use futures::FutureExt as _;
 use lifecycle::gc::{DiskUse, Ended, collect};
-use model::{AllocId, TaskGroup};
+use model::AllocId;
 use tokio::sync::{mpsc, oneshot};
 
 use super::operate;
@@ -74,9 +74,7 @@ impl Engine {
     /// Returns the allocations whose disks a replacement may still take, on this node or another.
     fn awaited_disks(&self) -> BTreeSet<AllocId> {
         let needed = self.shared.contact.disks.lock();
-        let is_sticky =
-            |runner: &Runner| runner.context.task_group().and_then(TaskGroup::sticky_disk).is_some();
-        let kept = self.runners.iter().filter(|(id, runner)| needed.contains(**id, is_sticky(runner)));
+        let kept = self.runners.iter().filter(|(id, runner)| needed.contains(**id, runner.has_sticky_disk()));
         let heirs = self.runners.values().filter(|runner| runner.inherits_disk());
         kept.map(|(id, _)| *id).chain(heirs.flat_map(Runner::predecessors)).collect()
     }

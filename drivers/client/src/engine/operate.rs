@@ -12,7 +12,7 @@ use text::with_causes;
 use tokio::sync::oneshot;
 
 use super::handover::Handover;
-use crate::alloc_dir::{create_alloc, remove_secrets};
+use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets};
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::remains::{self, forget};
@@ -265,4 +265,22 @@ pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     if let Err(error) = remove_or_postpone(shared, paths).await {
         tracing::warn!(alloc = %context.id, %error, "cannot remove the directory of an allocation");
     }
+}
+
+/// Removes what is left of an allocation, but leaves its directory to the operator if its disk has data.
+pub(super) async fn remove_all_but_data(shared: &Arc<Shared>, context: Arc<AllocContext>) {
+    let paths = context.paths.clone();
+    let find_data = move || paths.filter(|paths| has_disk(paths) && has_data(paths).unwrap_or(true));
+    let Some(found) = shared.block(find_data).await else { return };
+    let Some(paths) = found else { return remove(shared, context).await };
+
+    network::release(shared, context.id).await;
+    proxies::remove(shared, &context).await;
+    tracing::warn!(
+        job = %context.job.id,
+        group = %context.group,
+        index = context.index,
+        dir = %paths.root.display(),
+        "keeping a sticky disk that the restored servers do not know; copy what you need and delete the directory",
+    );
 }

@@ -25,7 +25,6 @@ impl Engine {
         if self.is_leaving() {
             return;
         }
-        self.shared.contact.disks.lock().follow(&push);
         if push.complete && push.report {
             // A restored state may also lack what the node has gained since, such as volumes.
             self.shared.node.changed.notify_one();
@@ -36,7 +35,9 @@ impl Engine {
         } else {
             self.note_adoptions(&push)
         };
-        for step in reconcile(&self.runners, Runner::local, &push) {
+        let steps = reconcile(&self.runners, Runner::local, &push);
+        self.follow_needed_disks(&push, &steps);
+        for step in steps {
             match step {
                 Step::Forget(id) => self.forget(id),
                 Step::Update(assignment) => {
@@ -238,6 +239,7 @@ impl Engine {
             created: assignment.created,
             foreign: false,
             waits: assignment.waits,
+            keeps_disk: false,
         };
         self.runners.insert(assignment.id, runner);
     }

@@ -63,6 +63,8 @@ pub(super) struct Runner {
     pub(super) foreign: bool,
     /// Whether what it replaces still runs on another node.
     pub(super) waits: bool,
+    /// Whether its directory stays after the servers have forgotten it, since they never gave its disk up.
+    pub(super) keeps_disk: bool,
 }
 
 /// One task.
@@ -94,6 +96,10 @@ impl Runner {
 
     pub(super) fn instance(&self) -> Instance<'_> {
         Instance { job: &self.context.job, group: &self.context.group, index: self.context.index }
+    }
+
+    pub(super) fn has_sticky_disk(&self) -> bool {
+        self.context.task_group().is_some_and(|group| group.sticky_disk().is_some())
     }
 
     /// Whether it was told to stop and has not ended yet.

@@ -164,10 +164,10 @@ fn admit(volumes: &Volumes, wanted: &DynamicVolume) -> Result<Option<NodeVolume>
     };
     if is_new_to_servers(wanted) {
         let plugin = before.request.as_ref().map_or("", |request| &request.plugin_id);
-        for (field, actual, asked) in
+        for (field, actual, wanted) in
             [("namespace", &*before.namespace, &wanted.namespace), ("plugin", plugin, &wanted.plugin_id)]
         {
-            if !actual.is_empty() && !asked.is_empty() && actual != asked {
+            if !actual.is_empty() && !wanted.is_empty() && actual != wanted {
                 return Err(VolumeError::Mismatch { field, actual: actual.to_owned() });
             }
         }

@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_failed_transfer_fails_the_allocation_and_names_the_data", failed_transfer),
     ("a_stalled_transfer_is_tried_again", stalled_transfer),
     ("a_move_that_a_crash_interrupted_is_undone", interrupted_move),
+    ("a_disk_that_is_newer_than_a_restored_snapshot_is_kept", restored),
 ];
 
 /// A job that writes down how often its data was used.
@@ -169,5 +170,21 @@ fn interrupted_move() {
         let _client = host.client().await;
         host.servers.assign_after(&job(), heir, holder);
         assert_inherits(&host, heir).await;
+    });
+}
+
+fn restored() {
+    block_on(async {
+        let host = Host::new();
+        let (client, sticky, plain) = (host.client().await, id(), id());
+        host.servers.assign(&job(), &[sticky]);
+        host.servers.assign(&Arc::new(shell("service", 0, "echo $$; exec sleep 60")), &[plain]);
+        host.pid(sticky).await;
+        host.pid(plain).await;
+
+        host.servers.restore_empty();
+        eventually(|| client.allocations().is_empty(), || "the allocations stay".to_owned()).await;
+        assert_eq!(fs::read_to_string(host.path(sticky, "alloc/data/lives")).expect("data"), "x\n");
+        assert!(!host.path(plain, "alloc").exists());
     });
 }

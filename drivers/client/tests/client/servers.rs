@@ -199,6 +199,14 @@ impl Servers {
         self.0.lock().assignments.clear();
     }
 
+    /// Restores a snapshot from before the first assignment.
+    pub(crate) fn restore_empty(&self) {
+        let mut state = self.0.lock();
+        state.assignments.clear();
+        let push = AllocPush { report: true, ..state.message(&[], &[], true) };
+        state.watchers.retain(|watcher| watcher.try_send(push.clone()).is_ok());
+    }
+
     /// Makes them servers of a cluster, for clients that connect from now on.
     pub(crate) fn belong_to(&self, cluster: &str) {
         self.0.lock().cluster = cluster.into();

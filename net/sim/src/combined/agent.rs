@@ -63,6 +63,7 @@ struct Runner {
     mounting: Vec<Name>,
     /// Set from its end until its directory is deleted.
     ended_at: Option<Timestamp>,
+    keeps_disk: bool,
 }
 
 impl Agent {
@@ -88,6 +89,7 @@ impl Agent {
     }
 
     pub(super) fn push(&mut self, now: Timestamp, push: &AllocPush) {
+        let needed = self.disks.clone();
         self.disks.follow(push);
         let job_of = |assignment: &Assignment| Arc::clone(&push.jobs[assignment.job as usize]);
         for step in reconcile(&self.runners, Runner::local, push) {
@@ -103,6 +105,8 @@ impl Agent {
                     self.with(id, |runner| runner.stop(now, no_shutdown_delay))
                 }
                 Step::Forget(id) => self.with(id, |runner| {
+                    let is_sticky = runner.job.task_groups[0].sticky_disk().is_some();
+                    runner.keeps_disk |= needed.is_orphaned_by(push, id, is_sticky);
                     runner.stop = Some(true);
                     runner.tell(now, Event::Forget);
                 }),
@@ -192,6 +196,7 @@ impl Agent {
                 Action::Report(update) => drop(self.reports.insert(id, *update)),
                 Action::Cleanup => runner.ended_at = Some(around.now),
                 Action::WakeAt(at) => runner.wake_at = Some(at),
+                Action::Remove if runner.keeps_disk => return false,
                 Action::Remove => {
                     around.storage.remove(&Place::Disk(around.node, id));
                     return false;
@@ -216,6 +221,7 @@ impl Runner {
             handover: None,
             mounting,
             ended_at: None,
+            keeps_disk: false,
         }
     }
 

@@ -53,11 +53,16 @@ pub(super) struct Ledger {
     unsettled: BTreeMap<String, Timestamp>,
     /// Allocations that could not be placed where their sticky disk is.
     displaced: BTreeSet<AllocId>,
+    /// The disks of running allocations that the last restored snapshot lacks.
+    orphaned: Vec<Place>,
 }
 
 impl Ledger {
     /// Has every main task read its storage and add a row.
     pub(super) fn write(&mut self, scene: &Scene<'_>, storage: &mut Storage) -> Verdict {
+        if let Some(place) = self.orphaned.iter().find(|place| !storage.contains_key(place)) {
+            return Err(format!("data is lost: a restore has deleted {place:?}"));
+        }
         self.release_lost_disks(scene, storage);
         for host in scene.hosts {
             for (id, process) in host.running(scene.now) {
@@ -133,6 +138,13 @@ impl Ledger {
     pub(super) fn follow(&mut self, commit: &Commit) {
         let Commit { before, after, command, applied } = commit;
         if before.restored != after.restored {
+            let is_orphaned = |last: &&Write| {
+                matches!(last.place, Place::Disk(..))
+                    && before.alloc(last.writer).is_some_and(|alloc| !alloc.is_terminal())
+                    && after.alloc(last.writer).is_none()
+            };
+            self.orphaned =
+                self.promised.values().filter(is_orphaned).map(|last| last.place.clone()).collect();
             self.promised.retain(|owner, _| owner.kind == Kind::CsiVolume);
             self.unsettled.extend(after.jobs().map(|job| (job.id.clone(), after.now + REACTION)));
         }
