@@ -11,7 +11,7 @@ use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 use crate::State;
 use crate::alloc_index::AllocIndex;
 use crate::columns::NodeColumns;
-use crate::tables::{JobLinks, JobSummary, fails_in};
+use crate::tables::{JobLinks, JobSummary, Orders, fails_in};
 
 /// Violations reported at most.
 const MAX_VIOLATIONS: usize = 100;
@@ -44,6 +44,7 @@ impl State {
         self.check_quotas(&mut found);
         self.check_namespace_uses(&mut found);
         self.check_indexes(&mut found);
+        found.require(self.orders == Orders::of(self), "orders", "indexes differ from the tables");
         found
     }
 

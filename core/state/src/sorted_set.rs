@@ -4,9 +4,12 @@
 //! Here it is walked once for a run, and a small set is one run without a tree.
 //! Limits: a run has at most [`RUN`] items and is copied for every change. Runs are never joined; an empty one goes.
 
+use std::ops::{Bound, RangeBounds as _};
 use std::sync::Arc;
 
 use imbl::OrdMap;
+
+use crate::tables::Span;
 
 /// Most items of a run.
 const RUN: usize = 32;
@@ -58,6 +61,17 @@ impl<T: Ord + Copy> SortedSet<T> {
         let mut runs = self.bounded.range(first..).map(|(_, run)| run).chain(&self.last);
         let head = runs.next().map_or(&[][..], |run| &run[run.partition_point(|item| *item < first)..]);
         head.iter().copied().chain(runs.flat_map(|run| run.iter().copied()))
+    }
+
+    /// The items within some bounds.
+    pub(crate) fn range(&self, span: Span<T>) -> impl DoubleEndedIterator<Item = T> {
+        let last_bound = match span.1 {
+            Bound::Included(end) | Bound::Excluded(end) => self.run_of(end).0,
+            Bound::Unbounded => None,
+        };
+        let runs = self.bounded.range((span.0, last_bound.map_or(Bound::Unbounded, Bound::Included)));
+        let runs = runs.map(|(_, run)| run).chain(&self.last);
+        runs.flat_map(|run| run.iter().copied()).filter(move |item| span.contains(item))
     }
 
     pub(crate) fn insert(&mut self, item: T) {
@@ -170,6 +184,9 @@ mod tests {
                 prop_assert_eq!(set.len(), expected.len());
                 prop_assert!(set.iter().eq(expected.iter().copied()));
                 prop_assert!(set.iter_from(from).eq(expected.range(from..).copied()));
+                let span = (Bound::Included(from.min(one)), Bound::Excluded(from.max(one)));
+                prop_assert!(set.range(span).eq(expected.range(span).copied()));
+                prop_assert!(set.range(span).rev().eq(expected.range(span).rev().copied()));
                 prop_assert!(set.bounded.values().chain(&set.last).all(|run| (1..=RUN).contains(&run.len())));
                 prop_assert!(before.iter().eq(expected_before));
             }

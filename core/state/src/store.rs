@@ -15,7 +15,8 @@ use crate::alloc_index::AllocIndex;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
 use crate::tables::{
-    AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, NamespaceUse, Versions,
+    AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, NamespaceUse, Orders,
+    Versions,
 };
 use crate::texts::Texts;
 
@@ -86,6 +87,7 @@ pub struct State {
     pub(crate) volume_claims: OrdMap<Name, Arc<VolumeClaim>>,
     pub(crate) csi: CsiTable,
     pub(crate) job_links: OrdMap<JobKey, JobLinks>,
+    pub(crate) orders: Orders,
     pub(crate) variables: OrdMap<VariableKey, Arc<Variable>>,
     pub(crate) root_keys: OrdMap<RootKeyId, Arc<RootKey>>,
     pub(crate) columns: NodeColumns,
@@ -206,6 +208,7 @@ impl State {
             volume_claims: OrdMap::new(),
             csi: CsiTable::default(),
             job_links: OrdMap::new(),
+            orders: Orders::default(),
             variables: OrdMap::new(),
             root_keys: OrdMap::new(),
             columns: NodeColumns::default(),

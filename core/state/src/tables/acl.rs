@@ -135,12 +135,14 @@ impl State {
         self.remove_acl_token(&token.accessor_id);
         let accessor = Name::from(token.accessor_id.as_str());
         self.acl.by_secret.insert(SecretHash::of(token.secret_id.reveal()), Name::clone(&accessor));
+        self.orders.acl_tokens.insert((token.create_index, Name::clone(&accessor)));
         self.acl.tokens.insert(accessor, Arc::new(token));
         self.indexes.set(Table::AclTokens, self.index);
     }
 
     pub(crate) fn remove_acl_token(&mut self, accessor: &str) -> Option<Arc<AclToken>> {
         let token = self.acl.tokens.remove(accessor)?;
+        self.orders.acl_tokens.remove(&(token.create_index, Name::from(accessor)));
         self.acl.by_secret.remove(&SecretHash::of(token.secret_id.reveal()));
         self.indexes.set(Table::AclTokens, self.index);
         Some(token)

@@ -82,6 +82,7 @@ impl State {
         self.follow_namespace_use(old.as_deref(), Some(&alloc));
         self.follow_csi(old.as_deref(), Some(&alloc));
         self.follow_failure(old.as_deref(), Some(&alloc));
+        self.orders.allocs.follow(id, old.as_ref().map(|old| old.create_index), alloc.create_index);
         match &old {
             None => {
                 self.allocs_by_node.insert(node, id);
@@ -129,6 +130,9 @@ impl State {
         let deployed = allocs.iter().filter(|alloc| !alloc.deployment.is_none());
         let mut entries: Vec<_> = deployed.map(|alloc| (alloc.deployment, alloc.id)).collect();
         self.allocs_by_deployment.insert_all(&mut entries);
+        self.orders
+            .allocs
+            .insert_all(&mut Vec::from_iter(allocs.iter().map(|alloc| (alloc.create_index, alloc.id))));
         for alloc in filling(allocs) {
             self.follow_quota(None, Some(alloc));
             self.follow_namespace_use(None, Some(alloc));
@@ -146,6 +150,7 @@ impl State {
         self.follow_namespace_use(Some(&removed), None);
         self.follow_csi(Some(&removed), None);
         self.follow_failure(Some(&removed), None);
+        self.orders.allocs.remove((removed.create_index, id));
         self.allocs_by_node.remove(removed.node, id);
         self.allocs_by_eval.remove(removed.eval, id);
         relink(&mut self.allocs_by_deployment, removed.deployment, DeploymentId::NONE, id);

@@ -15,6 +15,7 @@ const BATCH: usize = 32_768;
 /// Index entries of allocations that are in their table already. The state is whole again after [`AllocLoader::flush`].
 #[derive(Default)]
 pub(crate) struct AllocLoader {
+    by_creation: Vec<(u64, AllocId)>,
     by_node: Vec<(NodeId, AllocId)>,
     by_eval: Vec<(EvalId, AllocId)>,
     by_deployment: Vec<(DeploymentId, AllocId)>,
@@ -33,6 +34,7 @@ impl AllocLoader {
         alloc: Alloc,
     ) -> bool {
         let id = alloc.id;
+        self.by_creation.push((alloc.create_index, id));
         self.by_node.push((alloc.node, id));
         self.by_eval.push((alloc.eval, id));
         if !alloc.deployment.is_none() {
@@ -52,6 +54,7 @@ impl AllocLoader {
 
     /// Inserts the index entries that wait.
     pub(crate) fn flush(&mut self, state: &mut State, jobs: &[(JobKey, Arc<Job>)]) {
+        state.orders.allocs.insert_all(&mut self.by_creation);
         state.allocs_by_node.insert_all(&mut self.by_node);
         state.allocs_by_eval.insert_all(&mut self.by_eval);
         state.allocs_by_deployment.insert_all(&mut self.by_deployment);
@@ -61,6 +64,7 @@ impl AllocLoader {
             links.allocs.insert_all(&mut Vec::from_iter(of_job.iter().map(|&(_, id, _)| id)));
             links.live += of_job.iter().map(|&(_, _, live)| u32::from(live)).sum::<u32>();
         }
+        self.by_creation.clear();
         self.by_node.clear();
         self.by_eval.clear();
         self.by_deployment.clear();

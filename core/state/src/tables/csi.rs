@@ -10,6 +10,7 @@ use imbl::{OrdMap, OrdSet};
 use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
 use serde::{Deserialize, Serialize};
 
+use super::ranges::{Span, values_in};
 use crate::{State, Table};
 
 /// Namespace and id of a volume.
@@ -66,6 +67,11 @@ impl CsiTable {
     #[must_use]
     pub fn volume(&self, namespace: &str, id: &str) -> Option<&Arc<CsiVolume>> {
         self.volumes.get(&(Name::from(namespace), Name::from(id)))
+    }
+
+    /// Volumes by namespace and ID.
+    pub fn volumes_in(&self, span: Span<CsiKey>) -> impl DoubleEndedIterator<Item = &Arc<CsiVolume>> {
+        values_in(&self.volumes, span)
     }
 
     /// Every volume, by namespace and id.

@@ -34,13 +34,16 @@ impl State {
     /// Stores a deployment. Indexes on the record are the caller's.
     pub(crate) fn put_deployment(&mut self, deployment: Deployment) {
         self.links_mut(&deployment.job).deployments.insert(deployment.id);
-        self.deployments.insert(deployment.id, Arc::new(deployment));
+        let (id, created) = (deployment.id, deployment.create_index);
+        let old = self.deployments.insert(id, Arc::new(deployment));
+        self.orders.deployments.follow(id, old.map(|old| old.create_index), created);
         self.indexes.set(Table::Deployments, self.index);
     }
 
     /// Forgets a deployment.
     pub(crate) fn remove_deployment(&mut self, id: DeploymentId) -> Option<Arc<Deployment>> {
         let removed = self.deployments.remove(&id)?;
+        self.orders.deployments.remove((removed.create_index, id));
         self.unlink(&removed.job, |links| {
             links.deployments.remove(id);
         });

@@ -27,10 +27,12 @@ impl State {
 
     /// Stores an evaluation. Indexes on the record are the caller's.
     pub(crate) fn put_eval(&mut self, eval: Eval) {
-        let (id, open) = (eval.id, !eval.status.is_terminal());
+        let (id, created, open) = (eval.id, eval.create_index, !eval.status.is_terminal());
         let key = eval.job.clone();
         self.index_hold(&eval);
-        let was_open = self.evals.insert(id, Arc::new(eval)).is_some_and(|old| !old.status.is_terminal());
+        let old = self.evals.insert(id, Arc::new(eval));
+        self.orders.evals.follow(id, old.as_ref().map(|old| old.create_index), created);
+        let was_open = old.is_some_and(|old| !old.status.is_terminal());
         let links = self.links_mut(&key);
         links.evals.insert(id);
         links.open_evals = (links.open_evals + u32::from(open)).saturating_sub(u32::from(was_open));
@@ -40,6 +42,7 @@ impl State {
     /// Forgets an evaluation.
     pub(crate) fn remove_eval(&mut self, id: EvalId) -> Option<Arc<Eval>> {
         let removed = self.evals.remove(&id)?;
+        self.orders.evals.remove((removed.create_index, id));
         self.holding_evals.remove(&id);
         self.unlink(&removed.job, |links| {
             links.evals.remove(id);

@@ -87,6 +87,7 @@ impl State {
             self.system_jobs.remove(&key);
         }
         let replaced = self.jobs.insert(key.clone(), Arc::clone(&job));
+        self.orders.follow_job(&key, replaced.as_deref(), Some(&job));
         self.index_dependencies(&key, replaced.as_deref(), Some(&job));
         self.follow_demand(replaced.as_deref(), Some(&job));
         self.indexes.set(Table::Jobs, self.index);
@@ -95,6 +96,7 @@ impl State {
     /// Forgets a job with its versions, submissions and summary.
     pub(crate) fn remove_job(&mut self, key: &JobKey) -> Option<Arc<Job>> {
         let removed = self.jobs.remove(key)?;
+        self.orders.follow_job(key, Some(&removed), None);
         self.index_dependencies(key, Some(&removed), None);
         self.follow_demand(Some(&removed), None);
         self.system_jobs.remove(key);
@@ -150,6 +152,7 @@ impl State {
             && current.version == job.version
         {
             let replaced = std::mem::replace(current, Arc::clone(&job));
+            self.orders.follow_job(key, Some(&replaced), Some(&job));
             self.follow_demand(Some(&replaced), Some(&job));
         }
         if let Some(versions) = self.job_versions.get_mut(key) {
