@@ -38,12 +38,14 @@ macro_rules! document {
                         &[ $( define::<$type>(stringify!($field), $go, $dform, $cform) $(.shown_as($server))?, )* ];
                     FIELDS
                 }
+                fn with_values<R>(&self, read: impl FnOnce(&[&dyn AnyField]) -> R) -> R {
+                    read(&[ $( &self.$field, )* ])
+                }
             }
 
             impl Field for $name {
                 type Draft = $draft;
-                const KIND: Kind = Kind::Document(Self::fields);
-                const LEAF: Leaf = Leaf::Document;
+                const TYPE: FieldType = FieldType::Document(stringify!($name), Self::fields);
 
                 fn resolve(draft: Option<$draft>) -> Self {
                     let draft = draft.unwrap_or_default();
@@ -53,7 +55,7 @@ macro_rules! document {
                     Some($draft { $( $field: Field::draft(&self.$field), )* })
                 }
                 fn to_json(&self) -> Json {
-                    canonical_json(Self::fields(), &[ $( &self.$field, )* ])
+                    self.with_values(|values| canonical_json(Self::fields(), values))
                 }
                 fn draft_to_json(draft: &$draft) -> Json {
                     let mut writer = DraftWriter::new(Self::fields());

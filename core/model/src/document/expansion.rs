@@ -6,7 +6,7 @@ use super::Form;
 pub use super::Form::{Absent as none, Omitted as omit, Pointer as ptr, Value as show, Value as val};
 pub use super::field::AnyField;
 pub use super::json::{DraftWriter, canonical_json, read_draft};
-pub use super::{DecodeError, Document, Field, FieldDef, JsonPath, Kind, Leaf};
+pub use super::{DecodeError, Document, Field, FieldDef, FieldType, JsonPath};
 
 /// Returns the row of a field of type `T`.
 pub const fn define<T: Field>(
@@ -15,7 +15,16 @@ pub const fn define<T: Field>(
     draft: Form,
     canonical: Form,
 ) -> FieldDef {
-    FieldDef { name, go, shown: go, kind: T::KIND, leaf: T::LEAF, draft, canonical }
+    FieldDef {
+        name,
+        go,
+        shown: go,
+        field_type: T::TYPE,
+        kind: T::TYPE.kind(),
+        leaf: T::TYPE.leaf(),
+        draft,
+        canonical,
+    }
 }
 
 impl FieldDef {

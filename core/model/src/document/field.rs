@@ -5,7 +5,7 @@ use std::fmt::Debug;
 
 use serde_json::Value;
 
-use super::{DecodeError, JsonPath};
+use super::{DecodeError, FieldType, JsonPath};
 
 /// Fields with this Go name are never shown by the API.
 pub const SECRET: &str = "SecretID";
@@ -66,6 +66,8 @@ pub struct FieldDef {
     pub go: &'static str,
     /// Name in canonical JSON, which is nearly always the same.
     pub shown: &'static str,
+    /// Its type.
+    pub field_type: FieldType,
     /// The shape of its content.
     pub kind: Kind,
     /// The type of its innermost values.
@@ -76,14 +78,23 @@ pub struct FieldDef {
     pub canonical: Form,
 }
 
+impl FieldDef {
+    /// Whether canonical JSON has the field while it holds `value`.
+    pub fn is_shown(&self, value: &dyn AnyField) -> bool {
+        match self.canonical {
+            Form::Pointer | Form::Value => true,
+            Form::Omitted => !value.is_default(),
+            Form::Absent => false,
+        }
+    }
+}
+
 /// A type that can be a field of a document.
 pub trait Field: Clone + PartialEq + Default + Debug {
     /// The same with everything inside optional.
     type Draft: Clone + PartialEq + Debug;
-    /// Its shape in tables of fields.
-    const KIND: Kind;
-    /// The type of its innermost values in tables of fields.
-    const LEAF: Leaf;
+    /// Its type in tables of fields.
+    const TYPE: FieldType;
 
     /// The canonical value of a draft; the type's default where there is none.
     fn resolve(draft: Option<Self::Draft>) -> Self;
@@ -127,12 +138,13 @@ impl<T: Field> AnyField for T {
 pub trait Document: Field {
     /// Its table of fields, in declaration order.
     fn fields() -> &'static [FieldDef];
+    /// Calls `read` with the value of each of [`Self::fields`].
+    fn with_values<R>(&self, read: impl FnOnce(&[&dyn AnyField]) -> R) -> R;
 }
 
 impl<T: Field> Field for Option<T> {
     type Draft = T::Draft;
-    const KIND: Kind = T::KIND;
-    const LEAF: Leaf = T::LEAF;
+    const TYPE: FieldType = T::TYPE;
     fn resolve(draft: Option<Self::Draft>) -> Self {
         draft.map(|draft| T::resolve(Some(draft)))
     }
@@ -167,11 +179,7 @@ fn item_from_json<T: Field>(item: &Value, path: &mut JsonPath) -> Result<Option<
 
 impl<T: Field> Field for Vec<T> {
     type Draft = Vec<T::Draft>;
-    const KIND: Kind = match T::KIND {
-        Kind::Document(fields) => Kind::Documents(fields),
-        Kind::Scalar | Kind::List | Kind::Map | Kind::Documents(_) | Kind::NamedDocuments(_) => Kind::List,
-    };
-    const LEAF: Leaf = T::LEAF;
+    const TYPE: FieldType = FieldType::List(&T::TYPE);
     fn resolve(draft: Option<Self::Draft>) -> Self {
         draft.unwrap_or_default().into_iter().map(|item| T::resolve(Some(item))).collect()
     }
@@ -206,11 +214,7 @@ impl<T: Field> Field for Vec<T> {
 
 impl<T: Field> Field for BTreeMap<String, T> {
     type Draft = BTreeMap<String, T::Draft>;
-    const KIND: Kind = match T::KIND {
-        Kind::Document(fields) => Kind::NamedDocuments(fields),
-        Kind::Scalar | Kind::List | Kind::Map | Kind::Documents(_) | Kind::NamedDocuments(_) => Kind::Map,
-    };
-    const LEAF: Leaf = T::LEAF;
+    const TYPE: FieldType = FieldType::Map(&T::TYPE);
     fn resolve(draft: Option<Self::Draft>) -> Self {
         draft.unwrap_or_default().into_iter().map(|(key, item)| (key, T::resolve(Some(item)))).collect()
     }

@@ -11,12 +11,7 @@ use super::{DecodeError, Drafted, Field, FieldDef, Form, JsonPath};
 pub fn canonical_json(fields: &[FieldDef], values: &[&dyn AnyField]) -> Value {
     let mut object = Map::with_capacity(fields.len());
     for (field, value) in fields.iter().zip(values) {
-        let is_shown = match field.canonical {
-            Form::Pointer | Form::Value => true,
-            Form::Omitted => !value.is_default(),
-            Form::Absent => false,
-        };
-        if is_shown {
+        if field.is_shown(*value) {
             object.insert(field.shown.to_owned(), value.json());
         }
     }

@@ -17,11 +17,13 @@ mod decode;
 #[doc(hidden)]
 pub mod expansion;
 mod field;
+mod field_type;
 mod json;
 mod scalar;
 mod shared;
 
 pub use decode::{DecodeError, JsonPath, MAX_DEPTH, MAX_DRAFT_BYTES};
-pub use field::{Document, Drafted, Field, FieldDef, Form, Kind, Leaf, SECRET};
+pub use field::{AnyField, Document, Drafted, Field, FieldDef, Form, Kind, Leaf, SECRET};
+pub use field_type::FieldType;
 pub use scalar::{Any, GoMap};
 pub use shared::Shared;

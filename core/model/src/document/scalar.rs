@@ -6,8 +6,8 @@ use primitives::{Nanos, Secret, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::field::{Field, Kind, Leaf};
-use super::{DecodeError, JsonPath};
+use super::field::Field;
+use super::{DecodeError, FieldType, JsonPath};
 
 /// A map of strings that users fill: its keys are theirs.
 pub type GoMap = BTreeMap<String, String>;
@@ -41,11 +41,10 @@ impl<'de> Deserialize<'de> for Any {
 
 /// Implements [`Field`] for a scalar: how it is written, what its zero is, how it is read.
 macro_rules! scalar {
-    ($type:ty, $leaf:ident, $to_json:expr, $from_json:expr) => {
+    ($type:ty, $variant:ident, $to_json:expr, $from_json:expr) => {
         impl Field for $type {
             type Draft = $type;
-            const KIND: Kind = Kind::Scalar;
-            const LEAF: Leaf = Leaf::$leaf;
+            const TYPE: FieldType = FieldType::$variant;
             fn resolve(draft: Option<Self::Draft>) -> Self {
                 draft.unwrap_or_default()
             }
@@ -75,7 +74,7 @@ macro_rules! number {
     ($type:ty) => {
         scalar!(
             $type,
-            Number,
+            Integer,
             |number: &$type| Value::from(*number),
             |value: &Value, path: &mut JsonPath| {
                 let Value::Number(number) = value else { return Err(path.wrong_type("a number", value)) };
@@ -107,7 +106,7 @@ number!(u32);
 number!(u8);
 number!(i8);
 
-scalar!(f64, Number, |number: &f64| Value::from(*number), |value: &Value, path: &mut JsonPath| value
+scalar!(f64, Float, |number: &f64| Value::from(*number), |value: &Value, path: &mut JsonPath| value
     .as_f64()
     .ok_or_else(|| path.wrong_type("a number", value)));
 scalar!(bool, Flag, |flag: &bool| Value::Bool(*flag), |value: &Value, path: &mut JsonPath| value

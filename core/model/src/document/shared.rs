@@ -8,8 +8,8 @@ use std::sync::{Arc, OnceLock};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use super::field::{Field, Kind, Leaf};
-use super::{DecodeError, JsonPath};
+use super::field::Field;
+use super::{DecodeError, FieldType, JsonPath};
 
 /// Lists up to this length are searched from end to end, and get no index.
 const SHORT: usize = 8;
@@ -125,8 +125,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Shared<T> {
 
 impl<T: Field> Field for Shared<T> {
     type Draft = <Vec<T> as Field>::Draft;
-    const KIND: Kind = <Vec<T> as Field>::KIND;
-    const LEAF: Leaf = <Vec<T> as Field>::LEAF;
+    const TYPE: FieldType = <Vec<T> as Field>::TYPE;
     fn resolve(draft: Option<Self::Draft>) -> Self {
         Vec::resolve(draft).into()
     }
