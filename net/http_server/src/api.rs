@@ -466,9 +466,11 @@ fn end_with(reply: Reply, revoked: BoxFuture<'static, ()>) -> Reply {
         {
             ReplyBody::Response(Box::new(response.map(cut)))
         }
-        other @ (ReplyBody::Empty | ReplyBody::Json(_) | ReplyBody::Bytes(..) | ReplyBody::Response(_)) => {
-            other
-        }
+        other @ (ReplyBody::Empty
+        | ReplyBody::Json(_)
+        | ReplyBody::LongList(_)
+        | ReplyBody::Bytes(..)
+        | ReplyBody::Response(_)) => other,
     };
     Reply { body, ..reply }
 }

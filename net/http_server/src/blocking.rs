@@ -24,8 +24,63 @@ pub struct Read<T> {
     pub value: T,
 }
 
-/// Runs `read` on the newest state until its index passes the query's, or its time is up. What is not there is waited for
-/// like what does not change.
+/// The wait of one query.
+pub struct Wait<'a, W: Watch + ?Sized> {
+    watch: &'a W,
+    topics: SmallVec<[W::Topic; 2]>,
+    /// The index that the caller has already seen.
+    seen: u64,
+    /// None if the query does not block, or its time is up.
+    deadline: Option<Instant>,
+}
+
+impl<'a, W: Watch + ?Sized> Wait<'a, W> {
+    /// Begins to wait for changes of `topics`.
+    pub fn new(
+        watch: &'a W,
+        query: &Query,
+        topics: &[impl Clone + Into<W::Topic>],
+    ) -> Result<Self, ApiError> {
+        if query.bad_index {
+            return Err(ApiError::bad_request("Invalid index"));
+        }
+        let deadline = (query.index > 0).then(|| Instant::now() + query.wait + jitter(query.wait));
+        Ok(Self {
+            watch,
+            topics: topics.iter().cloned().map(Into::into).collect(),
+            seen: query.index,
+            deadline,
+        })
+    }
+
+    /// Whether something of this index in `snapshot` is to be the answer.
+    pub fn ends_at(&self, snapshot: &W::Snapshot, index: u64) -> bool {
+        self.deadline.is_none() || index.max(self.watch.floor(snapshot)) > self.seen
+    }
+
+    /// Returns what was read from `snapshot` if it is to be the answer. What is not there is waited for like what does not change.
+    pub fn settle<T>(
+        &self,
+        snapshot: &W::Snapshot,
+        found: Result<Read<T>, ApiError>,
+    ) -> Option<Result<Read<T>, ApiError>> {
+        // Records of a restored state keep their indexes, which may be below what clients saw before.
+        let found = found.map(|found| Read { index: found.index.max(self.watch.floor(snapshot)), ..found });
+        index_of(&found).is_none_or(|index| self.ends_at(snapshot, index)).then_some(found)
+    }
+
+    /// Sleeps until a topic is newer than in `snapshot`, or the time is up.
+    pub async fn sleep(&mut self, snapshot: &W::Snapshot) {
+        let Some(deadline) = self.deadline else { return };
+        let changed = self.watch.changed(snapshot, self.topics.as_slice());
+        // A topic that changes during every read would otherwise keep the query going.
+        if Instant::now() >= deadline || tokio::time::timeout_at(deadline, changed).await.is_err() {
+            self.deadline = None;
+        }
+    }
+}
+
+/// Runs `read` on the newest state until its index passes the query's, or its time is up.
 pub async fn blocking<W, T, K>(
     watch: &W,
     query: &Query,
@@ -36,41 +91,23 @@ where
     W: Watch + ?Sized,
     K: Clone + Into<W::Topic>,
 {
-    if query.bad_index {
-        return Err(ApiError::bad_request("Invalid index"));
-    }
-    let mut read = |snapshot: &W::Snapshot| {
-        let found = read(snapshot)?;
-        // Records of a restored state keep their indexes, which may be below what clients saw before.
-        Ok::<_, ApiError>(Read { index: found.index.max(watch.floor(snapshot)), ..found })
-    };
-    if query.index == 0 {
-        return read(&watch.snapshot());
-    }
-    let deadline = Instant::now() + query.wait + jitter(query.wait);
-    let topics: SmallVec<[W::Topic; 2]> = topics.iter().cloned().map(Into::into).collect();
+    let mut wait = Wait::new(watch, query, topics)?;
     loop {
         let snapshot = watch.snapshot();
-        // Not kept while waiting: thousands of documents would fill the memory, and freeing them would delay the answers.
-        {
-            let found = read(&snapshot);
-            if index_of(&found, watch.floor(&snapshot)).is_none_or(|index| index > query.index) {
-                return found;
-            }
+        if let Some(found) = wait.settle(&snapshot, read(&snapshot)) {
+            return found;
         }
-        if tokio::time::timeout_at(deadline, watch.changed(&snapshot, topics.as_slice())).await.is_err() {
-            return read(&watch.snapshot());
-        }
+        wait.sleep(&snapshot).await;
     }
 }
 
 /// Returns the index of what was found, or found missing; `None` for any other error.
-fn index_of<T>(found: &Result<Read<T>, ApiError>, floor: u64) -> Option<u64> {
+fn index_of<T>(found: &Result<Read<T>, ApiError>) -> Option<u64> {
     match found {
         Ok(found) => Some(found.index),
         Err(error) => {
             let missing = error.meta().filter(|_| error.status() == StatusCode::NOT_FOUND);
-            missing.map(|meta| meta.index.max(floor))
+            missing.map(|meta| meta.index)
         }
     }
 }

@@ -1,10 +1,11 @@
 //! Errors as clients see them.
 //!
-//! Purpose: every refusal is a status and a plain text, never JSON; the texts that clients match are written
+//! Purpose: every refusal is a status, a kind and a plain text, never JSON; the texts that clients match are written
 //! once, here.
 //! Limits: says nothing of causes; they are logged where they happen.
 
 use http::StatusCode;
+use wire::http::ErrorKind;
 
 use crate::Meta;
 
@@ -13,6 +14,7 @@ use crate::Meta;
 #[error("{text}")]
 pub struct ApiError {
     status: StatusCode,
+    kind: ErrorKind,
     text: String,
     meta: Option<Meta>,
 }
@@ -21,7 +23,7 @@ impl ApiError {
     /// An error of any status.
     #[must_use]
     pub fn new(status: StatusCode, text: impl Into<String>) -> ApiError {
-        ApiError { status, text: text.into(), meta: None }
+        ApiError { status, kind: ErrorKind::of_status(status), text: text.into(), meta: None }
     }
 
     /// 400: the request is wrong.
@@ -69,13 +71,13 @@ impl ApiError {
     /// 500: nobody leads the region.
     #[must_use]
     pub fn no_leader() -> ApiError {
-        ApiError::internal("No cluster leader")
+        ApiError::internal("No cluster leader").with_kind(ErrorKind::Unavailable)
     }
 
     /// 500: the region is not known here.
     #[must_use]
     pub fn no_region() -> ApiError {
-        ApiError::internal("No path to region")
+        ApiError::internal("No path to region").with_kind(ErrorKind::Unavailable)
     }
 
     /// Adds the headers of a read: a missing job has an index too.
@@ -83,6 +85,18 @@ impl ApiError {
     pub fn with_meta(mut self, meta: Meta) -> ApiError {
         self.meta = Some(meta);
         self
+    }
+
+    /// Sets the kind, where Nomad's status suggests another.
+    #[must_use]
+    pub fn with_kind(self, kind: ErrorKind) -> ApiError {
+        ApiError { kind, ..self }
+    }
+
+    /// Returns the kind.
+    #[must_use]
+    pub fn kind(&self) -> ErrorKind {
+        self.kind
     }
 
     /// Returns the status.

@@ -2,13 +2,13 @@
 //!
 //! Purpose: filter a list, cut the wanted page out of it, and name the first entry of the next one. The token of
 //! a page is a key of the list's order, so that a page stays right while entries come and go.
-//! Limits: walks the list from its start; stops one entry after the page.
+//! Limits: stops one entry after the page.
 
 use std::cmp::Ordering;
 
 use serde_json::Value;
 
-use crate::filter::Filter;
+use crate::filter::{EvaluateError, Filter};
 use crate::{ApiError, Filtered, Query};
 
 /// The key of an entry in the order of its list.
@@ -116,6 +116,65 @@ impl Order {
     }
 }
 
+/// Decides, entry by entry, what is on a query's page.
+#[derive(Debug)]
+pub struct Pager<'a> {
+    query: &'a Query,
+    order: Order,
+    filter: Option<Filter>,
+}
+
+/// The place of an entry.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Paging {
+    /// It is before the page, or the filter drops it.
+    Skip,
+    /// It is on the page.
+    Take,
+    /// It begins the next page, which has this token.
+    Next(String),
+}
+
+impl<'a> Pager<'a> {
+    /// Parses the query's filter.
+    pub fn new(query: &'a Query, order: Order) -> Result<Self, ApiError> {
+        let filter = Filter::parse_optional(&query.filter)
+            .map_err(|error| ApiError::bad_request(format!("failed to create result paginator: {error}")))?;
+        Ok(Self { query, order, filter })
+    }
+
+    /// Places the next entry of the list, given those that are on the `page` so far.
+    pub fn place<T>(
+        &self,
+        page: &[T],
+        entry: &T,
+        key: impl Fn(&T) -> PageKey,
+        matches: impl FnOnce(&Filter) -> Result<bool, EvaluateError>,
+    ) -> Result<Paging, ApiError> {
+        let Query { next_token, per_page, .. } = self.query;
+        let before = if self.order == Order::Rising { Ordering::Less } else { Ordering::Greater };
+        if (!next_token.is_empty() && key(entry).compare(next_token) == before) || !self.passes(matches)? {
+            return Ok(Paging::Skip);
+        }
+
+        let is_full = *per_page > 0 && page.len() == *per_page;
+        Ok(if is_full {
+            Paging::Next(key(entry).token_after(page.last().map(&key).as_ref()))
+        } else {
+            Paging::Take
+        })
+    }
+
+    /// Whether an entry passes the query's filter, if there is one.
+    pub fn passes(
+        &self,
+        matches: impl FnOnce(&Filter) -> Result<bool, EvaluateError>,
+    ) -> Result<bool, ApiError> {
+        let passes = self.filter.as_ref().map_or(Ok(true), matches);
+        passes.map_err(|error| ApiError::bad_request(format!("failed to read result page: {error}")))
+    }
+}
+
 /// Cuts the query's page out of a list whose entries are already in `order`.
 ///
 /// `key` tells an entry's place and `document` the object that filters see: the full one, not the list's stub.
@@ -126,28 +185,14 @@ pub fn paginate<T>(
     key: impl Fn(&T) -> PageKey,
     document: impl Fn(&T) -> Value,
 ) -> Result<Page<T>, ApiError> {
-    let filter = Filter::parse_optional(&query.filter)
-        .map_err(|error| ApiError::bad_request(format!("failed to create result paginator: {error}")))?;
+    let pager = Pager::new(query, order)?;
     let mut page = Vec::new();
     for entry in entries.into_inner() {
-        if !query.next_token.is_empty() {
-            let place = key(&entry).compare(&query.next_token);
-            let skipped = if order == Order::Rising { Ordering::Less } else { Ordering::Greater };
-            if place == skipped {
-                continue;
-            }
+        match pager.place(&page, &entry, &key, |filter| filter.matches(&document(&entry)))? {
+            Paging::Skip => {}
+            Paging::Take => page.push(entry),
+            Paging::Next(next_token) => return Ok(Page { entries: Filtered::again(page), next_token }),
         }
-        if let Some(filter) = &filter {
-            let fits = filter.matches(&document(&entry));
-            if !fits.map_err(|error| ApiError::bad_request(format!("failed to read result page: {error}")))? {
-                continue;
-            }
-        }
-        if query.per_page > 0 && page.len() == query.per_page {
-            let next_token = key(&entry).token_after(page.last().map(&key).as_ref());
-            return Ok(Page { entries: Filtered::again(page), next_token });
-        }
-        page.push(entry);
     }
     Ok(Page { entries: Filtered::again(page), next_token: String::new() })
 }

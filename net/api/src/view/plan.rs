@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::{GroupExplainedView, Metric, PlanAnnotations, view};
 
 /// The kind of a difference.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, serde::Serialize, schemars::JsonSchema)]
 pub enum DiffKind {
     /// Not at all.
     #[default]

@@ -14,20 +14,21 @@ use http::StatusCode;
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
+use super::pace::Processor;
 use super::{Reply, ReplyBody};
 use crate::ApiError;
 use crate::fair_pool::{FairPool, Grant, Owner};
 
 /// Largest answer that is not counted: a connection's own buffer is as large, and the listeners bound connections.
 const UNCOUNTED: usize = 64 << 10;
-const MAX_SMALL: usize = 2 << 20;
+pub(super) const MAX_SMALL: usize = 2 << 20;
 const MAX_CHARGE: usize = 32 << 20;
 /// Bytes of small answers that one token may hold.
 const SMALL_SHARE: usize = 32 << 20;
 /// Bytes of large answers that one token may hold.
 const LARGE_SHARE: usize = 4 * MAX_CHARGE;
 /// Number of tokens that it takes to exhaust a pool.
-const FULL_SHARES: usize = 2;
+pub(super) const FULL_SHARES: usize = 2;
 /// Longest wait for memory or for a turn.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -37,6 +38,7 @@ pub(crate) struct AnswerBudget {
     small: FairPool,
     large: FairPool,
     turns: FairPool,
+    pub(super) processor: Processor,
     /// The charges for buffers that several responses send, by address and length.
     shared: Mutex<HashMap<(usize, usize), Weak<Held>>>,
 }
@@ -44,8 +46,8 @@ pub(crate) struct AnswerBudget {
 /// One caller's access to the budget.
 #[derive(Debug)]
 pub struct AnswerAccount {
-    budget: Arc<AnswerBudget>,
-    owner: Owner,
+    pub(super) budget: Arc<AnswerBudget>,
+    pub(super) owner: Owner,
     reserved: Option<Grant>,
 }
 
@@ -78,6 +80,7 @@ impl Default for AnswerBudget {
             small: FairPool::new(SMALL_SHARE, SMALL_SHARE * FULL_SHARES),
             large: FairPool::new(LARGE_SHARE, LARGE_SHARE * FULL_SHARES),
             turns: FairPool::new(1, FULL_SHARES),
+            processor: Processor::default(),
             shared: Mutex::default(),
         }
     }
@@ -110,14 +113,11 @@ impl AnswerAccount {
     }
 
     /// Runs work that may take far more memory than its input, on a blocking thread and one at a time for each token.
-    pub async fn compute_in_turn(
+    pub async fn compute_in_turn<T: Send + 'static>(
         &self,
-        work: impl FnOnce() -> Result<Reply, ApiError> + Send + 'static,
-    ) -> Result<Reply, ApiError> {
-        let busy = |_| {
-            ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many expensive requests at once; try again")
-        };
-        let turn = timeout(QUEUE_TIMEOUT, self.budget.turns.acquire(&self.owner, 1)).await.map_err(busy)?;
+        work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let turn = self.queue_for(&self.budget.turns).await?;
 
         // The work goes on when its caller leaves, so the turn goes with it.
         let task = tokio::task::spawn_blocking(move || {
@@ -125,6 +125,13 @@ impl AnswerAccount {
             work()
         });
         task.await.map_err(|_| ApiError::internal("the response could not be computed"))?
+    }
+
+    /// Waits for one unit of a pool.
+    pub(super) async fn queue_for(&self, pool: &FairPool) -> Result<Grant, ApiError> {
+        timeout(QUEUE_TIMEOUT, pool.acquire(&self.owner, 1)).await.map_err(|_| {
+            ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many expensive requests at once; try again")
+        })
     }
 
     /// Charges what a handler returned. A forwarded answer counts on the agent that computed it.
@@ -135,6 +142,7 @@ impl AnswerAccount {
         match outcome.as_ref().map(|reply| &reply.body) {
             Ok(ReplyBody::Bytes(_, bytes)) if bytes.len() > UNCOUNTED => self.charge_once(bytes),
             Ok(ReplyBody::Json(json)) => self.charge(json.len()),
+            Ok(ReplyBody::LongList(list)) => self.charge(list.memory),
             Ok(ReplyBody::Bytes(..) | ReplyBody::Empty | ReplyBody::Stream(..) | ReplyBody::Response(_)) => {
                 Ok(Charge::default())
             }

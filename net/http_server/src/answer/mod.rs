@@ -1,10 +1,12 @@
 //! Answers.
 //!
 //! Purpose: JSON and other bodies with the headers that clients read.
-//! Limits: bodies are whole, except streams; only whole ones are compressed.
+//! Limits: bodies are whole, except long lists and streams; streams are not compressed.
 
 mod budget;
 mod compress;
+mod list;
+mod pace;
 mod pretty;
 mod render;
 mod reply;
@@ -12,6 +14,8 @@ mod shared;
 
 pub use budget::{AnswerAccount, Charge, OverBudgetError};
 pub use compress::Compressed;
+pub use list::LongList;
+pub use pace::Pace;
 pub use render::ResponseFormat;
 pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 pub use shared::Asker;

@@ -9,8 +9,12 @@ const FREE_GROWTH: usize = 16 << 20;
 
 /// Indents encoded JSON, unless it nests so deeply that the result would be mostly blanks.
 pub(super) fn indent(json: &[u8]) -> Vec<u8> {
+    indent_part(json, 0)
+}
+
+/// Indents a part of a text that begins after a value, `level` deep.
+pub(super) fn indent_part(json: &[u8], mut level: usize) -> Vec<u8> {
     let mut out = Vec::with_capacity(json.len() * 2);
-    let mut level = 0_usize;
     let mut in_string = false;
     let mut escaped = false;
     for (at, &byte) in json.iter().enumerate() {
@@ -50,7 +54,9 @@ pub(super) fn indent(json: &[u8]) -> Vec<u8> {
             }
         }
     }
-    out.push(b'\n');
+    if level == 0 {
+        out.push(b'\n');
+    }
     out
 }
 

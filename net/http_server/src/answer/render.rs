@@ -40,20 +40,17 @@ impl ResponseFormat {
 
 /// Makes the response of a reply.
 pub(crate) async fn render(reply: Reply, format: ResponseFormat, charge: Charge) -> Response {
-    let (content_type, body) = match reply.body {
-        ReplyBody::Response(response) => return *response,
-        ReplyBody::Empty => (None, Bytes::new()),
-        ReplyBody::Json(json) => (Some(JSON), Bytes::from(json)),
-        ReplyBody::Bytes(content_type, bytes) => (Some(content_type), bytes),
-        ReplyBody::Stream(content_type, body) => {
-            let mut response = Response::new(body);
-            *response.status_mut() = reply.status;
-            put_headers(response.headers_mut(), Some(content_type), reply.meta.as_ref(), reply.headers);
-            return response;
-        }
-    };
     let gzip = format.gzip && !reply.headers.iter().any(|(name, _)| name == CONTENT_ENCODING);
-    let mut response = whole(body, ResponseFormat { gzip, ..format }, charge).await;
+    let format = ResponseFormat { gzip, ..format };
+    let (content_type, mut response) = match reply.body {
+        ReplyBody::Response(response) => return *response,
+        ReplyBody::Empty => (None, Response::default()),
+        ReplyBody::Json(json) => (Some(JSON), whole(json.into(), format, charge).await),
+        ReplyBody::LongList(list) if gzip => (Some(JSON), compressed(list.compressed().into_body(charge))),
+        ReplyBody::LongList(list) => (Some(JSON), Response::new(list.into_body(charge))),
+        ReplyBody::Bytes(content_type, bytes) => (Some(content_type), whole(bytes, format, charge).await),
+        ReplyBody::Stream(content_type, body) => (Some(content_type), Response::new(body)),
+    };
     *response.status_mut() = reply.status;
     put_headers(response.headers_mut(), content_type, reply.meta.as_ref(), reply.headers);
     response
@@ -76,7 +73,11 @@ async fn whole(body: Bytes, format: ResponseFormat, charge: Charge) -> Response 
     let body = charge.attach(body);
     let packed = if format.gzip { compress::gzip(&body).await } else { None };
     let Some(packed) = packed else { return Response::new(Body::from(body)) };
-    let mut response = Response::new(Body::from(charge.attach(packed)));
+    compressed(Body::from(charge.attach(packed)))
+}
+
+fn compressed(body: Body) -> Response {
+    let mut response = Response::new(body);
     response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     response
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use http::{HeaderName, HeaderValue, StatusCode};
 use serde::Serialize;
 
-use super::pretty;
+use super::{LongList, pretty};
 use crate::{ApiError, Contact, Filtered};
 
 /// Headers of a read.
@@ -65,6 +65,8 @@ pub enum ReplyBody {
     Empty,
     /// Encoded JSON, indented on the way out if the client wants it.
     Json(Vec<u8>),
+    /// A JSON list that is encoded while it is sent.
+    LongList(Box<LongList>),
     /// Bytes of some content type.
     Bytes(&'static str, Bytes),
     /// A body that goes on, of some content type; neither compressed nor collected.
@@ -102,8 +104,7 @@ impl Reply {
 
     /// A JSON object or scalar.
     pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Reply, ApiError> {
-        let json = serde_json::to_vec(value)
-            .map_err(|error| ApiError::internal(format!("cannot encode the answer: {error}")))?;
+        let json = serde_json::to_vec(value).map_err(cannot_encode)?;
         Ok(Reply::new(ReplyBody::Json(json)))
     }
 
@@ -123,9 +124,14 @@ impl Reply {
 
     /// Indents the body if it is JSON.
     pub(crate) fn indented(mut self) -> Reply {
-        if let ReplyBody::Json(json) = &mut self.body {
-            *json = pretty::indent(json);
-        }
+        self.body = match self.body {
+            ReplyBody::Json(json) => ReplyBody::Json(pretty::indent(&json)),
+            ReplyBody::LongList(list) => ReplyBody::LongList(Box::new(list.indented())),
+            other @ (ReplyBody::Empty
+            | ReplyBody::Bytes(..)
+            | ReplyBody::Stream(..)
+            | ReplyBody::Response(_)) => other,
+        };
         self
     }
 
@@ -142,4 +148,8 @@ impl Reply {
         self.headers.push((name, value));
         self
     }
+}
+
+pub(super) fn cannot_encode(error: serde_json::Error) -> ApiError {
+    ApiError::internal(format!("cannot encode the answer: {error}"))
 }

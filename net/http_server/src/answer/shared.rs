@@ -12,7 +12,7 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use http::{HeaderValue, header};
 use parking_lot::Mutex;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, OwnedMutexGuard};
 
 use super::render::JSON;
 use super::{Meta, Reply, ReplyBody, ResponseFormat, compress};
@@ -34,6 +34,7 @@ struct Slot {
     question: Question,
     /// The newest answer.
     answer: Mutex<Option<Arc<SharedAnswer>>>,
+    turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 type Questions = Mutex<HashMap<Question, Weak<Slot>>>;
@@ -71,7 +72,12 @@ impl SharedAnswers {
             return Asker { permit, slot };
         }
         let all = Arc::clone(&self.0);
-        let slot = Arc::new(Slot { all, question: question.clone(), answer: Mutex::new(None) });
+        let slot = Arc::new(Slot {
+            all,
+            question: question.clone(),
+            answer: Mutex::new(None),
+            turn: Arc::default(),
+        });
         waiting.insert(question, Arc::downgrade(&slot));
         Asker { permit, slot }
     }
@@ -91,6 +97,11 @@ impl Asker {
         let same_rights = answer.permit.access() == self.permit.access()
             && answer.permit.is_management() == self.permit.is_management();
         (same_rights && answer.state >= since).then_some(answer)
+    }
+
+    /// Waits until none of the others is making an answer, and keeps them from beginning one.
+    pub async fn turn(&self) -> OwnedMutexGuard<()> {
+        Arc::clone(&self.slot.turn).lock_owned().await
     }
 
     /// Offers a reply that was made of the state of index `state` to the others.

@@ -126,7 +126,11 @@ impl Recording {
 fn status_of(reply: &Reply) -> StatusCode {
     match &reply.body {
         ReplyBody::Response(response) => response.status(),
-        ReplyBody::Empty | ReplyBody::Json(_) | ReplyBody::Bytes(..) | ReplyBody::Stream(..) => reply.status,
+        ReplyBody::Empty
+        | ReplyBody::Json(_)
+        | ReplyBody::LongList(_)
+        | ReplyBody::Bytes(..)
+        | ReplyBody::Stream(..) => reply.status,
     }
 }
 

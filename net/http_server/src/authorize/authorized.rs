@@ -1,7 +1,7 @@
 //! Proof that a request was checked.
 //!
 //! Purpose: a handler cannot run without an [`Authorized`], and a list cannot leave without [`Filtered`].
-//! Limits: both have private fields; only `authorize` and `Authorized::filter` make them.
+//! Limits: both have private fields; only `authorize` and the methods of `Authorized` make them.
 
 use std::sync::Arc;
 
@@ -19,6 +19,10 @@ pub struct Authorized {
 /// Entries that the caller may see.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Filtered<T>(Vec<T>);
+
+/// An entry that the caller may see.
+#[derive(Debug)]
+pub struct Visible<T>(T);
 
 impl Authorized {
     /// Returns who asks.
@@ -73,6 +77,11 @@ impl Authorized {
         Filtered(items.into_iter().filter(|item| self.allows_wanted(on(item))).collect())
     }
 
+    /// Returns an entry if the caller has one of the route's capabilities on it.
+    pub fn visible<T>(&self, item: T, on: impl Fn(&T) -> On<'_>) -> Option<Visible<T>> {
+        self.allows_wanted(on(&item)).then_some(Visible(item))
+    }
+
     /// The same request with what its caller may do now.
     pub(super) fn renewed(&self, caller: Caller, permit: Arc<dyn Permit>) -> Authorized {
         Authorized { caller, permit, wanted: self.wanted }
@@ -89,7 +98,24 @@ impl std::fmt::Debug for Authorized {
     }
 }
 
+impl<T> AsRef<T> for Visible<T> {
+    fn as_ref(&self) -> &T {
+        &self.0
+    }
+}
+
+impl<T> Default for Filtered<T> {
+    fn default() -> Self {
+        Self(Vec::new())
+    }
+}
+
 impl<T> Filtered<T> {
+    /// Appends an entry.
+    pub fn push(&mut self, item: Visible<T>) {
+        self.0.push(item.0);
+    }
+
     /// Returns the entries.
     #[must_use]
     pub fn as_slice(&self) -> &[T] {

@@ -12,7 +12,7 @@ mod permit;
 mod revalidate;
 
 pub use access::Access;
-pub use authorized::{Authorized, Filtered};
+pub use authorized::{Authorized, Filtered, Visible};
 pub use caller::{Caller, TOKEN_HEADER, Token};
 pub use capability::{Capability, Scope};
 pub use permit::{Management, On, Permit};

@@ -6,10 +6,12 @@
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::{Map, Value};
 
 use super::error::{EvaluateError, ParseError};
 use super::evaluate::{Evaluation, MAX_STEPS};
+use super::projection::Projection;
 use super::{parse, syntax};
 
 /// Longest expression in bytes.
@@ -25,13 +27,15 @@ const STEPS_PER_DOCUMENT: usize = 5_000;
 #[derive(Debug)]
 pub struct Filter {
     expression: syntax::Expression,
+    projection: Projection,
     steps: AtomicUsize,
 }
 
 impl Filter {
     /// Parses an expression.
     pub fn parse(text: &str) -> Result<Filter, ParseError> {
-        parse::parse(text).map(|expression| Filter { expression, steps: AtomicUsize::new(0) })
+        let expression = parse::parse(text)?;
+        Ok(Filter { projection: Projection::of(&expression), expression, steps: AtomicUsize::new(0) })
     }
 
     /// Parses an expression, unless there is none.
@@ -47,8 +51,31 @@ impl Filter {
         Some(Filter::parse(text)).filter(|parsed| parsed.is_ok() || has_symbol || has_word)
     }
 
-    /// Tells whether a document fits.
-    pub fn matches(&self, document: &Value) -> Result<bool, EvaluateError> {
+    /// Tells whether the view of a record fits. Only the fields that the expression names are serialized.
+    pub fn matches(&self, view: &impl Serialize) -> Result<bool, EvaluateError> {
+        self.evaluate(&self.project(view)?)
+    }
+
+    /// The same for a view that omits empty fields, which then have these `defaults`.
+    pub fn matches_with(
+        &self,
+        view: &impl Serialize,
+        defaults: &Map<String, Value>,
+    ) -> Result<bool, EvaluateError> {
+        let mut document = self.project(view)?;
+        if let Value::Object(fields) = &mut document {
+            for (name, default) in self.projection.names().filter_map(|name| defaults.get_key_value(name)) {
+                fields.entry(name).or_insert_with(|| default.clone());
+            }
+        }
+        self.evaluate(&document)
+    }
+
+    fn project(&self, view: &impl Serialize) -> Result<Value, EvaluateError> {
+        self.projection.apply(view).map_err(|error| EvaluateError::Select(error.to_string()))
+    }
+
+    fn evaluate(&self, document: &Value) -> Result<bool, EvaluateError> {
         let steps = self.steps.load(Relaxed);
         if steps > MAX_STEPS {
             return Err(EvaluateError::Steps(MAX_STEPS));

@@ -17,6 +17,7 @@ mod error;
 mod evaluate;
 mod parse;
 mod pattern;
+mod projection;
 mod scan;
 mod select;
 mod syntax;

@@ -6,12 +6,14 @@
 //! Limits: request heads have 64 KiB and 10 s at most; bodies are streamed and never collected here; a request
 //! is never sent twice. A peer that goes away cancels its handler at once.
 
+mod error_kind;
 mod exchange;
 mod headers;
 mod listener_kind;
 mod proxy;
 mod serve;
 
+pub use error_kind::{ERROR_KIND, ErrorKind};
 pub use exchange::{ExchangeError, request};
 pub use listener_kind::ListenerKind;
 pub use proxy::proxy;

@@ -1,0 +1,128 @@
+//! Shares of the processor for work that grows with the state, so that consensus and heartbeats never wait for a request.
+//!
+//! Work that can pause runs in slices of [`SLICE`], on at most half of the cores at a time. A request's first slice waits for
+//! nothing, so small requests pass large ones, and one whose caller has left gets no further slice. Work that cannot pause
+//! takes its thread out of the runtime.
+//! Limits: one token has [`SLICED_REQUESTS`] requests between slices, and [`SCANS`] scans.
+
+use std::num::NonZero;
+use std::time::{Duration, Instant};
+
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+use super::budget::{AnswerAccount, FULL_SHARES};
+use crate::ApiError;
+use crate::fair_pool::{FairPool, Grant};
+
+const SLICE: Duration = Duration::from_millis(1);
+const SLICED_REQUESTS: usize = 32;
+const SCANS: usize = 2;
+
+/// The pools of one agent.
+#[derive(Debug)]
+pub(super) struct Processor {
+    cores: FairPool,
+    /// Bounds the memory of unfinished work.
+    sliced_requests: FairPool,
+    scans: FairPool,
+}
+
+/// The slices of one piece of work. Drop it before waiting for anything else.
+#[derive(Debug)]
+pub struct Pace<'a> {
+    account: &'a AnswerAccount,
+    slice_began: Instant,
+    admission: Option<Grant>,
+    core: Option<Grant>,
+}
+
+impl Default for Processor {
+    fn default() -> Self {
+        let cores = (std::thread::available_parallelism().map_or(1, NonZero::get) / 2).max(1);
+        Self {
+            cores: FairPool::new(cores, cores),
+            sliced_requests: FairPool::new(SLICED_REQUESTS, SLICED_REQUESTS * FULL_SHARES),
+            scans: FairPool::new(SCANS, SCANS * FULL_SHARES),
+        }
+    }
+}
+
+impl AnswerAccount {
+    /// Begins work that can pause.
+    #[must_use]
+    pub fn pace(&self) -> Pace<'_> {
+        Pace { account: self, slice_began: Instant::now(), admission: None, core: None }
+    }
+
+    /// Runs work that grows with the state and cannot pause, while another thread takes over this one's tasks.
+    pub async fn scan<T>(&self, work: impl FnOnce() -> Result<T, ApiError>) -> Result<T, ApiError> {
+        let _turn = self.queue_for(&self.budget.processor.scans).await?;
+        if Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread {
+            tokio::task::block_in_place(work)
+        } else {
+            work()
+        }
+    }
+
+    /// Waits for a core, and then for all other tasks and sockets that are ready.
+    pub(super) async fn next_slice(&self) -> Grant {
+        let core = self.budget.processor.cores.acquire(&self.owner, 1).await;
+        tokio::task::yield_now().await;
+        core
+    }
+}
+
+impl Pace<'_> {
+    /// Waits for the next slice if this one is used up. Call it before each small step.
+    pub async fn step(&mut self) -> Result<(), ApiError> {
+        if self.slice_began.elapsed() < SLICE {
+            return Ok(());
+        }
+
+        self.core = None;
+        if self.admission.is_none() {
+            self.admission =
+                Some(self.account.queue_for(&self.account.budget.processor.sliced_requests).await?);
+        }
+        self.core = Some(self.account.next_slice().await);
+        self.slice_began = Instant::now();
+        Ok(())
+    }
+
+    pub(super) fn account(&self) -> AnswerAccount {
+        self.account.budget.account(self.account.owner.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, mpsc};
+
+    use super::super::AnswerBudget;
+    use super::*;
+    use crate::fair_pool::Owner;
+
+    fn account() -> AnswerAccount {
+        Arc::new(AnswerBudget::default()).account(Owner::Anonymous)
+    }
+
+    #[tokio::test]
+    async fn other_tasks_run_between_slices() {
+        let account = account();
+        let (mut pace, other) = (account.pace(), tokio::spawn(async {}));
+        pace.slice_began -= SLICE;
+        pace.step().await.unwrap();
+        assert!(other.is_finished());
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn other_tasks_run_during_a_scan() {
+        let (sender, receiver) = mpsc::channel();
+        let work = move || {
+            tokio::spawn(async move { sender.send(()) });
+            Ok(receiver.recv_timeout(Duration::from_secs(30)))
+        };
+        let scan = tokio::spawn(async move { account().scan(work).await });
+        assert_eq!(scan.await.unwrap(), Ok(Ok(())));
+    }
+}
