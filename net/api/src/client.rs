@@ -137,7 +137,8 @@ impl Request {
 
     /// A `PUT` with a JSON body.
     #[must_use]
-    pub fn put(path: impl Into<String>, query: Query, body: Value) -> Request {
+    pub fn put(path: impl Into<String>, query: Query, body: impl serde::Serialize) -> Request {
+        let body = serde_json::to_value(body).expect("the keys of a request are strings");
         Request { body: Body::Json(body), ..Request::new(Method::PUT, path, query) }
     }
 }

@@ -14,6 +14,7 @@ mod endpoint;
 mod error;
 mod leaderless;
 mod reply;
+pub mod request;
 mod transport;
 pub mod view;
 pub mod words;

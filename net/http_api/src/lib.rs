@@ -14,6 +14,7 @@ mod job_growth;
 mod job_parser;
 mod operations;
 mod propose;
+mod read;
 mod reader;
 pub mod routes;
 mod screen;

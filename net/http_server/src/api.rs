@@ -351,7 +351,7 @@ impl<B: Backend + ?Sized> Api<B> {
             lease: None,
         };
         let revoked = call.revoked();
-        Ok(Running { route, answer: (route.handler)(call), revoked, again, owner, pretty })
+        Ok(Running { route, answer: route.handler.run(call), revoked, again, owner, pretty })
     }
 
     /// Finds out who asks, and whether they may.

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::request::Parts;
 use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
 
 use crate::answer::{AnswerAccount, Asker, SharedAnswers};
 use crate::authorize::Scope;
@@ -130,6 +131,16 @@ impl<B: ?Sized> Call<B> {
         let announced = body.size_hint().exact().and_then(|length| usize::try_from(length).ok());
         self.reserve_memory(announced.unwrap_or(limit)).await?;
         body::collect_at_most(body, limit).await
+    }
+
+    /// Reads the body as the request that the handler [`takes`](crate::route::Handler::takes); an empty one is refused.
+    pub async fn take<T: DeserializeOwned>(&mut self) -> Result<T, ApiError> {
+        body::typed(self.take_json().await?)
+    }
+
+    /// The same for a request whose body may be empty.
+    pub async fn take_optional<T: DeserializeOwned>(&mut self) -> Result<Option<T>, ApiError> {
+        self.take_optional_json().await?.map(body::typed).transpose()
     }
 
     /// Reads the body as JSON; an empty one is refused.

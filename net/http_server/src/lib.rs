@@ -36,7 +36,7 @@ mod search_limits;
 mod short_text;
 mod streams;
 
-pub use answer::{Meta, Reply};
+pub use answer::{Json, Meta, Reply};
 pub use api::{Api, ApiConfig};
 pub use authorize::{Authorized, Filtered};
 pub use backend::{Backend, Contact, Destination, Position, Watch};

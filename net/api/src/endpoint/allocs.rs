@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::view::{AllocStub, AllocView, RegisterResponse};
+use crate::view::{AllocStopped, AllocStub, AllocView};
 use crate::{ApiError, Client, Reply, Request};
 
 /// Requests about allocations.
@@ -33,7 +33,7 @@ impl AllocsApi<'_> {
     }
 
     /// Stops an allocation; another takes its place. Returns the evaluation that sees to it.
-    pub async fn stop(&self, id: &str, no_shutdown_delay: bool) -> Result<Reply<RegisterResponse>, ApiError> {
+    pub async fn stop(&self, id: &str, no_shutdown_delay: bool) -> Result<Reply<AllocStopped>, ApiError> {
         let mut query = Query::default();
         if no_shutdown_delay {
             query = query.with("no_shutdown_delay", "true");

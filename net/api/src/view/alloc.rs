@@ -5,6 +5,15 @@ use std::collections::BTreeMap;
 use super::{AssignedDeviceView, JobView, Metric, view};
 
 view! {
+    /// The answer to stopping an allocation.
+    AllocStopped {
+        /// The evaluation that replaces it.
+        #[serde(rename = "EvalID")]
+        eval_id: String,
+        /// Index of the write.
+        index: u64,
+    }
+
     /// An allocation in a list.
     AllocStub {
         /// Id.

@@ -38,8 +38,8 @@ pub use acl::{
 pub use adoption::AdoptedJob;
 pub use agent::{GossipKeys, JoinAnswer, Member, Members, RaftConfiguration, RaftServer};
 pub use alloc::{
-    AddressPort, AllocDeployment, AllocStub, AllocView, AllocatedResources, CheckStatus, CpuView,
-    DesiredTransition, MemoryView, NetworkView, SharedResources, TaskEventView, TaskResourcesView,
+    AddressPort, AllocDeployment, AllocStopped, AllocStub, AllocView, AllocatedResources, CheckStatus,
+    CpuView, DesiredTransition, MemoryView, NetworkView, SharedResources, TaskEventView, TaskResourcesView,
     TaskStateView,
 };
 pub use autopilot::{AutopilotConfigView, AutopilotHealth, LeadershipTransfer, ServerHealthView};

@@ -2,18 +2,21 @@
 
 use std::sync::Arc;
 
+use api::view::AllocStopped;
 use control::request::{self, StopAlloc};
 use model::{Alloc, AllocId};
-use serde_json::{Value, json};
-use state::Table;
+use state::{State, Table};
 
 use super::errors::{not_applied, refused};
-use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
+use super::reading::{self, found, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::filter::{self, EvaluateError};
 use crate::propose::Propose as _;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::views::{Allocation, AllocationStub, Id, Placing, StubParts};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, PageKey, Route};
 
 /// The endpoints of allocations.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -26,7 +29,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Scope::Namespace,
             filter: Filter::Entries,
             reach: Reach::Region,
-            handler: handler(list::<C>),
+            handler: handler(list::<C>).paged().flags(&["resources", "task_states"]),
         },
         Route {
             method: Method::Get,
@@ -44,63 +47,82 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Scope::Object,
             filter: Filter::None,
             reach: Reach::Leader,
-            handler: handler(stop::<C>),
+            handler: handler(stop::<C>).flags(&["no_shutdown_delay", "reschedule"]),
         },
     ]
 }
 
 /// `GET /v1/allocations`
-async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn list<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<AllocationStub<'static>>>, ApiError> {
     call.query.prefix = uuid_prefix(&call.query.prefix, "alloc")?;
-    let with_resources = call.query.raw.boolean("resources")?.unwrap_or(false);
-    let with_states = call.query.raw.boolean("task_states")?.unwrap_or(true);
-    let by_prefix = !call.query.prefix.is_empty();
-    let listing = Listing { call: &call, tables: &[Table::Allocs], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let mut allocs: Vec<&Arc<Alloc>> = state
-                .allocs()
-                .filter(|alloc| in_namespace(&call, &alloc.job.namespace))
-                .filter(|alloc| !by_prefix || alloc.id.to_string().starts_with(&call.query.prefix))
-                .collect();
-            if !by_prefix {
-                allocs.sort_by_key(|alloc| (alloc.create_index, alloc.id));
-            }
-            let mut placing = views::Placing::new(state);
-            let entry = |alloc: &&Arc<Alloc>| Entry {
-                namespace: Some(alloc.job.namespace.clone()),
-                key: if by_prefix {
-                    PageKey::Id(alloc.id.to_string())
-                } else {
-                    PageKey::Created { index: alloc.create_index, id: alloc.id.to_string() }
-                },
-                document: if call.query.filter.is_empty() { Value::Null } else { views::whole_alloc(alloc) },
-                stub: placing.shown(alloc, views::alloc_stub(alloc, with_resources, with_states)),
-            };
-            Ok(allocs.iter().map(entry).collect())
+    let parts = StubParts {
+        resources: call.query.raw.boolean("resources")?.unwrap_or(false),
+        task_states: call.query.raw.boolean("task_states")?.unwrap_or(true),
+    };
+    read::page(&call, Allocations { parts, placing: Placing::default() }).await
+}
+
+struct Allocations {
+    parts: StubParts,
+    placing: Placing,
+}
+
+impl List for Allocations {
+    type Record = Arc<Alloc>;
+    type Entry<'a> = AllocationStub<'a>;
+    const TABLES: &'static [Table] = &[Table::Allocs];
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Arc<Alloc>>, ApiError> {
+        Ok(if seek.is_by_id() {
+            seek.ordered(state.allocs_in(seek.uuids(AllocId)).cloned())
+        } else {
+            seek.ordered(state.allocs_by_creation(seek.created()).cloned())
         })
-        .await
+    }
+
+    fn includes(&self, _: &State, seek: Seek<'_>, alloc: &Arc<Alloc>) -> bool {
+        seek.has_namespace(&alloc.job.namespace)
+    }
+
+    fn scope(alloc: &Arc<Alloc>) -> On<'_> {
+        On::Namespace(&alloc.job.namespace)
+    }
+
+    fn entry<'a>(&self, state: &State, alloc: &'a Arc<Alloc>) -> AllocationStub<'a> {
+        self.placing.stub(state, alloc, self.parts)
+    }
+}
+
+impl Paged for Allocations {
+    fn key(seek: Seek<'_>, alloc: &Arc<Alloc>) -> PageKey {
+        seek.id_or_creation(&alloc.id, alloc.create_index)
+    }
+
+    fn matches(&self, _: &State, alloc: &Arc<Alloc>, filter: &filter::Filter) -> Result<bool, EvaluateError> {
+        Allocation::from(&**alloc).matches(filter)
+    }
 }
 
 /// `GET /v1/allocation/:id`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<Allocation<'static>>, ApiError> {
     let id: AllocId = reading::id(call.param("id"), "alloc")?;
-    object(&call, &[Table::Allocs], |state| {
+    read::object(&call, &[Table::Allocs], |state| {
         let alloc = found(&call, state.alloc(id), state.indexes.of(Table::Allocs), "alloc not found")?;
         // Whoever may not read it is told that there is none.
-        let unknown = |_| ApiError::internal(format!("Unknown allocation \"{id}\""));
+        let unknown =
+            |_| ApiError::internal(format!("Unknown allocation \"{id}\"")).with_kind(ErrorKind::NotFound);
         call.authorized.require(On::Namespace(&alloc.job.namespace)).map_err(unknown)?;
-        let mut view = views::Placing::new(state).shown(alloc, views::alloc(alloc, false));
-        if let Some(key) = state.signing_key(alloc) {
-            view["SigningKeyID"] = key.id.to_string().into();
-        }
-        Ok(Read { index: alloc.modify_index, value: view })
+
+        let mut view = Allocation::from(&**alloc);
+        view.eval_id = Id(Placing::default().eval_of(state, alloc).0);
+        view.signing_key_id = Id(state.signing_key(alloc).map_or(0, |key| key.id.0));
+        at_index(alloc.modify_index, &view)
     })
     .await
 }
 
 /// `PUT /v1/allocation/:id/stop`
-async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn stop<C: Cluster>(call: Call<C>) -> Result<Json<AllocStopped>, ApiError> {
     let id: AllocId = reading::id(call.param("id"), "alloc")?;
     let state = call.backend.snapshot();
     let alloc = state.alloc(id).ok_or_else(|| ApiError::not_found("allocation not found"))?;
@@ -115,6 +137,6 @@ async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let command = request::stop_alloc(&state, call.backend.now(), request).map_err(refused)?;
     let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
-    let body = json!({ "EvalID": eval.to_string(), "Index": applied.index });
-    Ok(Reply::json(&body)?.with_meta(Meta::write(applied.index)))
+    let body = AllocStopped { eval_id: eval.to_string(), index: applied.index };
+    Ok(Json::new(&body)?.with_meta(Meta::write(applied.index)))
 }

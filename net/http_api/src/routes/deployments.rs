@@ -7,8 +7,8 @@ use model::{AllocId, Deployment, DeploymentId, Name};
 use serde_json::{Value, json};
 use state::{Command, Table};
 
+use super::allocations_of;
 use super::body::field;
-use super::derived::derived;
 use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
@@ -52,7 +52,12 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         get("/v1/deployments", Scope::Namespace, Filter::Entries, handler(list::<C>)),
         get("/v1/deployment/:id", Scope::Object, Filter::None, handler(one::<C>)),
-        get("/v1/deployment/allocations/:id", Scope::Object, Filter::None, handler(allocations::<C>)),
+        get(
+            "/v1/deployment/allocations/:id",
+            Scope::Object,
+            Filter::None,
+            handler(allocations_of::deployment::<C>),
+        ),
         write("/v1/deployment/allocation-health/:id", HEALTH, handler(allocation_health::<C>)),
         write("/v1/deployment/fail/:id", FAIL, handler(fail::<C>)),
         write("/v1/deployment/pause/:id", PAUSE, handler(pause::<C>)),
@@ -99,20 +104,6 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let one = found(&call, state.deployment(id), table, "deployment not found")?;
         call.authorized.require(On::Namespace(&one.job.namespace))?;
         Ok(Read { index: one.modify_index, value: views::deployment_with_wait(state, one) })
-    })
-    .await
-}
-
-/// `GET /v1/deployment/allocations/:id`
-async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let id: DeploymentId = reading::id(call.param("id"), "deployment")?;
-    derived(&call, &[Table::Allocs, Table::Deployments], |state| {
-        let table = state.indexes.of(Table::Deployments);
-        let one = found(&call, state.deployment(id), table, "deployment not found")?;
-        call.authorized.require(On::Namespace(&one.job.namespace))?;
-        let mut placing = views::Placing::new(state);
-        let stub = |alloc: &Arc<_>| placing.shown(alloc, views::alloc_stub(alloc, false, true));
-        Ok(state.allocs_of_deployment(id).map(stub).collect())
     })
     .await
 }

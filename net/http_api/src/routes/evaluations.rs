@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Eval, EvalId};
+use model::{Eval, EvalId};
 use serde_json::{Value, json};
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
 
+use super::allocations_of;
 use super::body::field;
-use super::derived::derived;
 use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
@@ -44,7 +44,12 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         ),
         get("/v1/evaluations/count", Scope::Namespace, Filter::None, handler(count::<C>)),
         get("/v1/evaluation/:id", Scope::Object, Filter::None, handler(one::<C>)),
-        get("/v1/evaluation/:id/allocations", Scope::Object, Filter::None, handler(allocations::<C>)),
+        get(
+            "/v1/evaluation/:id/allocations",
+            Scope::Object,
+            Filter::None,
+            handler(allocations_of::evaluation::<C>),
+        ),
     ]
 }
 
@@ -211,28 +216,4 @@ fn related_evals(state: &Snapshot, eval: &Eval) -> Vec<Value> {
         at += 1;
     }
     seen[1..].iter().filter_map(|id| state.eval(*id)).map(|eval| views::eval_stub(eval)).collect()
-}
-
-/// `GET /v1/evaluation/:id/allocations`
-async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let id: EvalId = reading::id(call.param("id"), "eval")?;
-    derived(&call, &[Table::Allocs, Table::Evals], |state| {
-        let mut stubs = Vec::new();
-        let mut placing = views::Placing::new(state);
-        // What the evaluation placed may have been stopped by another one since.
-        let job = state.eval(id).map(|eval| &eval.job);
-        let of_job = job.into_iter().flat_map(|job| state.allocs_of_job(job));
-        let mut candidates: Vec<&Arc<Alloc>> = of_job.chain(state.allocs_of_eval(id)).collect();
-        candidates.sort_by_key(|alloc| alloc.id);
-        candidates.dedup_by_key(|alloc| alloc.id);
-        for alloc in candidates {
-            if placing.eval_of(alloc) != id {
-                continue;
-            }
-            call.authorized.require(On::Namespace(&alloc.job.namespace))?;
-            stubs.push(placing.shown(alloc, views::alloc_stub(alloc, false, true)));
-        }
-        Ok(stubs.into())
-    })
-    .await
 }

@@ -319,7 +319,7 @@ impl Event {
                 Some(event.also(&[eval.job.id.to_string(), eval.deployment.text()]))
             }
             Change::Alloc { alloc, .. } => {
-                let payload = json!({ "Allocation": views::alloc(alloc, true) });
+                let payload = json!({ "Allocation": views::Allocation::from(&**alloc).without_job() });
                 let (id, job) = (alloc.id.to_string(), &alloc.job);
                 let event = Self::new("Allocation", "AllocationUpdated", &id, &job.namespace, payload);
                 Some(event.also(&[job.id.clone(), alloc.deployment.text()]))

@@ -5,7 +5,7 @@ use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 
-use super::{job_history, job_plan, job_reads, job_writes};
+use super::{allocations_of, job_history, job_plan, job_reads, job_writes};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 const SUBMIT: &[Capability] = &[Capability::Namespace("submit-job"), Capability::Namespace("register-job")];
@@ -20,7 +20,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 fn reads<C: Cluster>() -> Vec<Route<C>> {
     vec![
         read("/v1/job/*id", Method::Get, handler(job_reads::job::<C>)),
-        read("/v1/job/*id/allocations", Method::Get, handler(job_reads::allocations::<C>)),
+        read("/v1/job/*id/allocations", Method::Get, handler(allocations_of::job::<C>).flags(&["all"])),
         read("/v1/job/*id/evaluations", Method::Get, handler(job_reads::evaluations::<C>)),
         read("/v1/job/*id/unmet-dependencies", Method::Get, handler(job_reads::unmet_dependencies::<C>)),
         read("/v1/job/*id/summary", Method::Any, handler(job_reads::summary::<C>)),

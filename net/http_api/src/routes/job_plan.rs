@@ -85,9 +85,15 @@ pub(super) async fn plan_with<C: Cluster>(
     let stored = old.as_ref().filter(|_| may_read).and_then(|old| state.source_of(old)).cloned();
     let sent = field(&body, "Submission").and_then(|sent| field(sent, "Source")?.as_str());
 
-    let failed = report.failed.iter().map(|(group, metric)| (group.to_string(), views::metric(metric)));
+    let failed = report
+        .failed
+        .iter()
+        .map(|(group, metric)| (group.to_string(), serde_json::json!(views::Metric::from(metric))));
     let answer = PlanAnswer {
-        annotations: report.annotations.as_ref().map(views::annotations),
+        annotations: report
+            .annotations
+            .as_ref()
+            .map(|changes| serde_json::json!(views::Annotations::from(changes))),
         created_evals: (!report.created.is_empty()).then(|| report.created.iter().map(views::eval).collect()),
         diff: None,
         failed_groups: (!report.failed.is_empty()).then(|| failed.collect()),

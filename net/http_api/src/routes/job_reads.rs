@@ -1,8 +1,5 @@
-//! Reading one job: itself, its allocations, evaluations, deployments, source.
+//! Reading one job: itself, its evaluations, deployments, source.
 
-use std::sync::Arc;
-
-use model::Alloc;
 use scheduler::DependencyChecker;
 use serde_json::Value;
 use state::{Snapshot, Table};
@@ -20,21 +17,6 @@ pub(super) async fn job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let mut value = job.to_json();
         value["Status"] = views::job_status(state, job).into();
         Ok(Read { index: job.modify_index, value })
-    })
-    .await
-}
-
-/// `GET /v1/job/*id/allocations`: those of the present incarnation of the job, or all.
-pub(super) async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let key = job_key(&call);
-    let all = call.query.raw.boolean("all")?.unwrap_or(false);
-    derived(&call, &[Table::Allocs, Table::Jobs], |state| {
-        let created = state.job(&key).map(|job| job.create_index);
-        let wanted = |alloc: &Alloc| all || created.is_none_or(|created| alloc.job.create_index == created);
-        let allocs: Vec<_> = state.allocs_of_job(&key).filter(|alloc| wanted(alloc)).collect();
-        let mut placing = views::Placing::new(state);
-        let stub = |alloc: &&Arc<Alloc>| placing.shown(alloc, views::alloc_stub(alloc, false, true));
-        Ok(allocs.iter().map(stub).collect())
     })
     .await
 }

@@ -119,7 +119,8 @@ async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 /// Renders the status of one job.
 fn status(state: &Snapshot, job: &Job) -> Value {
     let key = job.key();
-    let allocs: Vec<Value> = state.allocs_of_job(&key).map(|alloc| views::alloc_status(alloc)).collect();
+    let allocs: Vec<Value> =
+        state.allocs_of_job(&key).map(|alloc| json!(views::AllocationStatus::from(&**alloc))).collect();
     let children = state.job_children(&key).filter_map(|child| state.job(child));
     let children: Vec<Value> = children.map(|child| child.status.as_str().into()).collect();
     let deployment = state.latest_deployment(&key);

@@ -2,16 +2,15 @@
 
 use control::request::{self, Operation, RequestError};
 use model::errors_occurred;
-use serde_json::{Value, json};
-use state::Table;
+use serde_json::json;
 
+use super::job_list::list;
 use super::job_parse::parse;
 use super::job_writes::{self, any_job_draft, job_draft, join_warnings};
-use super::reading::{Entry, Listing, in_namespace};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Order, PageKey, Reply, Route, views};
+use crate::{ApiError, Call, Reply, Route};
 
 /// The endpoints of all jobs.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -37,7 +36,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Scope::Namespace,
             Filter::Entries,
             Reach::Region,
-            handler(list::<C>),
+            handler(list::<C>).paged().flags(&["meta"]),
         ),
         route(
             Method::Write,
@@ -67,27 +66,6 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             handler(validate::<C>),
         ),
     ]
-}
-
-/// `GET /v1/jobs`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let with_meta = call.query.raw.boolean("meta")?.unwrap_or(false);
-    let listing =
-        Listing { call: &call, tables: &[Table::Jobs, Table::JobSummaries], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let wanted = state
-                .jobs()
-                .filter(|job| in_namespace(&call, &job.namespace) && job.id.starts_with(&call.query.prefix));
-            let entry = |job: &std::sync::Arc<model::Job>| Entry {
-                namespace: Some(job.namespace.clone()),
-                key: PageKey::Namespaced { namespace: job.namespace.clone(), id: job.id.clone() },
-                document: if call.query.filter.is_empty() { Value::Null } else { job.to_json() },
-                stub: views::job_stub(state, job, with_meta),
-            };
-            Ok(wanted.map(entry).collect())
-        })
-        .await
 }
 
 /// `PUT /v1/jobs`

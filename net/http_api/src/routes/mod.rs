@@ -13,6 +13,7 @@ mod acl;
 mod agent;
 mod alloc_data;
 mod allocations;
+mod allocations_of;
 mod body;
 mod client;
 mod client_allocs;
@@ -38,6 +39,7 @@ mod job;
 mod job_adoption;
 mod job_history;
 mod job_launches;
+mod job_list;
 mod job_operations;
 mod job_parse;
 mod job_plan;
@@ -58,6 +60,7 @@ mod namespaces;
 mod node_pools;
 mod node_volumes;
 mod nodes;
+mod openapi;
 mod operator;
 mod operator_autopilot;
 mod operator_raft;
@@ -126,6 +129,7 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         agent::routes(),
         members::routes(),
         trust::routes(),
+        openapi::routes(),
         operator::routes(),
         operator_raft::routes(),
         operator_autopilot::routes(),

@@ -9,11 +9,11 @@ use model::{DrainNote, Name, Nanos, Node, NodeId};
 use serde_json::{Value, json};
 use state::{Command, Snapshot, Table};
 
+use super::allocations_of;
 use super::body::field;
-use super::derived::SelectionIndex;
 use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, object, uuid_prefix};
-use crate::authorize::{Capability, On, Scope};
+use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, ServerInfo, leader_address};
 use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -45,7 +45,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         get("/v1/nodes", Filter::Entries, handler(list::<C>)),
         get("/v1/node/:id", Filter::None, handler(one::<C>)),
-        get("/v1/node/:id/allocations", Filter::Entries, handler(allocations::<C>)),
+        get("/v1/node/:id/allocations", Filter::Entries, handler(allocations_of::node::<C>)),
         get("/v1/node/:id/devices", Filter::None, handler(devices::<C>)),
         write("/v1/node/:id/drain", handler(drain::<C>)),
         write("/v1/node/:id/eligibility", handler(eligibility::<C>)),
@@ -100,27 +100,6 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         Ok(Read { index: node.modify_index, value: whole(state, node) })
     })
     .await
-}
-
-/// `GET /v1/node/:id/allocations`: whole, as client agents of old wanted them.
-async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    // What is no id has no allocations either.
-    let id = call.param("id").parse().unwrap_or(NodeId::NONE);
-    let mut index = SelectionIndex::new(&call.query, &[Table::Allocs]);
-    let read = |state: &Snapshot| {
-        let allocs: Vec<_> = state.allocs_on_node(id).cloned().collect();
-        let revisions: Vec<u64> = allocs.iter().map(|alloc| alloc.modify_index).collect();
-        Ok(Read { index: index.observe(state, &revisions), value: allocs })
-    };
-    let found = crate::blocking(&*call.backend, &call.query, &[Table::Allocs], read).await?;
-    let read_job = Capability::Namespace("read-job");
-    let seen: Vec<_> = found
-        .value
-        .into_iter()
-        .filter(|alloc| call.authorized.allows(read_job, On::Namespace(&alloc.job.namespace)))
-        .collect();
-    let seen = call.authorized.filter(seen, |_| On::Cluster).map(|alloc| views::alloc(&alloc, false));
-    Ok(Reply::list(&seen)?.with_meta(call.read_meta(found.index)))
 }
 
 /// `GET /v1/node/:id/devices`: used, free and stranded devices. Nomad does not have it.

@@ -42,7 +42,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     let (region, leader) = (Reach::Region, Reach::Leader);
     let listed = |route: Route<C>| Route { filter: Filter::Entries, ..route };
-    let unknown = || handler(|_: Call<C>| async { Err(ApiError::resource_not_found()) });
+    let unknown = || handler(|_: Call<C>| async { Err::<Reply, _>(ApiError::resource_not_found()) });
     vec![
         listed(route(Method::Get, "/v1/volumes", LIST, Scope::Namespace, region, handler(list::<C>))),
         listed(route(
@@ -128,7 +128,9 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let volume =
             volume.filter(|volume| call.authorized.allows(READ[0], On::Namespace(&volume.namespace)));
         let volume = found(&call, volume, state.indexes.of(Table::Volumes), "volume not found")?;
-        let allocs = state.allocs_of_volume(volume).map(|alloc| views::alloc_stub(alloc, false, true));
+        let allocs = state
+            .allocs_of_volume(volume)
+            .map(|alloc| json!(views::AllocationStub::new(alloc, views::StubParts::USUAL)));
         let mut value = volume.to_json();
         value["Allocations"] = allocs.collect();
         Ok(value)

@@ -1,175 +1,179 @@
-//! Allocations: whole, and as lists show them.
+//! A whole allocation.
 
-use model::{Alloc, AllocTransition, ClientStatus, Name, NetworkStatus, RescheduleTracker, StopReason};
-use serde_json::{Map, Value, json};
+use std::borrow::Cow;
+use std::sync::LazyLock;
 
-use super::alloc_resources::{allocated, legacy};
-use super::metric::metric_on;
-use super::task_state::task_states;
-use super::{list, put_unless_empty, time};
+use model::{Alloc, AllocTransition, ClientStatus, Job, NetworkStatus, TaskStates, Timestamp};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Map, Value};
 
-/// One allocation, with its job unless `without_job`.
-#[must_use]
-pub fn alloc(alloc: &Alloc, without_job: bool) -> Value {
-    let (resources, shared, by_task) = legacy(alloc);
-    let mut object = Map::new();
-    let always = json!({
-        "ID": alloc.id.to_string(), "Namespace": &alloc.job.namespace, "EvalID": alloc.eval.text(),
-        "Name": alloc.name(), "NodeID": alloc.node.to_string(), "NodeName": &*alloc.node_name,
-        "JobID": &alloc.job.id, "TaskGroup": &*alloc.group, "Resources": resources,
-        "SharedResources": shared, "TaskResources": by_task, "AllocatedResources": allocated(alloc),
-        "Metrics": metric_on(alloc.node, &alloc.metrics), "DesiredStatus": alloc.desired.as_str(),
-        "ClientStatus": alloc.client.as_str(), "TaskStates": task_states(&alloc.tasks),
-        "CreateIndex": alloc.create_index, "ModifyIndex": alloc.modify_index,
-        "AllocModifyIndex": alloc.alloc_modify_index, "CreateTime": alloc.create_time.0,
-        "ModifyTime": alloc.modify_time.0,
-    });
-    if let Value::Object(fields) = always {
-        object.extend(fields);
-    }
-    if !without_job {
-        object.insert("Job".to_owned(), alloc.job.to_json());
-    }
-    let rare = alloc.rare.as_deref();
-    let mut put = |key: &str, value: Value| put_unless_empty(&mut object, key, value);
-    let (desired, client) = descriptions(alloc);
-    put("DesiredDescription", desired.into());
-    put("ClientDescription", client.into());
-    put("DeploymentID", alloc.deployment.text().into());
-    put("DeploymentStatus", health(alloc));
-    put("PreviousAllocation", alloc.previous.text().into());
-    put("NextAllocation", alloc.next.text().into());
-    put("FollowupEvalID", alloc.followup_eval.text().into());
-    if let Some(rare) = rare {
-        if rare.transition != AllocTransition::default() {
-            put("DesiredTransition", transition(rare.transition));
-        }
-        put("RescheduleTracker", rare.reschedule.as_ref().map_or(Value::Null, tracker));
-        put("PreemptedAllocations", list(rare.preempted.iter().map(|id| id.to_string().into()).collect()));
-        put("PreemptedByAllocation", rare.preempted_by.text().into());
-        put("AllocStates", list(rare.states.iter().map(state_change).collect()));
-    }
-    // A client that has an allocation says where it is reached, also when that is the host itself.
-    if alloc.client != ClientStatus::Pending || !alloc.tasks.is_empty() {
-        let network = rare.and_then(|rare| rare.network.as_ref());
-        let text = |part: fn(&NetworkStatus) -> &Name| network.map_or("", |network| &**part(network));
-        let status = json!({
-            "Address": text(|network| &network.address), "AddressIPv6": text(|network| &network.address_v6),
-            "DNS": null, "InterfaceName": text(|network| &network.interface),
+use super::alloc_parts::{
+    AllocDeploymentStatus, DesiredTransition, RescheduleHistory, client_description, desired_description,
+    preempted,
+};
+use super::alloc_resources::AllocatedResources;
+use super::legacy_resources::{SharedResources, TaskResources, TotalResources};
+use super::metric::Metric;
+use super::task_state::TaskStatesView;
+use super::{Doc, Id, Lazy, Text, is_default, non_empty};
+use crate::filter::{EvaluateError, Filter};
+
+/// One instance of a task group on a node.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct Allocation<'a> {
+    #[serde(rename = "ID")]
+    id: Id,
+    namespace: &'a str,
+    #[serde(rename = "EvalID")]
+    pub(crate) eval_id: Id,
+    name: String,
+    #[serde(rename = "NodeID")]
+    node_id: Id,
+    node_name: &'a str,
+    #[serde(rename = "JobID")]
+    job_id: &'a str,
+    task_group: &'a str,
+    resources: Lazy<'a, Alloc, TotalResources>,
+    shared_resources: Lazy<'a, Alloc, SharedResources>,
+    task_resources: Lazy<'a, Alloc, TaskResources<'a>>,
+    allocated_resources: Lazy<'a, Alloc, AllocatedResources<'a>>,
+    metrics: Lazy<'a, Alloc, Metric<'a>>,
+    desired_status: &'a str,
+    client_status: &'a str,
+    task_states: Lazy<'a, TaskStates, TaskStatesView<'a>>,
+    create_index: u64,
+    modify_index: u64,
+    alloc_modify_index: u64,
+    create_time: i64,
+    modify_time: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    job: Option<Doc<'a, Job>>,
+    #[serde(skip_serializing_if = "is_default")]
+    desired_description: String,
+    #[serde(skip_serializing_if = "is_default")]
+    client_description: Cow<'a, str>,
+    #[serde(rename = "DeploymentID", skip_serializing_if = "is_default")]
+    deployment_id: Id,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deployment_status: Option<AllocDeploymentStatus>,
+    #[serde(skip_serializing_if = "is_default")]
+    previous_allocation: Id,
+    #[serde(skip_serializing_if = "is_default")]
+    next_allocation: Id,
+    #[serde(rename = "FollowupEvalID", skip_serializing_if = "is_default")]
+    followup_eval_id: Id,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    desired_transition: Option<DesiredTransition>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reschedule_tracker: Option<RescheduleHistory>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preempted_allocations: Option<Vec<Id>>,
+    #[serde(skip_serializing_if = "is_default")]
+    preempted_by_allocation: Id,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    alloc_states: Option<Vec<AllocStateChange>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    network_status: Option<AllocNetworkStatus<'a>>,
+    #[serde(rename = "SigningKeyID", skip_serializing_if = "is_default")]
+    pub(crate) signing_key_id: Id,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocStateChange {
+    field: &'static str,
+    time: Text<Timestamp>,
+    value: &'static str,
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocNetworkStatus<'a> {
+    address: &'a str,
+    #[serde(rename = "AddressIPv6")]
+    address_v6: &'a str,
+    #[serde(rename = "DNS")]
+    dns: (),
+    interface_name: &'a str,
+}
+
+impl<'a> From<&'a Alloc> for Allocation<'a> {
+    fn from(alloc: &'a Alloc) -> Self {
+        let rare = alloc.rare.as_deref();
+        let state_changes = rare.into_iter().flat_map(|rare| &rare.states).map(|change| AllocStateChange {
+            field: "ClientStatus",
+            time: Text(change.time),
+            value: change.status.as_str(),
         });
-        put("NetworkStatus", status);
+        // A client that has an allocation says where it is reached, also when that is the host itself.
+        let has_client = alloc.client != ClientStatus::Pending || !alloc.tasks.is_empty();
+        let network = rare.and_then(|rare| rare.network.as_ref()).map(AllocNetworkStatus::from);
+
+        Self {
+            id: Id(alloc.id.0),
+            namespace: &alloc.job.namespace,
+            eval_id: Id(alloc.eval.0),
+            name: alloc.name(),
+            node_id: Id(alloc.node.0),
+            node_name: &alloc.node_name,
+            job_id: &alloc.job.id,
+            task_group: &alloc.group,
+            resources: Lazy::new(alloc),
+            shared_resources: Lazy::new(alloc),
+            task_resources: Lazy::new(alloc),
+            allocated_resources: Lazy::new(alloc),
+            metrics: Lazy::new(alloc),
+            desired_status: alloc.desired.as_str(),
+            client_status: alloc.client.as_str(),
+            task_states: Lazy::new(&alloc.tasks),
+            create_index: alloc.create_index,
+            modify_index: alloc.modify_index,
+            alloc_modify_index: alloc.alloc_modify_index,
+            create_time: alloc.create_time.0,
+            modify_time: alloc.modify_time.0,
+            job: Some(Doc::Borrowed(&alloc.job)),
+            desired_description: desired_description(alloc),
+            client_description: client_description(alloc),
+            deployment_id: Id(alloc.deployment.0),
+            deployment_status: alloc.health.map(Into::into),
+            previous_allocation: Id(alloc.previous.0),
+            next_allocation: Id(alloc.next.0),
+            followup_eval_id: Id(alloc.followup_eval.0),
+            desired_transition: (alloc.transition() != AllocTransition::default())
+                .then(|| alloc.transition().into()),
+            reschedule_tracker: alloc.reschedule().map(Into::into),
+            preempted_allocations: preempted(alloc),
+            preempted_by_allocation: Id(rare.map_or(0, |rare| rare.preempted_by.0)),
+            alloc_states: non_empty(state_changes),
+            network_status: has_client.then(|| network.unwrap_or_default()),
+            signing_key_id: Id::default(),
+        }
     }
-    object.into()
 }
 
-/// Renders an allocation as a list entry.
-#[must_use]
-pub fn alloc_stub(alloc: &Alloc, with_resources: bool, with_task_states: bool) -> Value {
-    let rare = alloc.rare.as_deref();
-    let (desired, client) = descriptions(alloc);
-    let mut stub = json!({
-        "ID": alloc.id.to_string(), "EvalID": alloc.eval.text(), "Name": alloc.name(),
-        "Namespace": &alloc.job.namespace, "NodeID": alloc.node.to_string(), "NodeName": &*alloc.node_name,
-        "JobID": &alloc.job.id, "JobType": &alloc.job.job_type, "JobVersion": alloc.job.version,
-        "TaskGroup": &*alloc.group, "DesiredStatus": alloc.desired.as_str(),
-        "DesiredDescription": desired, "ClientStatus": alloc.client.as_str(),
-        "ClientDescription": client, "DesiredTransition": transition(alloc.transition()),
-        "TaskStates": if with_task_states { task_states(&alloc.tasks) } else { Value::Null },
-        "DeploymentStatus": health(alloc), "FollowupEvalID": alloc.followup_eval.text(),
-        "NextAllocation": alloc.next.text(),
-        "RescheduleTracker": alloc.reschedule().map_or(Value::Null, tracker),
-        "PreemptedAllocations": rare.map_or(Value::Null, |rare| {
-            list(rare.preempted.iter().map(|id| id.to_string().into()).collect())
-        }),
-        "PreemptedByAllocation": rare.map_or_else(String::new, |rare| rare.preempted_by.text()),
-        "CreateIndex": alloc.create_index, "ModifyIndex": alloc.modify_index,
-        "CreateTime": alloc.create_time.0, "ModifyTime": alloc.modify_time.0,
-    });
-    if with_resources {
-        stub["AllocatedResources"] = allocated(alloc);
+impl Allocation<'_> {
+    /// Leaves the job out, as events do.
+    pub(crate) fn without_job(self) -> Self {
+        Self { job: None, ..self }
     }
-    stub
+
+    /// Applies a filter, which also sees the fields that are omitted while empty.
+    pub(crate) fn matches(&self, filter: &Filter) -> Result<bool, EvaluateError> {
+        static OMITTED: LazyLock<Map<String, Value>> =
+            LazyLock::new(|| serde_json::from_str(api::view::ALLOC_FIELDS).expect("the constant is JSON"));
+        filter.matches_with(self, &OMITTED)
+    }
 }
 
-/// Returns the descriptions of the desired status and the client status. A missing client does not change the desired status, and
-/// stops being missing with its next report.
-fn descriptions(alloc: &Alloc) -> (String, String) {
-    let missed = StopReason::Unknown;
-    let desired = if alloc.reason == missed { String::new() } else { alloc.reason.text() };
-    let is_missed = alloc.client == ClientStatus::Unknown;
-    let client = if is_missed { missed.text() } else { alloc.client_description.to_string() };
-    (desired, client)
-}
-
-fn transition(transition: AllocTransition) -> Value {
-    json!({
-        "ForceReschedule": transition.force_reschedule, "Migrate": transition.migrate,
-        "MigrateDisablePlacement": transition.migrate_disable_placement,
-        "NoShutdownDelay": transition.no_shutdown_delay, "Reschedule": transition.reschedule,
-    })
-}
-
-/// Renders the summary of an allocation that is shown with its job.
-#[must_use]
-pub fn alloc_status(alloc: &Alloc) -> Value {
-    json!({
-        "ClientStatus": alloc.client.as_str(),
-        "DeploymentStatus": {
-            "Canary": alloc.health.is_some_and(|health| health.canary),
-            "Healthy": alloc.health.and_then(|health| health.healthy),
-        },
-        "FollowupEvalID": alloc.followup_eval.text(), "Group": &*alloc.group, "HasPausedTask": false,
-        "ID": alloc.id.to_string(), "JobVersion": alloc.job.version, "NodeID": alloc.node.to_string(),
-    })
-}
-
-fn health(alloc: &Alloc) -> Value {
-    alloc.health.map_or(Value::Null, |health| {
-        json!({
-            "Canary": health.canary, "Healthy": health.healthy, "ModifyIndex": health.modify_index,
-            "Timestamp": time(health.time),
-        })
-    })
-}
-
-fn tracker(tracker: &RescheduleTracker) -> Value {
-    let event = |event: &model::RescheduleEvent| {
-        json!({
-            "Delay": event.delay.0, "PrevAllocID": event.previous_alloc.text(),
-            "PrevNodeID": event.previous_node.text(), "RescheduleTime": event.time.0,
-        })
-    };
-    json!({
-        "Events": tracker.events.iter().map(event).collect::<Vec<_>>(),
-        "LastReschedule": if tracker.last_failed { "no placement" } else { "ok" },
-    })
-}
-
-fn state_change(change: &model::AllocState) -> Value {
-    json!({ "Field": "ClientStatus", "Time": change.time.to_string(), "Value": change.status.as_str() })
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use super::*;
-
-    #[test]
-    fn an_allocation_whose_client_is_back_is_not_called_unknown() {
-        let one = testkit::alloc(&Arc::new(testkit::job("web")), 1, &testkit::node(1));
-        let shown = |client: ClientStatus| {
-            let one = Alloc {
-                reason: StopReason::Unknown,
-                client,
-                client_description: "fine".into(),
-                ..one.clone()
-            };
-            let stub = alloc_stub(&one, false, false);
-            (stub["DesiredDescription"].clone(), stub["ClientDescription"].clone())
-        };
-        let missed = "alloc is unknown since its node is disconnected";
-        assert_eq!(shown(ClientStatus::Unknown), ("".into(), missed.into()));
-        assert_eq!(shown(ClientStatus::Running), ("".into(), "fine".into()));
+impl<'a> From<&'a NetworkStatus> for AllocNetworkStatus<'a> {
+    fn from(network: &'a NetworkStatus) -> Self {
+        Self {
+            address: &network.address,
+            address_v6: &network.address_v6,
+            dns: (),
+            interface_name: &network.interface,
+        }
     }
 }

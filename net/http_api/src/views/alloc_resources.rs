@@ -1,152 +1,175 @@
-//! Resources of an allocation, in the three forms that the API shows.
+//! The resources that the scheduler gave an allocation.
 
-use model::{Alloc, AssignedPort, AssignedTask, NetworkAsk, Task};
-use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
-use super::{list, put_unless_empty};
+use model::{Alloc, AssignedDevice, AssignedPort, Lifecycle, Name, NetworkAsk, PortAsk, Share, Task};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-/// `AllocatedResources`: what the scheduler gave.
-pub(super) fn allocated(alloc: &Alloc) -> Value {
-    let Some(group) = alloc.task_group() else { return Value::Null };
-    let tasks: Map<String, Value> =
-        group.tasks.iter().map(|task| (task.name.clone(), allocated_task(alloc, task))).collect();
-    let lifecycles: Map<String, Value> = group
-        .tasks
-        .iter()
-        .map(|task| {
-            (task.name.clone(), task.lifecycle.as_ref().map_or(Value::Null, model::Lifecycle::to_json))
-        })
-        .collect();
-    let ports = alloc.assigned.ports_of_group(group).iter().map(port).collect();
-    json!({
-        "Shared": {
-            "DiskMB": group.ephemeral_disk.as_ref().map_or(0, |disk| disk.size_mb),
-            "Networks": networks(alloc),
-            "Ports": list(ports),
-        },
-        "TaskLifecycles": lifecycles,
-        "Tasks": tasks,
-    })
+use super::{Doc, is_default, non_empty};
+
+/// A network with the ports that it got.
+pub(super) type Network = Doc<'static, NetworkAsk>;
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct AllocatedResources<'a> {
+    shared: AllocatedSharedResources,
+    task_lifecycles: BTreeMap<&'a str, Option<Doc<'a, Lifecycle>>>,
+    tasks: BTreeMap<&'a str, AllocatedTaskResources<'a>>,
 }
 
-fn assigned_task<'a>(alloc: &'a Alloc, task: &Task) -> Option<&'a AssignedTask> {
-    alloc.assigned.exclusive.as_ref()?.tasks.iter().find(|assigned| *assigned.task == task.name)
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocatedSharedResources {
+    #[serde(rename = "DiskMB")]
+    disk_mb: i64,
+    networks: Option<Vec<Network>>,
+    ports: Option<Vec<AllocatedPort>>,
 }
 
-fn allocated_task(alloc: &Alloc, task: &Task) -> Value {
-    let asked = task.resources.clone().unwrap_or_default();
-    let assigned = assigned_task(alloc, task);
-    let devices = assigned.map(|assigned| assigned.devices.iter().map(device).collect()).unwrap_or_default();
-    let shares = assigned.filter(|assigned| !assigned.cores.is_empty()).map(|assigned| assigned.cpu_shares);
-    // The secrets are memory, too; -1 stays what it is, no limit.
-    let most = memory_max_of(alloc, &asked);
-    let with_secrets = |memory_mb: i64| memory_mb.saturating_add(asked.secrets_mb.max(0));
-    let most = if most > 0 { with_secrets(most) } else { most };
-    json!({
-        "Cpu": {
-            "CpuShares": shares.map_or_else(|| Value::from(asked.cpu), Value::from),
-            "ReservedCores": assigned.map_or(Value::Null, |assigned| {
-                list(assigned.cores.iter().map(|core| Value::from(*core)).collect())
-            }),
-        },
-        "Devices": list(devices),
-        "Memory": { "MemoryMB": with_secrets(asked.memory_mb), "MemoryMaxMB": most },
-        "Networks": list(task_network(alloc, task).into_iter().collect()),
-    })
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocatedPort {
+    #[serde(rename = "HostIP", skip_serializing_if = "is_default")]
+    host_ip: Name,
+    #[serde(skip_serializing_if = "is_default")]
+    label: Name,
+    #[serde(skip_serializing_if = "is_default")]
+    to: u16,
+    #[serde(skip_serializing_if = "is_default")]
+    value: u16,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocatedTaskResources<'a> {
+    cpu: AllocatedCpu<'a>,
+    devices: Option<Vec<AllocatedDevice<'a>>>,
+    memory: AllocatedMemory,
+    networks: Option<Vec<Network>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocatedCpu<'a> {
+    cpu_shares: i64,
+    reserved_cores: Option<&'a [u16]>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocatedMemory {
+    #[serde(rename = "MemoryMB")]
+    memory_mb: i64,
+    #[serde(rename = "MemoryMaxMB")]
+    memory_max_mb: i64,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct AllocatedDevice<'a> {
+    #[serde(rename = "DeviceIDs")]
+    ids: &'a [Name],
+    name: &'a str,
+    #[serde(rename = "Type")]
+    device_type: &'a str,
+    vendor: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    share: Option<f64>,
+}
+
+impl<'a> From<&'a Alloc> for AllocatedResources<'a> {
+    fn from(alloc: &'a Alloc) -> Self {
+        let ports = alloc.task_group().into_iter().flat_map(|group| alloc.assigned.ports_of_group(group));
+        let ports = ports.map(|AssignedPort { host_ip, label, to, value, .. }| AllocatedPort {
+            host_ip,
+            label,
+            to,
+            value,
+        });
+        let lifecycle = |task: &'a Task| (task.name.as_str(), task.lifecycle.as_ref().map(Doc::Borrowed));
+        Self {
+            shared: AllocatedSharedResources {
+                disk_mb: disk_mb(alloc),
+                networks: non_empty(group_network(alloc)),
+                ports: non_empty(ports),
+            },
+            task_lifecycles: tasks(alloc).map(lifecycle).collect(),
+            tasks: tasks(alloc)
+                .map(|task| (task.name.as_str(), AllocatedTaskResources::new(alloc, task)))
+                .collect(),
+        }
+    }
+}
+
+impl<'a> AllocatedTaskResources<'a> {
+    fn new(alloc: &'a Alloc, task: &Task) -> Self {
+        let wanted = task.resources.clone().unwrap_or_default();
+        let mut exclusive = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
+        let assigned = exclusive.find(|assigned| *assigned.task == task.name);
+        let with_cores = assigned.filter(|assigned| !assigned.cores.is_empty());
+
+        // The secrets are memory, too; -1 stays what it is, no limit.
+        let with_secrets = |memory_mb: i64| memory_mb.saturating_add(wanted.secrets_mb.max(0));
+        let max = memory_max_of(alloc, &wanted);
+        Self {
+            cpu: AllocatedCpu {
+                cpu_shares: with_cores.map_or(wanted.cpu, |assigned| assigned.cpu_shares.into()),
+                reserved_cores: with_cores.map(|assigned| assigned.cores.as_slice()),
+            },
+            devices: assigned
+                .and_then(|assigned| non_empty(assigned.devices.iter().map(AllocatedDevice::from))),
+            memory: AllocatedMemory {
+                memory_mb: with_secrets(wanted.memory_mb),
+                memory_max_mb: if max > 0 { with_secrets(max) } else { max },
+            },
+            networks: non_empty(task_network(alloc, task)),
+        }
+    }
+}
+
+impl<'a> From<&'a AssignedDevice> for AllocatedDevice<'a> {
+    fn from(AssignedDevice { vendor, device_type, name, ids, share }: &'a AssignedDevice) -> Self {
+        Self { ids, name, device_type, vendor, share: share.map(Share::as_f64) }
+    }
+}
+
+pub(super) fn tasks(alloc: &Alloc) -> impl Iterator<Item = &Task> {
+    alloc.task_group().into_iter().flat_map(|group| &group.tasks)
+}
+
+pub(super) fn disk_mb(alloc: &Alloc) -> i64 {
+    alloc.task_group().and_then(|group| group.ephemeral_disk.as_ref()).map_or(0, |disk| disk.size_mb)
 }
 
 /// Returns a task's maximum memory; 0 if its cluster does not oversubscribe memory.
-fn memory_max_of(alloc: &Alloc, asked: &model::Resources) -> i64 {
-    if alloc.assigned.memory_max { asked.memory_max_mb } else { 0 }
+pub(super) fn memory_max_of(alloc: &Alloc, wanted: &model::Resources) -> i64 {
+    if alloc.assigned.memory_max { wanted.memory_max_mb } else { 0 }
 }
 
-fn device(device: &model::AssignedDevice) -> Value {
-    let mut view = json!({
-        "DeviceIDs": device.ids.iter().map(|id| &**id).collect::<Vec<&str>>(), "Name": &*device.name,
-        "Type": &*device.device_type, "Vendor": &*device.vendor,
-    });
-    if let Some(share) = device.share {
-        view["Share"] = share.as_f64().into();
-    }
-    view
-}
-
-fn port(port: &AssignedPort) -> Value {
-    let mut object = Map::new();
-    put_unless_empty(&mut object, "HostIP", (*port.host_ip).into());
-    put_unless_empty(&mut object, "Label", (*port.label).into());
-    put_unless_empty(&mut object, "To", port.to.into());
-    put_unless_empty(&mut object, "Value", port.value.into());
-    object.into()
-}
-
-/// The group's network with the ports it got; null without one.
-pub(super) fn networks(alloc: &Alloc) -> Value {
-    list(group_network(alloc).into_iter().collect())
-}
-
-fn group_network(alloc: &Alloc) -> Option<Value> {
+pub(super) fn group_network(alloc: &Alloc) -> Option<Network> {
     let group = alloc.task_group()?;
     Some(network(group.networks.first()?, &alloc.assigned.ports_of_group(group)))
 }
 
-/// A task's own network with the ports it got.
-fn task_network(alloc: &Alloc, task: &Task) -> Option<Value> {
+pub(super) fn task_network(alloc: &Alloc, task: &Task) -> Option<Network> {
     Some(network(task.own_network()?, &alloc.assigned.ports_of_task(task)))
 }
 
-fn network(asked: &NetworkAsk, assigned: &[AssignedPort]) -> Value {
-    let mut network = asked.clone();
-    network.reserved_ports.clear();
-    network.dynamic_ports.clear();
-    let mut object = network.to_json();
-    for (key, reserved) in [("DynamicPorts", false), ("ReservedPorts", true)] {
-        let ports: Vec<Value> =
-            assigned.iter().filter(|port| port.reserved == reserved).map(network_port).collect();
-        if !ports.is_empty() {
-            object[key] = ports.into();
-        }
-    }
-    if let Some(first) = assigned.first() {
-        object["IP"] = (*first.host_ip).into();
-    }
-    object
-}
-
-fn network_port(port: &AssignedPort) -> Value {
-    let mut object = Map::new();
-    put_unless_empty(&mut object, "HostNetwork", (*port.host_network).into());
-    put_unless_empty(&mut object, "Label", (*port.label).into());
-    put_unless_empty(&mut object, "To", port.to.into());
-    put_unless_empty(&mut object, "Value", port.value.into());
-    object.into()
-}
-
-/// The older forms: `Resources` of all tasks, `SharedResources`, `TaskResources` by task.
-pub(super) fn legacy(alloc: &Alloc) -> (Value, Value, Value) {
-    let Some(group) = alloc.task_group() else { return (Value::Null, Value::Null, Value::Null) };
-    let disk = group.ephemeral_disk.as_ref().map_or(0, |disk| disk.size_mb);
-    let networks = networks(alloc);
-    let (mut cpu, mut memory, mut memory_max) = (0, 0, 0);
-    let mut tasks = Map::new();
-    for task in &group.tasks {
-        let asked = task.resources.clone().unwrap_or_default();
-        cpu += asked.cpu;
-        memory += asked.memory_mb;
-        let most = memory_max_of(alloc, &asked);
-        memory_max += if most > 0 { most } else { asked.memory_mb };
-        let own = list(task_network(alloc, task).into_iter().collect());
-        tasks.insert(task.name.clone(), resources(asked.cpu, asked.memory_mb, most, 0, &own));
-    }
-    let of_tasks = group.tasks.iter().filter_map(|task| task_network(alloc, task));
-    let all = list(of_tasks.chain(group_network(alloc)).collect());
-    (resources(cpu, memory, memory_max, disk, &all), resources(0, 0, 0, disk, &networks), tasks.into())
-}
-
-fn resources(cpu: i64, memory: i64, memory_max: i64, disk: i64, networks: &Value) -> Value {
-    json!({
-        "CPU": cpu, "Cores": 0, "Devices": null, "DiskMB": disk, "IOPS": 0, "MemoryMB": memory,
-        "MemoryMaxMB": memory_max, "NUMA": null, "Networks": networks, "SecretsMB": 0,
+fn network(wanted: &NetworkAsk, assigned: &[AssignedPort]) -> Network {
+    let shown = |port: &AssignedPort| PortAsk {
+        label: port.label.to_string(),
+        value: port.value.into(),
+        to: port.to.into(),
+        host_network: port.host_network.to_string(),
+        ignore_collision: false,
+    };
+    Doc::owned(NetworkAsk {
+        ip: assigned.first().map_or_else(|| wanted.ip.clone(), |first| first.host_ip.to_string()),
+        reserved_ports: assigned.iter().filter(|port| port.reserved).map(shown).collect(),
+        dynamic_ports: assigned.iter().filter(|port| !port.reserved).map(shown).collect(),
+        ..wanted.clone()
     })
 }
 
@@ -154,7 +177,7 @@ fn resources(cpu: i64, memory: i64, memory_max: i64, disk: i64, networks: &Value
 mod tests {
     use std::sync::Arc;
 
-    use model::PortAsk;
+    use serde_json::json;
 
     use super::*;
 
@@ -173,7 +196,8 @@ mod tests {
             host_network: "default".into(),
             reserved: false,
         }]);
-        let shown = allocated(&alloc);
+        let whole = json!(crate::views::Allocation::from(&alloc));
+        let shown = &whole["AllocatedResources"];
         assert!(shown["Shared"]["Ports"].is_null() && shown["Shared"]["Networks"].is_null(), "{shown}");
         let own = &shown["Tasks"]["web"]["Networks"];
         assert_eq!((&own[0]["IP"], &own[0]["MBits"]), (&json!("10.0.0.1"), &json!(10)));
@@ -181,7 +205,7 @@ mod tests {
             own[0]["DynamicPorts"],
             json!([{ "HostNetwork": "default", "Label": "http", "Value": 20_001 }])
         );
-        let (all, _, tasks) = legacy(&alloc);
+        let (all, tasks) = (&whole["Resources"], &whole["TaskResources"]);
         assert_eq!((&all["Networks"], &tasks["web"]["Networks"]), (own, own));
     }
 }

@@ -1,21 +1,15 @@
 //! Documents with every field: what is empty is left out of answers, but filters are about all that a record has.
 
-use api::view::{ALLOC_FIELDS, EVAL_FIELDS};
-use model::{Alloc, Eval};
+use api::view::EVAL_FIELDS;
+use model::Eval;
 use serde_json::{Map, Value};
 
-use super::{alloc, eval};
+use super::eval;
 
 /// An evaluation as filters see it.
 #[must_use]
 pub(crate) fn whole_eval(record: &Eval) -> Value {
     complete(eval(record), EVAL_FIELDS)
-}
-
-/// An allocation as filters see it.
-#[must_use]
-pub(crate) fn whole_alloc(record: &Alloc) -> Value {
-    complete(alloc(record, false), ALLOC_FIELDS)
 }
 
 fn complete(mut document: Value, fields: &str) -> Value {

@@ -6,7 +6,7 @@ use state::State;
 use state::tables::CsiUse;
 
 use super::csi_plugin::{Instances, Plugins, csi_plugins};
-use super::{alloc_stub, list};
+use super::{AllocationStub, StubParts, list};
 
 /// Renders a volume as a list entry.
 pub(crate) fn csi_volume_stub(state: &State, volume: &CsiVolume, plugins: &Plugins<'_>) -> Value {
@@ -58,7 +58,8 @@ pub(crate) fn csi_volume(state: &State, volume: &CsiVolume) -> Value {
     value["ReadAllocs"] = users(false).into();
     value["WriteAllocs"] = users(true).into();
     let allocs = state.csi().uses_of(volume).filter_map(|(alloc, _)| state.alloc(alloc));
-    value["Allocations"] = list(allocs.map(|alloc| alloc_stub(alloc, false, true)).collect());
+    value["Allocations"] =
+        list(allocs.map(|alloc| json!(AllocationStub::new(alloc, StubParts::USUAL))).collect());
     value["ProviderVersion"] = plugins.get(volume.plugin_id.as_str()).map_or("", Instances::version).into();
     let publications = state.csi().details(volume).publications.iter().map(|(node, one)| {
         json!({ "NodeID": node.to_string(), "ExternalNodeID": one.external_node, "State": one.phase, "Error": one.error })

@@ -6,7 +6,7 @@ use model::{ControllerCapability, CsiNodePlugin, Name, Node, NodeCapability, Nod
 use serde_json::{Value, json};
 use state::State;
 
-use super::{alloc_stub, strings, time};
+use super::{AllocationStub, StubParts, strings, time};
 
 /// Plugins by id.
 pub(crate) type Plugins<'a> = BTreeMap<&'a str, Instances<'a>>;
@@ -91,7 +91,7 @@ pub(crate) fn csi_plugin(
         instances.all().filter_map(|(_, plugin)| Some(plugin.instance.as_ref()?.alloc)).collect();
     let allocs =
         ids.into_iter().filter_map(|id| state.alloc(id)).filter(|alloc| may_read(&alloc.job.namespace));
-    value["Allocations"] = allocs.map(|alloc| alloc_stub(alloc, false, true)).collect();
+    value["Allocations"] = allocs.map(|alloc| json!(AllocationStub::new(alloc, StubParts::USUAL))).collect();
     value["Version"] = instances.version().into();
     value
 }

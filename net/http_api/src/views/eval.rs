@@ -1,9 +1,9 @@
 //! Evaluations.
 
-use model::{DesiredUpdates, Eval, EvalStatus, PlanAnnotations};
+use model::{Eval, EvalStatus};
 use serde_json::{Map, Value, json};
 
-use super::{metric, put_unless_empty, time};
+use super::{Metric, put_unless_empty, time};
 
 /// One evaluation. Empty fields are left out, as the API does.
 #[must_use]
@@ -28,8 +28,11 @@ pub fn eval(eval: &Eval) -> Value {
     put("NextEval", eval.next.text().into());
     put("PreviousEval", eval.previous.text().into());
     put("BlockedEval", eval.blocked.text().into());
-    let failed: Map<String, Value> =
-        eval.failed.iter().map(|(group, failure)| (group.to_string(), metric(failure))).collect();
+    let failed: Map<String, Value> = eval
+        .failed
+        .iter()
+        .map(|(group, failure)| (group.to_string(), json!(Metric::from(failure))))
+        .collect();
     put("FailedTGAllocs", failed.into());
     let classes: Map<String, Value> =
         eval.class_eligibility.iter().map(|(class, able)| (format!("v1:{class}"), (*able).into())).collect();
@@ -42,7 +45,7 @@ pub fn eval(eval: &Eval) -> Value {
         let queued: Map<String, Value> =
             eval.queued.iter().map(|(group, count)| (group.to_string(), (*count).into())).collect();
         put("QueuedAllocations", queued.into());
-        put("PlanAnnotations", eval.annotations.as_ref().map_or(Value::Null, annotations));
+        put("PlanAnnotations", json!(eval.annotations.as_ref().map(super::Annotations::from)));
     }
     put("SnapshotIndex", eval.snapshot_index.into());
     put("CreateIndex", eval.create_index.into());
@@ -64,38 +67,4 @@ pub fn eval_stub(eval: &Eval) -> Value {
         "StatusDescription": &*eval.status_description, "TriggeredBy": eval.trigger.as_str(),
         "Type": eval.kind.as_str(), "WaitUntil": time(eval.wait_until),
     })
-}
-
-/// Renders the changes that a plan proposes, by group.
-#[must_use]
-pub fn annotations(annotations: &PlanAnnotations) -> Value {
-    let groups: Map<String, Value> =
-        annotations.groups.iter().map(|(group, updates)| (group.to_string(), desired(updates))).collect();
-    // Not by `json!`, which would copy the groups.
-    let mut object = Map::new();
-    object.insert("DesiredTGUpdates".to_owned(), Value::Object(groups));
-    object.insert("PreemptedAllocs".to_owned(), Value::Null);
-    Value::Object(object)
-}
-
-fn desired(updates: &DesiredUpdates) -> Value {
-    let counts = [
-        ("Canary", updates.canary),
-        ("DestructiveUpdate", updates.destructive_update),
-        ("Disconnect", updates.disconnect),
-        ("Ignore", updates.ignore),
-        ("InPlaceUpdate", updates.in_place_update),
-        ("Migrate", updates.migrate),
-        ("Place", updates.place),
-        ("Preemptions", updates.preemptions),
-        ("Reconnect", updates.reconnect),
-        ("RescheduleLater", updates.reschedule_later),
-        ("RescheduleNow", updates.reschedule_now),
-        ("Stop", updates.stop),
-    ];
-    let mut object = Map::with_capacity(counts.len());
-    for (name, count) in counts {
-        object.insert(name.to_owned(), count.into());
-    }
-    Value::Object(object)
 }

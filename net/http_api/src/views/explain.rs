@@ -57,7 +57,7 @@ pub fn group_explained(
         "GPUs": device_use(group.nodes.iter().map(gpus).sum()),
         "ScoresDeviceLoss": group.nodes.iter().any(|node| node.device_loss.is_some()),
         "TiedNodes": tied_nodes(group),
-        "Metric": super::metric(&metric),
+        "Metric": super::Metric::from(&metric),
         "NodeID": group.best.map_or_else(String::new, |id| id.to_string()),
         "NodeName": group.best.map_or_else(String::new, |id| name_of(state, id)),
         "Preempted": list(group.evicted.iter().map(|id| id.to_string().into()).collect()),
@@ -138,7 +138,11 @@ fn node_explained(
 /// Renders one shortcoming of a node.
 fn lacking(node: &NodeExplained, reason: &Reason, lack: &Lack) -> Value {
     let mut json = json!({ "Reason": reason.to_string() });
-    super::metric::put_lack(&mut json, lack);
+    if let (Value::Object(fields), Value::Object(lack)) =
+        (&mut json, json!(super::metric::LackView::from(lack)))
+    {
+        fields.extend(lack);
+    }
     if let Some(shortage) = node.device_shortage.as_deref().filter(|_| reason.is_about_devices()) {
         json["Detail"] = shortage.into();
     }

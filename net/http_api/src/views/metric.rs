@@ -1,99 +1,167 @@
-//! Placement metrics as JSON.
+//! Placement metrics.
 
-use model::{AllocMetric, Lack, NearMiss, NodeId, NodeScore};
-use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
-use super::{counts, list};
+use model::{Alloc, AllocMetric, Lack, Name, NearMiss, NodeId, Obstacle};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-/// The API's AllocMetric of a placement that failed.
-#[must_use]
-pub fn metric(metric: &AllocMetric) -> Value {
-    metric_on(NodeId::NONE, metric)
+use super::legacy_resources::LegacyResources;
+use super::{Id, Text, is_default, non_empty};
+
+type Counts = BTreeMap<Name, u32>;
+
+/// The scheduler's account of a placement. Nomad has neither `Obstacle` nor `NearestMiss`, which explain one that failed.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct Metric<'a> {
+    allocation_time: u64,
+    class_exhausted: Option<&'a Counts>,
+    class_filtered: Option<&'a Counts>,
+    coalesced_failures: u32,
+    constraint_filtered: Option<&'a Counts>,
+    dimension_exhausted: Option<&'a Counts>,
+    node_pool: &'a str,
+    nodes_available: &'a Counts,
+    nodes_evaluated: u32,
+    nodes_exhausted: u32,
+    nodes_filtered: u32,
+    nodes_in_pool: u32,
+    quota_exhausted: Option<Vec<&'a Name>>,
+    resources_exhausted: Option<BTreeMap<&'a str, LegacyResources>>,
+    score_meta_data: Option<Vec<NodeScoreMeta>>,
+    scores: (),
+    #[serde(skip_serializing_if = "Option::is_none")]
+    obstacle: Option<Text<Obstacle>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    nearest_miss: Option<Vec<NearestMiss<'a>>>,
 }
 
-/// The API's AllocMetric of an allocation on `node`. `NearestMiss` and `Obstacle` are ours, and only there where a placement failed.
-pub(super) fn metric_on(node: NodeId, metric: &AllocMetric) -> Value {
-    let pass = &metric.pass;
-    let available: Map<String, Value> =
-        pass.nodes_available.iter().map(|(name, count)| (name.to_string(), Value::from(*count))).collect();
-    let mut json = json!({
-        "AllocationTime": pass.allocation_time,
-        "ClassExhausted": counts(&pass.class_exhausted),
-        "ClassFiltered": counts(&pass.class_filtered),
-        "CoalescedFailures": metric.coalesced_failures,
-        "ConstraintFiltered": counts(&pass.constraint_filtered),
-        "DimensionExhausted": counts(&pass.dimension_exhausted),
-        "NodePool": &*pass.node_pool,
-        "NodesAvailable": available,
-        "NodesEvaluated": pass.nodes_evaluated,
-        "NodesExhausted": pass.nodes_exhausted,
-        "NodesFiltered": pass.nodes_filtered,
-        "NodesInPool": pass.nodes_in_pool,
-        "QuotaExhausted": list(pass.quota_exhausted.iter().map(|one| Value::from(&**one)).collect()),
-        "ResourcesExhausted": resources_exhausted(metric),
-        "ScoreMetaData": list(metric.scores.iter().map(|one| score(node, one)).collect()),
-        "Scores": null,
-    });
-    if let Some(obstacle) = pass.obstacle {
-        json["Obstacle"] = obstacle.to_string().into();
-    }
-    if !pass.near_misses.is_empty() {
-        json["NearestMiss"] = pass.near_misses.iter().map(near_miss).collect();
-    }
-    json
-}
-
-/// Renders the resources that the tasks requested, multiplied by the number of failed placements; null if none ran out.
-fn resources_exhausted(metric: &AllocMetric) -> Value {
-    let asks = &metric.pass.resources_exhausted;
-    if asks.is_empty() {
-        return Value::Null;
-    }
-    let failures = u64::from(metric.coalesced_failures) + 1;
-    let tasks = asks.iter().map(|(task, ask)| {
-        let times = |asked: u64| asked.saturating_mul(failures);
-        let resources = json!({
-            "CPU": times(ask.cpu_mhz), "Cores": 0, "Devices": null, "DiskMB": 0, "IOPS": 0,
-            "MemoryMB": times(ask.memory_mb), "MemoryMaxMB": 0, "NUMA": null, "Networks": null, "SecretsMB": 0,
-        });
-        (task.to_string(), resources)
-    });
-    Value::Object(tasks.collect())
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeScoreMeta {
+    #[serde(rename = "NodeID")]
+    node_id: Text<NodeId>,
+    norm_score: f64,
+    scores: BTreeMap<&'static str, f64>,
 }
 
 /// One reason with the node that came closest.
-fn near_miss(miss: &NearMiss) -> Value {
-    let mut json = json!({
-        "Reason": &*miss.reason, "Exhausted": miss.exhausted, "Nodes": miss.nodes, "OnlyReason": miss.only,
-        "NodeID": miss.node.to_string(), "NodeName": &*miss.node_name,
-    });
-    put_lack(&mut json, &miss.lack);
-    if let Some(detail) = &miss.detail {
-        json["Detail"] = (&**detail).into();
-    }
-    json
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NearestMiss<'a> {
+    reason: &'a str,
+    exhausted: bool,
+    nodes: u32,
+    only_reason: u32,
+    #[serde(rename = "NodeID")]
+    node_id: Id,
+    node_name: &'a str,
+    #[serde(flatten)]
+    lack: LackView<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<&'a str>,
 }
 
-/// Says what a node lacks.
-pub(super) fn put_lack(json: &mut Value, lack: &Lack) {
-    match lack {
-        Lack::Short { by, asked, unit } => {
-            json["Short"] = (*by).into();
-            json["Asked"] = (*asked).into();
-            json["Unit"] = (&**unit).into();
+#[derive(Default, Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct LackView<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    short: Option<u64>,
+    #[serde(rename = "Asked", skip_serializing_if = "Option::is_none")]
+    requested: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    has: Option<&'a str>,
+    #[serde(skip_serializing_if = "is_default")]
+    unset: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    held_by: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    without: Option<&'a str>,
+}
+
+impl<'a> From<&'a Alloc> for Metric<'a> {
+    fn from(alloc: &'a Alloc) -> Self {
+        Self::new(&alloc.metrics, alloc.node)
+    }
+}
+
+/// For a placement that failed.
+impl<'a> From<&'a AllocMetric> for Metric<'a> {
+    fn from(metric: &'a AllocMetric) -> Self {
+        Self::new(metric, NodeId::NONE)
+    }
+}
+
+impl<'a> Metric<'a> {
+    /// A score without a node is that of `own_node`.
+    fn new(metric: &'a AllocMetric, own_node: NodeId) -> Self {
+        let pass = &metric.pass;
+        let counts = |counts: &'a Counts| (!counts.is_empty()).then_some(counts);
+        let scores = metric.scores.iter().map(|score| NodeScoreMeta {
+            node_id: Text(if score.node.is_none() { own_node } else { score.node }),
+            norm_score: score.score,
+            scores: score.parts.iter().map(|(part, value)| (part.as_str(), *value)).collect(),
+        });
+
+        let failures = u64::from(metric.coalesced_failures) + 1;
+        let for_all = |amount: u64| i64::try_from(amount.saturating_mul(failures)).unwrap_or(i64::MAX);
+        let exhausted = pass.resources_exhausted.iter().map(|(task, ask)| {
+            (&**task, LegacyResources::of_cpu_and_memory(for_all(ask.cpu_mhz), for_all(ask.memory_mb)))
+        });
+
+        Self {
+            allocation_time: pass.allocation_time,
+            class_exhausted: counts(&pass.class_exhausted),
+            class_filtered: counts(&pass.class_filtered),
+            coalesced_failures: metric.coalesced_failures,
+            constraint_filtered: counts(&pass.constraint_filtered),
+            dimension_exhausted: counts(&pass.dimension_exhausted),
+            node_pool: &pass.node_pool,
+            nodes_available: &pass.nodes_available,
+            nodes_evaluated: pass.nodes_evaluated,
+            nodes_exhausted: pass.nodes_exhausted,
+            nodes_filtered: pass.nodes_filtered,
+            nodes_in_pool: pass.nodes_in_pool,
+            quota_exhausted: non_empty(&pass.quota_exhausted),
+            resources_exhausted: non_empty(exhausted),
+            score_meta_data: non_empty(scores),
+            scores: (),
+            obstacle: pass.obstacle.map(Text),
+            nearest_miss: non_empty(pass.near_misses.iter().map(NearestMiss::from)),
         }
-        Lack::Has(value) => json["Has"] = (&**value).into(),
-        Lack::Unset => json["Unset"] = true.into(),
-        Lack::HeldBy(job) => json["HeldBy"] = (&**job).into(),
-        Lack::Without(thing) => json["Without"] = (&**thing).into(),
-        Lack::Plain => {}
     }
 }
 
-/// A score without a node is that of the allocation's own.
-fn score(own: NodeId, score: &NodeScore) -> Value {
-    let node = if score.node.is_none() { own } else { score.node };
-    let parts: Map<String, Value> =
-        score.parts.iter().map(|(part, value)| (part.as_str().to_owned(), Value::from(*value))).collect();
-    json!({ "NodeID": node.to_string(), "NormScore": score.score, "Scores": parts })
+impl<'a> From<&'a NearMiss> for NearestMiss<'a> {
+    fn from(miss: &'a NearMiss) -> Self {
+        Self {
+            reason: &miss.reason,
+            exhausted: miss.exhausted,
+            nodes: miss.nodes,
+            only_reason: miss.only,
+            node_id: Id(miss.node.0),
+            node_name: &miss.node_name,
+            lack: LackView::from(&miss.lack),
+            detail: miss.detail.as_deref(),
+        }
+    }
+}
+
+impl<'a> From<&'a Lack> for LackView<'a> {
+    fn from(lack: &'a Lack) -> Self {
+        let plain = Self::default();
+        match lack {
+            Lack::Short { by, asked, unit } => {
+                Self { short: Some(*by), requested: Some(*asked), unit: Some(unit), ..plain }
+            }
+            Lack::Has(value) => Self { has: Some(value), ..plain },
+            Lack::Unset => Self { unset: true, ..plain },
+            Lack::HeldBy(job) => Self { held_by: Some(job), ..plain },
+            Lack::Without(thing) => Self { without: Some(thing), ..plain },
+            Lack::Plain => plain,
+        }
+    }
 }

@@ -3,20 +3,27 @@
 //! Documents (jobs, namespaces, node pools) write themselves; these are views of what the state keeps compact.
 
 mod alloc;
+mod alloc_parts;
 mod alloc_resources;
+mod alloc_stub;
+mod annotations;
 mod cluster;
 mod complete;
 mod csi;
 mod csi_plugin;
 mod deployment;
 mod devices;
+mod document;
 mod eval;
 mod explain;
+mod field;
 mod job;
+mod legacy_resources;
 mod metric;
 mod node;
 mod node_resources;
 mod placing;
+mod read_meta;
 mod service;
 mod task_event;
 mod task_state;
@@ -24,21 +31,26 @@ mod variable;
 mod what_if;
 mod whole;
 
-pub use alloc::{alloc, alloc_status, alloc_stub};
+pub(crate) use alloc::Allocation;
+pub(crate) use alloc_stub::{AllocationStatus, AllocationStub, StubParts};
+pub(crate) use annotations::Annotations;
 pub(crate) use cluster::hash;
 pub use cluster::{namespace, node_pool};
-pub(crate) use complete::{whole_alloc, whole_eval};
+pub(crate) use complete::whole_eval;
 pub(crate) use csi::{csi_document, csi_volume, csi_volume_stub};
 pub(crate) use csi_plugin::{csi_plugin, csi_plugin_stub, csi_plugins};
 pub use deployment::{deployment, deployment_status, deployment_with_wait};
 pub(crate) use devices::node_devices;
-pub use eval::{annotations, eval, eval_stub};
+pub(crate) use document::{Doc, Sent};
+pub use eval::{eval, eval_stub};
 pub use explain::{MaySee, Shown, group_explained};
+pub(crate) use field::{Id, Lazy, Text, Time, is_default, non_empty};
 pub use job::{job_status, job_stub, summary, unmet_dependency};
-pub use metric::metric;
+pub(crate) use metric::Metric;
 pub(crate) use node::eligibility;
 pub use node::{node, node_stub};
 pub(crate) use placing::Placing;
+pub(crate) use read_meta::ReadMeta;
 pub use service::service;
 pub use task_event::event_words;
 pub use variable::{LockIds, no_variable, root_key, variable, variable_metadata};
@@ -53,14 +65,6 @@ use serde_json::{Map, Value};
 /// A time as the API writes it: RFC 3339, null for never.
 pub(crate) fn time(at: Timestamp) -> Value {
     if at.is_never() { Value::Null } else { Value::String(at.to_string()) }
-}
-
-/// A map of counts; null when it is empty.
-fn counts(counts: &BTreeMap<Name, u32>) -> Value {
-    if counts.is_empty() {
-        return Value::Null;
-    }
-    counts.iter().map(|(key, count)| (key.to_string(), Value::from(*count))).collect::<Map<_, _>>().into()
 }
 
 /// A map of strings, empty or not.

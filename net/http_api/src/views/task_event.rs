@@ -1,181 +1,198 @@
 //! Task events in words.
 
-use model::{Nanos, TaskEvent, TaskEventKind};
-use serde_json::{Map, Value, json};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-/// The texts and fields of a kind of event in the API.
-struct Words {
-    kind: &'static str,
-    display: String,
-    /// Legacy fields of the event itself, by name.
-    fields: Vec<(&'static str, Value)>,
-    details: Vec<(&'static str, String)>,
-}
+use model::{Name, Nanos, TaskEvent, TaskEventKind as Kind};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-impl Words {
-    fn new(kind: &'static str, display: impl Into<String>) -> Self {
-        Self { kind, display: display.into(), fields: Vec::new(), details: Vec::new() }
-    }
-
-    fn field(mut self, name: &'static str, value: impl Into<Value>) -> Self {
-        self.fields.push((name, value.into()));
-        self
-    }
-
-    fn detail(mut self, name: &'static str, value: impl ToString) -> Self {
-        self.details.push((name, value.to_string()));
-        self
-    }
-
-    /// A text that is shown, is a legacy field, and is a detail.
-    fn message(kind: &'static str, field: &'static str, detail: &'static str, text: &str) -> Self {
-        Self::new(kind, text).field(field, text).detail(detail, text)
-    }
+/// Something that happened to a task. Most fields repeat one of its details.
+#[derive(Default, Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct TaskEventView<'a> {
+    details: BTreeMap<&'a str, Cow<'a, str>>,
+    disk_limit: i64,
+    display_message: Cow<'a, str>,
+    download_error: &'a str,
+    driver_error: &'a str,
+    driver_message: &'a str,
+    exit_code: i32,
+    failed_sibling: &'a str,
+    fails_task: bool,
+    generic_source: &'a str,
+    kill_error: &'a str,
+    kill_reason: &'a str,
+    kill_timeout: i64,
+    message: &'a str,
+    restart_reason: &'a str,
+    setup_error: &'a str,
+    signal: i32,
+    start_delay: i64,
+    task_signal: &'a str,
+    task_signal_reason: &'a str,
+    time: i64,
+    #[serde(rename = "Type")]
+    kind: &'a str,
+    validation_error: &'a str,
+    vault_error: &'a str,
 }
 
 /// Returns an event's type and its human-readable message.
 #[must_use]
 pub fn event_words(event: &TaskEvent) -> (String, String) {
-    if let TaskEventKind::Hook { kind, message, .. } = &event.kind {
-        return (kind.to_string(), message.to_string());
-    }
-    let words = words(&event.kind);
-    (words.kind.to_owned(), words.display)
+    let view = TaskEventView::from(event);
+    (view.kind.to_owned(), view.display_message.into_owned())
 }
 
-/// One event.
-pub(super) fn task_event(event: &TaskEvent) -> Value {
-    if let TaskEventKind::Hook { kind, message, details } = &event.kind {
-        let field = if **kind == *TaskEventKind::FAILED_VALIDATION { "ValidationError" } else { "Message" };
-        return object(event, kind, message, &[(field, Value::from(&**message))], super::strings(details));
-    }
-    let words = words(&event.kind);
-    let details: Map<String, Value> =
-        words.details.into_iter().map(|(key, value)| (key.to_owned(), Value::from(value))).collect();
-    object(event, words.kind, &words.display, &words.fields, details.into())
-}
-
-fn object(event: &TaskEvent, kind: &str, display: &str, fields: &[(&str, Value)], details: Value) -> Value {
-    let mut object = json!({
-        "Details": details, "DiskLimit": 0, "DisplayMessage": display, "DownloadError": "", "DriverError": "",
-        "DriverMessage": "", "ExitCode": 0, "FailedSibling": "", "FailsTask": false, "GenericSource": "",
-        "KillError": "", "KillReason": "", "KillTimeout": 0, "Message": "", "RestartReason": "",
-        "SetupError": "", "Signal": 0, "StartDelay": 0, "TaskSignal": "", "TaskSignalReason": "",
-        "Time": event.time.0, "Type": kind, "ValidationError": "", "VaultError": "",
-    });
-    for (name, value) in fields {
-        object[*name] = value.clone();
-    }
-    object
-}
-
-fn words(kind: &TaskEventKind) -> Words {
-    match kind {
-        TaskEventKind::Received => Words::new("Received", "Task received by client"),
-        TaskEventKind::Setup { message } => Words::message("Task Setup", "Message", "message", message),
-        TaskEventKind::SetupFailure { message } => {
-            Words::message("Setup Failure", "SetupError", "setup_error", message).field("FailsTask", true)
-        }
-        TaskEventKind::Driver { message } => {
-            Words::message("Driver", "DriverMessage", "driver_message", message)
-        }
-        TaskEventKind::DriverFailure { message } => {
-            Words::message("Driver Failure", "DriverError", "driver_error", message)
-        }
-        TaskEventKind::Started => Words::new("Started", "Task started by client"),
-        TaskEventKind::Terminated { exit_code, signal, oom_killed, message } => {
-            terminated(*exit_code, *signal, *oom_killed, message)
-        }
-        TaskEventKind::Restarting { reason, start_delay } => restarting(reason, *start_delay),
-        TaskEventKind::NotRestarting { reason } => {
-            Words::message("Not Restarting", "RestartReason", "restart_reason", reason)
-                .field("FailsTask", true)
-                .detail("fails_task", true)
-        }
-        TaskEventKind::RestartSignal { reason } => {
-            Words::message("Restart Signaled", "RestartReason", "restart_reason", reason)
-        }
-        TaskEventKind::Signaling { signal, reason } => signaling(signal, reason),
-        TaskEventKind::Killing { kill_timeout, reason } => killing(*kill_timeout, reason),
-        TaskEventKind::Killed { error } if error.is_empty() => {
-            Words::new("Killed", "Task successfully killed")
-        }
-        TaskEventKind::Killed { error } => Words::message("Killed", "KillError", "kill_error", error),
-        TaskEventKind::SiblingFailed { task } => {
-            Words::new("Sibling Task Failed", format!("Task's sibling \"{task}\" failed"))
-                .field("FailedSibling", &**task)
-                .detail("failed_sibling", task)
-        }
-        TaskEventKind::LeaderDead => Words::new("Leader Task Dead", "Leader Task in Group dead"),
-        TaskEventKind::WaitingShutdownDelay { delay } => Words::new(
-            "Waiting for shutdown delay",
-            format!("Waiting for shutdown_delay of {delay} before killing the task."),
-        ),
-        TaskEventKind::Reattached => Words::new("Driver", "Task found again after a restart of the client"),
-        TaskEventKind::RestoreFailure { message } => Words::new(
-            "Failed Restoring Task",
-            "failed to restore task; will not run until server is contacted",
-        )
-        .field("Message", &**message)
-        .detail("message", message),
-        TaskEventKind::DownloadingArtifacts => {
-            Words::new("Downloading Artifacts", "Client is downloading artifacts")
-        }
-        TaskEventKind::ArtifactFailure { message } => {
-            Words::message("Failed Artifact Download", "DownloadError", "download_error", message)
-        }
-        TaskEventKind::AllocUnhealthy { message } => {
-            Words::message("Alloc Unhealthy", "Message", "message", message)
-        }
-        TaskEventKind::Hook { .. } => Words::new("", ""),
+impl<'a> From<&'a TaskEvent> for TaskEventView<'a> {
+    fn from(event: &'a TaskEvent) -> Self {
+        Self { time: event.time.0, ..Self::of_kind(&event.kind) }
     }
 }
 
-fn restarting(reason: &str, start_delay: Nanos) -> Words {
-    let why = match reason {
-        "" | "Restart within policy" => String::new(),
-        reason => format!("{reason} - "),
-    };
-    Words::new("Restarting", format!("{why}Task restarting in {start_delay}"))
-        .field("RestartReason", reason)
-        .field("StartDelay", start_delay.0)
-        .detail("restart_reason", reason)
-        .detail("start_delay", start_delay.0)
-}
+impl<'a> TaskEventView<'a> {
+    fn of_kind(kind: &'a Kind) -> Self {
+        match kind {
+            Kind::Received => Self::new("Received", "Task received by client"),
+            Kind::Setup { message } => Self { message, ..Self::saying("Task Setup", "message", message) },
+            Kind::SetupFailure { message } => Self {
+                setup_error: message,
+                fails_task: true,
+                ..Self::saying("Setup Failure", "setup_error", message)
+            },
+            Kind::Driver { message } => {
+                Self { driver_message: message, ..Self::saying("Driver", "driver_message", message) }
+            }
+            Kind::DriverFailure { message } => {
+                Self { driver_error: message, ..Self::saying("Driver Failure", "driver_error", message) }
+            }
+            Kind::Started => Self::new("Started", "Task started by client"),
+            Kind::Terminated { exit_code, signal, oom_killed, message } => {
+                Self::terminated(*exit_code, *signal, *oom_killed, message)
+            }
+            Kind::Restarting { reason, start_delay } => Self::restarting(reason, *start_delay),
+            Kind::NotRestarting { reason } => {
+                Self { restart_reason: reason, ..Self::saying("Not Restarting", "restart_reason", reason) }
+                    .failing()
+            }
+            Kind::RestartSignal { reason } => {
+                Self { restart_reason: reason, ..Self::saying("Restart Signaled", "restart_reason", reason) }
+            }
+            Kind::Signaling { signal, reason } => Self::signaling(signal, reason),
+            Kind::Killing { kill_timeout, reason } => Self::killing(*kill_timeout, reason),
+            Kind::Killed { error } if error.is_empty() => Self::new("Killed", "Task successfully killed"),
+            Kind::Killed { error } => {
+                Self { kill_error: error, ..Self::saying("Killed", "kill_error", error) }
+            }
+            Kind::SiblingFailed { task } => {
+                let event = Self::new("Sibling Task Failed", format!("Task's sibling \"{task}\" failed"));
+                Self { failed_sibling: task, ..event }.detail("failed_sibling", &**task)
+            }
+            Kind::LeaderDead => Self::new("Leader Task Dead", "Leader Task in Group dead"),
+            Kind::WaitingShutdownDelay { delay } => Self::new(
+                "Waiting for shutdown delay",
+                format!("Waiting for shutdown_delay of {delay} before killing the task."),
+            ),
+            Kind::Reattached => Self::new("Driver", "Task found again after a restart of the client"),
+            Kind::RestoreFailure { message } => {
+                let display = "failed to restore task; will not run until server is contacted";
+                Self { message, ..Self::new("Failed Restoring Task", display) }.detail("message", &**message)
+            }
+            Kind::DownloadingArtifacts => {
+                Self::new("Downloading Artifacts", "Client is downloading artifacts")
+            }
+            Kind::ArtifactFailure { message } => Self {
+                download_error: message,
+                ..Self::saying("Failed Artifact Download", "download_error", message)
+            },
+            Kind::AllocUnhealthy { message } => {
+                Self { message, ..Self::saying("Alloc Unhealthy", "message", message) }
+            }
+            Kind::Hook { kind, message, details } => Self::hook(kind, message, details),
+        }
+    }
 
-fn terminated(code: i32, signal: i32, oom_killed: bool, message: &str) -> Words {
-    // Older clients report 0 for what a signal ended.
-    let exit_code = if code == 0 && signal != 0 { 128 + signal } else { code };
-    let mut display = format!("Exit Code: {exit_code}");
-    if signal != 0 {
-        display.push_str(&format!(", Signal: {signal}"));
+    fn new(kind: &'a str, display: impl Into<Cow<'a, str>>) -> Self {
+        Self { kind, display_message: display.into(), ..Self::default() }
     }
-    if oom_killed {
-        display.push_str(", OOM Killed");
-    }
-    if !message.is_empty() {
-        display.push_str(&format!(", Exit Message: \"{message}\""));
-    }
-    let words = Words::new("Terminated", display)
-        .field("ExitCode", exit_code)
-        .field("Signal", signal)
-        .field("Message", message)
-        .detail("oom_killed", oom_killed)
-        .detail("exit_code", exit_code)
-        .detail("signal", signal);
-    if message.is_empty() { words } else { words.detail("exit_message", message) }
-}
 
-fn signaling(signal: &str, reason: &str) -> Words {
-    let display = if reason.is_empty() { "Task being sent a signal" } else { reason };
-    let words = Words::new("Signaling", display)
-        .field("TaskSignal", signal)
-        .field("TaskSignalReason", reason)
-        .detail("signal", signal);
-    if reason.is_empty() {
-        return words;
+    /// An event whose text is both shown and a detail.
+    fn saying(kind: &'a str, detail: &'a str, text: &'a str) -> Self {
+        Self::new(kind, text).detail(detail, text)
     }
-    words.detail("task_signal_reason", reason).detail("task_signal", in_words(signal))
+
+    fn detail(mut self, name: &'a str, value: impl Into<Cow<'a, str>>) -> Self {
+        self.details.insert(name, value.into());
+        self
+    }
+
+    fn failing(self) -> Self {
+        Self { fails_task: true, ..self }.detail("fails_task", "true")
+    }
+
+    fn hook(kind: &'a str, message: &'a str, details: &'a BTreeMap<Name, Name>) -> Self {
+        let event = details
+            .iter()
+            .fold(Self::new(kind, message), |event, (name, value)| event.detail(name, &**value));
+        if kind == Kind::FAILED_VALIDATION {
+            Self { validation_error: message, ..event }
+        } else {
+            Self { message, ..event }
+        }
+    }
+
+    fn restarting(reason: &'a str, start_delay: Nanos) -> Self {
+        let why = match reason {
+            "" | "Restart within policy" => String::new(),
+            reason => format!("{reason} - "),
+        };
+        let event = Self::new("Restarting", format!("{why}Task restarting in {start_delay}"));
+        Self { restart_reason: reason, start_delay: start_delay.0, ..event }
+            .detail("restart_reason", reason)
+            .detail("start_delay", start_delay.0.to_string())
+    }
+
+    fn terminated(code: i32, signal: i32, oom_killed: bool, message: &'a str) -> Self {
+        // Older clients report 0 for what a signal ended.
+        let exit_code = if code == 0 && signal != 0 { 128 + signal } else { code };
+        let mut display = format!("Exit Code: {exit_code}");
+        if signal != 0 {
+            display.push_str(&format!(", Signal: {signal}"));
+        }
+        if oom_killed {
+            display.push_str(", OOM Killed");
+        }
+        if !message.is_empty() {
+            display.push_str(&format!(", Exit Message: \"{message}\""));
+        }
+
+        let event = Self { exit_code, signal, message, ..Self::new("Terminated", display) }
+            .detail("oom_killed", oom_killed.to_string())
+            .detail("exit_code", exit_code.to_string())
+            .detail("signal", signal.to_string());
+        if message.is_empty() { event } else { event.detail("exit_message", message) }
+    }
+
+    fn signaling(signal: &'a str, reason: &'a str) -> Self {
+        let event = if reason.is_empty() {
+            Self::new("Signaling", "Task being sent a signal")
+        } else {
+            Self::saying("Signaling", "task_signal_reason", reason).detail("task_signal", in_words(signal))
+        };
+        Self { task_signal: signal, task_signal_reason: reason, ..event }.detail("signal", signal)
+    }
+
+    fn killing(timeout: Nanos, reason: &'a str) -> Self {
+        let event = match reason {
+            "" if timeout == Nanos::ZERO => Self::new("Killing", "Sent interrupt"),
+            "" => Self::new("Killing", format!("Sent interrupt. Waiting {timeout} before force killing")),
+            Kind::EXPIRED => Self::saying("Killing", "kill_reason", reason),
+            _ => Self::saying("Killing", "kill_reason", reason).failing(),
+        };
+        let event = Self { kill_timeout: timeout.0, kill_reason: reason, ..event };
+        if timeout == Nanos::ZERO { event } else { event.detail("kill_timeout", timeout.to_string()) }
+    }
 }
 
 /// A signal as the operating system describes it, as far as templates usually send it.
@@ -191,27 +208,16 @@ fn in_words(signal: &str) -> &str {
     }
 }
 
-fn killing(kill_timeout: Nanos, reason: &str) -> Words {
-    let display = if !reason.is_empty() {
-        reason.to_owned()
-    } else if kill_timeout == Nanos::ZERO {
-        "Sent interrupt".to_owned()
-    } else {
-        format!("Sent interrupt. Waiting {kill_timeout} before force killing")
-    };
-    let words =
-        Words::new("Killing", display).field("KillTimeout", kill_timeout.0).field("KillReason", reason);
-    let words = if reason.is_empty() { words } else { words.detail("kill_reason", reason) };
-    let fails = !reason.is_empty() && reason != TaskEventKind::EXPIRED;
-    let words = if fails { words.field("FailsTask", true).detail("fails_task", true) } else { words };
-    if kill_timeout == Nanos::ZERO { words } else { words.detail("kill_timeout", kill_timeout) }
-}
-
 #[cfg(test)]
 mod tests {
-    use model::Timestamp;
+    use model::{TaskEventKind, Timestamp};
+    use serde_json::{Value, json};
 
     use super::*;
+
+    fn task_event(event: &TaskEvent) -> Value {
+        json!(TaskEventView::from(event))
+    }
 
     #[test]
     fn events_read_as_recorded() {

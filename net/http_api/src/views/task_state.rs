@@ -1,28 +1,49 @@
 //! States of tasks.
 
-use model::{TaskState, TaskStates};
-use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
-use super::task_event::task_event;
-use super::time;
+use model::{TaskEvent, TaskState, TaskStates};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-/// All tasks by name; null while the client has not reported.
-pub(super) fn task_states(states: &TaskStates) -> Value {
-    if states.is_empty() {
-        return Value::Null;
-    }
-    states.iter().map(|(name, state)| (name.to_string(), task_state(state))).collect::<Map<_, _>>().into()
+use super::task_event::TaskEventView;
+use super::{Lazy, Time, non_empty};
+
+/// All tasks by name; null until the client has reported.
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(inline)]
+pub(super) struct TaskStatesView<'a>(Option<BTreeMap<&'a str, Lazy<'a, TaskState, TaskStateView<'a>>>>);
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct TaskStateView<'a> {
+    events: Vec<Lazy<'a, TaskEvent, TaskEventView<'a>>>,
+    failed: bool,
+    finished_at: Time,
+    last_restart: Time,
+    paused: &'a str,
+    restarts: u32,
+    started_at: Time,
+    state: &'a str,
 }
 
-fn task_state(state: &TaskState) -> Value {
-    json!({
-        "Events": state.events.iter().map(task_event).collect::<Vec<_>>(),
-        "Failed": state.failed,
-        "FinishedAt": time(state.finished_at),
-        "LastRestart": time(state.last_restart),
-        "Paused": "",
-        "Restarts": state.restarts,
-        "StartedAt": time(state.started_at),
-        "State": state.state.as_str(),
-    })
+impl<'a> From<&'a TaskStates> for TaskStatesView<'a> {
+    fn from(states: &'a TaskStates) -> Self {
+        Self(non_empty(states.iter().map(|(name, state)| (&**name, Lazy::new(state)))))
+    }
+}
+
+impl<'a> From<&'a TaskState> for TaskStateView<'a> {
+    fn from(state: &'a TaskState) -> Self {
+        Self {
+            events: state.events.iter().map(Lazy::new).collect(),
+            failed: state.failed,
+            finished_at: Time(state.finished_at),
+            last_restart: Time(state.last_restart),
+            paused: "",
+            restarts: state.restarts,
+            started_at: Time(state.started_at),
+            state: state.state.as_str(),
+        }
+    }
 }

@@ -5,7 +5,7 @@
 use serde_json::{Map, Value};
 use state::State;
 
-use super::{LockIds, alloc, deployment, eval, namespace, node, node_pool, root_key, variable_metadata};
+use super::{Allocation, LockIds, deployment, eval, namespace, node, node_pool, root_key, variable_metadata};
 use crate::filter::Filter;
 
 /// Every record by the name of its kind; with a filter only those that it fits. A kind without records is left out.
@@ -32,7 +32,7 @@ pub fn whole(state: &State, filter: Option<&Filter>) -> Value {
         token
     };
     add("ACLTokens", state.acl_tokens().map(|one| token(one)).collect());
-    add("Allocs", state.allocs().map(|one| alloc(one, false)).collect());
+    add("Allocs", state.allocs().map(|alloc| serde_json::json!(Allocation::from(&**alloc))).collect());
     add("Deployments", state.deployments().map(|one| deployment(one)).collect());
     add("Evals", state.evals().map(|one| eval(one)).collect());
     add("HostVolumes", state.volumes().map(|one| one.to_json()).collect());

@@ -5,6 +5,7 @@
 
 mod budget;
 mod compress;
+mod json;
 mod list;
 mod pace;
 mod pretty;
@@ -14,6 +15,7 @@ mod shared;
 
 pub use budget::{AnswerAccount, Charge, OverBudgetError};
 pub use compress::Compressed;
+pub use json::Json;
 pub use list::LongList;
 pub use pace::Pace;
 pub use render::ResponseFormat;

@@ -8,6 +8,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use http::StatusCode;
 use http::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, RETRY_AFTER, VARY};
+use wire::http::ERROR_KIND;
 
 use super::reply::{Meta, Reply, ReplyBody};
 use super::{Charge, compress};
@@ -61,7 +62,7 @@ pub(crate) async fn render_error(error: &ApiError, format: ResponseFormat, charg
     let content_type = Some(TEXT).filter(|_| !error.text().is_empty());
     let mut response = whole(Bytes::from(error.text().to_owned()), format, charge).await;
     *response.status_mut() = error.status();
-    let mut further = Vec::new();
+    let mut further = vec![(ERROR_KIND, HeaderValue::from_static(error.kind().as_str()))];
     if error.status() == StatusCode::TOO_MANY_REQUESTS {
         further.push((RETRY_AFTER, HeaderValue::from_static(OVERLOAD_SECONDS)));
     }

@@ -6,10 +6,12 @@ mod decode;
 mod footprint;
 mod memory;
 mod receive;
+mod typed;
 
 pub use decode::json;
 pub use memory::WORKING_MEMORY;
 pub use receive::collect_at_most;
+pub use typed::typed;
 
 pub(crate) use decode::MeasuredJson;
 pub(crate) use memory::{BodyMemory, Lease, Sender};

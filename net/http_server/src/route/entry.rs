@@ -3,10 +3,9 @@
 //! Purpose: everything that is known of an endpoint before its handler runs.
 //! Limits: a record; what it means is carried out in `api`.
 
-use std::pin::Pin;
-
+use super::Handler;
+use crate::Query;
 use crate::authorize::{Capability, Scope};
-use crate::{ApiError, Call, Query, Reply};
 
 /// The methods that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,11 +67,6 @@ pub enum Filter {
     Entries,
 }
 
-/// The future that a handler returns.
-pub type HandlerFuture = Pin<Box<dyn Future<Output = Result<Reply, ApiError>> + Send>>;
-/// A handler of any type.
-pub type Handler<B> = Box<dyn Fn(Call<B>) -> HandlerFuture + Send + Sync>;
-
 /// One endpoint.
 pub struct Route<B: ?Sized> {
     /// Its methods.
@@ -89,16 +83,6 @@ pub struct Route<B: ?Sized> {
     pub reach: Reach,
     /// The function that answers.
     pub handler: Handler<B>,
-}
-
-/// Makes a handler of an async function.
-pub fn handler<B, F, Answer>(function: F) -> Handler<B>
-where
-    B: ?Sized,
-    F: Fn(Call<B>) -> Answer + Send + Sync + 'static,
-    Answer: Future<Output = Result<Reply, ApiError>> + Send + 'static,
-{
-    Box::new(move |call| Box::pin(function(call)))
 }
 
 /// Paths that any agent answers, though they are about a node or a region: another region's are answered there.

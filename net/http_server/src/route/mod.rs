@@ -6,11 +6,14 @@
 //! clients expect: ids may hold `/`.
 
 mod entry;
+mod handler;
+mod openapi;
 mod path;
 mod pattern;
 mod table;
 
-pub use entry::{Filter, Handler, HandlerFuture, Method, Reach, Route, handler};
+pub use entry::{Filter, Method, Reach, Route};
+pub use handler::{Answer, Handler, HandlerFuture, handler};
 pub use path::{Cleaned, clean};
 pub use pattern::{Params, Pattern};
 pub use table::{RouteMatch, RouteTable};

@@ -20,7 +20,7 @@ pub(super) use event::{AclEvent, TOPICS};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Route};
 
 /// The endpoints of ACLs.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -38,18 +38,17 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 }
 
 /// A handler that refuses while ACLs are off.
-fn enabled<C, F, Answer>(function: F) -> Handler<C>
+fn enabled<C, F, Work, A>(function: F) -> Handler<C>
 where
     C: Cluster,
-    F: Fn(Call<C>) -> Answer + Send + Sync + 'static,
-    Answer: Future<Output = Result<Reply, ApiError>> + Send + 'static,
+    F: Fn(Call<C>) -> Work + Send + Sync + 'static,
+    Work: Future<Output = Result<A, ApiError>> + Send + 'static,
+    A: crate::route::Answer,
 {
-    Box::new(move |call| {
-        if call.backend.acl().enabled {
-            Box::pin(function(call))
-        } else {
-            Box::pin(async { Err(ApiError::bad_request("ACL support disabled")) })
-        }
+    let disabled = || ApiError::bad_request("ACL support disabled").with_kind(ErrorKind::Unsupported);
+    crate::route::handler(move |call: Call<C>| {
+        let work = call.backend.acl().enabled.then(|| function(call));
+        async move { work.ok_or_else(disabled)?.await }
     })
 }
 

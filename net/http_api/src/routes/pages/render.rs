@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use serde_json::json;
 use state::{Snapshot, State};
 use tokio::sync::Semaphore;
 use web::{Missing, Page, Question, Reader, Record, Right};
@@ -55,7 +55,7 @@ pub(super) async fn render<C: Cluster>(
         let start = Instant::now();
         let filter = Filter::parse_unless_words(address.question.text("q"));
         let matches = |record: Record<'_>| match &filter {
-            Some(Ok(filter)) => filter.matches(&document(record)).map_err(|error| error.to_string()),
+            Some(Ok(filter)) => matches(filter, record).map_err(|error| error.to_string()),
             Some(Err(error)) => Err(format!("The filter is not a valid expression: {error}")),
             None => Ok(true),
         };
@@ -87,12 +87,12 @@ pub(super) async fn render<C: Cluster>(
     work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
 }
 
-/// Returns a record as a filter expression sees it: the same as in the lists of the API.
-fn document(record: Record<'_>) -> Value {
+/// Applies a filter to a record as the lists of the API do.
+fn matches(filter: &Filter, record: Record<'_>) -> Result<bool, crate::filter::EvaluateError> {
     match record {
-        Record::Job(job) => job.to_json(),
-        Record::Node(node) => views::node(node),
-        Record::Alloc(alloc) => views::whole_alloc(alloc),
+        Record::Job(job) => filter.matches(&views::Doc::Borrowed(job)),
+        Record::Node(node) => filter.matches(&views::node(node)),
+        Record::Alloc(alloc) => views::Allocation::from(alloc).matches(filter),
     }
 }
 
