@@ -1,11 +1,12 @@
 //! Decides what the state forgets: terminal evaluations, allocations, deployments, jobs and nodes after a while.
 //!
-//! Limits: [`BATCH`] things in one command; one pass every [`GcOptions::interval`].
+//! A pass goes through the jobs in slices, so that the leader serves heartbeats and other writes get into the log in between.
+//! Limits: a step looks at about [`SLICE`] records, or one job, and deletes about [`BATCH`]; one pass every [`GcOptions::interval`].
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use model::{
-    Alloc, ClientStatus, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeStatus,
+    Alloc, ClientStatus, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeId, NodeStatus,
     StopReason, Timestamp,
 };
 use state::apply::{AclCommand, GcBatch};
@@ -13,19 +14,94 @@ use state::storage::Retention;
 use state::{Command, State};
 
 /// Things in one command; more follow in further ones.
-pub const BATCH: usize = 2_048;
+pub const BATCH: usize = 256;
+/// Records that one step looks at.
+pub const SLICE: usize = 2_048;
 
-/// The commands that forget what is older than `options` allow; empty when there is nothing to forget.
+/// One pass.
+#[derive(Debug)]
+pub struct Sweep {
+    options: GcOptions,
+    /// The last job that was looked at.
+    last: Option<JobKey>,
+    has_seen_all: bool,
+    /// Commands that have yet to be proposed, each with the number of records that it deletes.
+    queued: VecDeque<(usize, Command)>,
+}
+
+impl Sweep {
+    /// Begins a pass that forgets what is older than `options` allow.
+    #[must_use]
+    pub const fn new(options: GcOptions) -> Self {
+        Self { options, last: None, has_seen_all: false, queued: VecDeque::new() }
+    }
+
+    /// Whether no step is left.
+    #[must_use]
+    pub fn is_done(&self) -> bool {
+        self.has_seen_all && self.queued.is_empty()
+    }
+
+    /// Returns the commands to commit before the next step, if there are any.
+    pub fn step(&mut self, state: &State, now: Timestamp) -> Vec<Command> {
+        if self.queued.is_empty() && !self.has_seen_all {
+            self.look_at_slice(state, now);
+        }
+
+        let (mut commands, mut deleted) = (Vec::new(), 0);
+        while deleted < BATCH
+            && let Some((count, command)) = self.queued.pop_front()
+        {
+            deleted += count;
+            commands.push(command);
+        }
+        commands
+    }
+
+    fn look_at_slice(&mut self, state: &State, now: Timestamp) {
+        let (mut keys, mut records) = (Vec::new(), 0);
+        while records < SLICE
+            && let Some((key, count)) = state.next_job_key(self.last.as_ref())
+        {
+            records += 1 + count;
+            keys.push(key);
+            self.last = Some(key.clone());
+        }
+        self.has_seen_all = records < SLICE;
+
+        let mut batch = garbage_of(state, now, &self.options, &keys);
+        if self.has_seen_all {
+            batch.nodes = old_nodes(state, now, &self.options);
+        }
+        self.queued = split(&batch);
+
+        let since = now - self.options.acl_tokens;
+        if self.has_seen_all && state.has_expired_acl_tokens(since) {
+            self.queued.push_back((1, Command::Acl(AclCommand::CollectTokens { since })));
+        }
+    }
+}
+
+/// The commands of a whole pass over one state; empty when there is nothing to forget.
 #[must_use]
 pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Command> {
+    let mut sweep = Sweep::new(*options);
+    std::iter::from_fn(|| (!sweep.is_done()).then(|| sweep.step(state, now))).flatten().collect()
+}
+
+/// Returns what may be forgotten of some jobs.
+fn garbage_of(state: &State, now: Timestamp, options: &GcOptions, keys: &[&JobKey]) -> GcBatch {
     let mut batch = GcBatch::default();
     let mut data = Retention::new(state);
-    let mut dead = dead_jobs(state, now, options);
-    dead.retain(|key| !data.keeps_job(key));
-    let jobs = without_dependencies(state, &dead);
+    let mut is_over = |key: &JobKey| is_dead(state, key, now, options) && !data.keeps_job(key);
+    // A job that a remaining one names in `depends_on` stays: the next version or child will ask for its result.
+    let jobs = keys.iter().filter(|key| is_over(key) && state.dependents(key).all(&mut is_over));
+    let jobs: BTreeSet<JobKey> = jobs.map(|key| JobKey::clone(key)).collect();
+
     let mut evals = BTreeSet::new();
     let mut allocs = BTreeSet::new();
-    for eval in state.evals().filter(|eval| old_eval(state, eval, now, options, &jobs)) {
+    let all_evals = keys.iter().flat_map(|key| state.evals_of_job(key));
+    for eval in all_evals.filter(|eval| old_eval(state, eval, now, options, &jobs)) {
         let mut is_needed = false;
         for alloc in state.allocs_of_eval(eval.id) {
             if old_alloc(state, alloc, now, retention_of(eval, options)) && !data.keeps_record(alloc) {
@@ -42,8 +118,9 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
         evals.extend(state.evals_of_job(key).map(|eval| eval.id));
         allocs.extend(state.allocs_of_job(key).map(|alloc| alloc.id));
     }
-    batch.deployments = state
-        .deployments()
+    batch.deployments = keys
+        .iter()
+        .flat_map(|key| state.deployments_of_job(key))
         .filter(|deployment| !deployment.status.is_active())
         .filter(|deployment| now.since(deployment.modify_time) >= options.deployments)
         .filter(|deployment| {
@@ -56,16 +133,16 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
     batch.evals = evals.into_iter().collect();
     batch.allocs = allocs.into_iter().collect();
     batch.jobs = jobs.into_iter().collect();
-    batch.nodes = state
+    batch
+}
+
+fn old_nodes(state: &State, now: Timestamp, options: &GcOptions) -> Vec<NodeId> {
+    state
         .nodes()
         .filter(|node| node.status == NodeStatus::Down && now.since(node.status_updated_at) >= options.nodes)
         .filter(|node| state.allocs_on_node(node.id).all(|alloc| alloc.is_terminal()))
         .map(|node| node.id)
-        .collect();
-    let since = now - options.acl_tokens;
-    let tokens = state.has_expired_acl_tokens(since);
-    let tokens = tokens.then_some(Command::Acl(AclCommand::CollectTokens { since }));
-    split(batch).into_iter().chain(tokens).collect()
+        .collect()
 }
 
 /// Whether a deployment is the one that the status of a job shows, and that job may still get allocations. A failed
@@ -77,33 +154,24 @@ fn is_last_of_living_job(state: &State, deployment: &Deployment) -> bool {
     }) && state.latest_deployment(&deployment.job).is_some_and(|last| last.id == deployment.id)
 }
 
-/// Dead jobs none of whose evaluations and allocations is needed or young.
-fn dead_jobs(state: &State, now: Timestamp, options: &GcOptions) -> BTreeSet<JobKey> {
+/// Whether a job is dead, and none of its evaluations and allocations is needed or young.
+fn is_dead(state: &State, key: &JobKey, now: Timestamp, options: &GcOptions) -> bool {
     let old = |time: Timestamp| now.since(time) >= options.jobs;
     state
-        .jobs()
+        .job(key)
         .filter(|job| job.status == "dead")
         // Only batch work ends by itself: a service without an instance waits for its owner, a system job for nodes.
         .filter(|job| job.stopped() || (job.kind().is_batch() && !job.is_parent()))
         .filter(|job| old(Timestamp(job.submit_time.unwrap_or(0))))
-        .map(|job| job.key())
+        .and(Some(key))
         // A tagged version is kept, and its job with it.
         .filter(|key| state.job_versions(key).all(|version| version.version_tag.is_none()))
         .filter(|key| state.job_children(key).next().is_none())
         .filter(|key| state.evals_of_job(key).all(|eval| eval.status.is_terminal() && old(eval.modify_time)))
         // One that its client still holds would stay, and the job with it, without what it has done.
-        .filter(|key| {
+        .is_some_and(|key| {
             state.allocs_of_job(key).all(|alloc| state.is_released(alloc) && old(alloc.modify_time))
         })
-        .collect()
-}
-
-/// Leaves out the jobs that a remaining job names in `depends_on`: its next version or child will ask for their result.
-fn without_dependencies(state: &State, dead: &BTreeSet<JobKey>) -> BTreeSet<JobKey> {
-    dead.iter()
-        .filter(|key| state.dependents(key).all(|dependent| dead.contains(dependent)))
-        .cloned()
-        .collect()
 }
 
 /// A terminal, old evaluation whose ended allocations may be forgotten.
@@ -148,23 +216,23 @@ fn awaits_room(state: &State, alloc: &Alloc) -> bool {
 }
 
 /// The state keeps whatever an allocation refers to, so allocations come first and jobs last.
-fn split(batch: GcBatch) -> Vec<Command> {
-    let mut commands = Vec::new();
-    let mut push = |batch: GcBatch| commands.push(Command::Gc(batch));
+fn split(batch: &GcBatch) -> VecDeque<(usize, Command)> {
+    let mut commands = VecDeque::new();
+    let mut push = |count: usize, batch: GcBatch| commands.push_back((count, Command::Gc(batch)));
     for allocs in batch.allocs.chunks(BATCH) {
-        push(GcBatch { allocs: allocs.to_vec(), ..GcBatch::default() });
+        push(allocs.len(), GcBatch { allocs: allocs.to_vec(), ..GcBatch::default() });
     }
     for evals in batch.evals.chunks(BATCH) {
-        push(GcBatch { evals: evals.to_vec(), ..GcBatch::default() });
+        push(evals.len(), GcBatch { evals: evals.to_vec(), ..GcBatch::default() });
     }
     for deployments in batch.deployments.chunks(BATCH) {
-        push(GcBatch { deployments: deployments.to_vec(), ..GcBatch::default() });
+        push(deployments.len(), GcBatch { deployments: deployments.to_vec(), ..GcBatch::default() });
     }
     for nodes in batch.nodes.chunks(BATCH) {
-        push(GcBatch { nodes: nodes.to_vec(), ..GcBatch::default() });
+        push(nodes.len(), GcBatch { nodes: nodes.to_vec(), ..GcBatch::default() });
     }
     for jobs in batch.jobs.chunks(BATCH) {
-        push(GcBatch { jobs: jobs.to_vec(), ..GcBatch::default() });
+        push(jobs.len(), GcBatch { jobs: jobs.to_vec(), ..GcBatch::default() });
     }
     commands
 }
@@ -179,6 +247,31 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+
+    #[test]
+    fn a_large_state_is_collected_whole_in_small_steps() {
+        let mut builder = state::Builder::new();
+        for number in 0..SLICE as u64 {
+            let job = model::Job { status: "dead".to_owned(), ..testkit::batch_job(&format!("job{number}")) };
+            builder = builder.eval(Eval { status: EvalStatus::Complete, ..testkit::eval(number, &job) });
+            // The others were purged.
+            if number % 3 > 0 {
+                builder = builder.job(job);
+            }
+        }
+
+        let (mut state, mut sweep, now) =
+            (builder.build(), Sweep::new(GcOptions::force()), Timestamp(1 << 61));
+        let records = |state: &State| state.job_count() + state.evals().count();
+        while !sweep.is_done() {
+            let before = records(&state);
+            for command in sweep.step(&state, now) {
+                let _applied = state.apply(state.index + 1, &state::Entry::new(now, command));
+            }
+            assert!(before - records(&state) < 2 * BATCH);
+        }
+        assert_eq!(records(&state), 0);
+    }
 
     #[test]
     fn what_a_batch_job_has_done_is_forgotten_with_the_job_only() {

@@ -18,6 +18,7 @@ use crate::deployment::DeploymentWatcher;
 use crate::disruptions::next_poll;
 use crate::drainer::Drainer;
 use crate::eval_broker::EvalBroker;
+use crate::gc::Sweep;
 use crate::heartbeat::Heartbeats;
 use crate::launcher::Launcher;
 use crate::leader_call::LeaderCall;
@@ -72,7 +73,9 @@ pub(crate) struct Leader {
     /// Proposals that are committed at an index that the snapshot has not reached, in the order of indexes.
     pub(super) settling: VecDeque<(u64, Purpose)>,
     pub(super) retries: Retries,
-    /// Commands of the present pass of the garbage collection that are not committed yet.
+    /// The present pass of the garbage collection.
+    pub(super) sweep: Option<Sweep>,
+    /// Commands of the garbage collection that are not committed yet.
     pub(super) garbage_open: usize,
     /// Nodes whose new status is proposed and not committed yet.
     pub(super) statuses_open: BTreeSet<NodeId>,
@@ -119,6 +122,7 @@ impl Leader {
             proposals: Proposals::new(high),
             settling: VecDeque::new(),
             retries: Retries::default(),
+            sweep: None,
             garbage_open: 0,
             statuses_open: BTreeSet::new(),
             deployments_open: BTreeSet::new(),
@@ -238,7 +242,10 @@ impl Leader {
                 }
             }
             Event::Leaving { node, back_in } => self.leaving(now, node, back_in, actions),
-            Event::ForceGc => self.collect_garbage(now, &GcOptions::force(), actions),
+            Event::ForceGc => {
+                self.sweep = Some(Sweep::new(GcOptions::force()));
+                self.collect_garbage(now, actions);
+            }
             Event::Tick => self.run_timers(now, actions),
         }
         self.check_dependencies(now, actions);
@@ -287,6 +294,7 @@ impl Leader {
             self.retries.next_deadline(),
             self.update_pause.deadline(),
             Some(self.next_gc),
+            (self.sweep.is_some() && self.garbage_open == 0).then_some(now),
         ]
         .into_iter()
         .flatten()

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use model::{GcOptions, Nanos, NodeStatus, Timestamp};
+use model::{Nanos, NodeStatus, Timestamp};
 
 use super::Leader;
 use super::proposals::Purpose;
-use crate::gc::collect;
+use crate::gc::Sweep;
 use crate::heartbeat::Pulse;
 use crate::request::may_come_back;
 use crate::server::Action;
@@ -55,19 +55,22 @@ impl Leader {
         }
         if self.next_gc <= now {
             self.next_gc = now + self.gc.interval;
-            let options = self.gc;
-            self.collect_garbage(now, &options, actions);
+            self.sweep.get_or_insert_with(|| Sweep::new(self.gc));
         }
+        self.collect_garbage(now, actions);
     }
 
-    /// Proposes to forget what is older than `options` allow, unless the last pass is not through yet.
-    pub(super) fn collect_garbage(&mut self, now: Timestamp, options: &GcOptions, actions: &mut Vec<Action>) {
+    /// Takes the next step of the present pass, once the last one is committed.
+    pub(super) fn collect_garbage(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         // The restored state may need what is garbage in this one.
-        if self.garbage_open > 0 || self.snapshot.is_restoring() {
-            return;
+        if self.snapshot.is_restoring() {
+            self.sweep = None;
         }
-        let snapshot = Arc::clone(&self.snapshot);
-        for command in collect(&snapshot, now, options) {
+        let Some(sweep) = self.sweep.as_mut().filter(|_| self.garbage_open == 0) else { return };
+
+        let commands = sweep.step(&self.snapshot, now);
+        self.sweep.take_if(|sweep| sweep.is_done());
+        for command in commands {
             self.propose(now, Purpose::Garbage, command, actions);
         }
     }

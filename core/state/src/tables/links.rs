@@ -1,6 +1,7 @@
 //! Links of a job to its allocations, evaluations and deployments, with the two counts that its status follows from.
 
 use std::cmp::Ordering;
+use std::ops::Bound;
 
 use equivalent::{Comparable, Equivalent};
 use model::{AllocId, DeploymentId, EvalId, Job, JobKey, Name};
@@ -45,6 +46,18 @@ impl Comparable<JobKey> for KeyRef<'_> {
 }
 
 impl State {
+    /// Returns the next key after `last` of a job, or of a purged one that has left records, with the number of its records.
+    #[must_use]
+    pub fn next_job_key(&self, last: Option<&JobKey>) -> Option<(&JobKey, usize)> {
+        let after = (last.cloned().map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
+        let of_job = self.jobs.range::<_, JobKey>(after.clone()).next().map(|(key, _)| key);
+        let of_records = self.job_links.range::<_, JobKey>(after).next().map(|(key, _)| key);
+
+        let key = of_job.into_iter().chain(of_records).min()?;
+        let count = |links: &JobLinks| links.allocs.len() + links.evals.len() + links.deployments.len();
+        Some((key, self.job_links.get(key).map_or(0, count)))
+    }
+
     /// The key of a job; the one that the tables share where there is one.
     pub(crate) fn key_of(&self, job: &Job) -> JobKey {
         let key = KeyRef { namespace: &job.namespace, id: &job.id };
