@@ -105,7 +105,15 @@ impl<'a> Cluster<'a> {
     /// The nodes on which a job may be placed now. Nodes are not touched: what does not change is shared with
     /// other evaluations, and the rest stays in the columns.
     pub(crate) fn new(snapshot: &'a State, job: &Job) -> Self {
-        let candidate_set = CandidateSet::of(snapshot, job);
+        Self::of(snapshot, job, CandidateSet::of(snapshot, job))
+    }
+
+    /// No candidates, for an evaluation that places nothing: after any change of a node, finding them takes a look at all nodes.
+    pub(crate) fn without_nodes(snapshot: &'a State, job: &Job) -> Self {
+        Self::of(snapshot, job, Arc::default())
+    }
+
+    fn of(snapshot: &'a State, job: &Job, candidate_set: Arc<CandidateSet>) -> Self {
         let chunks = snapshot.columns().chunks();
         let mut cluster = Self {
             snapshot,

@@ -53,7 +53,14 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let cluster = Cluster::new(snapshot, &job);
+    let places = |outcome: &GroupOutcome| {
+        !outcome.place.is_empty() || !outcome.destructive.is_empty() || outcome.gang.is_some()
+    };
+    let cluster = if outcomes.iter().any(places) {
+        Cluster::new(snapshot, &job)
+    } else {
+        Cluster::without_nodes(snapshot, &job)
+    };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
     placer.know_ruled_out(ruled_out);
     if let Some(plans) = options.in_flight {

@@ -11,6 +11,7 @@ mod system_blocked;
 mod system_diff;
 mod system_health;
 mod system_plan;
+mod system_survey;
 mod writer;
 
 pub(crate) use batch::batch;

@@ -15,6 +15,7 @@ use super::stay::Stay;
 use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
 use super::system_health::{count_healthy, count_unproven};
+use super::system_survey::Survey;
 use crate::cluster::Cluster;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
@@ -32,13 +33,20 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let mut builder = PlanBuilder::new(snapshot, eval, Some(&job));
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
     let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch, held: false };
-    let cluster = Cluster::new(snapshot, &job);
-    let allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
+    let Survey { usable, allocs, settled } = Survey::of(snapshot, &job);
+    for group in &job.task_groups {
+        builder.desired_of(&Name::from(group.name.as_str())).ignore +=
+            settled * u64::try_from(group.count).unwrap_or(0);
+    }
     builder.lose_stopping(&allocs, |alloc| matches!(taint(snapshot, alloc), Taint::Gone | Taint::Down));
-    let diff = scope.diff(&eval.job, allocs, &cluster.candidate_set().ids);
+    let diff = scope.diff(&eval.job, allocs, &usable);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
     let submitted = deployments.of_submission(eval);
+    // A deployment counts the feasible nodes, and a job that runs nowhere says why.
+    let needs_nodes = !usable.is_empty() || settled == 0 || deployments.current.is_some();
+    let cluster =
+        if needs_nodes { Cluster::new(snapshot, &job) } else { Cluster::without_nodes(snapshot, &job) };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
     if let Some(plans) = options.in_flight {
         placer.reserve(plans);
@@ -67,6 +75,9 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let (failed, missing) = diff.missing.into_iter().partition(has_failed);
     writer.update(updates, failed);
     writer.place(missing);
+    if needs_nodes {
+        writer.report_nowhere();
+    }
     let blocked = std::mem::take(&mut writer.blocked);
     let mut outcome = finish(builder, followups, &placer, &blocked, options);
     outcome.eval.deployment = submitted.unwrap_or(outcome.eval.deployment);
@@ -415,7 +426,6 @@ impl SystemWriter<'_, '_> {
                 self.builder.desired_of(&slot.1).place += 1;
             }
         }
-        self.report_nowhere();
     }
 
     /// Places one name on its node. A node that filters remove is no failure.

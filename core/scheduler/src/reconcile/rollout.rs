@@ -1,9 +1,9 @@
 //! Rolling updates of a group: which allocations have to be replaced, and which of them now.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, TaskGroup, Update};
+use model::{Alloc, AllocId, Job, TaskGroup, Update};
 use state::availability::Availability;
 
 use super::difference::needs_replacement;
@@ -49,12 +49,17 @@ pub(super) fn sort_updates(
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> Updates {
     let mut updates = Updates::default();
+    let mut differs_by_version = BTreeMap::new();
+    let mut differs = |old: &Job| {
+        let version = (old.create_index, old.job_modify_index, old.version);
+        *differs_by_version.entry(version).or_insert_with(|| needs_replacement(old, scope.job, &group.name))
+    };
     for alloc in untainted {
         let same = alloc.job.job_modify_index == scope.job.job_modify_index
             && alloc.job.create_index == scope.job.create_index
             && alloc.job.version == scope.job.version;
         let done = same || scope.held || (scope.batch && alloc.ran_successfully());
-        if !done && (needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)) {
+        if !done && (differs(&alloc.job) || !can_stay(alloc, group)) {
             updates.destructive.push(Arc::clone(alloc));
         } else if doubles.contains(&alloc.id) {
             updates.doubles.push(Arc::clone(alloc));
