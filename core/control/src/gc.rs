@@ -207,7 +207,8 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
 
 /// Whether an instance of a service has yet to be replaced. Its record is what exempts the replacement from holds.
 fn awaits_room(state: &State, alloc: &Alloc) -> bool {
-    let is_blocked = || state.evals_of_job(&alloc.job_key()).any(|eval| eval.status == EvalStatus::Blocked);
+    let is_blocked =
+        || state.open_evals_of_job(&alloc.job_key()).any(|eval| eval.status == EvalStatus::Blocked);
     state.config.queue().holds
         && alloc.job.kind() == JobKind::Service
         && alloc.next.is_none()

@@ -107,7 +107,9 @@ impl State {
             found.require(*id == eval.id, id, "evaluation is stored under another id");
             let links = counted.entry(eval.job.clone()).or_default();
             links.evals.insert(eval.id);
-            links.open_evals += u32::from(!eval.status.is_terminal());
+            if !eval.status.is_terminal() {
+                links.open_evals.insert(eval.id);
+            }
         }
         for (id, deployment) in &self.deployments {
             found.require(*id == deployment.id, id, "deployment is stored under another id");

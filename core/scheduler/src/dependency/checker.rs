@@ -237,7 +237,7 @@ impl Target<'_> {
         self.job.kind() == JobKind::Sysbatch
             && !self.job.stop
             && state
-                .evals_of_job(&self.key)
+                .open_evals_of_job(&self.key)
                 .any(|eval| eval.status == EvalStatus::Pending && eval.wait_until.is_never())
     }
 

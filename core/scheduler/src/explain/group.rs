@@ -169,7 +169,7 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
 /// Returns why the group's gang did not fit at its last try, which room for one member does not change.
 fn gang_obstacle(snapshot: &Snapshot, question: &Question<'_>) -> Option<Obstacle> {
     let key = question.job.key();
-    let blocked = snapshot.evals_of_job(&key).find(|eval| eval.status == EvalStatus::Blocked)?;
+    let blocked = snapshot.open_evals_of_job(&key).find(|eval| eval.status == EvalStatus::Blocked)?;
     let obstacle = blocked.failed.get(question.group)?.pass.obstacle?;
     (question.without.is_none() && matches!(obstacle, Obstacle::Gang { .. } | Obstacle::RestOfGang))
         .then_some(obstacle)

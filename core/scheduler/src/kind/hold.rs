@@ -29,7 +29,7 @@ pub(super) fn next_hold(
         return None;
     }
 
-    let blocked = snapshot.evals_of_job(&eval.job).filter(|eval| eval.status == EvalStatus::Blocked);
+    let blocked = snapshot.open_evals_of_job(&eval.job).filter(|eval| eval.status == EvalStatus::Blocked);
     let earlier = blocked.filter_map(|eval| eval.hold.as_ref()).find(|hold| {
         hold.job_modify_index == job.job_modify_index && now < hold.renewable(config.hold_limit)
     });

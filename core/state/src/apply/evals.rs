@@ -33,7 +33,7 @@ impl Txn<'_> {
     pub(crate) fn cancel_blocked(&mut self, done: &Eval) {
         let blocked: Vec<Arc<Eval>> = self
             .state
-            .evals_of_job(&done.job)
+            .open_evals_of_job(&done.job)
             .filter(|eval| eval.status == EvalStatus::Blocked && eval.id != done.id)
             .cloned()
             .collect();

@@ -89,7 +89,7 @@ impl Txn<'_> {
             .state
             .job_links
             .get(key)
-            .is_some_and(|links| links.open_evals > 0 || !links.allocs.is_empty());
+            .is_some_and(|links| !links.open_evals.is_empty() || !links.allocs.is_empty());
         let children = self.state.job_children(key).next().is_some();
         if job.status != JobStatus::Dead.as_str() || open || children {
             return;

@@ -24,7 +24,8 @@ impl State {
 
         let links = self.job_links.get(key);
         if links.is_none_or(|links| links.live == 0) && job.has_dependencies() && !job.stop {
-            let goes_on = self.awaits_dependencies(key) || links.is_some_and(|links| links.open_evals > 0);
+            let goes_on =
+                self.awaits_dependencies(key) || links.is_some_and(|links| !links.open_evals.is_empty());
             // Between two steps, a dispatched pipeline keeps its slot of `max_concurrent`.
             let keeps_slot = job.dispatched && job.status == JobStatus::Running.as_str() && job.is_pipeline();
             if goes_on {
@@ -36,7 +37,7 @@ impl State {
             let fresh = !forgotten && !job.stop && job.status == JobStatus::Pending.as_str();
             return if fresh { JobStatus::Pending } else { JobStatus::Dead };
         };
-        match (links.live, links.open_evals) {
+        match (links.live, links.open_evals.len()) {
             (1.., _) => JobStatus::Running,
             (0, 1..) => JobStatus::Pending,
             (0, 0) if links.allocs.is_empty() && links.evals.is_empty() && !forgotten && !job.stop => {

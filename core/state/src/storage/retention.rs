@@ -75,8 +75,7 @@ impl<'a> Retention<'a> {
             JobKind::Sysbatch => false,
             JobKind::Batch if job.status == JobStatus::Dead.as_str() => false,
             JobKind::System => state.node(alloc.node).is_some_and(|node| {
-                let may_return =
-                    || !node.is_ready() || state.evals_of_job(&key).any(|eval| !eval.status.is_terminal());
+                let may_return = || !node.is_ready() || state.open_evals_of_job(&key).next().is_some();
                 alloc.next.is_none() && (alloc.reason != StopReason::NotNeeded || may_return())
             }),
             JobKind::Service | JobKind::Batch => {

@@ -25,17 +25,26 @@ impl State {
         ids.into_iter().flat_map(SortedSet::iter).filter_map(|id| self.evals.get(&id))
     }
 
+    /// The evaluations of a job that are not terminal, by id.
+    pub fn open_evals_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Eval>> {
+        let ids = self.job_links.get(key).map(|links| &links.open_evals);
+        ids.into_iter().flat_map(SortedSet::iter).filter_map(|id| self.evals.get(&id))
+    }
+
     /// Stores an evaluation. Indexes on the record are the caller's.
     pub(crate) fn put_eval(&mut self, eval: Eval) {
         let (id, created, open) = (eval.id, eval.create_index, !eval.status.is_terminal());
         let key = eval.job.clone();
         self.index_hold(&eval);
         let old = self.evals.insert(id, Arc::new(eval));
-        self.orders.evals.follow(id, old.as_ref().map(|old| old.create_index), created);
-        let was_open = old.is_some_and(|old| !old.status.is_terminal());
+        self.orders.evals.follow(id, old.map(|old| old.create_index), created);
         let links = self.links_mut(&key);
         links.evals.insert(id);
-        links.open_evals = (links.open_evals + u32::from(open)).saturating_sub(u32::from(was_open));
+        if open {
+            links.open_evals.insert(id);
+        } else {
+            links.open_evals.remove(id);
+        }
         self.indexes.set(Table::Evals, self.index);
     }
 
@@ -46,7 +55,7 @@ impl State {
         self.holding_evals.remove(&id);
         self.unlink(&removed.job, |links| {
             links.evals.remove(id);
-            links.open_evals = links.open_evals.saturating_sub(u32::from(!removed.status.is_terminal()));
+            links.open_evals.remove(id);
         });
         self.indexes.set(Table::Evals, self.index);
         Some(removed)

@@ -50,8 +50,7 @@ impl<'a> JobWork<'a> {
     /// Whether one of its evaluations waits for room.
     #[must_use]
     pub fn is_blocked(self) -> bool {
-        let ids =
-            self.links.filter(|links| links.open_evals > 0).into_iter().flat_map(|links| links.evals.iter());
+        let ids = self.links.into_iter().flat_map(|links| links.open_evals.iter());
         ids.filter_map(|id| self.state.evals.get(&id)).any(|eval| eval.status == EvalStatus::Blocked)
     }
 }

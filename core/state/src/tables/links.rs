@@ -1,4 +1,4 @@
-//! Links of a job to its allocations, evaluations and deployments, with the two counts that its status follows from.
+//! Links of a job to its allocations, evaluations and deployments, and to those that its status follows from.
 
 use std::cmp::Ordering;
 use std::ops::Bound;
@@ -18,7 +18,7 @@ pub(crate) struct JobLinks {
     /// Allocations that neither side is done with.
     pub(crate) live: u32,
     /// Evaluations that are not terminal.
-    pub(crate) open_evals: u32,
+    pub(crate) open_evals: SortedSet<EvalId>,
 }
 
 impl JobLinks {
