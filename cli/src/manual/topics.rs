@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 25] = [
+pub(crate) const TOPICS: [Topic; 26] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -49,6 +49,11 @@ pub(crate) const TOPICS: [Topic; 25] = [
         name: "scripting",
         about: "JSON from every command, kinds of errors, and exit codes",
         text: include_str!("../../docs/scripting.md"),
+    },
+    Topic {
+        name: "api",
+        about: "The HTTP API: OpenAPI, pages, blocking queries, errors and limits",
+        text: include_str!("../../docs/api.md"),
     },
     Topic {
         name: "gpus",
