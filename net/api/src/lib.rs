@@ -27,13 +27,14 @@ pub use client::{Body, Client, ClientConfig, Request, Response};
 pub use connector::Connector;
 pub use endpoint::{
     AclApi, ActionRequest, AgentApi, AllocsApi, ClientApi, CsiApi, CsiSecrets, DeploymentsApi,
-    DispatchRequest, DrainSpec, EvalsApi, ExecRequest, ExplainApi, IntentionsApi, JobsApi, LockAction,
-    MonitorQuery, NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi,
-    RegisterRequest, ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi,
-    VersionDiff, VolumesApi,
+    DispatchRequest, EvalsApi, ExecRequest, ExplainApi, IntentionsApi, JobsApi, LockAction, MonitorQuery,
+    NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi, RegisterRequest,
+    ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi, VersionDiff,
+    VolumesApi,
 };
 pub use error::{ApiError, ConnectFailure};
 pub use http::Method;
 pub use leaderless::{LeaderlessReads, NEVER_MS};
 pub use reply::{Meta, Reply};
+pub use request::DrainSpec;
 pub use transport::{Address, AddressError, QuicCloser, TlsFiles, TlsSetupError};

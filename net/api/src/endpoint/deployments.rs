@@ -1,9 +1,10 @@
 //! `/v1/deployments` and `/v1/deployment`.
 
-use serde_json::json;
+use serde::Serialize;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
+use crate::request::{DeploymentRequest, PauseDeploymentRequest, PromoteDeploymentRequest};
 use crate::view::{AllocStub, DeploymentChange, DeploymentView};
 use crate::{ApiError, Client, Reply, Request};
 
@@ -39,35 +40,39 @@ impl DeploymentsApi<'_> {
 
     /// Promotes the canaries of some groups; of all when none is named.
     pub async fn promote(&self, id: &str, groups: &[String]) -> Result<Reply<DeploymentChange>, ApiError> {
-        let body = json!({ "DeploymentID": id, "All": groups.is_empty(), "Groups": groups });
+        let body = PromoteDeploymentRequest {
+            deployment_id: id.to_owned(),
+            all: groups.is_empty(),
+            groups: groups.to_vec(),
+        };
         self.change("promote", id, body).await
     }
 
     /// Fails a deployment.
     pub async fn fail(&self, id: &str) -> Result<Reply<DeploymentChange>, ApiError> {
-        self.change("fail", id, json!({ "DeploymentID": id })).await
+        self.change("fail", id, DeploymentRequest { deployment_id: id.to_owned() }).await
     }
 
     /// Pauses a deployment.
     pub async fn pause(&self, id: &str) -> Result<Reply<DeploymentChange>, ApiError> {
-        self.change("pause", id, json!({ "DeploymentID": id, "Pause": true })).await
+        self.change("pause", id, PauseDeploymentRequest { deployment_id: id.to_owned(), pause: true }).await
     }
 
     /// Lets a paused deployment go on.
     pub async fn resume(&self, id: &str) -> Result<Reply<DeploymentChange>, ApiError> {
-        self.change("pause", id, json!({ "DeploymentID": id, "Pause": false })).await
+        self.change("pause", id, PauseDeploymentRequest { deployment_id: id.to_owned(), pause: false }).await
     }
 
     /// Lets a deployment go on that waits for other regions.
     pub async fn unblock(&self, id: &str) -> Result<Reply<DeploymentChange>, ApiError> {
-        self.change("unblock", id, json!({ "DeploymentID": id })).await
+        self.change("unblock", id, DeploymentRequest { deployment_id: id.to_owned() }).await
     }
 
     async fn change(
         &self,
         verb: &str,
         id: &str,
-        body: serde_json::Value,
+        body: impl Serialize,
     ) -> Result<Reply<DeploymentChange>, ApiError> {
         let path = format!("/v1/deployment/{verb}/{}", segment(id));
         self.client.json(Request::put(path, Query::default(), body)).await

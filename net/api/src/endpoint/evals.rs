@@ -1,11 +1,12 @@
 //! `/v1/evaluations` and `/v1/evaluation`.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
+use crate::request::DeleteEvalsRequest;
 use crate::view::{AllocStub, EvalView};
-use crate::{ApiError, Body, Client, Method, Reply, Request};
+use crate::{ApiError, Client, Method, Reply, Request};
 
 /// Requests about evaluations.
 #[derive(Clone, Copy, Debug)]
@@ -40,9 +41,9 @@ impl EvalsApi<'_> {
 
     /// Deletes evaluations by id, or those of all namespaces that a filter matches; the answer has their `Count`.
     pub async fn delete(&self, ids: &[String], filter: &str) -> Result<Reply<Value>, ApiError> {
-        let body = Body::Json(json!({ "EvalIDs": ids, "Filter": filter }));
-        let request = Request::new(Method::DELETE, "/v1/evaluations", Query::default());
-        self.client.json(Request { body, ..request }).await
+        let body = DeleteEvalsRequest { eval_ids: ids.to_vec(), filter: filter.to_owned() };
+        let request = Request::put("/v1/evaluations", Query::default(), body);
+        self.client.json(Request { method: Method::DELETE, ..request }).await
     }
 
     /// Lists the allocations that an evaluation made or changed.

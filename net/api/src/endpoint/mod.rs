@@ -43,7 +43,7 @@ pub use job_versions::VersionDiff;
 pub use jobs::{JobsApi, PlanOptions, RegisterRequest, StopQuery, Submission};
 pub use namespaces::NamespacesApi;
 pub use node_pools::NodePoolsApi;
-pub use nodes::{DrainSpec, NodesApi};
+pub use nodes::NodesApi;
 pub use operator::{OperatorApi, SnapshotKeys};
 pub use quotas::QuotasApi;
 pub use services::ServicesApi;

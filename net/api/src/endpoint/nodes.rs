@@ -6,17 +6,9 @@ use serde_json::{Value, json};
 
 use super::jobs::list;
 use crate::call::{Query, segment};
+use crate::request::{DrainNodeRequest, DrainSpec, NodeEligibilityRequest};
 use crate::view::{AllocView, DeviceGroupView, IntroductionView, NodeStub, NodeView};
 use crate::{ApiError, Client, Reply, Request};
-
-/// The settings of a node's drain.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DrainSpec {
-    /// Nanoseconds after which everything that is left is stopped; 0 means never, less than 0 at once.
-    pub deadline_ns: i64,
-    /// Leaves system jobs alone.
-    pub ignore_system_jobs: bool,
-}
 
 /// Requests about nodes.
 #[derive(Clone, Copy, Debug)]
@@ -90,10 +82,8 @@ impl NodesApi<'_> {
         mark_eligible: bool,
         meta: &BTreeMap<String, String>,
     ) -> Result<Reply<Value>, ApiError> {
-        let spec = drain.map(
-            |drain| json!({ "Deadline": drain.deadline_ns, "IgnoreSystemJobs": drain.ignore_system_jobs }),
-        );
-        let body = json!({ "NodeID": id, "DrainSpec": spec, "MarkEligible": mark_eligible, "Meta": meta });
+        let body =
+            DrainNodeRequest { node_id: id.to_owned(), drain_spec: drain, mark_eligible, meta: meta.clone() };
         let path = format!("/v1/node/{}/drain", segment(id));
         self.client.json(Request::put(path, Query::default(), body)).await
     }
@@ -102,7 +92,7 @@ impl NodesApi<'_> {
     pub async fn set_eligibility(&self, id: &str, eligible: bool) -> Result<Reply<Value>, ApiError> {
         let word = if eligible { "eligible" } else { "ineligible" };
         let path = format!("/v1/node/{}/eligibility", segment(id));
-        let body = json!({ "NodeID": id, "Eligibility": word });
+        let body = NodeEligibilityRequest { node_id: id.to_owned(), eligibility: Some(word.to_owned()) };
         self.client.json(Request::put(path, Query::default(), body)).await
     }
 }

@@ -31,9 +31,15 @@ view! {
 
     /// The result of a change to a deployment.
     DeploymentChange {
+        /// Index at which the deployment last changed.
+        deployment_modify_index: u64,
+        /// Index at which the evaluation was created; 0 when there is none.
+        eval_create_index: u64,
         /// The evaluation that follows; empty when there is none.
         #[serde(rename = "EvalID")]
         eval_id: String,
+        /// Index of the change.
+        index: u64,
         /// Version that the job went back to.
         reverted_job_version: Option<u64>,
     }
