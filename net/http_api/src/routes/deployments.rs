@@ -2,20 +2,22 @@
 
 use std::sync::Arc;
 
+use api::request::{AllocHealthRequest, PauseDeploymentRequest, PromoteDeploymentRequest};
+use api::view::DeploymentChange;
 use control::request;
 use model::{AllocId, Deployment, DeploymentId, Name};
-use serde_json::{Value, json};
-use state::{Command, Table};
+use state::{Command, State, Table};
 
 use super::allocations_of;
-use super::body::field;
 use super::errors::{not_applied, refused};
-use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
+use super::reading::{self, found, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::views::DeploymentDetails;
+use crate::{ApiError, Call, Json, Meta, PageKey, Route};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 
@@ -50,7 +52,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const UNBLOCK: &[Capability] =
         &[Capability::Namespace("submit-job"), Capability::Namespace("unblock-deployment")];
     vec![
-        get("/v1/deployments", Scope::Namespace, Filter::Entries, handler(list::<C>)),
+        get("/v1/deployments", Scope::Namespace, Filter::Entries, handler(list::<C>).paged()),
         get("/v1/deployment/:id", Scope::Object, Filter::None, handler(one::<C>)),
         get(
             "/v1/deployment/allocations/:id",
@@ -58,52 +60,74 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Filter::None,
             handler(allocations_of::deployment::<C>),
         ),
-        write("/v1/deployment/allocation-health/:id", HEALTH, handler(allocation_health::<C>)),
+        write(
+            "/v1/deployment/allocation-health/:id",
+            HEALTH,
+            handler(allocation_health::<C>).takes::<AllocHealthRequest>(),
+        ),
         write("/v1/deployment/fail/:id", FAIL, handler(fail::<C>)),
-        write("/v1/deployment/pause/:id", PAUSE, handler(pause::<C>)),
-        write("/v1/deployment/promote/:id", PROMOTE, handler(promote::<C>)),
+        write("/v1/deployment/pause/:id", PAUSE, handler(pause::<C>).takes::<PauseDeploymentRequest>()),
+        write(
+            "/v1/deployment/promote/:id",
+            PROMOTE,
+            handler(promote::<C>).takes::<PromoteDeploymentRequest>(),
+        ),
         write("/v1/deployment/unblock/:id", UNBLOCK, handler(unblock::<C>)),
     ]
 }
 
 /// `GET /v1/deployments`
-async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn list<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<DeploymentDetails<'static>>>, ApiError> {
     call.query.prefix = uuid_prefix(&call.query.prefix, "deployment")?;
-    let by_prefix = !call.query.prefix.is_empty();
-    let listing = Listing { call: &call, tables: &[Table::Deployments], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let mut deployments: Vec<&Arc<Deployment>> = state
-                .deployments()
-                .filter(|one| in_namespace(&call, &one.job.namespace))
-                .filter(|one| !by_prefix || one.id.to_string().starts_with(&call.query.prefix))
-                .collect();
-            if !by_prefix {
-                deployments.sort_by_key(|deployment| (deployment.create_index, deployment.id));
-            }
-            let entry = |one: &&Arc<Deployment>| Entry {
-                namespace: Some(one.job.namespace.to_string()),
-                key: if by_prefix {
-                    PageKey::Id(one.id.to_string())
-                } else {
-                    PageKey::Created { index: one.create_index, id: one.id.to_string() }
-                },
-                document: if call.query.filter.is_empty() { Value::Null } else { views::deployment(one) },
-                stub: views::deployment(one),
-            };
-            Ok(deployments.iter().map(entry).collect())
+    read::page(&call, Deployments).await
+}
+
+struct Deployments;
+
+impl List for Deployments {
+    type Record = Arc<Deployment>;
+    type Entry<'a> = DeploymentDetails<'a>;
+    const TABLES: &'static [Table] = &[Table::Deployments];
+
+    fn records<'a>(
+        &'a self,
+        state: &'a State,
+        seek: Seek<'_>,
+    ) -> Result<Records<'a, Arc<Deployment>>, ApiError> {
+        Ok(if seek.is_by_id() {
+            seek.ordered(state.deployments_in(seek.uuids(DeploymentId)).cloned())
+        } else {
+            seek.ordered(state.deployments_by_creation(seek.created()).cloned())
         })
-        .await
+    }
+
+    fn includes(&self, _: &State, seek: Seek<'_>, deployment: &Arc<Deployment>) -> bool {
+        seek.has_namespace(&deployment.job.namespace)
+    }
+
+    fn scope(deployment: &Arc<Deployment>) -> On<'_> {
+        On::Namespace(&deployment.job.namespace)
+    }
+
+    fn entry<'a>(&'a self, _: &'a State, deployment: &'a Arc<Deployment>) -> Self::Entry<'a> {
+        DeploymentDetails::from(&**deployment)
+    }
+}
+
+impl Paged for Deployments {
+    fn key(seek: Seek<'_>, deployment: &Arc<Deployment>) -> PageKey {
+        seek.id_or_creation(&deployment.id, deployment.create_index)
+    }
 }
 
 /// `GET /v1/deployment/:id`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<DeploymentDetails<'static>>, ApiError> {
     let id: DeploymentId = reading::id(call.param("id"), "deployment")?;
-    object(&call, &[Table::Deployments], |state| {
+    read::object(&call, &[Table::Deployments], |state| {
         let table = state.indexes.of(Table::Deployments);
-        let one = found(&call, state.deployment(id), table, "deployment not found")?;
-        call.authorized.require(On::Namespace(&one.job.namespace))?;
-        Ok(Read { index: one.modify_index, value: views::deployment_with_wait(state, one) })
+        let deployment = found(&call, state.deployment(id), table, "deployment not found")?;
+        call.authorized.require(On::Namespace(&deployment.job.namespace))?;
+        at_index(deployment.modify_index, &DeploymentDetails::with_wait(state, deployment))
     })
     .await
 }
@@ -112,13 +136,13 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 fn target<C: Cluster>(call: &Call<C>) -> Result<Arc<Deployment>, ApiError> {
     let id: DeploymentId = reading::id(call.param("id"), "deployment")?;
     let state = call.backend.snapshot();
-    let one = state.deployment(id).ok_or_else(|| ApiError::not_found("deployment not found"))?;
-    call.authorized.require(On::Namespace(&one.job.namespace))?;
-    Ok(Arc::clone(one))
+    let deployment = state.deployment(id).ok_or_else(|| ApiError::not_found("deployment not found"))?;
+    call.authorized.require(On::Namespace(&deployment.job.namespace))?;
+    Ok(Arc::clone(deployment))
 }
 
 /// `PUT /v1/deployment/fail/:id`
-async fn fail<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn fail<C: Cluster>(call: Call<C>) -> Result<Json<DeploymentChange>, ApiError> {
     let id = target(&call)?.id;
     let eval = call.backend.eval_id();
     let state = call.backend.snapshot();
@@ -133,46 +157,40 @@ async fn fail<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 }
 
 /// `PUT /v1/deployment/pause/:id`
-async fn pause<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn pause<C: Cluster>(mut call: Call<C>) -> Result<Json<DeploymentChange>, ApiError> {
     let id = target(&call)?.id;
-    let body = call.take_json().await?;
-    match field(&body, "DeploymentID").and_then(Value::as_str).unwrap_or("") {
+    let PauseDeploymentRequest { deployment_id, pause } = call.take().await?;
+    match deployment_id.as_str() {
         "" => return Err(ApiError::bad_request("DeploymentID must be specified")),
         other if other != id.to_string() => {
             return Err(ApiError::bad_request("Deployment ID does not match"));
         }
         _ => {}
     }
-    let paused = field(&body, "Pause").and_then(Value::as_bool).unwrap_or(false);
     let eval = call.backend.eval_id();
     let state = call.backend.snapshot();
-    let command = request::pause_deployment(&state, call.backend.now(), id, paused, eval).map_err(refused)?;
+    let command = request::pause_deployment(&state, call.backend.now(), id, pause, eval).map_err(refused)?;
     commit(&call, id, command, Some(eval)).await
 }
 
 /// `PUT /v1/deployment/promote/:id`
-async fn promote<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn promote<C: Cluster>(mut call: Call<C>) -> Result<Json<DeploymentChange>, ApiError> {
     let id = target(&call)?.id;
-    let body = call.take_json().await?;
-    let all = field(&body, "All").and_then(Value::as_bool).unwrap_or(false);
-    let groups: Vec<Name> = field(&body, "Groups")
-        .and_then(Value::as_array)
-        .map(|groups| groups.iter().filter_map(Value::as_str).map(Name::from).collect())
-        .unwrap_or_default();
+    let PromoteDeploymentRequest { all, groups, .. } = call.take().await?;
     let eval = call.backend.eval_id();
     let state = call.backend.snapshot();
-    let groups = (!all).then_some(groups);
+    let groups = (!all).then(|| groups.into_iter().map(Name::from).collect());
     let command =
         request::promote_deployment(&state, call.backend.now(), id, groups, eval).map_err(refused)?;
     commit(&call, id, command, Some(eval)).await
 }
 
 /// `PUT /v1/deployment/allocation-health/:id`: for deployments whose health is checked by hand.
-async fn allocation_health<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn allocation_health<C: Cluster>(mut call: Call<C>) -> Result<Json<DeploymentChange>, ApiError> {
     let id = target(&call)?.id;
-    let body = call.take_json().await?;
-    let healthy = alloc_ids(&body, "HealthyAllocationIDs")?;
-    let unhealthy = alloc_ids(&body, "UnhealthyAllocationIDs")?;
+    let body: AllocHealthRequest = call.take().await?;
+    let healthy = alloc_ids(&body.healthy_allocation_ids)?;
+    let unhealthy = alloc_ids(&body.unhealthy_allocation_ids)?;
     if healthy.is_empty() && unhealthy.is_empty() {
         return Err(ApiError::bad_request("must specify at least one healthy or unhealthy allocation ID"));
     }
@@ -183,24 +201,19 @@ async fn allocation_health<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiEr
 }
 
 /// The ids in a list of the body; all of them or an error.
-fn alloc_ids(body: &Value, key: &str) -> Result<Vec<AllocId>, ApiError> {
-    let listed = match field(body, key) {
-        None | Some(Value::Null) => return Ok(Vec::new()),
-        Some(Value::Array(listed)) => listed,
-        Some(_) => return Err(ApiError::bad_request(format!("{key} must be a list of allocation IDs"))),
-    };
-    listed.iter().map(|one| reading::id(one.as_str().unwrap_or_default(), "allocation")).collect()
+fn alloc_ids(texts: &[String]) -> Result<Vec<AllocId>, ApiError> {
+    texts.iter().map(|text| reading::id(text, "allocation")).collect()
 }
 
 /// `PUT /v1/deployment/unblock/:id`
 ///
 /// Only deployments over several regions can be blocked, and there are none: nothing is left to do.
-async fn unblock<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let one = target(&call)?;
-    if !one.status.is_active() {
+async fn unblock<C: Cluster>(call: Call<C>) -> Result<Json<DeploymentChange>, ApiError> {
+    let deployment = target(&call)?;
+    if !deployment.status.is_active() {
         return Err(refused(request::RequestError::DeploymentTerminal { verb: "unblock" }));
     }
-    changed(&call, one.id, call.backend.snapshot().index, Follows::default())
+    changed(&call, deployment.id, call.backend.snapshot().index, Follows::default())
 }
 
 async fn commit<C: Cluster>(
@@ -208,7 +221,7 @@ async fn commit<C: Cluster>(
     id: DeploymentId,
     command: Command,
     eval: Option<model::EvalId>,
-) -> Result<Reply, ApiError> {
+) -> Result<Json<DeploymentChange>, ApiError> {
     let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     changed(call, id, applied.index, Follows { eval, reverted: None })
@@ -228,16 +241,16 @@ fn changed<C: Cluster>(
     id: DeploymentId,
     index: u64,
     follows: Follows,
-) -> Result<Reply, ApiError> {
+) -> Result<Json<DeploymentChange>, ApiError> {
     let state = call.backend.snapshot();
     let eval = follows.eval.filter(|eval| state.eval(*eval).is_some());
-    let modified = state.deployment(id).map_or(index, |one| one.modify_index);
-    let body = json!({
-        "DeploymentModifyIndex": modified,
-        "EvalCreateIndex": eval.map_or(0, |_| index),
-        "EvalID": eval.map_or_else(String::new, |eval| eval.to_string()),
-        "Index": index,
-        "RevertedJobVersion": follows.reverted,
-    });
-    Ok(Reply::json(&body)?.with_meta(Meta::write(index)))
+    let modified = state.deployment(id).map_or(index, |deployment| deployment.modify_index);
+    let body = DeploymentChange {
+        deployment_modify_index: modified,
+        eval_create_index: eval.map_or(0, |_| index),
+        eval_id: eval.map_or_else(String::new, |eval| eval.to_string()),
+        index,
+        reverted_job_version: follows.reverted,
+    };
+    Ok(Json::new(&body)?.with_meta(Meta::write(index)))
 }

@@ -2,25 +2,46 @@
 
 use std::sync::Arc;
 
+use api::request::DeleteEvalsRequest;
 use model::{Eval, EvalId};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 use state::watch::WatchKey;
-use state::{ApplyError, Command, Snapshot, Table};
+use state::{ApplyError, Command, State, Table};
 
 use super::allocations_of;
-use super::body::field;
 use super::errors::not_applied;
-use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, object, uuid_prefix};
+use super::reading::{self, found, uuid_prefix};
+use crate::answer::Pace;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::filter::{self, EvaluateError};
 use crate::propose::Propose as _;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::views::{Evaluation, ReadMeta};
+use crate::{ApiError, Call, Json, Meta, Order, PageKey, Pager, Route};
 
 /// Evaluations that one request, and one entry of the log, may name.
 const MAX_DELETED: usize = 7_281;
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
+
+/// The number of evaluations that a query selects.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct EvaluationCount {
+    count: u64,
+    #[serde(flatten)]
+    meta: ReadMeta,
+}
+
+/// The number of evaluations that were deleted.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct EvaluationsDeleted {
+    count: usize,
+}
 
 /// The endpoints of evaluations.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -34,16 +55,26 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler,
     };
     vec![
-        get("/v1/evaluations", Scope::Namespace, Filter::Entries, handler(list::<C>)),
+        get(
+            "/v1/evaluations",
+            Scope::Namespace,
+            Filter::Entries,
+            handler(list::<C>).paged().texts(&["status", "job"]),
+        ),
         Route::of_cluster(
             Method::Delete,
             "/v1/evaluations",
             &[Capability::Management],
             Reach::Leader,
-            handler(delete::<C>),
+            handler(delete::<C>).takes::<DeleteEvalsRequest>(),
         ),
-        get("/v1/evaluations/count", Scope::Namespace, Filter::None, handler(count::<C>)),
-        get("/v1/evaluation/:id", Scope::Object, Filter::None, handler(one::<C>)),
+        get(
+            "/v1/evaluations/count",
+            Scope::Namespace,
+            Filter::None,
+            handler(count::<C>).texts(&["prefix", "filter"]),
+        ),
+        get("/v1/evaluation/:id", Scope::Object, Filter::None, handler(one::<C>).flags(&["related"])),
         get(
             "/v1/evaluation/:id/allocations",
             Scope::Object,
@@ -54,7 +85,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 }
 
 /// `GET /v1/evaluations`
-async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn list<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<Evaluation<'static>>>, ApiError> {
     call.query.prefix = uuid_prefix(&call.query.prefix, "eval")?;
     let status = call.query.raw.text("status").to_owned();
     let job = call.query.raw.text("job").to_owned();
@@ -62,76 +93,86 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if legacy && !call.query.filter.is_empty() {
         return Err(ApiError::bad_request("Filter expression cannot be used with other filter parameters"));
     }
-    let by_prefix = !call.query.prefix.is_empty();
-    let listing = Listing { call: &call, tables: &[Table::Evals], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let mut evals: Vec<&Arc<Eval>> = wanted(&call, state)
-                .filter(|eval| status.is_empty() || eval.status.as_str() == status)
-                .filter(|eval| job.is_empty() || *eval.job.id == *job)
-                .collect();
-            if !by_prefix {
-                evals.sort_by_key(|eval| (eval.create_index, eval.id));
-            }
-            let entry = |eval: &&Arc<Eval>| Entry {
-                namespace: Some(eval.job.namespace.to_string()),
-                key: if by_prefix {
-                    PageKey::Id(eval.id.to_string())
-                } else {
-                    PageKey::Created { index: eval.create_index, id: eval.id.to_string() }
-                },
-                document: if call.query.filter.is_empty() { Value::Null } else { views::whole_eval(eval) },
-                stub: views::eval(eval),
-            };
-            Ok(evals.iter().map(entry).collect())
-        })
-        .await
+    read::page(&call, Evaluations { status, job }).await
 }
 
-/// The evaluations of the query's namespace and prefix.
-fn wanted<'a, C: Cluster>(call: &'a Call<C>, state: &'a Snapshot) -> impl Iterator<Item = &'a Arc<Eval>> {
-    let prefix = &call.query.prefix;
-    state
-        .evals()
-        .filter(|eval| in_namespace(call, &eval.job.namespace))
-        .filter(move |eval| prefix.is_empty() || eval.id.to_string().starts_with(prefix))
+/// The evaluations with a status and of a job; an empty text stands for any.
+struct Evaluations {
+    status: String,
+    job: String,
+}
+
+impl List for Evaluations {
+    type Record = Arc<Eval>;
+    type Entry<'a> = Evaluation<'a>;
+    const TABLES: &'static [Table] = &[Table::Evals];
+
+    fn records<'a>(&'a self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Arc<Eval>>, ApiError> {
+        Ok(if seek.is_by_id() {
+            seek.ordered(state.evals_in(seek.uuids(EvalId)).cloned())
+        } else {
+            seek.ordered(state.evals_by_creation(seek.created()).cloned())
+        })
+    }
+
+    fn includes(&self, _: &State, seek: Seek<'_>, eval: &Arc<Eval>) -> bool {
+        seek.has_namespace(&eval.job.namespace)
+            && (self.status.is_empty() || eval.status.as_str() == self.status)
+            && (self.job.is_empty() || *eval.job.id == *self.job)
+    }
+
+    fn scope(eval: &Arc<Eval>) -> On<'_> {
+        On::Namespace(&eval.job.namespace)
+    }
+
+    fn entry<'a>(&'a self, _: &'a State, eval: &'a Arc<Eval>) -> Self::Entry<'a> {
+        Evaluation::from(&**eval)
+    }
+}
+
+impl Paged for Evaluations {
+    fn key(seek: Seek<'_>, eval: &Arc<Eval>) -> PageKey {
+        seek.id_or_creation(&eval.id, eval.create_index)
+    }
+
+    fn matches(&self, _: &State, eval: &Arc<Eval>, filter: &filter::Filter) -> Result<bool, EvaluateError> {
+        Evaluation::from(&**eval).matches(filter)
+    }
 }
 
 /// `GET /v1/evaluations/count`
-async fn count<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn count<C: Cluster>(mut call: Call<C>) -> Result<Json<EvaluationCount>, ApiError> {
     call.query.prefix = uuid_prefix(&call.query.prefix, "eval")?;
-    object(&call, &[Table::Evals], |state| {
-        // Compiled for each read, so that a query holds no patterns while it waits.
-        let filter = crate::filter::Filter::parse_optional(&call.query.filter)
-            .map_err(|error| ApiError::bad_request(format!("failed to create result paginator: {error}")))?;
-        let mut count = 0_u64;
-        // A filter sees only what the caller may, whose fields it could spell out otherwise.
-        let seen = |eval: &&Arc<Eval>| call.authorized.allows(READ[0], On::Namespace(&eval.job.namespace));
-        for eval in wanted(&call, state).filter(seen) {
-            let fits = filter.as_ref().map_or(Ok(true), |filter| filter.matches(&views::whole_eval(eval)));
-            count +=
-                u64::from(fits.map_err(|error| {
-                    ApiError::bad_request(format!("failed to read result page: {error}"))
-                })?);
+    // A count has no pages.
+    call.query.next_token.clear();
+    let seek = Seek { query: &call.query, order: Order::Rising };
+
+    read::scanned(&call, &[Table::Evals], |state, index| {
+        // The filter is compiled for each read, so that a query holds no patterns while it waits.
+        let pager = Pager::new(seek.query, seek.order)?;
+        let mut count = 0;
+        for eval in state.evals_in(seek.uuids(EvalId)) {
+            let namespace = &eval.job.namespace;
+            // A filter sees only what the caller may, whose fields it could spell out otherwise.
+            if seek.has_namespace(namespace) && call.authorized.allows(READ[0], On::Namespace(namespace)) {
+                count += u64::from(pager.passes(|filter| Evaluation::from(&**eval).matches(filter))?);
+            }
         }
-        let index = state.indexes.of(Table::Evals);
-        Ok(Read { index, value: call.with_read_meta(json!({ "Count": count }), index) })
+        Json::new(&EvaluationCount { count, meta: ReadMeta::new(index, call.backend.contact()) })
     })
     .await
 }
 
 /// `DELETE /v1/evaluations`
-async fn delete<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let named = field(&body, "EvalIDs").and_then(Value::as_array).cloned().unwrap_or_default();
-    let filter = field(&body, "Filter").and_then(Value::as_str).unwrap_or("");
+async fn delete<C: Cluster>(mut call: Call<C>) -> Result<Json<EvaluationsDeleted>, ApiError> {
+    let DeleteEvalsRequest { eval_ids: named, filter } = call.take().await?;
     let state = call.backend.snapshot();
     if !state.config.pause_eval_broker {
         return Err(not_applied(&ApplyError::BrokerEnabled));
     }
     let ids = match (named.is_empty(), filter.is_empty()) {
         (false, true) => known(&state, &named)?,
-        (true, false) => matching(&state, filter)?,
+        (true, false) => matching(&state, &filter, call.account.pace()).await?,
         (true, true) => return Err(ApiError::bad_request("evals must be deleted by either ID or filter")),
         (false, false) => {
             return Err(ApiError::bad_request("evals cannot be deleted by both ID and filter"));
@@ -143,31 +184,32 @@ async fn delete<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         applied.reply.as_ref().map_err(not_applied)?;
         index = applied.index;
     }
-    Ok(Reply::json(&json!({ "Count": ids.len() }))?.with_meta(Meta::write(index)))
+    Ok(Json::new(&EvaluationsDeleted { count: ids.len() })?.with_meta(Meta::write(index)))
 }
 
 /// The evaluations that a request names, each of which must be there.
-fn known(state: &Snapshot, named: &[Value]) -> Result<Vec<EvalId>, ApiError> {
+fn known(state: &State, named: &[String]) -> Result<Vec<EvalId>, ApiError> {
     if named.len() > MAX_DELETED {
         let got = named.len();
         return Err(ApiError::bad_request(format!(
             "{got} evaluations in one request, at most {MAX_DELETED} are allowed"
         )));
     }
-    let id = |value: &Value| {
-        let id: EvalId = reading::id(value.as_str().unwrap_or(""), "eval")?;
+    let id = |text: &String| {
+        let id: EvalId = reading::id(text, "eval")?;
         state.eval(id).map(|eval| eval.id).ok_or_else(|| ApiError::not_found("eval not found"))
     };
     named.iter().map(id).collect()
 }
 
 /// The evaluations of all namespaces that a filter matches.
-fn matching(state: &Snapshot, filter: &str) -> Result<Vec<EvalId>, ApiError> {
+async fn matching(state: &State, filter: &str, mut pace: Pace<'_>) -> Result<Vec<EvalId>, ApiError> {
     let bad = |error: String| ApiError::bad_request(format!("failed to read filter expression: {error}"));
-    let filter = crate::filter::Filter::parse_optional(filter).map_err(|error| bad(error.to_string()))?;
+    let filter = filter::Filter::parse_optional(filter).map_err(|error| bad(error.to_string()))?;
     let mut ids = Vec::new();
     for eval in state.evals() {
-        let fits = filter.as_ref().map_or(Ok(true), |filter| filter.matches(&views::whole_eval(eval)));
+        pace.step().await?;
+        let fits = filter.as_ref().map_or(Ok(true), |filter| Evaluation::from(&**eval).matches(filter));
         if fits.map_err(|error| bad(error.to_string()))? {
             ids.push(eval.id);
         }
@@ -176,32 +218,20 @@ fn matching(state: &Snapshot, filter: &str) -> Result<Vec<EvalId>, ApiError> {
 }
 
 /// `GET /v1/evaluation/:id`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<Evaluation<'static>>, ApiError> {
     let id: EvalId = reading::id(call.param("id"), "failed to lookup eval: eval")?;
     let related = call.query.raw.boolean("related")?.unwrap_or(false);
-    let read = |state: &Snapshot| -> Result<_, ApiError> {
+    read::object(&call, &[WatchKey::Eval(id)], |state| {
         let eval = found(&call, state.eval(id), state.indexes.of(Table::Evals), "eval not found")?;
         call.authorized.require(On::Namespace(&eval.job.namespace))?;
-        let stubs = if related { related_evals(state, eval) } else { Vec::new() };
-        Ok(Read { index: eval.modify_index, value: (Arc::clone(eval), stubs) })
-    };
-    // Whoever registers a job waits for its evaluation: the document is made when the wait is over.
-    let encode = |newest: Read<(Arc<Eval>, Vec<Value>)>| -> Result<Reply, ApiError> {
-        let (eval, stubs) = newest.value;
-        let mut value = views::eval(&eval);
-        if !eval.nodes.is_empty() {
-            value["AwaitedNodeIDs"] = eval.nodes.as_slice().iter().map(|node| node.text()).collect();
-        }
-        if !stubs.is_empty() {
-            value["RelatedEvals"] = stubs.into();
-        }
-        Ok(Reply::json(&value)?.with_meta(call.read_meta(newest.index)))
-    };
-    answer_once(&call, &[WatchKey::Eval(id)], read, encode).await
+        let related = if related { related_evals(state, eval) } else { Vec::new() };
+        at_index(eval.modify_index, &Evaluation::detailed(eval, related))
+    })
+    .await
 }
 
 /// Evaluations that point to this one or that it points to, as far as they go.
-fn related_evals(state: &Snapshot, eval: &Eval) -> Vec<Value> {
+fn related_evals<'a>(state: &'a State, eval: &Eval) -> Vec<&'a Eval> {
     const MOST: usize = 100;
     let mut seen = vec![eval.id];
     let mut at = 0;
@@ -215,5 +245,5 @@ fn related_evals(state: &Snapshot, eval: &Eval) -> Vec<Value> {
         }
         at += 1;
     }
-    seen[1..].iter().filter_map(|id| state.eval(*id)).map(|eval| views::eval_stub(eval)).collect()
+    seen[1..].iter().filter_map(|id| state.eval(*id)).map(AsRef::as_ref).collect()
 }

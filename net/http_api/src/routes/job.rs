@@ -25,9 +25,13 @@ fn reads<C: Cluster>() -> Vec<Route<C>> {
         read("/v1/job/*id/unmet-dependencies", Method::Get, handler(job_reads::unmet_dependencies::<C>)),
         read("/v1/job/*id/summary", Method::Any, handler(job_reads::summary::<C>)),
         read("/v1/job/*id/deployment", Method::Get, handler(job_reads::deployment::<C>)),
-        read("/v1/job/*id/deployments", Method::Get, handler(job_reads::deployments::<C>)),
+        read("/v1/job/*id/deployments", Method::Get, handler(job_reads::deployments::<C>).flags(&["all"])),
         read("/v1/job/*id/versions", Method::Any, handler(job_history::versions::<C>)),
-        read("/v1/job/*id/submission", Method::Get, handler(job_reads::submission::<C>)),
+        read(
+            "/v1/job/*id/submission",
+            Method::Get,
+            handler(job_reads::submission::<C>).numbers(&["version"]),
+        ),
     ]
 }
 

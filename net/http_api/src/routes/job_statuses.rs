@@ -2,19 +2,25 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hasher as _};
+use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
+use api::request::{JobReference, JobStatusesRequest};
+use http::StatusCode;
 use model::{Job, JobKey};
-use serde_json::{Value, json};
-use state::{Snapshot, Table};
+use state::tables::Span;
+use state::{State, Table};
 
-use super::body::field;
-use super::derived::SelectionIndex;
-use super::reading::{in_namespace, job_key};
+use super::job_reads::MAX_SORTED_AT_ONCE;
+use super::reading::job_key;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::filter::{self, EvaluateError};
+use crate::read::{self, List, Paged, Records, Seek};
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Contact, Meta, Order, PageKey, Read, Reply, Route, blocking, paginate, views};
+use crate::views::{Doc, JobAction, JobOverview};
+use crate::{ApiError, Call, Contact, ErrorKind, Json, Meta, Order, PageKey, Query, Route};
 
 /// Most jobs that a request may name.
 const MAX_NAMED: usize = 10_000;
@@ -30,7 +36,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Scope::Namespace,
             filter: Filter::Entries,
             reach: Reach::Region,
-            handler: handler(statuses::<C>),
+            handler: handler(statuses::<C>)
+                .takes::<JobStatusesRequest>()
+                .texts(&["filter", "next_token"])
+                .numbers(&["per_page"])
+                .flags(&["reverse", "include_children"]),
         },
         Route {
             method: Method::Get,
@@ -51,9 +61,9 @@ struct JobSelection {
 }
 
 impl JobSelection {
-    fn of(body: Option<&Value>, children: bool) -> Result<JobSelection, ApiError> {
+    fn of(body: Option<JobStatusesRequest>, children: bool) -> Result<JobSelection, ApiError> {
         let Some(body) = body else { return Ok(JobSelection { named: None, children }) };
-        let jobs = field(body, "Jobs").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+        let jobs = &body.jobs;
         if jobs.is_empty() {
             return Err(ApiError::bad_request("no jobs in request"));
         }
@@ -61,14 +71,19 @@ impl JobSelection {
             let text = format!("{} jobs in one request, at most {MAX_NAMED} are allowed", jobs.len());
             return Err(ApiError::bad_request(text));
         }
-        let text =
-            |job: &Value, name: &str| field(job, name).and_then(Value::as_str).unwrap_or("").to_owned();
-        let key = |job: &Value| match text(job, "Namespace") {
-            namespace if namespace.is_empty() => JobKey::new("default", text(job, "ID")),
-            namespace => JobKey::new(namespace, text(job, "ID")),
+        let key = |job: &JobReference| {
+            let namespace = if job.namespace.is_empty() { "default" } else { &job.namespace };
+            JobKey::new(namespace, job.id.as_str())
         };
-        let in_body = field(body, "IncludeChildren").and_then(Value::as_bool).unwrap_or(false);
-        Ok(JobSelection { named: Some(jobs.iter().map(key).collect()), children: children || in_body })
+        Ok(JobSelection {
+            named: Some(jobs.iter().map(key).collect()),
+            children: children || body.include_children,
+        })
+    }
+
+    /// Returns the keys of the selected jobs, if the request names all of them.
+    fn keys(&self) -> Option<&BTreeSet<JobKey>> {
+        self.named.as_ref().filter(|_| !self.children)
     }
 
     fn has(&self, job: &Job) -> bool {
@@ -78,82 +93,113 @@ impl JobSelection {
     }
 }
 
+impl List for JobSelection {
+    type Record = Arc<Job>;
+    type Entry<'a> = JobOverview<'a>;
+    const TABLES: &'static [Table] = &[Table::Jobs, Table::Allocs, Table::Deployments, Table::JobSummaries];
+    const IS_SELECTION: bool = true;
+
+    fn records<'a>(&'a self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Arc<Job>>, ApiError> {
+        // The index has the newest first, so a falling list walks it forward.
+        let walk = Seek { order: Order::of(seek.query), ..seek };
+        let Some(keys) = self.keys() else {
+            return Ok(walk.ordered(state.jobs_by_change(span_from_token(seek)).cloned()));
+        };
+
+        let mut jobs: Vec<_> = keys.iter().filter_map(|key| state.job(key)).collect();
+        jobs.sort_by_key(|job| Reverse(job.modify_index));
+        Ok(walk.ordered(jobs.into_iter().cloned()))
+    }
+
+    fn needs_scan(&self, _: Seek<'_>) -> bool {
+        self.keys().is_some_and(|keys| keys.len() > MAX_SORTED_AT_ONCE)
+    }
+
+    fn includes(&self, _: &State, seek: Seek<'_>, job: &Arc<Job>) -> bool {
+        seek.has_namespace(&job.namespace) && self.has(job)
+    }
+
+    fn scope(job: &Arc<Job>) -> On<'_> {
+        On::Namespace(&job.namespace)
+    }
+
+    fn revision(&self, state: &State, job: &Arc<Job>) -> u64 {
+        // Most changes to an allocation do not show in the entry, so its index would wake queries in vain.
+        let mut hasher = DefaultHasher::new();
+        hasher.write(&serde_json::to_vec(&self.entry(state, job)).expect("the keys of a view are strings"));
+        hasher.finish()
+    }
+
+    fn entry<'a>(&'a self, state: &'a State, job: &'a Arc<Job>) -> Self::Entry<'a> {
+        JobOverview::new(state, job)
+    }
+}
+
+impl Paged for JobSelection {
+    fn order(query: &Query) -> Order {
+        if query.reverse { Order::Rising } else { Order::Falling }
+    }
+
+    fn key(_: Seek<'_>, job: &Arc<Job>) -> PageKey {
+        PageKey::Modified { index: job.modify_index, namespace: job.namespace.clone(), id: job.id.clone() }
+    }
+
+    fn matches(&self, _: &State, job: &Arc<Job>, filter: &filter::Filter) -> Result<bool, EvaluateError> {
+        filter.matches(&Doc::Borrowed(&**job))
+    }
+}
+
+/// Returns the range of jobs from the query's token on, which is `INDEX` or `INDEX.NAMESPACE.ID`.
+fn span_from_token(seek: Seek<'_>) -> Span<(Reverse<u64>, JobKey)> {
+    let token = seek.query.next_token.as_str();
+    let (index, name) = token.split_once('.').unwrap_or((token, ""));
+    let Ok(index) = index.parse::<u64>() else { return (Unbounded, Unbounded) };
+    let (namespace, id) = name.split_once('.').unwrap_or((name, ""));
+    let key = |index| (Reverse(index), JobKey::new(namespace, id));
+
+    match seek.order {
+        Order::Falling => (Included(key(index)), Unbounded),
+        // An index alone stands for all of its jobs, which end where those of the index before begin.
+        Order::Rising if name.is_empty() => {
+            (Unbounded, index.checked_sub(1).map(key).map_or(Unbounded, Excluded))
+        }
+        Order::Rising => (Unbounded, Included(key(index))),
+    }
+}
+
 /// `GET /v1/jobs/statuses`, `POST` for named jobs; last changed first unless `reverse=true`.
-async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<JobOverview<'static>>>, ApiError> {
     let body = match call.parts.method {
         http::Method::GET => None,
-        _ => call.take_optional_json().await?,
+        _ => call.take_optional().await?,
     };
     let children = call.query.raw.boolean("include_children")?.unwrap_or(false);
-    let wanted = JobSelection::of(body.as_ref(), children)?;
+    let wanted = JobSelection::of(body, children)?;
     if wanted.named.is_some() && !call.query.namespace_given {
         "*".clone_into(&mut call.query.namespace);
     }
-    let order = if call.query.reverse { Order::Rising } else { Order::Falling };
-    let tables = [Table::Jobs, Table::Allocs, Table::Deployments, Table::JobSummaries];
-    let mut index = SelectionIndex::new(&call.query, &tables);
-    let found = blocking(&*call.backend, &call.query, &tables, |state| {
-        let jobs = state.jobs().filter(|job| in_namespace(&call, &job.namespace) && wanted.has(job));
-        let mut jobs: Vec<Arc<Job>> = jobs.cloned().collect();
-        jobs.sort_by_key(|job| (Reverse(job.modify_index), job.key()));
-        if order == Order::Rising {
-            jobs.reverse();
-        }
-        let seen = call.authorized.filter(jobs, |job| On::Namespace(&job.namespace));
-        let key = |job: &Arc<Job>| PageKey::Modified {
-            index: job.modify_index,
-            namespace: job.namespace.clone(),
-            id: job.id.clone(),
-        };
-        // Clients know a refused filter of this list by 500.
-        let page = paginate(seen, &call.query, order, key, |job| job.to_json())
-            .map_err(|error| ApiError::internal(error.text()))?;
-        let entries = page.entries.map(|job| status(state, &job));
-        Ok(Read { index: index.observe(state, entries.as_slice()), value: (entries, page.next_token) })
-    })
-    .await?;
-    let (entries, next_token) = found.value;
-    Ok(Reply::list(&entries)?.with_meta(call.read_meta(found.index).with_next_token(next_token)))
-}
 
-/// Renders the status of one job.
-fn status(state: &Snapshot, job: &Job) -> Value {
-    let key = job.key();
-    let allocs: Vec<Value> =
-        state.allocs_of_job(&key).map(|alloc| json!(views::AllocationStatus::from(&**alloc))).collect();
-    let children = state.job_children(&key).filter_map(|child| state.job(child));
-    let children: Vec<Value> = children.map(|child| child.status.as_str().into()).collect();
-    let deployment = state.latest_deployment(&key);
-    json!({
-        "Allocs": views::list(allocs), "ChildStatuses": views::list(children),
-        "Datacenters": &job.datacenters,
-        "GroupCountSum": job.task_groups.iter().map(|group| group.count).sum::<i64>(), "ID": &job.id,
-        "IsPack": job.meta.contains_key("pack.name"),
-        "LatestDeployment": deployment.map_or(Value::Null, |one| views::deployment_status(one)),
-        "ModifyIndex": job.modify_index, "Name": &job.name, "Namespace": &job.namespace,
-        "NodePool": &job.node_pool, "ParentID": &job.parent_id, "Priority": job.priority,
-        "Status": views::job_status(state, job), "Stop": job.stop, "SubmitTime": job.submit_time, "Type": &job.job_type,
-        "Version": job.version,
+    read::page(&call, wanted).await.map_err(|error| match error.status() {
+        // Clients know a refused filter of this list by 500.
+        StatusCode::BAD_REQUEST => ApiError::internal(error.text()).with_kind(ErrorKind::Invalid),
+        _ => error,
     })
 }
 
 /// `GET /v1/job/*id/actions`
-async fn actions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn actions<C: Cluster>(call: Call<C>) -> Result<Json<Vec<JobAction<'static>>>, ApiError> {
     let state = call.backend.snapshot();
     let job = state.job(&job_key(&call));
-    let job = job.ok_or_else(|| ApiError::internal(format!("Unknown job {:?}", call.param("id"))))?;
+    let job = job.ok_or_else(|| {
+        ApiError::internal(format!("Unknown job {:?}", call.param("id"))).with_kind(ErrorKind::NotFound)
+    })?;
     let mut actions = Vec::new();
     for group in &job.task_groups {
         for task in &group.tasks {
-            actions.extend(task.actions.iter().map(|action| {
-                json!({
-                    "Args": &action.args, "Command": &action.command, "Name": &action.name,
-                    "TaskGroupName": &group.name, "TaskName": &task.name,
-                })
-            }));
+            actions.extend(task.actions.iter().map(|action| JobAction::new(group, task, action)));
         }
     }
     // Nomad reads them from no table.
     let meta = Meta::read(0, Contact { known_leader: false, last_contact_ms: 0 });
-    Ok(Reply::json(&actions)?.with_meta(meta))
+    Ok(Json::new(&actions)?.with_meta(meta))
 }

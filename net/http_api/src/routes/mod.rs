@@ -57,6 +57,7 @@ mod logs;
 mod members;
 mod monitor;
 mod namespaces;
+mod node_list;
 mod node_pools;
 mod node_volumes;
 mod nodes;

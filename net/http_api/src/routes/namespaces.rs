@@ -2,16 +2,18 @@
 
 use std::sync::Arc;
 
-use model::{Name, Namespace, NamespaceDraft, errors_occurred};
+use model::{Name, Namespace, errors_occurred};
 use state::{Command, State, Table};
 
 use super::errors::not_applied;
-use super::reading::{Entry, Listing, found, object};
+use super::reading::found;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::views::{HashedNamespace, Sent};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, PageKey, Reply, Route};
 
 /// The endpoints of namespaces.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -34,72 +36,91 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler,
     };
     vec![
-        get("/v1/namespaces", Scope::Open, Filter::Entries, handler(list::<C>)),
+        get("/v1/namespaces", Scope::Open, Filter::Entries, handler(list::<C>).paged()),
         get("/v1/namespace/:name", Scope::Object, Filter::None, handler(one::<C>)),
-        write(Method::Write, "/v1/namespace", handler(upsert::<C>)),
-        write(Method::Write, "/v1/namespaces", handler(upsert::<C>)),
-        write(Method::Write, "/v1/namespace/:name", handler(upsert_named::<C>)),
+        write(Method::Write, "/v1/namespace", handler(upsert::<C>).takes::<Sent<Namespace>>()),
+        write(Method::Write, "/v1/namespaces", handler(upsert::<C>).takes::<Sent<Namespace>>()),
+        write(Method::Write, "/v1/namespace/:name", handler(upsert_named::<C>).takes::<Sent<Namespace>>()),
         write(Method::Delete, "/v1/namespace/:name", handler(delete::<C>)),
     ]
 }
 
 /// `GET /v1/namespaces`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let listing = Listing { call: &call, tables: &[Table::Namespaces], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let wanted = state.namespaces().filter(|one| one.name.starts_with(&call.query.prefix));
-            let entry = |one: &Arc<Namespace>| Entry {
-                namespace: Some(one.name.clone()),
-                key: PageKey::Id(one.name.clone()),
-                document: views::namespace(one),
-                stub: views::namespace(one),
-            };
-            Ok(wanted.map(entry).collect())
-        })
-        .await
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<HashedNamespace>>, ApiError> {
+    read::page(&call, Namespaces).await
+}
+
+struct Namespaces;
+
+impl List for Namespaces {
+    type Record = Arc<Namespace>;
+    type Entry<'a> = HashedNamespace;
+    const TABLES: &'static [Table] = &[Table::Namespaces];
+
+    fn records<'a>(
+        &'a self,
+        state: &'a State,
+        seek: Seek<'_>,
+    ) -> Result<Records<'a, Arc<Namespace>>, ApiError> {
+        Ok(seek.ordered(state.namespaces_in(seek.names(&seek.query.prefix)).cloned()))
+    }
+
+    fn scope(namespace: &Arc<Namespace>) -> On<'_> {
+        On::Namespace(&namespace.name)
+    }
+
+    fn entry<'a>(&'a self, _: &'a State, namespace: &'a Arc<Namespace>) -> Self::Entry<'a> {
+        HashedNamespace::from(&**namespace)
+    }
+}
+
+impl Paged for Namespaces {
+    fn key(_: Seek<'_>, namespace: &Arc<Namespace>) -> PageKey {
+        PageKey::Id(namespace.name.clone())
+    }
 }
 
 /// `GET /v1/namespace/:name`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<HashedNamespace>, ApiError> {
     call.authorized.require(On::Namespace(call.param("name")))?;
-    object(&call, &[Table::Namespaces], |state| {
+    read::object(&call, &[Table::Namespaces], |state| {
         let table = state.indexes.of(Table::Namespaces);
-        let one = found(&call, state.namespace(call.param("name")), table, "Namespace not found")?;
-        Ok(Read { index: one.modify_index.max(1), value: views::namespace(one) })
+        let namespace = found(&call, state.namespace(call.param("name")), table, "Namespace not found")?;
+        at_index(namespace.modify_index.max(1), &HashedNamespace::from(&**namespace))
     })
     .await
 }
 
 /// `PUT /v1/namespace`
 async fn upsert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let namespace = read(&mut call).await?;
+    let namespace = take_namespace(&mut call).await?;
     commit(&call, Command::UpsertNamespace(Box::new(namespace))).await
 }
 
 /// `PUT /v1/namespace/:name`
 async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let namespace = read(&mut call).await?;
+    let namespace = take_namespace(&mut call).await?;
     if namespace.name != call.param("name") {
         return Err(ApiError::bad_request("Namespace name does not match request path"));
     }
     commit(&call, Command::UpsertNamespace(Box::new(namespace))).await
 }
 
-async fn read<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {
-    let body = call.take_json().await?;
-    let draft = NamespaceDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let namespace = draft.into_namespace();
+async fn take_namespace<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {
+    let body: Sent<Namespace> = call.take().await?;
+    let draft = body.draft().map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let namespace = draft.unwrap_or_default().into_namespace();
     namespace.check_cluster_rules().map_err(|error| ApiError::bad_request(error.to_string()))?;
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if namespace.name.is_empty() || namespace.name.len() > 128 || !namespace.name.chars().all(fits) {
         return Err(ApiError::internal(format!(
             "invalid name {:?}. Must match regex ^[a-zA-Z0-9-]{{1,128}}$",
             namespace.name
-        )));
+        ))
+        .with_kind(ErrorKind::Invalid));
     }
     if namespace.description.len() > 256 {
-        return Err(ApiError::internal("description longer than 256"));
+        return Err(ApiError::internal("description longer than 256").with_kind(ErrorKind::Invalid));
     }
     Ok(namespace)
 }
@@ -108,11 +129,11 @@ async fn read<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {
 async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let (state, name) = (call.backend.snapshot(), call.param("name"));
     if state.namespace(name).is_none() {
-        return Err(ApiError::internal("namespace not found"));
+        return Err(ApiError::internal("namespace not found").with_kind(ErrorKind::NotFound));
     }
-    let uses = uses(&state, name, call.backend.region());
+    let uses = call.account.scan(|| Ok(uses(&state, name, call.backend.region()))).await?;
     if !uses.is_empty() {
-        return Err(ApiError::internal(errors_occurred(&uses)));
+        return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
     commit(&call, Command::DeleteNamespace(Name::from(name))).await
 }

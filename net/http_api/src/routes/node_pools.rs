@@ -2,18 +2,20 @@
 
 use std::sync::Arc;
 
-use model::{Name, NodePool, NodePoolDraft, errors_occurred};
-use serde_json::Value;
-use state::{Command, Table};
+use model::{Name, NodePool, errors_occurred};
+use state::{Command, State, Table};
 
 use super::errors::not_applied;
-use super::nodes;
-use super::reading::{Entry, Listing, found, in_namespace, object, read_durations};
+use super::job_list::Jobs;
+use super::node_list::Nodes;
+use super::reading::{found, read_durations};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::views::{HashedNodePool, JobListEntry, NodeListEntry, Sent};
+use crate::{ApiError, Authorized, Call, ErrorKind, Json, Meta, PageKey, Reply, Route};
 
 /// The capability that every route below a pool needs in addition to its own.
 const READ: Capability = Capability::NodePool("read");
@@ -41,54 +43,87 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler,
     };
     vec![
-        get("/v1/node/pools", &[Capability::AnyToken], Scope::Open, Filter::Entries, handler(list::<C>)),
+        get(
+            "/v1/node/pools",
+            &[Capability::AnyToken],
+            Scope::Open,
+            Filter::Entries,
+            handler(list::<C>).paged(),
+        ),
         get("/v1/node/pool/:name", &[READ], Scope::Object, Filter::None, handler(one::<C>)),
         get(
             "/v1/node/pool/:name/nodes",
             &[Capability::NodeRead],
             Scope::Cluster,
             Filter::Entries,
-            handler(pool_nodes::<C>),
+            handler(pool_nodes::<C>).paged().flags(&["resources", "os"]),
         ),
         get(
             "/v1/node/pool/:name/jobs",
             LIST_JOBS,
             Scope::Namespace,
             Filter::Entries,
-            handler(pool_jobs::<C>),
+            handler(pool_jobs::<C>).paged().flags(&["meta"]),
         ),
-        write(Method::Write, "/v1/node/pools", WRITE, handler(upsert::<C>)),
-        write(Method::Write, "/v1/node/pool/:name", WRITE, handler(upsert_named::<C>)),
+        write(Method::Write, "/v1/node/pools", WRITE, handler(upsert::<C>).takes::<Sent<NodePool>>()),
+        write(
+            Method::Write,
+            "/v1/node/pool/:name",
+            WRITE,
+            handler(upsert_named::<C>).takes::<Sent<NodePool>>(),
+        ),
         write(Method::Delete, "/v1/node/pool/:name", &[Capability::NodePool("delete")], handler(delete::<C>)),
     ]
 }
 
 /// `GET /v1/node/pools`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let listing = Listing { call: &call, tables: &[Table::NodePools], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let seen = |name: &str| call.authorized.allows(READ, On::NodePool(name));
-            let pools = state.node_pools().filter(|pool| pool.name.starts_with(&call.query.prefix));
-            let pools = pools.filter(|pool| seen(&pool.name));
-            let entry = |pool: &Arc<NodePool>| Entry {
-                namespace: None,
-                key: PageKey::Id(pool.name.clone()),
-                document: views::node_pool(pool),
-                stub: views::node_pool(pool),
-            };
-            Ok(pools.map(entry).collect())
-        })
-        .await
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<HashedNodePool>>, ApiError> {
+    read::page(&call, NodePools { caller: call.authorized.clone() }).await
+}
+
+struct NodePools {
+    caller: Authorized,
+}
+
+impl List for NodePools {
+    type Record = Arc<NodePool>;
+    type Entry<'a> = HashedNodePool;
+    const TABLES: &'static [Table] = &[Table::NodePools];
+
+    fn records<'a>(
+        &'a self,
+        state: &'a State,
+        seek: Seek<'_>,
+    ) -> Result<Records<'a, Arc<NodePool>>, ApiError> {
+        Ok(seek.ordered(state.node_pools_in(seek.names(&seek.query.prefix)).cloned()))
+    }
+
+    fn includes(&self, _: &State, _: Seek<'_>, pool: &Arc<NodePool>) -> bool {
+        self.caller.allows(READ, On::NodePool(&pool.name))
+    }
+
+    fn scope(_: &Arc<NodePool>) -> On<'_> {
+        On::Cluster
+    }
+
+    fn entry<'a>(&'a self, _: &'a State, pool: &'a Arc<NodePool>) -> Self::Entry<'a> {
+        HashedNodePool::from(&**pool)
+    }
+}
+
+impl Paged for NodePools {
+    fn key(_: Seek<'_>, pool: &Arc<NodePool>) -> PageKey {
+        PageKey::Id(pool.name.clone())
+    }
 }
 
 /// `GET /v1/node/pool/:name`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<HashedNodePool>, ApiError> {
     call.authorized.require(On::NodePool(call.param("name")))?;
-    object(&call, &[Table::NodePools], |state| {
+    read::object(&call, &[Table::NodePools], |state| {
         let table = state.indexes.of(Table::NodePools);
         let pool = found(&call, state.node_pool(call.param("name")), table, "node pool not found")?;
-        Ok(Read { index: pool.modify_index.max(1), value: views::node_pool(pool) })
+        at_index(pool.modify_index.max(1), &HashedNodePool::from(&**pool))
     })
     .await
 }
@@ -108,46 +143,31 @@ fn pool_name<C: Cluster>(call: &Call<C>) -> Result<String, ApiError> {
 }
 
 /// `GET /v1/node/pool/:name/nodes`
-async fn pool_nodes<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn pool_nodes<C: Cluster>(call: Call<C>) -> Result<Json<Vec<NodeListEntry<'static>>>, ApiError> {
     let name = pool_name(&call)?;
-    nodes::answer_with(&call, |node| name == "all" || *node.pool == *name).await
+    read::page(&call, Nodes::new(&call.query, (name != "all").then_some(name))?).await
 }
 
 /// `GET /v1/node/pool/:name/jobs`
-async fn pool_jobs<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn pool_jobs<C: Cluster>(call: Call<C>) -> Result<Json<Vec<JobListEntry<'static>>>, ApiError> {
     let name = pool_name(&call)?;
-    let with_meta = call.query.raw.boolean("meta")?.unwrap_or(false);
-    let listing =
-        Listing { call: &call, tables: &[Table::Jobs, Table::JobSummaries], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let jobs =
-                state.jobs().filter(|job| in_namespace(&call, &job.namespace) && job.node_pool == name);
-            let entry = |job: &Arc<model::Job>| Entry {
-                namespace: Some(job.namespace.clone()),
-                key: PageKey::Namespaced { namespace: job.namespace.clone(), id: job.id.clone() },
-                document: if call.query.filter.is_empty() { Value::Null } else { job.to_json() },
-                stub: views::job_stub(state, job, with_meta),
-            };
-            Ok(jobs.map(entry).collect())
-        })
-        .await
+    read::page(&call, Jobs::new(&call.query, Some(name))?).await
 }
 
 /// `PUT /v1/node/pools`
 async fn upsert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let pool = read(&mut call).await?;
+    let pool = take_pool(&mut call).await?;
     call.authorized.require(On::NodePool(&pool.name))?;
     check(&pool)?;
     commit(&call, Command::UpsertNodePool(Box::new(pool))).await
 }
 
 /// Reads the pool that a request brings. The Go client writes its duration as text.
-async fn read<C: Cluster>(call: &mut Call<C>) -> Result<NodePool, ApiError> {
-    let mut body = call.take_json().await?;
-    read_durations(&mut body, &["NodeIdentityTTL"])?;
-    let draft = NodePoolDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let (pool, state) = (draft.resolve(), call.backend.snapshot());
+async fn take_pool<C: Cluster>(call: &mut Call<C>) -> Result<NodePool, ApiError> {
+    let mut body: Sent<NodePool> = call.take().await?;
+    read_durations(&mut body.json, &["NodeIdentityTTL"])?;
+    let draft = body.draft().map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let (pool, state) = (draft.unwrap_or_default().resolve(), call.backend.snapshot());
     let known = state.node_pool(&pool.name).map(AsRef::as_ref);
     pool.stored(known, &state.config).map_err(|error| ApiError::bad_request(error.to_string()))
 }
@@ -161,7 +181,7 @@ fn own(name: &str, verb: &str) -> Result<(), String> {
 /// `PUT /v1/node/pool/:name`
 async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     call.authorized.require(On::NodePool(call.param("name")))?;
-    let pool = read(&mut call).await?;
+    let pool = take_pool(&mut call).await?;
     if pool.name != call.param("name") {
         return Err(ApiError::bad_request("Node pool name does not match request path"));
     }
@@ -173,7 +193,7 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let name = Name::from(call.param("name"));
     call.authorized.require(On::NodePool(&name))?;
-    own(&name, "deleting").map_err(ApiError::internal)?;
+    own(&name, "deleting").map_err(|text| ApiError::internal(text).with_kind(ErrorKind::Invalid))?;
     commit(&call, Command::DeleteNodePool(name)).await
 }
 

@@ -3,11 +3,60 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use model::{Namespace, NodePool};
-use serde_json::Value;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+
+use super::Doc;
 
 /// Fields that say when and where a document was stored, and not what it is.
 const NOT_CONTENT: [&str; 6] = ["Hash", "CreateIndex", "ModifyIndex", "CreateTime", "ModifyTime", "SecretID"];
+
+/// The index of a built-in document, which no entry of the log has stored.
+const FIRST_INDEX: u64 = 1;
+
+/// A namespace with the hash of its content.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct HashedNamespace {
+    #[serde(flatten)]
+    namespace: Doc<'static, Namespace>,
+    hash: String,
+}
+
+/// A node pool with the hash of its content.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct HashedNodePool {
+    #[serde(flatten)]
+    pool: Doc<'static, NodePool>,
+    hash: String,
+}
+
+impl From<&Namespace> for HashedNamespace {
+    fn from(stored: &Namespace) -> Self {
+        let namespace = Namespace {
+            create_index: stored.create_index.max(FIRST_INDEX),
+            modify_index: stored.modify_index.max(FIRST_INDEX),
+            ..stored.clone()
+        };
+        Self { hash: hash(namespace.to_json()), namespace: Doc::owned(namespace) }
+    }
+}
+
+impl From<&NodePool> for HashedNodePool {
+    fn from(stored: &NodePool) -> Self {
+        let ttl = stored.node_identity_ttl;
+        let pool = NodePool {
+            node_identity_ttl: if ttl.0 == 0 { NodePool::IDENTITY_TTL } else { ttl },
+            create_index: stored.create_index.max(FIRST_INDEX),
+            modify_index: stored.modify_index.max(FIRST_INDEX),
+            ..stored.shown()
+        };
+        Self { hash: hash(pool.to_json()), pool: Doc::owned(pool) }
+    }
+}
 
 /// The hash by which regions compare a document.
 pub(crate) fn hash(mut document: Value) -> String {
@@ -17,31 +66,16 @@ pub(crate) fn hash(mut document: Value) -> String {
     STANDARD.encode(Sha256::digest(document.to_string()))
 }
 
-/// Adds a document's hash. A built-in document was stored by no entry, so it gets the index of the first one.
-fn hashed(mut document: Value) -> Value {
-    for index in ["CreateIndex", "ModifyIndex"] {
-        if document[index] == 0 {
-            document[index] = 1.into();
-        }
-    }
-    document["Hash"] = hash(document.clone()).into();
-    document
-}
-
-/// A namespace.
+/// Returns the JSON of a namespace, as another region lists it.
 #[must_use]
 pub fn namespace(namespace: &Namespace) -> Value {
-    hashed(namespace.to_json())
+    json!(HashedNamespace::from(namespace))
 }
 
-/// A node pool.
+/// Returns the JSON of a node pool, as another region lists it.
 #[must_use]
 pub fn node_pool(pool: &NodePool) -> Value {
-    let mut document = pool.shown().to_json();
-    if pool.node_identity_ttl.0 == 0 {
-        document["NodeIdentityTTL"] = NodePool::IDENTITY_TTL.0.into();
-    }
-    hashed(document)
+    json!(HashedNodePool::from(pool))
 }
 
 #[cfg(test)]

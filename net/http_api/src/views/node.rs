@@ -1,124 +1,194 @@
 //! Nodes: whole, and as lists show them.
 
-use model::{DrainStrategy, Node, NodeEvent, Timestamp};
-use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 
-use super::csi_plugin::{csi_controllers_of_node, csi_of_node};
-use super::node_resources::{reserved, resources};
-use super::{strings, time};
+use model::{Name, Node, NodeId, NodeResources, Reserved};
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
+use state::State;
 
-/// One node. Its secret is never shown.
-#[must_use]
-pub fn node(node: &Node) -> Value {
-    json!({
-        "Attributes": strings(&node.attributes), "CSIControllerPlugins": csi_controllers_of_node(node),
-        "CSINodePlugins": csi_of_node(node),
-        "CgroupParent": "", "ComputedClass": format!("v1:{}", node.computed_class),
-        "CreateIndex": node.create_index, "Datacenter": &*node.datacenter, "Drain": node.drain.is_some(),
-        "DrainStrategy": node.drain.as_ref().map_or(Value::Null, drain), "Drivers": drivers(node),
-        "Events": node.events.iter().map(event).collect::<Vec<_>>(), "GCVolumesOnNodeGC": false,
-        "HTTPAddr": &*node.http_addr, "HostNetworks": host_networks(node), "HostVolumes": volumes(node),
-        "ID": node.id.to_string(), "LastDrain": last_drain(node), "LastMissedHeartbeatIndex": 0, "Links": {},
-        "Meta": strings(&node.meta), "ModifyIndex": node.modify_index, "Name": &*node.name,
-        "NodeClass": &*node.class, "NodeMaxAllocs": node.resources.max_allocs, "NodePool": &*node.pool,
-        "NodeResources": resources(node), "ReservedResources": reserved(node),
-        "SchedulingEligibility": eligibility(node), "SecretID": "", "Status": node.status.as_str(),
-        "StatusDescription": &*node.status_description,
-        "StatusUpdatedAt": second_after(node.status_updated_at), "TLSEnabled": node.tls_enabled,
-    })
+use super::node_csi::{NodeCsiControllers, NodeCsiPlugins};
+use super::node_parts::{
+    ActiveDrain, DrainRecord, NodeDrivers, NodeEvents, NodeHostNetworks, NodeHostVolumes,
+};
+use super::node_resources::{NodeCapacity, NodeReservation};
+use super::{Lazy, Text};
+
+/// A machine that runs allocations. Its secret is never shown.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct NodeDetails<'a> {
+    attributes: &'a BTreeMap<Name, Name>,
+    #[serde(rename = "CSIControllerPlugins")]
+    csi_controller_plugins: Lazy<'a, Node, NodeCsiControllers<'a>>,
+    #[serde(rename = "CSINodePlugins")]
+    csi_node_plugins: Lazy<'a, Node, NodeCsiPlugins<'a>>,
+    cgroup_parent: &'a str,
+    computed_class: ComputedClass,
+    create_index: u64,
+    datacenter: &'a str,
+    drain: bool,
+    drain_strategy: Option<ActiveDrain>,
+    drivers: Lazy<'a, Node, NodeDrivers<'a>>,
+    events: Lazy<'a, Node, NodeEvents<'a>>,
+    #[serde(rename = "GCVolumesOnNodeGC")]
+    gc_volumes_on_node_gc: bool,
+    #[serde(rename = "HTTPAddr")]
+    http_addr: &'a str,
+    host_networks: Lazy<'a, Node, NodeHostNetworks<'a>>,
+    host_volumes: Lazy<'a, Node, NodeHostVolumes<'a>>,
+    #[serde(rename = "ID")]
+    id: Text<NodeId>,
+    last_drain: Option<DrainRecord<'a>>,
+    last_missed_heartbeat_index: u64,
+    links: BTreeMap<Name, Name>,
+    meta: &'a BTreeMap<Name, Name>,
+    modify_index: u64,
+    name: &'a str,
+    node_class: &'a str,
+    node_max_allocs: u32,
+    node_pool: &'a str,
+    node_resources: Lazy<'a, NodeResources, NodeCapacity<'a>>,
+    reserved_resources: Lazy<'a, Reserved, NodeReservation<'a>>,
+    scheduling_eligibility: &'a str,
+    #[serde(rename = "SecretID")]
+    secret_id: &'a str,
+    status: &'a str,
+    status_description: &'a str,
+    /// Seconds since the epoch.
+    status_updated_at: i64,
+    #[serde(rename = "TLSEnabled")]
+    tls_enabled: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_alloc_update_index: Option<u64>,
 }
 
-/// Renders a node as a list entry.
-#[must_use]
-pub fn node_stub(node: &Node, with_resources: bool, with_os: bool) -> Value {
-    let address = node.http_addr.rsplit_once(':').map_or(&*node.http_addr, |(host, _)| host);
-    let version = node.attributes.get("nomad.version").map_or("", |version| version);
-    let mut stub = json!({
-        "Address": address, "Attributes": null, "CreateIndex": node.create_index,
-        "Datacenter": &*node.datacenter, "Drain": node.drain.is_some(), "Drivers": drivers(node),
-        "HostVolumes": volumes(node), "ID": node.id.to_string(), "LastDrain": last_drain(node),
-        "ModifyIndex": node.modify_index, "Name": &*node.name, "NodeClass": &*node.class,
-        "NodePool": &*node.pool, "SchedulingEligibility": eligibility(node), "Status": node.status.as_str(),
-        "StatusDescription": &*node.status_description, "Version": version,
-    });
-    if with_os {
-        stub["Attributes"] = json!({ "os.name": node.attributes.get("os.name").map_or("", |name| name) });
-    } else if let Some(object) = stub.as_object_mut() {
-        object.shift_remove("Attributes");
+/// A node in a list.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct NodeListEntry<'a> {
+    address: &'a str,
+    /// Only with `os=true`, and only `os.name`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attributes: Option<BTreeMap<&'a str, &'a str>>,
+    create_index: u64,
+    datacenter: &'a str,
+    drain: bool,
+    drivers: NodeDrivers<'a>,
+    host_volumes: NodeHostVolumes<'a>,
+    #[serde(rename = "ID")]
+    id: Text<NodeId>,
+    last_drain: Option<DrainRecord<'a>>,
+    modify_index: u64,
+    name: &'a str,
+    node_class: &'a str,
+    node_pool: &'a str,
+    scheduling_eligibility: &'a str,
+    status: &'a str,
+    status_description: &'a str,
+    version: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    node_resources: Option<NodeCapacity<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reserved_resources: Option<NodeReservation<'a>>,
+}
+
+/// The optional parts of a node in a list.
+#[derive(Clone, Copy)]
+pub(crate) struct NodeListParts {
+    pub(crate) resources: bool,
+    pub(crate) os: bool,
+}
+
+/// The hash that nodes share if constraints cannot tell them apart.
+#[derive(PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(inline, with = "String", description = "")]
+pub(super) struct ComputedClass(pub(super) u64);
+
+impl<'a> From<&'a Node> for NodeDetails<'a> {
+    fn from(node: &'a Node) -> Self {
+        Self {
+            attributes: &node.attributes,
+            csi_controller_plugins: Lazy::new(node),
+            csi_node_plugins: Lazy::new(node),
+            cgroup_parent: "",
+            computed_class: ComputedClass(node.computed_class),
+            create_index: node.create_index,
+            datacenter: &node.datacenter,
+            drain: node.drain.is_some(),
+            drain_strategy: node.drain.as_ref().map(Into::into),
+            drivers: Lazy::new(node),
+            events: Lazy::new(node),
+            gc_volumes_on_node_gc: false,
+            http_addr: &node.http_addr,
+            host_networks: Lazy::new(node),
+            host_volumes: Lazy::new(node),
+            id: Text(node.id),
+            last_drain: node.last_drain.as_deref().map(Into::into),
+            last_missed_heartbeat_index: 0,
+            links: BTreeMap::new(),
+            meta: &node.meta,
+            modify_index: node.modify_index,
+            name: &node.name,
+            node_class: &node.class,
+            node_max_allocs: node.resources.max_allocs,
+            node_pool: &node.pool,
+            node_resources: Lazy::new(&node.resources),
+            reserved_resources: Lazy::new(&node.reserved),
+            scheduling_eligibility: eligibility(node),
+            secret_id: "",
+            status: node.status.as_str(),
+            status_description: &node.status_description,
+            status_updated_at: second_after(node.status_updated_at),
+            tls_enabled: node.tls_enabled,
+            last_alloc_update_index: None,
+        }
     }
-    if with_resources {
-        stub["NodeResources"] = resources(node);
-        stub["ReservedResources"] = reserved(node);
+}
+
+impl<'a> NodeDetails<'a> {
+    /// Returns a node with the index at which its allocations last changed.
+    pub(crate) fn with_alloc_index(state: &State, node: &'a Node) -> Self {
+        let newest = state.allocs_on_node(node.id).map(|alloc| alloc.modify_index).max();
+        Self { last_alloc_update_index: Some(newest.unwrap_or(0)), ..node.into() }
     }
-    stub
+}
+
+impl<'a> NodeListEntry<'a> {
+    pub(crate) fn new(node: &'a Node, parts: NodeListParts) -> Self {
+        let attribute = |name: &str| node.attributes.get(name).map_or("", |value| &**value);
+        Self {
+            address: node.http_addr.rsplit_once(':').map_or(&*node.http_addr, |(host, _)| host),
+            attributes: parts.os.then(|| [("os.name", attribute("os.name"))].into()),
+            create_index: node.create_index,
+            datacenter: &node.datacenter,
+            drain: node.drain.is_some(),
+            drivers: node.into(),
+            host_volumes: node.into(),
+            id: Text(node.id),
+            last_drain: node.last_drain.as_deref().map(Into::into),
+            modify_index: node.modify_index,
+            name: &node.name,
+            node_class: &node.class,
+            node_pool: &node.pool,
+            scheduling_eligibility: eligibility(node),
+            status: node.status.as_str(),
+            status_description: &node.status_description,
+            version: attribute("nomad.version"),
+            node_resources: parts.resources.then(|| NodeCapacity::from(&node.resources)),
+            reserved_resources: parts.resources.then(|| NodeReservation::from(&node.reserved)),
+        }
+    }
+}
+
+impl Serialize for ComputedClass {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&format_args!("v1:{}", self.0))
+    }
 }
 
 pub(crate) fn eligibility(node: &Node) -> &'static str {
     if node.eligible && node.drain.is_none() { "eligible" } else { "ineligible" }
-}
-
-fn drivers(node: &Node) -> Value {
-    let one = |driver: &model::DriverInfo| {
-        json!({
-            "Attributes": strings(&driver.attributes), "Detected": driver.detected,
-            "HealthDescription": &*driver.description, "Healthy": driver.healthy,
-            "UpdateTime": time(driver.updated_at),
-        })
-    };
-    node.drivers.iter().map(|(name, driver)| (name.to_string(), one(driver))).collect::<Map<_, _>>().into()
-}
-
-fn volumes(node: &Node) -> Value {
-    let one = |name: &str, volume: &model::HostVolume| json!({ "ID": &*volume.id, "Name": name, "Path": &*volume.path, "ReadOnly": volume.read_only });
-    if node.host_volumes.is_empty() {
-        return Value::Null;
-    }
-    node.host_volumes
-        .iter()
-        .map(|(name, volume)| (name.to_string(), one(name, volume)))
-        .collect::<Map<_, _>>()
-        .into()
-}
-
-fn host_networks(node: &Node) -> Value {
-    let one = |network: &model::HostNetwork| {
-        let body = json!({
-            "CIDR": &*network.cidr, "Interface": &*network.interface, "Name": &*network.name,
-            "ReservedPorts": &*network.reserved_ports,
-        });
-        (network.name.to_string(), body)
-    };
-    if node.resources.host_networks.is_empty() {
-        return Value::Null;
-    }
-    node.resources.host_networks.iter().map(one).collect::<Map<_, _>>().into()
-}
-
-fn event(event: &NodeEvent) -> Value {
-    let details = if event.details.is_empty() { Value::Null } else { strings(&event.details) };
-    json!({
-        "CreateIndex": event.create_index, "Details": details, "Message": &*event.message,
-        "Subsystem": &*event.subsystem, "Timestamp": event.time.to_string(),
-    })
-}
-
-fn drain(drain: &DrainStrategy) -> Value {
-    json!({
-        "Deadline": drain.deadline.0, "ForceDeadline": time(drain.force_deadline),
-        "IgnoreSystemJobs": drain.ignore_system_jobs, "StartedAt": time(drain.started_at),
-    })
-}
-
-/// The last drain; its times are shown in whole seconds.
-fn last_drain(node: &Node) -> Value {
-    let seconds = |at: Timestamp| time(Timestamp(at.0 - at.0.rem_euclid(1_000_000_000)));
-    node.last_drain.as_ref().map_or(Value::Null, |last| {
-        json!({
-            "AccessorID": &*last.note.accessor, "Meta": strings(&last.note.meta),
-            "StartedAt": seconds(last.started_at), "Status": last.status.as_str(),
-            "UpdatedAt": seconds(last.updated_at),
-        })
-    })
 }
 
 /// A time in whole seconds, rounded up: a change never seems older than a moment that came before it.

@@ -1,107 +1,161 @@
-//! Resources of a node as JSON.
+//! The resources that a node has, and those that it keeps for itself.
 
-use model::{Node, NodeDevice, NodeNetwork, TypedValue};
-use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
 
-use super::list;
+use model::{Core, NodeResources, Reserved};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-/// `NodeResources`.
-pub(super) fn resources(node: &Node) -> Value {
-    let has = &node.resources;
-    let reservable: Vec<Value> = has.cores.iter().map(|core| Value::from(core.id)).collect();
-    let cores: Vec<Value> = has.cores.iter().map(core).collect();
-    let mut numa: Vec<u8> = has.cores.iter().map(|core| core.numa).collect();
-    numa.sort_by(u8::cmp);
-    numa.dedup();
-    json!({
-        "Cpu": { "CpuShares": has.cpu_mhz, "ReservableCpuCores": list(reservable), "TotalCpuCores": has.cores.len() },
-        "Devices": list(has.devices.iter().map(device).collect()),
-        "Disk": { "DiskMB": has.disk_mb },
-        "MaxDynamicPort": has.dynamic_ports.max,
-        "Memory": { "MemoryMB": has.memory_mb },
-        "MinDynamicPort": has.dynamic_ports.min,
-        "Networks": list(has.networks.iter().map(network).collect()),
-        "NodeNetworks": list(has.networks.iter().map(node_network).collect()),
-        "Processors": { "Topology": {
-            "Cores": list(cores), "Distances": null, "Nodes": numa,
-            "OverrideTotalCompute": 0, "OverrideWitholdCompute": 0,
-        } },
-    })
+use super::node_hardware::{InstalledDevices, NodeInterface, NodeLegacyNetwork};
+use super::non_empty;
+
+/// All resources of a node.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct NodeCapacity<'a> {
+    cpu: NodeCpuCapacity,
+    devices: Option<Vec<InstalledDevices<'a>>>,
+    disk: NodeDiskSize,
+    max_dynamic_port: u16,
+    memory: NodeMemorySize,
+    min_dynamic_port: u16,
+    networks: Option<Vec<NodeLegacyNetwork<'a>>>,
+    node_networks: Option<Vec<NodeInterface<'a>>>,
+    processors: NodeProcessors,
 }
 
-/// `ReservedResources`.
-pub(super) fn reserved(node: &Node) -> Value {
-    let kept = &node.reserved;
-    let cores = kept.cores.iter().map(|core| Value::from(*core)).collect();
-    let ports: Vec<String> = kept.ports.iter().map(u16::to_string).collect();
-    json!({
-        "Cpu": { "CpuShares": kept.cpu_mhz, "ReservedCpuCores": list(cores) },
-        "Disk": { "DiskMB": kept.disk_mb },
-        "Memory": { "MemoryMB": kept.memory_mb },
-        "Networks": { "ReservedHostPorts": ports.join(",") },
-    })
+/// The resources of a node that allocations do not get.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct NodeReservation<'a> {
+    cpu: NodeReservedCpu<'a>,
+    disk: NodeDiskSize,
+    memory: NodeMemorySize,
+    networks: NodeReservedPorts,
 }
 
-fn core(core: &model::Core) -> Value {
-    json!({
-        "BaseSpeed": core.mhz, "Disable": core.disabled, "Grade": true, "GuessSpeed": 0, "ID": core.id,
-        "MaxSpeed": 0, "NodeID": core.numa, "SocketID": core.socket,
-    })
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeCpuCapacity {
+    cpu_shares: u32,
+    reservable_cpu_cores: Option<Vec<u16>>,
+    total_cpu_cores: usize,
 }
 
-fn network(network: &NodeNetwork) -> Value {
-    let mut object = Map::new();
-    super::put_unless_empty(&mut object, "CIDR", (*network.cidr).into());
-    super::put_unless_empty(&mut object, "Device", (*network.device).into());
-    super::put_unless_empty(&mut object, "IP", (*network.ip).into());
-    super::put_unless_empty(&mut object, "MBits", network.mbits.into());
-    super::put_unless_empty(&mut object, "Mode", (*network.mode).into());
-    object.into()
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeDiskSize {
+    #[serde(rename = "DiskMB")]
+    disk_mb: u64,
 }
 
-fn node_network(network: &NodeNetwork) -> Value {
-    let addresses = if network.ip.is_empty() {
-        Value::Null
-    } else {
-        let family = if network.ip.contains(':') { "ipv6" } else { "ipv4" };
-        json!([{
-            "Address": &*network.ip, "Alias": &*network.alias, "Family": family, "Gateway": "",
-            "ReservedPorts": "",
-        }])
-    };
-    json!({
-        "Addresses": addresses, "Device": &*network.device, "MacAddress": "", "Mode": &*network.mode,
-        "Speed": network.mbits,
-    })
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeMemorySize {
+    #[serde(rename = "MemoryMB")]
+    memory_mb: u64,
 }
 
-fn device(device: &NodeDevice) -> Value {
-    let attributes: Map<String, Value> =
-        device.attributes.iter().map(|(key, value)| (key.to_string(), typed(value))).collect();
-    let instances: Vec<Value> = device
-        .instances
-        .iter()
-        .map(|instance| {
-            json!({
-                "HealthDescription": &*instance.health_description, "Healthy": instance.healthy,
-                "ID": &*instance.id, "Locality": { "PciBusID": &*instance.pci_bus },
-            })
-        })
-        .collect();
-    json!({
-        "Attributes": attributes, "Instances": instances, "Name": &*device.name, "Type": &*device.device_type,
-        "Vendor": &*device.vendor,
-    })
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeProcessors {
+    topology: ProcessorTopology,
 }
 
-fn typed(value: &TypedValue) -> Value {
-    let (key, content, unit) = match value {
-        TypedValue::Bool(flag) => ("Bool", Value::from(*flag), ""),
-        TypedValue::Text(text) => ("String", Value::from(&**text), ""),
-        TypedValue::Int(number, unit) => ("Int", Value::from(*number), &**unit),
-        TypedValue::Float(number, unit) => ("Float", Value::from(*number), &**unit),
-    };
-    let mut object = json!({ "Float": null, "Int": null, "String": null, "Bool": null, "Unit": unit });
-    object[key] = content;
-    object
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct ProcessorTopology {
+    cores: Option<Vec<ProcessorCore>>,
+    distances: (),
+    /// The NUMA nodes.
+    nodes: BTreeSet<u8>,
+    override_total_compute: u32,
+    override_withold_compute: u32,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct ProcessorCore {
+    base_speed: u32,
+    disable: bool,
+    grade: bool,
+    guess_speed: u32,
+    #[serde(rename = "ID")]
+    id: u16,
+    max_speed: u32,
+    #[serde(rename = "NodeID")]
+    node_id: u8,
+    #[serde(rename = "SocketID")]
+    socket_id: u8,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeReservedCpu<'a> {
+    cpu_shares: u32,
+    reserved_cpu_cores: Option<&'a [u16]>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeReservedPorts {
+    reserved_host_ports: String,
+}
+
+impl<'a> From<&'a NodeResources> for NodeCapacity<'a> {
+    fn from(resources: &'a NodeResources) -> Self {
+        Self {
+            cpu: NodeCpuCapacity {
+                cpu_shares: resources.cpu_mhz,
+                reservable_cpu_cores: non_empty(resources.cores.iter().map(|core| core.id)),
+                total_cpu_cores: resources.cores.len(),
+            },
+            devices: non_empty(resources.devices.iter().map(InstalledDevices::from)),
+            disk: NodeDiskSize { disk_mb: resources.disk_mb },
+            max_dynamic_port: resources.dynamic_ports.max,
+            memory: NodeMemorySize { memory_mb: resources.memory_mb },
+            min_dynamic_port: resources.dynamic_ports.min,
+            networks: non_empty(resources.networks.iter().map(NodeLegacyNetwork::from)),
+            node_networks: non_empty(resources.networks.iter().map(NodeInterface::from)),
+            processors: NodeProcessors {
+                topology: ProcessorTopology {
+                    cores: non_empty(resources.cores.iter().map(ProcessorCore::from)),
+                    distances: (),
+                    nodes: resources.cores.iter().map(|core| core.numa).collect(),
+                    override_total_compute: 0,
+                    override_withold_compute: 0,
+                },
+            },
+        }
+    }
+}
+
+impl<'a> From<&'a Reserved> for NodeReservation<'a> {
+    fn from(reserved: &'a Reserved) -> Self {
+        let ports: Vec<String> = reserved.ports.iter().map(u16::to_string).collect();
+        Self {
+            cpu: NodeReservedCpu {
+                cpu_shares: reserved.cpu_mhz,
+                reserved_cpu_cores: (!reserved.cores.is_empty()).then_some(reserved.cores.as_slice()),
+            },
+            disk: NodeDiskSize { disk_mb: reserved.disk_mb },
+            memory: NodeMemorySize { memory_mb: reserved.memory_mb },
+            networks: NodeReservedPorts { reserved_host_ports: ports.join(",") },
+        }
+    }
+}
+
+impl From<&Core> for ProcessorCore {
+    fn from(core: &Core) -> Self {
+        Self {
+            base_speed: core.mhz,
+            disable: core.disabled,
+            grade: true,
+            guess_speed: 0,
+            id: core.id,
+            max_speed: 0,
+            node_id: core.numa,
+            socket_id: core.socket,
+        }
+    }
 }
