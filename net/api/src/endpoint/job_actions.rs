@@ -8,6 +8,7 @@ use serde_json::json;
 
 use super::jobs::{JobsApi, path};
 use crate::call::Query;
+use crate::request::{EvalOptions, JobDispatchRequest, JobEvaluateRequest, JobScaleRequest, ScaleTarget};
 use crate::view::{DeploymentView, DispatchResponse, RegisterResponse, ScaleStatusView};
 use crate::{ApiError, JobQuery, Reply, Request};
 
@@ -42,7 +43,8 @@ impl JobsApi<'_> {
         id: &str,
         force_reschedule: bool,
     ) -> Result<Reply<RegisterResponse>, ApiError> {
-        let body = json!({ "JobID": id, "EvalOptions": { "ForceReschedule": force_reschedule } });
+        let body =
+            JobEvaluateRequest { job_id: id.to_owned(), eval_options: EvalOptions { force_reschedule } };
         self.client.json(Request::put(path(id, "/evaluate"), Query::default(), body)).await
     }
 
@@ -54,14 +56,13 @@ impl JobsApi<'_> {
         count: u64,
         check_index: Option<u64>,
     ) -> Result<Reply<RegisterResponse>, ApiError> {
-        let mut body = json!({
-            "Count": count,
-            "Target": { "Job": id, "Group": group },
-            "Message": "submitted using the command line",
-        });
-        if let Some(index) = check_index {
-            body["JobModifyIndex"] = index.into();
-        }
+        let body = JobScaleRequest {
+            count: Some(i64::try_from(count).unwrap_or(i64::MAX)),
+            target: ScaleTarget { job: id.to_owned(), group: group.to_owned() },
+            message: "submitted using the command line".to_owned(),
+            job_modify_index: check_index,
+            ..JobScaleRequest::default()
+        };
         self.client.json(Request::put(path(id, "/scale"), Query::default(), body)).await
     }
 
@@ -80,13 +81,13 @@ impl JobsApi<'_> {
         if !request.idempotency_token.is_empty() {
             query = query.with("idempotency_token", request.idempotency_token.clone());
         }
-        let mut body = json!({ "JobID": id, "Meta": request.meta, "IdPrefixTemplate": request.id_prefix });
-        if !request.payload.is_empty() {
-            body["Payload"] = STANDARD.encode(&request.payload).into();
-        }
-        if let Some(priority) = request.priority {
-            body["Priority"] = priority.into();
-        }
+        let body = JobDispatchRequest {
+            job_id: id.to_owned(),
+            meta: request.meta.clone(),
+            id_prefix_template: request.id_prefix.clone(),
+            payload: STANDARD.encode(&request.payload),
+            priority: request.priority.map(i64::from),
+        };
         self.client.json(Request::put(path(id, "/dispatch"), query, body)).await
     }
 

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::jobs::JobsApi;
 use crate::call::Query;
+use crate::request::JobRestartRequest;
 use crate::view::{JobUsage, RegisterResponse, RestartView};
 use crate::{ApiError, Method, Reply, Request};
 
@@ -22,7 +23,7 @@ impl JobsApi<'_> {
         groups: &[String],
         batch_size: usize,
     ) -> Result<Reply<RestartView>, ApiError> {
-        let body = json!({ "Groups": groups, "BatchSize": batch_size });
+        let body = JobRestartRequest { groups: groups.to_vec(), batch_size: Some(batch_size) };
         self.client.json(Request::put(RESTART, Query::default().with("job", id), body)).await
     }
 

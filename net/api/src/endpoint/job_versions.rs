@@ -1,10 +1,11 @@
 //! Versions of a job: read, compare, name, go back.
 
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::jobs::{JobsApi, path};
 use crate::call::{Query, segment};
+use crate::request::{JobRevertRequest, JobTagRequest};
 use crate::view::{RegisterResponse, VersionsView};
 use crate::{ApiError, Reply, Request};
 
@@ -37,7 +38,11 @@ impl JobsApi<'_> {
 
     /// Registers an old version as the newest.
     pub async fn revert(&self, id: &str, version: u64) -> Result<Reply<RegisterResponse>, ApiError> {
-        let body = json!({ "JobID": id, "JobVersion": version });
+        let body = JobRevertRequest {
+            job_id: id.to_owned(),
+            job_version: Some(version),
+            enforce_prior_version: None,
+        };
         self.client.json(Request::put(path(id, "/revert"), Query::default(), body)).await
     }
 
@@ -49,7 +54,7 @@ impl JobsApi<'_> {
         name: &str,
         description: &str,
     ) -> Result<Reply<Value>, ApiError> {
-        let body = json!({ "Version": version, "Description": description });
+        let body = JobTagRequest { version, description: description.to_owned() };
         self.client.json(Request::put(tag_path(id, name), Query::default(), body)).await
     }
 

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use http::Method;
 use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::call::{JobQuery, Query, segment};
+use crate::request::{JobPlanRequest, JobRegisterRequest, JobValidateRequest};
 use crate::view::{
     AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, PlanResponse, RegisterResponse,
     UnmetDependency, ValidateResponse,
@@ -97,18 +98,16 @@ impl JobsApi<'_> {
 
     /// Registers a job.
     pub async fn register(&self, request: &RegisterRequest) -> Result<Reply<RegisterResponse>, ApiError> {
-        let mut body = json!({
-            "Job": request.job,
-            "Submission": request.submission,
-            "EnforceIndex": request.check_index.is_some(),
-            "JobModifyIndex": request.check_index.unwrap_or(0),
-            "PolicyOverride": request.policy_override,
-            "PreserveCounts": request.preserve_counts,
-            "PreserveResources": request.preserve_resources,
-        });
-        if let Some(priority) = request.eval_priority {
-            body["EvalPriority"] = priority.into();
-        }
+        let body = JobRegisterRequest {
+            job: Some(&request.job),
+            submission: request.submission.as_ref(),
+            enforce_index: request.check_index.is_some(),
+            job_modify_index: request.check_index.unwrap_or(0),
+            policy_override: request.policy_override,
+            preserve_counts: request.preserve_counts,
+            preserve_resources: request.preserve_resources,
+            eval_priority: request.eval_priority.map(i64::from),
+        };
         self.client.json(Request::put("/v1/jobs", Query::default(), body)).await
     }
 
@@ -116,16 +115,13 @@ impl JobsApi<'_> {
     pub async fn plan(&self, job: &Value, options: PlanOptions) -> Result<Reply<PlanResponse>, ApiError> {
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
         let PlanOptions { diff, policy_override, explain } = options;
-        let mut body = json!({ "Job": job, "Diff": diff, "PolicyOverride": policy_override });
-        if explain {
-            body["Explain"] = true.into();
-        }
+        let body = JobPlanRequest { job: Some(job), diff, policy_override, explain, submission: None };
         self.client.json(Request::put(path(id, "/plan"), Query::default(), body)).await
     }
 
     /// Asks whether a job is valid.
     pub async fn validate(&self, job: &Value) -> Result<Reply<ValidateResponse>, ApiError> {
-        let body = json!({ "Job": job });
+        let body = JobValidateRequest { job: Some(job) };
         self.client.json(Request::put("/v1/validate/job", Query::default(), body)).await
     }
 

@@ -4,6 +4,8 @@
 
 mod deployment;
 mod eval;
+mod job;
+mod job_action;
 mod job_statuses;
 mod node;
 
@@ -11,5 +13,10 @@ pub use deployment::{
     AllocHealthRequest, DeploymentRequest, PauseDeploymentRequest, PromoteDeploymentRequest,
 };
 pub use eval::DeleteEvalsRequest;
+pub use job::{JobParseRequest, JobPlanRequest, JobRegisterRequest, JobValidateRequest, PlannedSource};
+pub use job_action::{
+    EvalOptions, JobDispatchRequest, JobEvaluateRequest, JobRestartRequest, JobRevertRequest,
+    JobScaleRequest, JobStabilityRequest, JobTagRequest, ScaleTarget,
+};
 pub use job_statuses::{JobReference, JobStatusesRequest};
 pub use node::{DrainNodeRequest, DrainSpec, NodeEligibilityRequest};

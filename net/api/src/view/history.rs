@@ -30,6 +30,11 @@ view! {
 
     /// The rolling restart of a job.
     RestartView {
+        /// The job.
+        #[serde(rename = "JobID")]
+        job_id: String,
+        /// The job's namespace.
+        namespace: String,
         /// `running`, `successful`, `failed` or `cancelled`.
         status: String,
         /// The reason for the last two.
@@ -40,6 +45,10 @@ view! {
         restarted: u64,
         /// The ids of those that are restarting.
         restarting: Vec<String>,
+        /// The number of allocations that restart at a time.
+        batch_size: u64,
+        /// The time of its start.
+        create_time: i64,
         /// The index of its start.
         create_index: u64,
         /// The index of its last change.

@@ -227,9 +227,15 @@ view! {
         /// The child.
         #[serde(rename = "DispatchedJobID")]
         dispatched_job_id: String,
+        /// The index at which its evaluation was created.
+        eval_create_index: u64,
         /// Its evaluation; empty when none is needed.
         #[serde(rename = "EvalID")]
         eval_id: String,
+        /// The index of the write.
+        index: u64,
+        /// The index at which the child was created.
+        job_create_index: u64,
     }
 
     /// The counts of a job's groups.

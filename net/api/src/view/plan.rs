@@ -1,4 +1,6 @@
 //! Views of a planned job.
+//!
+//! The diffs also give the schema of those in `model`, whose empty lists and maps are written as null.
 
 use std::collections::BTreeMap;
 
@@ -51,10 +53,13 @@ view! {
         #[serde(rename = "ID")]
         id: String,
         /// Fields.
+        #[schemars(with = "Option<Vec<DiffField>>")]
         fields: Vec<DiffField>,
         /// Blocks.
+        #[schemars(with = "Option<Vec<DiffObject>>")]
         objects: Vec<DiffObject>,
         /// Groups.
+        #[schemars(with = "Option<Vec<GroupDiff>>")]
         task_groups: Vec<GroupDiff>,
     }
 
@@ -66,12 +71,16 @@ view! {
         /// Name.
         name: String,
         /// Fields.
+        #[schemars(with = "Option<Vec<DiffField>>")]
         fields: Vec<DiffField>,
         /// Blocks.
+        #[schemars(with = "Option<Vec<DiffObject>>")]
         objects: Vec<DiffObject>,
         /// Tasks.
+        #[schemars(with = "Option<Vec<TaskDiff>>")]
         tasks: Vec<TaskDiff>,
         /// The number of allocations for each kind of update.
+        #[schemars(with = "Option<BTreeMap<String, u64>>")]
         updates: BTreeMap<String, u64>,
     }
 
@@ -83,10 +92,13 @@ view! {
         /// Name.
         name: String,
         /// Fields.
+        #[schemars(with = "Option<Vec<DiffField>>")]
         fields: Vec<DiffField>,
         /// Blocks.
+        #[schemars(with = "Option<Vec<DiffObject>>")]
         objects: Vec<DiffObject>,
         /// The consequences of the difference.
+        #[schemars(with = "Option<Vec<String>>")]
         annotations: Vec<String>,
     }
 
@@ -102,6 +114,7 @@ view! {
         /// Value after.
         new: String,
         /// The consequences of the difference.
+        #[schemars(with = "Option<Vec<String>>")]
         annotations: Vec<String>,
     }
 
@@ -113,8 +126,10 @@ view! {
         /// Name.
         name: String,
         /// Fields.
+        #[schemars(with = "Option<Vec<DiffField>>")]
         fields: Vec<DiffField>,
         /// Blocks inside.
+        #[schemars(with = "Option<Vec<DiffObject>>")]
         objects: Vec<DiffObject>,
     }
 }
