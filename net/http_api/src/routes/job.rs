@@ -1,11 +1,14 @@
 //! `/v1/job/*id` and what is below it.
 
+use api::request::JobEvaluateRequest;
+
+use super::job_plan::PlanBody;
+use super::job_writes::RegisterBody;
+use super::{allocations_of, job_history, job_plan, job_reads, job_writes};
 use crate::Route;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-
-use super::{allocations_of, job_history, job_plan, job_reads, job_writes};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 const SUBMIT: &[Capability] = &[Capability::Namespace("submit-job"), Capability::Namespace("register-job")];
@@ -26,7 +29,14 @@ fn reads<C: Cluster>() -> Vec<Route<C>> {
         read("/v1/job/*id/summary", Method::Any, handler(job_reads::summary::<C>)),
         read("/v1/job/*id/deployment", Method::Get, handler(job_reads::deployment::<C>)),
         read("/v1/job/*id/deployments", Method::Get, handler(job_reads::deployments::<C>).flags(&["all"])),
-        read("/v1/job/*id/versions", Method::Any, handler(job_history::versions::<C>)),
+        read(
+            "/v1/job/*id/versions",
+            Method::Any,
+            handler(job_history::versions::<C>)
+                .flags(&["diffs"])
+                .numbers(&["diff_version"])
+                .texts(&["diff_tag"]),
+        ),
         read(
             "/v1/job/*id/submission",
             Method::Get,
@@ -42,10 +52,30 @@ fn writes<C: Cluster>() -> Vec<Route<C>> {
     const EVALUATE: &[Capability] =
         &[Capability::Namespace("submit-job"), Capability::Namespace("evaluate-job")];
     vec![
-        by_body(write("/v1/job/*id", Method::Write, SUBMIT, handler(job_writes::update::<C>))),
-        write("/v1/job/*id", Method::Delete, STOP, handler(job_writes::stop::<C>)),
-        by_body(write("/v1/job/*id/plan", Method::Write, PLAN, handler(job_plan::plan::<C>))),
-        write("/v1/job/*id/evaluate", Method::Write, EVALUATE, handler(job_writes::evaluate::<C>)),
+        by_body(write(
+            "/v1/job/*id",
+            Method::Write,
+            SUBMIT,
+            handler(job_writes::update::<C>).takes::<RegisterBody>(),
+        )),
+        write(
+            "/v1/job/*id",
+            Method::Delete,
+            STOP,
+            handler(job_writes::stop::<C>).flags(&["purge", "no_shutdown_delay"]).numbers(&["eval_priority"]),
+        ),
+        by_body(write(
+            "/v1/job/*id/plan",
+            Method::Write,
+            PLAN,
+            handler(job_plan::plan::<C>).takes::<PlanBody>(),
+        )),
+        write(
+            "/v1/job/*id/evaluate",
+            Method::Write,
+            EVALUATE,
+            handler(job_writes::evaluate::<C>).takes::<JobEvaluateRequest>(),
+        ),
     ]
 }
 

@@ -6,23 +6,28 @@ use std::sync::Arc;
 
 use model::Job;
 use model::diff::job_diff;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
-use super::reading::{answer_once, job_key};
+use super::reading::job_key;
 use crate::cluster::Cluster;
 use crate::query::{Parameters, parse_uint};
-use crate::{ApiError, Call, Read, Reply, blocking};
+use crate::read::{self, at_index};
+use crate::views::{Doc, ReadMeta};
+use crate::{ApiError, Call, ErrorKind, Json, Read, blocking};
 
-#[derive(Serialize)]
+/// The versions of a job, newest first, and their diffs if requested.
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "PascalCase")]
-struct History {
+pub(super) struct JobVersions {
+    #[schemars(with = "Option<Vec<api::view::JobDiff>>")]
     diffs: Option<Vec<LazyDiff>>,
     #[serde(serialize_with = "serialize_jobs")]
+    #[schemars(with = "Vec<Doc<'static, Job>>")]
     versions: Vec<Arc<Job>>,
     #[serde(flatten)]
-    meta: Value,
+    meta: ReadMeta,
 }
 
 /// A diff that exists only while it is being serialized.
@@ -38,16 +43,16 @@ impl Serialize for LazyDiff {
 }
 
 fn serialize_jobs<S: Serializer>(jobs: &[Arc<Job>], serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(jobs.iter().map(|job| job.to_json()))
+    serializer.collect_seq(jobs.iter().map(|job| Doc::Borrowed(&**job)))
 }
 
 /// `/v1/job/*id/versions`, newest first; with `diffs=true` what each changed.
-pub(super) async fn versions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+pub(super) async fn versions<C: Cluster>(call: Call<C>) -> Result<Json<JobVersions>, ApiError> {
     let key = job_key(&call);
     let with_diffs = call.query.raw.boolean("diffs")?.unwrap_or(false);
     let against = Against::of(&call.query.raw)?;
 
-    let read = |state: &Snapshot| {
+    let find = |state: &Snapshot| {
         let versions: Vec<_> = state.job_versions(&key).rev().cloned().collect();
         if versions.is_empty() {
             let index = state.indexes.of(Table::Jobs);
@@ -56,17 +61,17 @@ pub(super) async fn versions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiErro
 
         let index = versions.iter().map(|job| job.modify_index).max().unwrap_or(0);
         let diffs = with_diffs.then(|| diffs(&versions, against.as_ref())).transpose()?;
-        Ok(Read { index, value: History { diffs, versions, meta: call.with_read_meta(json!({}), index) } })
+        let meta = ReadMeta::new(index, call.backend.contact());
+        Ok(Read { index, value: JobVersions { diffs, versions, meta } })
     };
 
     if !with_diffs {
-        let encode =
-            |found: Read<History>| Ok(Reply::json(&found.value)?.with_meta(call.read_meta(found.index)));
-        return answer_once(&call, &[Table::Jobs], read, encode).await;
+        let encode = |state: &Snapshot| find(state).and_then(|found| at_index(found.index, &found.value));
+        return read::object(&call, &[Table::Jobs], encode).await;
     }
 
-    let Read { index, value } = blocking(&*call.backend, &call.query, &[Table::Jobs], read).await?;
-    let reply = call.account.compute_in_turn(move || Reply::json(&value)).await?;
+    let Read { index, value } = blocking(&*call.backend, &call.query, &[Table::Jobs], find).await?;
+    let reply = call.account.compute_in_turn(move || Json::new(&value)).await?;
     Ok(reply.with_meta(call.read_meta(index)))
 }
 
@@ -86,6 +91,7 @@ impl Against {
             ApiError::internal(format!(
                 "Failed to parse value of \"diff_version\" ({text}) as a uint64: {error}"
             ))
+            .with_kind(ErrorKind::Invalid)
         })
     }
 }
@@ -93,16 +99,17 @@ impl Against {
 /// Returns the diff of each version against the previous one, newest first, or against one given version.
 fn diffs(versions: &[Arc<Job>], against: Option<&Against>) -> Result<Vec<LazyDiff>, ApiError> {
     let diff = |old, new| LazyDiff { old: Arc::clone(old), new: Arc::clone(new) };
+    let missing = |text: String| ApiError::internal(text).with_kind(ErrorKind::NotFound);
     let base = match against {
         None => return Ok(versions.windows(2).map(|pair| diff(&pair[1], &pair[0])).collect()),
         Some(Against::Number(version)) => {
             let found = versions.iter().find(|job| job.version == *version);
-            found.ok_or_else(|| ApiError::internal(format!("version {version} not found")))?
+            found.ok_or_else(|| missing(format!("version {version} not found")))?
         }
         Some(Against::Tag(tag)) => {
             let tagged = |job: &Job| job.version_tag.as_ref().is_some_and(|known| known.name == *tag);
             let found = versions.iter().find(|job| tagged(job));
-            found.ok_or_else(|| ApiError::internal(format!("tag {tag:?} not found")))?
+            found.ok_or_else(|| missing(format!("tag {tag:?} not found")))?
         }
     };
     Ok(versions.iter().map(|job| diff(base, job)).collect())

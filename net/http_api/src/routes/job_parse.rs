@@ -2,20 +2,22 @@
 //!
 //! Limits: no file and no environment functions exist here. The parser's memory counts as that of the request's body.
 
-use serde_json::Value;
+use api::request::JobParseRequest;
+use model::Job;
 
-use super::body::field;
 use crate::answer::ReplyBody;
 use crate::body::WORKING_MEMORY;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, ParseJobError, ParseRequest, Reply};
+use crate::views::Doc;
+use crate::{ApiError, Call, Json, ParseJobError, ParseRequest, Reply};
 
 /// Bytes for the first attempt: plenty for usual job files, and few enough for several to be parsed at once.
 const USUAL_MEMORY: usize = 48 << 20;
 
 /// `PUT /v1/jobs/parse`
-pub(super) async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let request = parse_request(&call.take_json().await?);
+pub(super) async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Json<Doc<'static, Job>>, ApiError> {
+    let JobParseRequest { job_hcl: source, variables, canonicalize } = call.take().await?;
+    let request = ParseRequest { source, variables, canonicalize };
     if request.source.is_empty() {
         return Err(ApiError::bad_request("Job spec is empty"));
     }
@@ -26,14 +28,5 @@ pub(super) async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiErr
         call.reserve_memory(WORKING_MEMORY).await?;
         parsed = call.backend.parse_job(&request, WORKING_MEMORY).await;
     }
-    Ok(Reply::new(ReplyBody::Json(parsed?)))
-}
-
-fn parse_request(body: &Value) -> ParseRequest {
-    let text = |name: &str| field(body, name).and_then(Value::as_str).unwrap_or("").to_owned();
-    ParseRequest {
-        source: text("JobHCL"),
-        variables: text("Variables"),
-        canonicalize: field(body, "Canonicalize").and_then(Value::as_bool).unwrap_or(false),
-    }
+    Ok(Json::assume(Reply::new(ReplyBody::Json(parsed?))))
 }

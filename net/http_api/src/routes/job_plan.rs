@@ -2,30 +2,37 @@
 //!
 //! Limits: the size of a diff depends on the stored job, which the memory of the request's body does not cover, so diffs take turns.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use api::request::JobPlanRequest;
 use control::request::{self, Operation};
-use model::JobSubmission;
 use model::diff::{JobDiff, job_diff};
+use model::{Job, JobSubmission, Timestamp};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
-use super::body::field;
 use super::errors::refused;
-use super::job_writes::{job_draft, join_warnings, submitter, take_job, with_defaults};
+use super::job_writes::{draft_with_id, join_warnings, submitter, take_job, with_defaults};
 use super::{explain, job_region};
 use crate::authorize::{Capability, On};
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Meta, Reply, views};
+use crate::views::{self, Annotations, Metric, Sent, non_empty};
+use crate::{ApiError, Call, Json, Meta, Reply};
 
-#[derive(Serialize)]
+pub(super) type PlanBody = JobPlanRequest<Sent<Job>>;
+
+/// The changes that registering a job would make.
+#[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct PlanAnswer {
-    annotations: Option<Value>,
+pub(super) struct PlanAnswer<'a> {
+    annotations: Option<Annotations<'a>>,
     created_evals: Option<Vec<Value>>,
+    #[schemars(with = "Option<api::view::JobDiff>")]
     diff: Option<JobDiff>,
     #[serde(rename = "FailedTGAllocs")]
-    failed_groups: Option<Map<String, Value>>,
+    failed_groups: Option<BTreeMap<&'a str, Metric<'a>>>,
     index: u64,
     job_modify_index: u64,
     next_periodic_launch: Option<String>,
@@ -40,80 +47,70 @@ pub(super) struct PlanAnswer {
 }
 
 /// `PUT /v1/job/*id/plan`
-pub(super) async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    plan_with(call, |answer| Reply::json(&answer)).await
+pub(super) async fn plan<C: Cluster>(call: Call<C>) -> Result<Json<PlanAnswer<'static>>, ApiError> {
+    plan_with(call, |answer| Json::new(&answer).map(Reply::from)).await.map(Json::assume)
 }
 
 /// Plans the job of a request and replies with what `encode` makes of the result, unless another region answers.
 pub(super) async fn plan_with<C: Cluster>(
     mut call: Call<C>,
-    encode: fn(PlanAnswer) -> Result<Reply, ApiError>,
+    encode: fn(PlanAnswer<'_>) -> Result<Reply, ApiError>,
 ) -> Result<Reply, ApiError> {
-    let body = take_job(&mut call).await?;
-    let mut draft = job_draft(&body)?;
+    let body: PlanBody = take_job(&mut call).await?;
+    let mut draft = draft_with_id(body.job.as_ref())?;
     if draft.id.as_deref() != Some(call.param("id")) {
         return Err(ApiError::bad_request("Job ID does not match"));
     }
     if let Some(reply) = job_region::elsewhere(&mut call, &mut draft, &body).await? {
         return Ok(reply);
     }
-    let with_diff = field(&body, "Diff").and_then(Value::as_bool).unwrap_or(false);
-    let with_nodes = field(&body, "Explain").and_then(Value::as_bool).unwrap_or(false);
 
     let state = call.backend.snapshot();
     let job = with_defaults(&call, draft)?;
     call.authorized.require(On::Namespace(&job.namespace))?;
     let job = request::admit(&state, job, Operation::Plan(&submitter(&call))).map_err(refused)?;
 
-    let seed = call.backend.random_id();
-    let old = state.job(&job.key()).cloned();
-    let report = request::plan_job(&state, call.backend.now(), job.clone(), seed).map_err(refused)?;
-    let launch = job.periodic.as_ref().filter(|periodic| periodic.enabled).and_then(|periodic| {
-        // Times of day without a zone of their own are those of UTC, on every server alike.
-        let schedule = periodic.schedule("").ok()?;
-        schedule.show(schedule.next_after(call.backend.now())?)
-    });
-
-    let explained = if with_nodes {
-        let planned = request::planned_state(&state, call.backend.now(), job.clone()).map_err(refused)?;
+    let (now, seed, index) = (call.backend.now(), call.backend.random_id(), state.index);
+    let dry_run = || request::plan_job(&state, now, job.clone(), seed).map_err(refused);
+    let report = call.account.scan(dry_run).await?;
+    let explained = if body.explain {
+        let register = || request::planned_state(&state, now, job.clone()).map_err(refused);
+        let planned = call.account.scan(register).await?;
         Some(explain::planned(&call, &planned, &job.key()).await?)
     } else {
         None
     };
 
+    let old = state.job(&job.key()).cloned();
     let may_read = call.authorized.allows(Capability::Namespace("read-job"), On::Namespace(&job.namespace));
     let stored = old.as_ref().filter(|_| may_read).and_then(|old| state.source_of(old)).cloned();
-    let sent = field(&body, "Submission").and_then(|sent| field(sent, "Source")?.as_str());
+    let sources = stored.zip(body.submission.and_then(|sent| sent.source));
 
-    let failed = report
-        .failed
-        .iter()
-        .map(|(group, metric)| (group.to_string(), serde_json::json!(views::Metric::from(metric))));
-    let answer = PlanAnswer {
-        annotations: report
-            .annotations
-            .as_ref()
-            .map(|changes| serde_json::json!(views::Annotations::from(changes))),
-        created_evals: (!report.created.is_empty()).then(|| report.created.iter().map(views::eval).collect()),
-        diff: None,
-        failed_groups: (!report.failed.is_empty()).then(|| failed.collect()),
-        index: state.index,
-        job_modify_index: old.as_ref().map_or(0, |old| old.job_modify_index),
-        next_periodic_launch: launch,
-        warnings: join_warnings(job.warnings()),
-        explained,
-        dependencies: report.dependencies.iter().map(views::unmet_dependency).collect(),
-        sources: stored.zip(sent.map(str::to_owned)),
+    let with_diff = body.diff;
+    let answer = move || {
+        let annotations = report.annotations.as_ref();
+        let failed = report.failed.iter().map(|(group, metric)| (&**group, Metric::from(metric)));
+        encode(PlanAnswer {
+            annotations: annotations.map(Annotations::from),
+            created_evals: non_empty(report.created.iter().map(views::eval)),
+            diff: with_diff.then(|| job_diff(old.as_deref(), Some(&*job), annotations)),
+            failed_groups: non_empty(failed),
+            index,
+            job_modify_index: old.as_ref().map_or(0, |old| old.job_modify_index),
+            next_periodic_launch: next_launch(&job, now),
+            warnings: join_warnings(job.warnings()),
+            explained,
+            dependencies: report.dependencies.iter().map(views::unmet_dependency).collect(),
+            sources,
+        })
     };
+    let reply = if with_diff { call.account.compute_in_turn(answer).await? } else { answer()? };
+    Ok(reply.with_meta(Meta::write(index)))
+}
 
-    let reply = if with_diff {
-        let encode_with_diff = move || {
-            let diff = job_diff(old.as_deref(), Some(&*job), report.annotations.as_ref());
-            encode(PlanAnswer { diff: Some(diff), ..answer })
-        };
-        call.account.compute_in_turn(encode_with_diff).await?
-    } else {
-        encode(answer)?
-    };
-    Ok(reply.with_meta(Meta::write(state.index)))
+fn next_launch(job: &Job, now: Timestamp) -> Option<String> {
+    let periodic = job.periodic.as_ref().filter(|periodic| periodic.enabled)?;
+    // Times of day without a zone of their own are those of UTC, on every server alike.
+    let schedule = periodic.schedule("").ok()?;
+    schedule.show(schedule.next_after(now)?)
 }

@@ -6,18 +6,19 @@
 
 use axum::body::Body;
 use model::JobDraft;
-use serde_json::Value;
+use serde::{Serialize, Serializer};
 
 use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
+use crate::views::Sent;
 use crate::{ApiError, Call, Destination, Reply};
 
 /// Answers with what the job's region says, if that is another one.
 pub(super) async fn elsewhere<C: Cluster>(
     call: &mut Call<C>,
     draft: &mut JobDraft,
-    body: &Value,
+    body: &impl Serialize,
 ) -> Result<Option<Reply>, ApiError> {
     let here = call.backend.region().to_owned();
     if call.query.region.is_some() {
@@ -29,16 +30,24 @@ pub(super) async fn elsewhere<C: Cluster>(
         draft.region = Some(here);
         return Ok(None);
     }
-    let is_default =
-        wanted == "global" && !call.backend.regions().iter().any(|one| one.eq_ignore_ascii_case(&wanted));
+    let is_default = wanted == "global"
+        && !call.backend.regions().iter().any(|region| region.eq_ignore_ascii_case(&wanted));
     if wanted.is_empty() || is_default {
         return Ok(None);
     }
+    let body = serde_json::to_vec(body).map_err(|error| ApiError::internal(error.to_string()))?;
     let mut request = request(call);
-    *request.body_mut() = Body::from(body.to_string());
+    *request.body_mut() = Body::from(body);
     let headers = request.headers_mut();
     headers.remove(http::header::CONTENT_LENGTH);
     headers.remove(http::header::CONTENT_ENCODING);
     let response = call.backend.forward(Destination::Region(wanted), request).await?;
     Ok(Some(Reply::new(ReplyBody::Response(Box::new(response)))))
+}
+
+/// A document is passed on as it came, since the other region may know more of its fields.
+impl<T> Serialize for Sent<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.json.serialize(serializer)
+    }
 }

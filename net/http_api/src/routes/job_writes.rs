@@ -3,13 +3,14 @@
 use std::borrow::Cow;
 
 use acl::Permit;
+use api::request::{JobEvaluateRequest, JobRegisterRequest};
 use control::request::{self, DeregisterJob, EvaluateJob, Operation, RegisterJob, Submitter};
 use http::StatusCode;
 use model::{EvalId, Job, JobDraft, JobKey, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
-use serde_json::{Value, json};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 use state::{Command, Entry, Origin, codec};
 
-use super::body::field;
 use super::errors::{not_applied, refused};
 use super::job_region;
 use super::reading::job_key;
@@ -17,12 +18,15 @@ use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::query::parse_bool;
-use crate::{ApiError, Call, Meta, Reply};
+use crate::views::{JobDeregistered, JobRegistered, JobWrite, Sent};
+use crate::{ApiError, Call, ErrorKind, Json, Meta};
+
+pub(super) type RegisterBody = JobRegisterRequest<Sent<Job>, Sent<JobSubmission>>;
 
 /// `PUT /v1/job/*id`
-pub(super) async fn update<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = take_job(&mut call).await?;
-    let draft = job_draft(&body)?;
+pub(super) async fn update<C: Cluster>(mut call: Call<C>) -> Result<Json<JobRegistered>, ApiError> {
+    let body: RegisterBody = take_job(&mut call).await?;
+    let draft = draft_with_id(body.job.as_ref())?;
     if draft.id.as_deref() != Some(call.param("id")) {
         return Err(ApiError::bad_request("Job ID does not match name"));
     }
@@ -33,10 +37,10 @@ pub(super) async fn update<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiEr
 pub(super) async fn register<C: Cluster>(
     call: &mut Call<C>,
     mut draft: JobDraft,
-    body: &Value,
-) -> Result<Reply, ApiError> {
+    body: &RegisterBody,
+) -> Result<Json<JobRegistered>, ApiError> {
     if let Some(reply) = job_region::elsewhere(call, &mut draft, body).await? {
-        return Ok(reply);
+        return Ok(Json::assume(reply));
     }
     let state = call.backend.snapshot();
     let job = with_defaults(call, draft)?;
@@ -46,13 +50,13 @@ pub(super) async fn register<C: Cluster>(
     let warnings = job.warnings().to_vec();
     let key = job.key();
     let eval = call.backend.eval_id();
-    let (submission, source_warning) = submission(body, &job, call.backend.job_limits().max_source_bytes)?;
-    let enforce = field(body, "EnforceIndex").and_then(Value::as_bool).unwrap_or(false);
+    let (submission, source_warning) =
+        submission(body.submission.as_ref(), &job, call.backend.job_limits().max_source_bytes)?;
     let request = RegisterJob {
-        enforce_index: enforce.then(|| field(body, "JobModifyIndex").and_then(Value::as_u64).unwrap_or(0)),
-        preserve_counts: field(body, "PreserveCounts").and_then(Value::as_bool).unwrap_or(false),
-        preserve_resources: field(body, "PreserveResources").and_then(Value::as_bool).unwrap_or(false),
-        eval_priority: eval_priority(call, field(body, "EvalPriority").and_then(Value::as_i64))?,
+        enforce_index: body.enforce_index.then_some(body.job_modify_index),
+        preserve_counts: body.preserve_counts,
+        preserve_resources: body.preserve_resources,
+        eval_priority: eval_priority(call, body.eval_priority)?,
         job,
         submission,
         eval,
@@ -60,15 +64,13 @@ pub(super) async fn register<C: Cluster>(
     let now = call.backend.now();
     let command = request::register_job(&state, now, request).map_err(refused)?;
     let (command, too_large) = fit(call, command);
-    let warnings = [warnings, source_warning, too_large].concat();
-    let answer = commit(call, command, &key, eval).await?;
-    let mut body = answer.body();
-    body["Warnings"] = join_warnings(&warnings).into();
-    Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
+    let warnings = join_warnings(&[warnings, source_warning, too_large].concat());
+    let write = commit(call, command, &key, eval).await?;
+    Ok(Json::new(&JobRegistered { write, warnings })?.with_meta(Meta::write(write.index)))
 }
 
 /// `DELETE /v1/job/*id`
-pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Json<JobDeregistered>, ApiError> {
     let key = job_key(&call);
     let raw = &call.query.raw;
     let priority = raw.get("eval_priority").map(str::parse).transpose();
@@ -91,52 +93,27 @@ pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         }
     }
     let state = call.backend.snapshot();
-    let answer = if state.job(&key).is_some() {
+    let write = if state.job(&key).is_some() {
         let command = request::deregister_job(&state, call.backend.now(), request).map_err(refused)?;
         commit(&call, command, &key, eval).await?
     } else {
         // What is not there is stopped already.
-        CommittedWrite { index: state.index, job_modify_index: 0, eval: None }
+        JobWrite::new(state.index, None, None)
     };
-    let mut body = answer.body();
-    body["JobModifyIndex"] = answer.index.into();
-    body["VolumeEvalID"] = "".into();
-    body["VolumeEvalIndex"] = 0.into();
-    Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
+    Ok(Json::new(&JobDeregistered::from(write))?.with_meta(Meta::write(write.index)))
 }
 
 /// `PUT /v1/job/*id/evaluate`
-pub(super) async fn evaluate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_optional_json().await?.unwrap_or(Value::Null);
-    let options = field(&body, "EvalOptions").cloned().unwrap_or(Value::Null);
+pub(super) async fn evaluate<C: Cluster>(mut call: Call<C>) -> Result<Json<JobRegistered>, ApiError> {
+    let body: JobEvaluateRequest = call.take_optional().await?.unwrap_or_default();
     let key = job_key(&call);
     let eval = call.backend.eval_id();
-    let force_reschedule = field(&options, "ForceReschedule").and_then(Value::as_bool).unwrap_or(false);
+    let force_reschedule = body.eval_options.force_reschedule;
     let request = EvaluateJob { key: key.clone(), force_reschedule, eval };
     let state = call.backend.snapshot();
     let command = request::evaluate_job(&state, call.backend.now(), &request).map_err(refused)?;
-    let answer = commit(&call, command, &key, eval).await?;
-    let mut body = answer.body();
-    body["Warnings"] = "".into();
-    Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
-}
-
-/// A committed write of a job.
-pub(super) struct CommittedWrite {
-    pub(super) index: u64,
-    job_modify_index: u64,
-    eval: Option<EvalId>,
-}
-
-impl CommittedWrite {
-    pub(super) fn body(&self) -> Value {
-        json!({
-            "EvalCreateIndex": self.eval.map_or(0, |_| self.index),
-            "EvalID": self.eval.map_or_else(String::new, |eval| eval.to_string()),
-            "Index": self.index, "JobModifyIndex": self.job_modify_index, "KnownLeader": false,
-            "LastContact": 0, "NextToken": "",
-        })
-    }
+    let write = commit(&call, command, &key, eval).await?;
+    Ok(Json::new(&JobRegistered::from(write))?.with_meta(Meta::write(write.index)))
 }
 
 pub(super) async fn commit<C: Cluster>(
@@ -144,7 +121,7 @@ pub(super) async fn commit<C: Cluster>(
     command: Command,
     key: &JobKey,
     eval: EvalId,
-) -> Result<CommittedWrite, ApiError> {
+) -> Result<JobWrite, ApiError> {
     commit_for(call, call.origin(), command, key, eval).await
 }
 
@@ -154,17 +131,16 @@ pub(super) async fn commit_for<C: Cluster>(
     command: Command,
     key: &JobKey,
     eval: EvalId,
-) -> Result<CommittedWrite, ApiError> {
+) -> Result<JobWrite, ApiError> {
     let applied = call.backend.propose(Some(origin), command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     let state = call.backend.snapshot();
-    let job_modify_index = state.job(key).map_or(applied.index, |job| job.job_modify_index);
-    Ok(CommittedWrite { index: applied.index, job_modify_index, eval: state.eval(eval).map(|_| eval) })
+    Ok(JobWrite::new(applied.index, state.job(key).map(AsRef::as_ref), state.eval(eval).map(|_| eval)))
 }
 
 /// Reads a body that holds a job.
-pub(super) async fn take_job<C: Cluster>(call: &mut Call<C>) -> Result<Value, ApiError> {
-    call.take_json().await.map_err(|error| {
+pub(super) async fn take_job<C: Cluster, T: DeserializeOwned>(call: &mut Call<C>) -> Result<T, ApiError> {
+    call.take().await.map_err(|error| {
         if error.status() == StatusCode::PAYLOAD_TOO_LARGE { too_large(None) } else { error }
     })
 }
@@ -177,17 +153,29 @@ fn too_large(bytes: Option<usize>) -> ApiError {
     ))
 }
 
-/// The job of a body, `{"Job": …}`, whatever it lacks.
-pub(super) fn any_job_draft(body: &Value) -> Result<JobDraft, ApiError> {
-    let job = field(body, "Job").filter(|job| !job.is_null());
+/// Decodes the job of a request, whatever it lacks.
+pub(super) fn any_draft(job: Option<&Sent<Job>>) -> Result<JobDraft, ApiError> {
+    decode_job(job.map(|job| &job.json))
+}
+
+/// Decodes the job of a request, which must have an ID.
+pub(crate) fn draft_with_id(job: Option<&Sent<Job>>) -> Result<JobDraft, ApiError> {
+    require_id(any_draft(job)?)
+}
+
+/// The same for an untyped body, `{"Job": …}`.
+pub(crate) fn job_draft(body: &Value) -> Result<JobDraft, ApiError> {
+    let job = body.as_object().into_iter().flatten().find(|(key, _)| key.eq_ignore_ascii_case("Job"));
+    require_id(decode_job(job.map(|(_, job)| job).filter(|job| !job.is_null()))?)
+}
+
+fn decode_job(job: Option<&Value>) -> Result<JobDraft, ApiError> {
     let job = job.ok_or_else(|| ApiError::bad_request("Job must be specified"))?;
     crate::job_growth::check_free_form(job)?;
     JobDraft::from_json(job).map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
-/// The job of a body, `{"Job": …}`, which has an id.
-pub(crate) fn job_draft(body: &Value) -> Result<JobDraft, ApiError> {
-    let draft = any_job_draft(body)?;
+fn require_id(draft: JobDraft) -> Result<JobDraft, ApiError> {
     if draft.id.as_deref().unwrap_or("").is_empty() {
         return Err(ApiError::bad_request("Job ID hasn't been provided"));
     }
@@ -236,15 +224,15 @@ pub(super) fn join_warnings(warnings: &[String]) -> String {
 
 /// The text that a job was written as, unless it is longer than `most` bytes.
 fn submission(
-    body: &Value,
+    sent: Option<&Sent<JobSubmission>>,
     job: &Job,
     most: usize,
 ) -> Result<(Option<JobSubmission>, Vec<String>), ApiError> {
-    let Some(json) = field(body, "Submission").filter(|json| !json.is_null()) else {
+    let Some(sent) = sent else {
         return Ok((None, Vec::new()));
     };
-    let draft =
-        JobSubmissionDraft::from_json(json).map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let draft = JobSubmissionDraft::from_json(&sent.json)
+        .map_err(|error| ApiError::bad_request(error.to_string()))?;
     let mut submission = draft.resolve();
     if submission.source.len() > most {
         let warning = format!(
@@ -303,5 +291,6 @@ pub(super) fn boolean<C: Cluster>(call: &Call<C>, name: &str) -> Result<bool, Ap
     let Some(text) = call.query.raw.get(name) else { return Ok(false) };
     parse_bool(text).map_err(|error| {
         ApiError::internal(format!("Failed to parse value of {name:?} ({text}) as a bool: {error}"))
+            .with_kind(ErrorKind::Invalid)
     })
 }

@@ -1,16 +1,32 @@
 //! `/v1/jobs` and what concerns jobs that are not registered: parse, validate.
 
+use api::request::{JobParseRequest, JobValidateRequest};
 use control::request::{self, Operation, RequestError};
-use model::errors_occurred;
-use serde_json::json;
+use model::{Job, errors_occurred};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::job_list::list;
 use super::job_parse::parse;
-use super::job_writes::{self, any_job_draft, job_draft, join_warnings};
+use super::job_writes::{self, RegisterBody, any_draft, draft_with_id, join_warnings};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::views::{JobRegistered, Sent};
+use crate::{ApiError, Call, Json, Route};
+
+type ValidateBody = JobValidateRequest<Sent<Job>>;
+
+/// The result of validating a job.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct JobValidation {
+    driver_config_validated: bool,
+    /// All errors as one text; empty if the job is valid.
+    error: String,
+    validation_errors: Option<Vec<String>>,
+    warnings: String,
+}
 
 /// The endpoints of all jobs.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -45,7 +61,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Scope::Object,
             Filter::None,
             Reach::Leader,
-            handler(register::<C>),
+            handler(register::<C>).takes::<RegisterBody>(),
         ),
         route(
             Method::Write,
@@ -54,7 +70,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Scope::Namespace,
             Filter::None,
             Reach::Agent,
-            handler(parse::<C>),
+            handler(parse::<C>).takes::<JobParseRequest>(),
         ),
         route(
             Method::Write,
@@ -63,23 +79,23 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Scope::Namespace,
             Filter::None,
             Reach::Agent,
-            handler(validate::<C>),
+            handler(validate::<C>).takes::<ValidateBody>(),
         ),
     ]
 }
 
 /// `PUT /v1/jobs`
-async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = job_writes::take_job(&mut call).await?;
-    let draft = job_draft(&body)?;
+async fn register<C: Cluster>(mut call: Call<C>) -> Result<Json<JobRegistered>, ApiError> {
+    let body: RegisterBody = job_writes::take_job(&mut call).await?;
+    let draft = draft_with_id(body.job.as_ref())?;
     job_writes::register(&mut call, draft, &body).await
 }
 
 /// `PUT /v1/validate/job`
-async fn validate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = job_writes::take_job(&mut call).await?;
+async fn validate<C: Cluster>(mut call: Call<C>) -> Result<Json<JobValidation>, ApiError> {
+    let body: ValidateBody = job_writes::take_job(&mut call).await?;
     let state = call.backend.snapshot();
-    let job = job_writes::with_defaults(&call, any_job_draft(&body)?)?;
+    let job = job_writes::with_defaults(&call, any_draft(body.job.as_ref())?)?;
     let mut report = job_writes::submitter(&call).validate(&state, &job);
     let mut errors = (!report.is_valid()).then(|| report.flat_errors());
     let mut text = report.error_text();
@@ -96,10 +112,10 @@ async fn validate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
             }
         }
     }
-    Reply::json(&json!({
-        "DriverConfigValidated": true,
-        "Error": text.unwrap_or_default(),
-        "ValidationErrors": errors,
-        "Warnings": join_warnings(&report.warnings),
-    }))
+    Json::new(&JobValidation {
+        driver_config_validated: true,
+        error: text.unwrap_or_default(),
+        validation_errors: errors,
+        warnings: join_warnings(&report.warnings),
+    })
 }

@@ -1,48 +1,20 @@
 //! `/v1/scaling/policies` and `/v1/scaling/policy/:id`: what an autoscaler may do with the groups and tasks of jobs that
 //! are not stopped.
+//!
+//! Limits: the state has no index of policies, so both routes walk the jobs.
 
 use std::sync::Arc;
 
-use model::document::GoMap;
-use model::{Job, Scaling};
-use serde::Serialize;
-use serde_json::{Value, json};
-use state::{Snapshot, Table};
+use model::{Job, JobKey, Scaling};
+use state::{State, Table};
 
-use super::reading::{Entry, Listing, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::filter::{self, EvaluateError};
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Order, PageKey, Read, Reply, Route};
-
-/// A scaling policy, as the routes answer with it.
-#[derive(Debug, Default, Serialize)]
-#[serde(rename_all = "PascalCase")]
-struct ScalingPolicy {
-    /// Index of its creation.
-    create_index: u64,
-    /// Whether it is in force.
-    enabled: bool,
-    /// Id.
-    #[serde(rename = "ID")]
-    id: String,
-    /// Index of its last change.
-    modify_index: u64,
-    /// The target of scaling: namespace, job, group, task.
-    target: Option<GoMap>,
-    /// `horizontal`, `vertical_cpu` or `vertical_mem`.
-    #[serde(rename = "Type")]
-    kind: String,
-    /// Largest count; not in lists.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    max: Option<i64>,
-    /// Smallest count; not in lists.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    min: Option<i64>,
-    /// Settings that only the autoscaler understands; not in lists.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    policy: Option<Value>,
-}
+use crate::views::{ScalingPolicy, ScalingPolicyStub};
+use crate::{ApiError, Call, Json, PageKey, Read, Route, Wait};
 
 /// The endpoints of scaling policies.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -60,71 +32,130 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler,
     };
     vec![
-        get("/v1/scaling/policies", LIST, Scope::Namespace, Filter::Entries, handler(list::<C>)),
+        get(
+            "/v1/scaling/policies",
+            LIST,
+            Scope::Namespace,
+            Filter::Entries,
+            handler(list::<C>).paged().texts(&["job", "type"]),
+        ),
         get("/v1/scaling/policy/:id", ONE, Scope::Object, Filter::None, handler(one::<C>)),
     ]
 }
 
-/// The policies in force, each with its job.
-fn policies(state: &Snapshot) -> impl Iterator<Item = (&Arc<Job>, &Scaling)> {
-    let jobs = state.jobs().filter(|job| !job.stop);
-    jobs.flat_map(|job| job.scaling_policies().map(move |policy| (job, policy)))
-}
-
 /// `GET /v1/scaling/policies`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let wanted = |name: &str, value: &str| {
-        let asked = call.query.raw.text(name);
-        asked.is_empty() || asked == value
-    };
-    let listing = Listing { call: &call, tables: &[Table::Jobs], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let found = policies(state)
-                .filter(|(job, _)| in_namespace(&call, &job.namespace))
-                .filter(|(job, policy)| wanted("job", &job.id) && wanted("type", &policy.scaling_type));
-            let mut entries: Vec<Entry> = found
-                .map(|(job, policy)| Entry {
-                    namespace: Some(job.namespace.clone()),
-                    key: PageKey::Id(policy.id.clone()),
-                    document: view(policy),
-                    stub: json!(stub(policy)),
-                })
-                .collect();
-            entries.sort_by(|a, b| a.stub["ID"].as_str().cmp(&b.stub["ID"].as_str()));
-            Ok(entries)
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<ScalingPolicyStub<'static>>>, ApiError> {
+    read::page(&call, Policies).await
+}
+
+struct Policies;
+
+/// The place of a policy in its job.
+struct PolicyHandle {
+    job: Arc<Job>,
+    group: usize,
+    /// The positions of the task and of the policy within it; none for the group's own policy.
+    in_task: Option<(usize, usize)>,
+}
+
+impl PolicyHandle {
+    fn all_of(job: &Arc<Job>) -> impl Iterator<Item = Self> {
+        job.task_groups.iter().enumerate().flat_map(move |(group, task_group)| {
+            let tasks = task_group.tasks.iter().enumerate();
+            let in_tasks = tasks.flat_map(|(at, task)| {
+                (0..task.scaling_policies.len()).map(move |policy| Some((at, policy)))
+            });
+            let places = task_group.scaling.iter().map(|_| None).chain(in_tasks);
+            places.map(move |in_task| Self { job: Arc::clone(job), group, in_task })
         })
-        .await
-}
+    }
 
-/// `GET /v1/scaling/policy/:id`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let id = call.param("id");
-    object(&call, &[Table::Jobs], |state| {
-        let missing = || {
-            let index = state.indexes.of(Table::Jobs);
-            ApiError::not_found("policy not found").with_meta(call.read_meta(index))
-        };
-        let (job, policy) = policies(state).find(|(_, policy)| policy.id == id).ok_or_else(missing)?;
-        call.authorized.require(On::Namespace(&job.namespace))?;
-        Ok(Read { index: policy.modify_index.max(1), value: view(policy) })
-    })
-    .await
-}
-
-fn stub(policy: &Scaling) -> ScalingPolicy {
-    ScalingPolicy {
-        create_index: policy.create_index,
-        enabled: policy.enabled,
-        id: policy.id.clone(),
-        modify_index: policy.modify_index,
-        target: Some(policy.target.clone()),
-        kind: policy.scaling_type.clone(),
-        ..ScalingPolicy::default()
+    fn policy(&self) -> &Scaling {
+        let group = &self.job.task_groups[self.group];
+        match self.in_task {
+            Some((task, policy)) => &group.tasks[task].scaling_policies[policy],
+            None => group.scaling.as_ref().expect("handles are made only of policies that exist"),
+        }
     }
 }
 
-fn view(policy: &Scaling) -> Value {
-    let rules = policy.policy.as_ref().map_or(Value::Null, |rules| rules.0.clone());
-    json!(ScalingPolicy { max: Some(policy.max), min: Some(policy.min), policy: Some(rules), ..stub(policy) })
+impl List for Policies {
+    type Record = PolicyHandle;
+    type Entry<'a> = ScalingPolicyStub<'a>;
+    const TABLES: &'static [Table] = &[Table::Jobs];
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, PolicyHandle>, ApiError> {
+        let (job_id, kind) = (seek.query.raw.text("job"), seek.query.raw.text("type"));
+        let mut handles: Vec<_> = state
+            .jobs()
+            .filter(|job| !job.stop && seek.has_namespace(&job.namespace))
+            .filter(|job| job_id.is_empty() || job.id == job_id)
+            .flat_map(PolicyHandle::all_of)
+            .filter(|handle| kind.is_empty() || handle.policy().scaling_type == kind)
+            .collect();
+        handles.sort_by(|left, right| left.policy().id.cmp(&right.policy().id));
+        Ok(seek.ordered(handles.into_iter()))
+    }
+
+    fn needs_scan(&self, _: Seek<'_>) -> bool {
+        true
+    }
+
+    fn scope(handle: &PolicyHandle) -> On<'_> {
+        On::Namespace(&handle.job.namespace)
+    }
+
+    fn entry<'a>(&self, _: &State, handle: &'a PolicyHandle) -> ScalingPolicyStub<'a> {
+        handle.policy().into()
+    }
+}
+
+impl Paged for Policies {
+    fn key(_: Seek<'_>, handle: &PolicyHandle) -> PageKey {
+        PageKey::Id(handle.policy().id.clone())
+    }
+
+    fn matches(
+        &self,
+        _: &State,
+        handle: &PolicyHandle,
+        filter: &filter::Filter,
+    ) -> Result<bool, EvaluateError> {
+        filter.matches(&ScalingPolicy::from(handle.policy()))
+    }
+}
+
+/// `GET /v1/scaling/policy/:id`
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<ScalingPolicy<'static>>, ApiError> {
+    let mut wait = Wait::new(&*call.backend, &call.query, &[Table::Jobs])?;
+    let mut owner = None;
+    loop {
+        let state = call.backend.snapshot();
+        let found = find(&call, &state, &mut owner).await;
+        if let Some(found) = wait.settle(&state, found) {
+            return found.map(|Read { index, value }| value.with_meta(call.read_meta(index)));
+        }
+        wait.sleep(&state).await;
+    }
+}
+
+/// Looks for the policy in slices, first in the job that had it at the previous read: an autoscaler waits on each of its policies.
+async fn find<C: Cluster>(
+    call: &Call<C>,
+    state: &State,
+    owner: &mut Option<JobKey>,
+) -> Result<Read<Json<ScalingPolicy<'static>>>, ApiError> {
+    let (id, mut pace) = (call.param("id"), call.account.pace());
+    let previous = owner.as_ref().and_then(|key| state.job(key));
+    for job in previous.into_iter().chain(state.jobs()) {
+        pace.step().await?;
+        if !job.stop
+            && let Some(policy) = job.scaling_policies().find(|policy| policy.id == id)
+        {
+            call.authorized.require(On::Namespace(&job.namespace))?;
+            *owner = Some(job.key());
+            return at_index(policy.modify_index.max(1), &ScalingPolicy::from(policy));
+        }
+    }
+    Err(ApiError::not_found("policy not found").with_meta(call.read_meta(state.indexes.of(Table::Jobs))))
 }
