@@ -1,10 +1,14 @@
 //! `/v1/acl/…`.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::view::{AclAuthMethodView, AclBindingRuleView, AclPolicyView, AclRoleView, AclTokenView};
+use crate::request::{BootstrapRequest, LoginRequest, OidcAuthUrlRequest, OidcCompleteRequest, SecretText};
+use crate::view::{
+    AclAuthMethodView, AclBindingRuleView, AclPolicyView, AclRoleView, AclTokenView, OidcAuthUrl,
+    OneTimeTokenAnswer,
+};
 use crate::{ApiError, Client, Method, Reply, Request};
 
 /// Requests about who may do what.
@@ -29,7 +33,7 @@ impl AclApi<'_> {
     async fn write<T: serde::de::DeserializeOwned>(
         &self,
         path: String,
-        body: Value,
+        body: impl serde::Serialize,
     ) -> Result<Reply<T>, ApiError> {
         self.client.json(Request::put(path, Query::default(), body)).await
     }
@@ -40,13 +44,15 @@ impl AclApi<'_> {
 
     /// Makes a secret that is changed for the caller's token once, and returns it.
     pub async fn one_time_secret(&self) -> Result<String, ApiError> {
-        let made: Reply<Value> = self.write("/v1/acl/token/onetime".to_owned(), Value::Null).await?;
-        Ok(made.value["OneTimeToken"]["OneTimeSecretID"].as_str().unwrap_or_default().to_owned())
+        let made: Reply<OneTimeTokenAnswer> =
+            self.write("/v1/acl/token/onetime".to_owned(), Value::Null).await?;
+        Ok(made.value.one_time_token.one_time_secret_id.0)
     }
 
     /// Makes the first token; with a secret that is wanted, or a random one.
     pub async fn bootstrap(&self, secret: &str) -> Result<Reply<AclTokenView>, ApiError> {
-        self.write("/v1/acl/bootstrap".to_owned(), json!({ "BootstrapSecret": secret })).await
+        let body = BootstrapRequest { bootstrap_secret: SecretText(secret.to_owned()) };
+        self.write("/v1/acl/bootstrap".to_owned(), body).await
     }
 
     /// Lists policies.
@@ -174,7 +180,8 @@ impl AclApi<'_> {
 
     /// Logs in with the token of somebody whom a way to log in trusts.
     pub async fn login(&self, method: &str, token: &str) -> Result<Reply<AclTokenView>, ApiError> {
-        let body = json!({ "AuthMethodName": method, "LoginToken": token });
+        let body =
+            LoginRequest { auth_method_name: method.to_owned(), login_token: SecretText(token.to_owned()) };
         self.write("/v1/acl/login".to_owned(), body).await
     }
 
@@ -185,10 +192,13 @@ impl AclApi<'_> {
         redirect: &str,
         nonce: &str,
     ) -> Result<Reply<String>, ApiError> {
-        let body = json!({ "AuthMethodName": method, "RedirectURI": redirect, "ClientNonce": nonce });
-        let reply: Reply<Value> = self.write("/v1/acl/oidc/auth-url".to_owned(), body).await?;
-        let url = reply.value["AuthURL"].as_str().unwrap_or_default().to_owned();
-        Ok(Reply { value: url, raw: reply.raw, meta: reply.meta })
+        let body = OidcAuthUrlRequest {
+            auth_method_name: method.to_owned(),
+            redirect_uri: redirect.to_owned(),
+            client_nonce: SecretText(nonce.to_owned()),
+        };
+        let reply: Reply<OidcAuthUrl> = self.write("/v1/acl/oidc/auth-url".to_owned(), body).await?;
+        Ok(Reply { value: reply.value.auth_url, raw: reply.raw, meta: reply.meta })
     }
 
     /// Finishes a login with the state and the code that the browser came back with.
@@ -199,9 +209,13 @@ impl AclApi<'_> {
         nonce: &str,
         [state, code]: [&str; 2],
     ) -> Result<Reply<AclTokenView>, ApiError> {
-        let body = json!({
-            "AuthMethodName": method, "RedirectURI": redirect, "ClientNonce": nonce, "State": state, "Code": code,
-        });
+        let body = OidcCompleteRequest {
+            auth_method_name: method.to_owned(),
+            redirect_uri: redirect.to_owned(),
+            client_nonce: SecretText(nonce.to_owned()),
+            state: state.to_owned(),
+            code: SecretText(code.to_owned()),
+        };
         self.write("/v1/acl/oidc/complete-auth".to_owned(), body).await
     }
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::request::{DrainNodeRequest, DrainSpec, NodeEligibilityRequest};
+use crate::request::{DrainNodeRequest, DrainSpec, IntroductionRequest, Lifetime, NodeEligibilityRequest};
 use crate::view::{AllocView, DeviceGroupView, IntroductionView, NodeStub, NodeView};
 use crate::{ApiError, Client, Reply, Request};
 
@@ -47,7 +47,11 @@ impl NodesApi<'_> {
         name: &str,
         pool: &str,
     ) -> Result<Reply<IntroductionView>, ApiError> {
-        let body = json!({ "TTL": ttl_ns, "NodeName": name, "NodePool": pool });
+        let body = IntroductionRequest {
+            ttl: Lifetime::Nanos(ttl_ns),
+            node_name: name.to_owned(),
+            node_pool: pool.to_owned(),
+        };
         let path = "/v1/acl/identity/client-introduction-token".to_owned();
         self.client.json(Request::put(path, Query::default(), body)).await
     }

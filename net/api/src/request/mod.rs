@@ -2,21 +2,36 @@
 //!
 //! One that carries a document, such as a job, is generic over it: this crate does not know their fields.
 
+mod acl;
 mod deployment;
 mod eval;
+mod intention;
 mod job;
 mod job_action;
 mod job_statuses;
+mod lifetime;
 mod node;
+mod secret_text;
+mod trust;
+mod variable;
 
+pub use acl::{
+    BootstrapRequest, IntroductionRequest, LoginRequest, OidcAuthUrlRequest, OidcCompleteRequest,
+    OneTimeExchangeRequest,
+};
 pub use deployment::{
     AllocHealthRequest, DeploymentRequest, PauseDeploymentRequest, PromoteDeploymentRequest,
 };
 pub use eval::DeleteEvalsRequest;
+pub use intention::IntentionRequest;
 pub use job::{JobParseRequest, JobPlanRequest, JobRegisterRequest, JobValidateRequest, PlannedSource};
 pub use job_action::{
     EvalOptions, JobDispatchRequest, JobEvaluateRequest, JobRestartRequest, JobRevertRequest,
     JobScaleRequest, JobStabilityRequest, JobTagRequest, ScaleTarget,
 };
 pub use job_statuses::{JobReference, JobStatusesRequest};
+pub use lifetime::Lifetime;
 pub use node::{DrainNodeRequest, DrainSpec, NodeEligibilityRequest};
+pub use secret_text::SecretText;
+pub use trust::{HostCertificateRequest, JoinTokenRequest, RolloverRequest};
+pub use variable::{VariableLockRequest, VariableRequest};

@@ -1,6 +1,7 @@
 //! Views of ACLs: policies, roles, tokens, and logins.
 
 use super::view;
+use crate::request::SecretText;
 
 view! {
     /// A policy.
@@ -101,10 +102,38 @@ view! {
         /// Index that last changed it.
         modify_index: u64,
     }
+    /// The start of a login through a browser.
+    OidcAuthUrl {
+        /// The address at which the person logs in.
+        #[serde(rename = "AuthURL")]
+        auth_url: String,
+    }
+    /// A new one-time token.
+    OneTimeTokenAnswer {
+        /// Index of the write.
+        index: u64,
+        /// The token.
+        one_time_token: OneTimeTokenView,
+    }
+    /// A secret that can be exchanged for a token once.
+    OneTimeTokenView {
+        /// The public id of that token.
+        #[serde(rename = "AccessorID")]
+        accessor_id: String,
+        /// Index that created it.
+        create_index: u64,
+        /// The time at which it expires.
+        expires_at: String,
+        /// Index that last changed it.
+        modify_index: u64,
+        /// The secret.
+        #[serde(rename = "OneTimeSecretID")]
+        one_time_secret_id: SecretText,
+    }
 }
 
 /// A token. Its `Debug` hides the secret.
-#[derive(Clone, Default, PartialEq, serde::Deserialize)]
+#[derive(Clone, Default, PartialEq, serde::Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct AclTokenView {
     /// Public id.
@@ -143,7 +172,7 @@ impl std::fmt::Debug for AclTokenView {
 }
 
 /// A token that introduces a new client.
-#[derive(Clone, Default, PartialEq, serde::Deserialize)]
+#[derive(Clone, Default, PartialEq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
 #[serde(default)]
 pub struct IntroductionView {
     /// The token.

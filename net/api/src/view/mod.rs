@@ -27,13 +27,14 @@ mod queue;
 mod quota;
 mod search;
 mod service;
+mod trust;
 mod variable;
 mod volume;
 mod what_if;
 
 pub use acl::{
     AclAuthMethodView, AclBindingRuleView, AclLink, AclPolicyView, AclRoleView, AclTokenView,
-    IntroductionView, JobAclView,
+    IntroductionView, JobAclView, OidcAuthUrl, OneTimeTokenAnswer, OneTimeTokenView,
 };
 pub use adoption::AdoptedJob;
 pub use agent::{GossipKeys, JoinAnswer, Member, Members, RaftConfiguration, RaftServer};
@@ -84,6 +85,7 @@ pub use search::SearchResponse;
 pub use service::{
     IntentionCheckView, IntentionView, NamespaceServicesView, ServiceCheckView, ServiceStub, ServiceView,
 };
+pub use trust::{AuthorityView, HostCertificateView, JoinTokenSocket, JoinTokenView, RolloverView};
 pub use variable::{RootKeyView, RotationAnswer, VariableLockView, VariableView};
 pub use volume::{VolumeAnswer, VolumeCapabilityView, VolumeClaimView, VolumeView};
 pub use what_if::{MoveView, NamedNode, UnplacedView, UtilisationView, WhatIfView};

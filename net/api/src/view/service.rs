@@ -75,9 +75,15 @@ view! {
 
     /// The answer to whether one service may call another.
     IntentionCheckView {
+        /// The caller, as `namespace/service`.
+        source: String,
+        /// The service that is called.
+        destination: String,
         /// Whether it may.
         allowed: bool,
         /// The reason, to follow "allowed" or "denied".
         reason: String,
+        /// The intention that decides, if any matches.
+        intention: Option<IntentionView>,
     }
 }

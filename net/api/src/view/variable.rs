@@ -39,19 +39,27 @@ view! {
 
     /// The metadata of a root key.
     RootKeyView {
+        /// The cipher.
+        algorithm: String,
+        /// Index that created it.
+        create_index: u64,
+        /// The creation time.
+        create_time: i64,
         /// Its id.
         #[serde(rename = "KeyID")]
         key_id: String,
-        /// Its state, which determines its use.
-        state: String,
-        /// The creation time.
-        create_time: i64,
+        /// Index that last changed it.
+        modify_index: u64,
         /// The time at which it becomes active; 0 if it was active at once.
         publish_time: i64,
+        /// Its state, which determines its use.
+        state: String,
     }
 
     /// The answer to a rotation.
     RotationAnswer {
+        /// Index of the write.
+        index: u64,
         /// The new key.
         key: RootKeyView,
     }
