@@ -30,4 +30,4 @@ mod token;
 pub use keyring::{Keyring, KeyringError};
 pub use saved::SavedRoots;
 pub use snapshot_key::{KeySource, SnapshotKey, SnapshotKeyError};
-pub use token::{TokenError, key_of_token, public_jwk, verify_token};
+pub use token::{TokenError, key_of_token, verify_token};

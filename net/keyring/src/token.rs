@@ -1,4 +1,4 @@
-//! JSON Web Tokens (RFC 7519) that the servers sign themselves, and the keys to check them.
+//! JSON Web Tokens (RFC 7519) that the servers sign themselves.
 //!
 //! Only RS256 exists here and the key is chosen by its id, so a token cannot choose how it is checked: that is why
 //! these few lines take the place of a library for tokens of every kind.
@@ -71,14 +71,4 @@ pub fn verify_token(token: &str, key: &PublicKey, now: Timestamp) -> Result<Valu
     let over = time("exp").is_some_and(|end| end <= now);
     let early = time("nbf").is_some_and(|start| start > now + SKEW);
     if over || early { Err(TokenError::Time) } else { Ok(claims) }
-}
-
-/// A root key as others check identities with it (RFC 7517).
-#[must_use]
-pub fn public_jwk(id: RootKeyId, key: &PublicKey) -> Value {
-    json!({
-        "use": "sig", "kty": "RSA", "kid": id.to_string(), "alg": "RS256",
-        "n": URL_SAFE_NO_PAD.encode(&key.modulus.0),
-        "e": URL_SAFE_NO_PAD.encode(&key.exponent.0),
-    })
 }

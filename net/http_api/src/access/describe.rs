@@ -3,14 +3,40 @@
 use acl::{Rules, Workload};
 use control::identity::is_of;
 use model::Timestamp;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use state::State;
 
 use super::{ANONYMOUS, policy_names};
 use crate::authorize::Access;
 
+/// Everything that a token may do.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct TokenRights {
+    #[serde(rename = "AccessorID")]
+    accessor_id: String,
+    expiration_time: Option<String>,
+    management: bool,
+    /// The rules of each of its policies.
+    rules: Vec<String>,
+    workload: Option<TokenWorkload>,
+}
+
+/// The task whose identity a token is.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct TokenWorkload {
+    namespace: String,
+    #[serde(rename = "JobID")]
+    job: String,
+    group: String,
+    task: String,
+}
+
 /// Describes a token's rights by the texts of the policies that it follows from.
-pub(crate) fn describe(access: &Access, state: &State) -> Value {
+pub(crate) fn describe(access: &Access, state: &State) -> TokenRights {
     let workload = access.permit.workload();
     let names = match (state.acl_token(&access.accessor), workload) {
         (Some(token), _) => policy_names(state, token),
@@ -23,38 +49,34 @@ pub(crate) fn describe(access: &Access, state: &State) -> Value {
         }
     };
     let policies = names.iter().filter_map(|name| state.acl_policy(name));
-    let rules: Vec<&str> = policies.map(|stored| stored.policy.rules.as_str()).collect();
-    let workload = workload.map(
-        |one| json!({ "Namespace": one.namespace, "JobID": one.job, "Group": one.group, "Task": one.task }),
-    );
-    json!({
-        "AccessorID": access.accessor, "ExpirationTime": access.ends.map(|ends| ends.to_string()),
-        "Management": access.permit.is_management(), "Rules": rules, "Workload": workload,
-    })
+    TokenRights {
+        accessor_id: access.accessor.clone(),
+        expiration_time: access.ends.map(|ends| ends.to_string()),
+        management: access.permit.is_management(),
+        rules: policies.map(|stored| stored.policy.rules.clone()).collect(),
+        workload: workload.cloned().map(|Workload { namespace, job, group, task }| TokenWorkload {
+            namespace,
+            job,
+            group,
+            task,
+        }),
+    }
 }
 
 /// Reads what a server described; none when it cannot be understood, which must not pass for less or more.
 #[must_use]
 pub fn from_description(description: &Value) -> Option<Access> {
-    let text = |value: &Value| value.as_str().map(str::to_owned);
-    let ends = match &description["ExpirationTime"] {
-        Value::Null => None,
-        time => Some(Timestamp::parse(time.as_str()?)?),
+    let rights = TokenRights::deserialize(description).ok()?;
+    let ends = match &rights.expiration_time {
+        None => None,
+        Some(time) => Some(Timestamp::parse(time)?),
     };
-    let rules = description["Rules"].as_array()?.iter().map(|rules| Rules::parse(rules.as_str()?).ok());
-    let rules: Vec<Rules> = rules.collect::<Option<_>>()?;
-    let mut permit = acl::Permit::of(&rules);
-    if description["Management"].as_bool()? {
-        permit = acl::Permit::management();
+    let rules: Vec<Rules> =
+        rights.rules.iter().map(|rules| Rules::parse(rules).ok()).collect::<Option<_>>()?;
+
+    let mut permit = if rights.management { acl::Permit::management() } else { acl::Permit::of(&rules) };
+    if let Some(TokenWorkload { namespace, job, group, task }) = rights.workload {
+        permit = permit.for_workload(Workload { namespace, job, group, task });
     }
-    let workload = &description["Workload"];
-    if !workload.is_null() {
-        permit = permit.for_workload(Workload {
-            namespace: text(&workload["Namespace"])?,
-            job: text(&workload["JobID"])?,
-            group: text(&workload["Group"])?,
-            task: text(&workload["Task"])?,
-        });
-    }
-    Some(Access { permit, accessor: text(&description["AccessorID"])?, ends })
+    Some(Access { permit, accessor: rights.accessor_id, ends })
 }

@@ -6,5 +6,5 @@ mod resolve;
 pub use describe::from_description;
 pub use resolve::{AclSettings, Identity, authenticate, revoked};
 
-pub(crate) use describe::describe;
+pub(crate) use describe::{TokenRights, describe};
 pub(crate) use resolve::{ANONYMOUS, policy_names};

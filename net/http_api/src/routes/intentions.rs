@@ -2,28 +2,29 @@
 //!
 //! An intention belongs to the namespace of its destination. One for all namespaces takes a management token.
 
-use std::convert::identity;
+use std::cmp::Reverse;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use acl::WRITE_INTENTIONS;
+use api::request::IntentionRequest;
+use api::view::{IntentionCheckView, IntentionView};
 use http::StatusCode;
-use model::{Decision, Intention, IntentionAction, ServiceKey};
-use serde_json::{Value, json};
+use model::{Decision, Intention, IntentionAction, Name, ServiceKey};
 use state::apply::IntentionCommand;
-use state::{ApplyError, Command, Table};
+use state::{ApplyError, Command, State, Table};
 
-use super::body::field;
-use super::derived::derived;
 use super::errors::not_applied;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
+use crate::read::{self, List, Records, Seek};
 use crate::route::{Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Reply, Route};
+use crate::{ApiError, Call, Json, Meta, Reply, Route};
 
-const READ_JOB: Capability = Capability::Namespace("read-job");
-const READ: &[Capability] = &[READ_JOB];
+const READ: &[Capability] = &[Capability::Namespace("read-job")];
 const WRITE: &[Capability] = &[Capability::Namespace(WRITE_INTENTIONS)];
 const PATH: &str = "/v1/connect/intentions";
+const PAIR: [&str; 2] = ["source", "destination"];
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let read = |path, scope, handler: Handler<C>| Route {
@@ -36,71 +37,120 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     vec![
         read(PATH, Scope::Namespace, handler(list::<C>)),
-        read("/v1/connect/intentions/check", Scope::Object, handler(check::<C>)),
-        write(Method::Write, handler(put::<C>)),
-        write(Method::Delete, handler(delete::<C>)),
+        read("/v1/connect/intentions/check", Scope::Object, handler(check::<C>).texts(&PAIR)),
+        write(Method::Write, handler(put::<C>).takes::<IntentionRequest>()),
+        write(Method::Delete, handler(delete::<C>).texts(&PAIR)),
     ]
 }
 
-fn view(intention: &Intention) -> Value {
-    json!({
-        "Source": intention.source.to_string(), "Destination": intention.destination.to_string(),
-        "Action": intention.action, "Description": intention.description, "Precedence": intention.precedence(),
-    })
+fn view(intention: &Intention) -> IntentionView {
+    IntentionView {
+        source: intention.source.to_string(),
+        destination: intention.destination.to_string(),
+        action: intention.action.as_str().to_owned(),
+        description: intention.description.to_string(),
+        precedence: intention.precedence(),
+    }
 }
 
 /// `GET /v1/connect/intentions`: those that cover the namespace, the highest precedence first.
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let is_listed = |intention: &&Intention| {
-        let namespace = &*intention.destination.namespace;
-        let is_wanted = call.query.all_namespaces() || namespace == call.query.namespace;
-        namespace == ServiceKey::ANY
-            || (is_wanted && call.authorized.allows(READ_JOB, On::Namespace(namespace)))
-    };
-    derived(&call, &[Table::Intentions], |state| {
-        let mut intentions: Vec<&Intention> = state.intentions().filter(is_listed).collect();
-        intentions.sort_by_key(|intention| std::cmp::Reverse(intention.precedence()));
-        Ok(intentions.into_iter().map(view).collect())
-    })
-    .await
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<IntentionView>>, ApiError> {
+    read::whole(&call, Intentions).await
+}
+
+struct Intentions;
+
+struct Listed {
+    intention: Intention,
+    /// The namespace that the caller must be allowed to read. For an intention that covers all, it is the query's.
+    namespace: Name,
+}
+
+impl List for Intentions {
+    type Record = Listed;
+    type Entry<'a> = IntentionView;
+    const TABLES: &'static [Table] = &[Table::Intentions];
+    const IS_SELECTION: bool = true;
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Listed>, ApiError> {
+        let wanted = Name::from(seek.query.namespace.as_str());
+        let listed = |intention: &Intention| {
+            let own = &intention.destination.namespace;
+            let namespace = Name::clone(if &**own == ServiceKey::ANY { &wanted } else { own });
+            Listed { intention: intention.clone(), namespace }
+        };
+        let mut records: Vec<Listed> = if seek.query.all_namespaces() {
+            state.intentions().map(listed).collect()
+        } else {
+            state.intentions_covering(&wanted).map(listed).collect()
+        };
+        records.sort_by_cached_key(|listed| Reverse(listed.intention.precedence()));
+        Ok(Box::new(records.into_iter()))
+    }
+
+    /// The intentions of one namespace are limited in number.
+    fn needs_scan(&self, seek: Seek<'_>) -> bool {
+        seek.query.all_namespaces()
+    }
+
+    fn revision(&self, _: &State, listed: &Listed) -> u64 {
+        let Intention { source, destination, action, description } = &listed.intention;
+        let mut hasher = DefaultHasher::new();
+        [source, destination].map(|key| (&key.namespace, &key.name)).hash(&mut hasher);
+        (action, description).hash(&mut hasher);
+        hasher.finish()
+    }
+
+    fn scope(listed: &Listed) -> On<'_> {
+        match &*listed.namespace {
+            ServiceKey::ANY => On::AnyNamespace,
+            namespace => On::Namespace(namespace),
+        }
+    }
+
+    fn entry(&self, _: &State, listed: &Listed) -> IntentionView {
+        view(&listed.intention)
+    }
 }
 
 /// `GET /v1/connect/intentions/check?source=…&destination=…`
-async fn check<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let (source, destination) = pair(&call, |key| call.query.raw.text(key))?;
+async fn check<C: Cluster>(call: Call<C>) -> Result<Json<IntentionCheckView>, ApiError> {
+    let (source, destination) = pair(&call, PAIR.map(|key| call.query.raw.text(key)))?;
     call.authorized.require(On::Namespace(&destination.namespace))?;
 
-    derived(&call, &[Table::Intentions], |state| {
+    read::derived(&call, &[Table::Intentions], |state| {
         let decision = Decision::of(state.intentions_covering(&destination.namespace), &source, &destination);
-        Ok(json!({
-            "Source": source.to_string(), "Destination": destination.to_string(), "Allowed": decision.allowed,
-            "Reason": decision.reason(), "Intention": decision.intention.map(view),
-        }))
+        Json::new(&IntentionCheckView {
+            source: source.to_string(),
+            destination: destination.to_string(),
+            allowed: decision.allowed,
+            reason: decision.reason(),
+            intention: decision.intention.map(view),
+        })
     })
     .await
 }
 
 /// `PUT /v1/connect/intentions`
-async fn put<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let text = |key: &str| field(&body, key).and_then(Value::as_str).unwrap_or_default();
-    let (source, destination) = pair(&call, text)?;
+async fn put<C: Cluster>(mut call: Call<C>) -> Result<Json<IntentionView>, ApiError> {
+    let request: IntentionRequest = call.take().await?;
+    let (source, destination) = pair(&call, [&request.source, &request.destination])?;
     authorize(&call, &destination)?;
 
     let action: IntentionAction =
-        text("Action").parse().map_err(|_| ApiError::bad_request("Action must be allow or deny"))?;
-    let intention = Intention { source, destination, action, description: text("Description").into() };
+        request.action.parse().map_err(|_| ApiError::bad_request("Action must be allow or deny"))?;
+    let intention = Intention { source, destination, action, description: request.description.into() };
     intention.check().map_err(|error| ApiError::bad_request(error.to_string()))?;
 
     let answer = view(&intention);
-    let replace = field(&body, "Replace").and_then(Value::as_bool).is_some_and(identity);
+    let replace = request.replace;
     let index = commit(&call, IntentionCommand::Put { intention: Box::new(intention), replace }).await?;
-    Ok(Reply::json(&answer)?.with_meta(Meta::write(index)))
+    Ok(Json::new(&answer)?.with_meta(Meta::write(index)))
 }
 
 /// `DELETE /v1/connect/intentions?source=…&destination=…`
 async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let (source, destination) = pair(&call, |key| call.query.raw.text(key))?;
+    let (source, destination) = pair(&call, PAIR.map(|key| call.query.raw.text(key)))?;
     authorize(&call, &destination)?;
 
     // Also keeps a request that can change nothing from raising the cluster's feature level.
@@ -112,11 +162,11 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 }
 
 /// Reads source and destination. A name without a namespace is in that of the request.
-fn pair<'a, C: Cluster>(
+fn pair<C: Cluster>(
     call: &Call<C>,
-    text: impl Fn(&str) -> &'a str,
+    [source, destination]: [&str; 2],
 ) -> Result<(ServiceKey, ServiceKey), ApiError> {
-    let key = |name: &str| match text(name) {
+    let key = |name: &str, text: &str| match text {
         "" => Err(ApiError::bad_request(format!("the {name} is missing"))),
         // With NOMAD_NAMESPACE=*, a plain "*" would silently mean the whole cluster.
         given if call.query.all_namespaces() && !given.contains('/') => {
@@ -124,7 +174,7 @@ fn pair<'a, C: Cluster>(
         }
         given => Ok(ServiceKey::parse(given, &call.query.namespace)),
     };
-    Ok((key("source")?, key("destination")?))
+    Ok((key("source", source)?, key("destination", destination)?))
 }
 
 fn authorize<C: Cluster>(call: &Call<C>, destination: &ServiceKey) -> Result<(), ApiError> {

@@ -1,23 +1,30 @@
 //! `/v1/operator/keyring/…` and `/.well-known/…`: root keys, and how others check what they signed.
 
+use api::view::{RootKeyView, RotationAnswer};
 use http::{HeaderValue, StatusCode, header};
 use model::{Nanos, RootKeyId, Timestamp};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 use state::apply::KeyringCommand;
 use state::{ApplyError, Command, Table};
 
 use super::errors::not_applied;
-use super::reading::object;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::query::{parse_bool, parse_int};
+use crate::read::{self, at_index};
 use crate::route::{Method, Reach, handler};
 use crate::secrets::Rotation;
-use crate::{ApiError, Call, Meta, Read, Reply, Route, views};
+use crate::views::{JsonWebKeySet, OidcDiscovery, root_key_view};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, Route};
 
 /// Shortest time for which others may keep the keys.
 const SHORTEST_AGE: Nanos = Nanos::from_mins(15);
+
+/// The empty answer to the removal of a root key.
+#[derive(Serialize, JsonSchema)]
+struct RootKeyRemoved {}
 
 /// The endpoints of root keys.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -29,24 +36,36 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         |path, reach, handler| Route { scope: Scope::Open, ..route(Method::Get, path, &[], reach, handler) };
     vec![
         route(Method::Get, "/v1/operator/keyring/keys", READ, Reach::Region, handler(list::<C>)),
-        route(Method::Write, "/v1/operator/keyring/rotate", ROTATE, Reach::Leader, handler(rotate::<C>)),
-        route(Method::Delete, "/v1/operator/keyring/key/:id", DELETE, Reach::Leader, handler(remove::<C>)),
+        route(
+            Method::Write,
+            "/v1/operator/keyring/rotate",
+            ROTATE,
+            Reach::Leader,
+            handler(rotate::<C>).texts(&["full"]).numbers(&["publish_time"]),
+        ),
+        route(
+            Method::Delete,
+            "/v1/operator/keyring/key/:id",
+            DELETE,
+            Reach::Leader,
+            handler(remove::<C>).flags(&["force"]),
+        ),
         open("/.well-known/jwks.json", Reach::Region, handler(public_keys::<C>)),
         open("/.well-known/openid-configuration", Reach::Agent, handler(discovery::<C>)),
     ]
 }
 
 /// `GET /v1/operator/keyring/keys`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::RootKeys], |state| {
-        let keys = state.root_keys().map(|key| views::root_key(key)).collect();
-        Ok(Read { index: state.indexes.of(Table::RootKeys).max(1), value: Value::Array(keys) })
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<RootKeyView>>, ApiError> {
+    read::object(&call, &[Table::RootKeys], |state| {
+        let keys: Vec<_> = state.root_keys().map(|key| root_key_view(key)).collect();
+        at_index(state.indexes.of(Table::RootKeys).max(1), &keys)
     })
     .await
 }
 
 /// `PUT /v1/operator/keyring/rotate`: there is one algorithm, so `algo` does not matter.
-async fn rotate<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn rotate<C: Cluster>(call: Call<C>) -> Result<Json<RotationAnswer>, ApiError> {
     let full = call.query.raw.has("full");
     let publish_time = match call.query.raw.text("publish_time") {
         "" => None,
@@ -62,15 +81,15 @@ async fn rotate<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     }
     let (applied, id) = call.backend.rotate_root_key(Rotation { publish_time, full }).await?;
     let snapshot = call.backend.snapshot();
-    let key = snapshot.root_key(id).ok_or_else(|| ApiError::internal("the new root key is gone already"))?;
-    let mut view = views::root_key(key);
-    view["CreateIndex"] = 0.into();
-    view["ModifyIndex"] = 0.into();
-    Ok(Reply::json(&json!({ "Index": applied.index, "Key": view }))?.with_meta(Meta::write(applied.index)))
+    let key = snapshot.root_key(id).ok_or_else(|| {
+        ApiError::internal("the new root key is gone already").with_kind(ErrorKind::Conflict)
+    })?;
+    let key = RootKeyView { create_index: 0, modify_index: 0, ..root_key_view(key) };
+    Ok(Json::new(&RotationAnswer { index: applied.index, key })?.with_meta(Meta::write(applied.index)))
 }
 
 /// `DELETE /v1/operator/keyring/key/:id`
-async fn remove<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn remove<C: Cluster>(call: Call<C>) -> Result<Json<RootKeyRemoved>, ApiError> {
     let force = match call.query.raw.text("force") {
         "" => false,
         text => parse_bool(text).map_err(|error| {
@@ -85,22 +104,20 @@ async fn remove<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         ApplyError::RootKeyNotFound(_) => ApiError::not_found(error.to_string()),
         other => not_applied(other),
     })?;
-    Ok(Reply::json(&json!({}))?.with_meta(Meta::write(applied.index)))
+    Ok(Json::new(&RootKeyRemoved {})?.with_meta(Meta::write(applied.index)))
 }
 
 /// `GET /.well-known/jwks.json`
-async fn public_keys<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn public_keys<C: Cluster>(call: Call<C>) -> Result<Json<JsonWebKeySet>, ApiError> {
     let now = call.backend.now();
     let lifetime = call.backend.root_key_lifetime();
     let mut age = SHORTEST_AGE;
-    let reply = object(&call, &[Table::RootKeys], |state| {
+    let reply = read::object(&call, &[Table::RootKeys], |state| {
         if let Some(active) = state.active_root_key() {
             let left = lifetime.0 - now.since(active.create_time.max(active.publish_time)).0;
             age = SHORTEST_AGE.max(Nanos(left / 2));
         }
-        let keys: Vec<Value> =
-            state.root_keys().map(|key| keyring::public_jwk(key.id, &key.public)).collect();
-        Ok(Read { index: state.indexes.of(Table::RootKeys).max(1), value: json!({ "keys": keys }) })
+        at_index(state.indexes.of(Table::RootKeys).max(1), &JsonWebKeySet::new(state))
     })
     .await?;
     let age = format!("max-age={}", age.to_duration().as_secs());
@@ -109,12 +126,8 @@ async fn public_keys<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 }
 
 /// `GET /.well-known/openid-configuration`
-async fn discovery<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn discovery<C: Cluster>(call: Call<C>) -> Result<Json<OidcDiscovery<'static>>, ApiError> {
     let issuer =
         call.backend.oidc_issuer().ok_or_else(|| ApiError::not_found("OIDC Discovery endpoint disabled"))?;
-    Reply::json(&json!({
-        "id_token_signing_alg_values_supported": ["RS256", "EdDSA"], "issuer": issuer,
-        "jwks_uri": format!("{}/.well-known/jwks.json", issuer.trim_end_matches('/')),
-        "response_types_supported": ["code"], "subject_types_supported": ["public"],
-    }))
+    Json::new(&OidcDiscovery::new(issuer))
 }

@@ -52,6 +52,7 @@ mod job_versions;
 mod job_writes;
 mod jobs;
 mod keyring;
+mod lifetime;
 mod locate;
 mod logs;
 mod members;

@@ -3,28 +3,22 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use model::{
-    DeviceAsk, Name, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaSpecDraft, QuotaStorage, Share,
-};
-use serde_json::{Map, Value, json};
+use model::{Name, Quota, QuotaSpec};
 use state::apply::QuotaCommand;
 use state::{Command, State, Table};
 
 use super::errors::not_applied;
-use super::reading::{Entry, Listing, found, object};
+use super::reading::found;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::views::hash;
-use crate::{ApiError, Authorized, Call, Meta, Order, PageKey, Read, Reply, Route};
+use crate::views::{Doc, QuotaUsage, Sent, hash};
+use crate::{ApiError, Authorized, Call, Json, Meta, PageKey, Reply, Route};
 
 /// Tables that decide who may see a quota.
 const SPECS: [Table; 2] = [Table::Quotas, Table::Namespaces];
-/// Tables that decide what is used of one.
-const USES: [Table; 5] = [Table::Quotas, Table::Namespaces, Table::Allocs, Table::Variables, Table::Volumes];
-/// Bytes of the unit in which storage is limited.
-const MIB: u64 = 1 << 20;
 
 /// The endpoints of quotas.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -41,12 +35,12 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         Route::of_cluster(method, path, &[Capability::QuotaWrite], Reach::AuthoritativeRegion, handler)
     };
     vec![
-        get("/v1/quotas", Filter::Entries, handler(list::<C>)),
-        get("/v1/quota-usages", Filter::Entries, handler(usages::<C>)),
+        get("/v1/quotas", Filter::Entries, handler(list::<C>).paged()),
+        get("/v1/quota-usages", Filter::Entries, handler(usages::<C>).paged()),
         get("/v1/quota/usage/:name", Filter::None, handler(usage::<C>)),
         get("/v1/quota/:name", Filter::None, handler(one::<C>)),
-        write(Method::Write, "/v1/quota", handler(upsert::<C>)),
-        write(Method::Write, "/v1/quota/:name", handler(upsert::<C>)),
+        write(Method::Write, "/v1/quota", handler(upsert::<C>).takes::<Sent<QuotaSpec>>()),
+        write(Method::Write, "/v1/quota/:name", handler(upsert::<C>).takes::<Sent<QuotaSpec>>()),
         write(Method::Delete, "/v1/quota/:name", handler(delete::<C>)),
     ]
 }
@@ -72,114 +66,133 @@ pub(super) fn may_list<C: Cluster>(call: &Call<C>) -> bool {
         || state.quotas().any(|quota| is_visible(call, &state, quota))
 }
 
-/// Answers with the quotas that the caller may see.
-async fn answer<C: Cluster>(
-    call: &Call<C>,
-    tables: &[Table],
-    show: fn(&State, &Quota) -> Value,
-) -> Result<Reply, ApiError> {
-    if !may_list(call) {
+/// `GET /v1/quotas`
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<Doc<'static, QuotaSpec>>>, ApiError> {
+    if !may_list(&call) {
         return Err(ApiError::permission_denied());
     }
-
-    let listing = Listing { call, tables, order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let wanted = state.quotas().filter(|one| one.spec.name.starts_with(&call.query.prefix));
-            let seen = wanted.filter(|quota| is_visible(call, state, quota));
-            let entry = |one: &Arc<Quota>| {
-                let document = show(state, one);
-                let key = PageKey::Id(one.spec.name.clone());
-                Entry { namespace: None, key, stub: document.clone(), document }
-            };
-            Ok(seen.map(entry).collect())
-        })
-        .await
+    read::page(&call, Quotas { caller: call.authorized.clone() }).await
 }
 
-/// `GET /v1/quotas`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    answer(&call, &SPECS, |_, quota| quota.spec.to_json()).await
+struct Quotas {
+    caller: Authorized,
+}
+
+impl List for Quotas {
+    type Record = Arc<Quota>;
+    type Entry<'a> = Doc<'a, QuotaSpec>;
+    const TABLES: &'static [Table] = &SPECS;
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Arc<Quota>>, ApiError> {
+        Ok(seek.ordered(state.quotas_in(seek.names(&seek.query.prefix)).cloned()))
+    }
+
+    fn includes(&self, state: &State, _: Seek<'_>, quota: &Arc<Quota>) -> bool {
+        is_name_visible(&self.caller, state, &quota.spec.name)
+    }
+
+    fn scope(_: &Arc<Quota>) -> On<'_> {
+        On::Cluster
+    }
+
+    fn entry<'a>(&self, _: &State, quota: &'a Arc<Quota>) -> Doc<'a, QuotaSpec> {
+        Doc::Borrowed(&quota.spec)
+    }
+}
+
+impl Paged for Quotas {
+    fn key(_: Seek<'_>, quota: &Arc<Quota>) -> PageKey {
+        PageKey::Id(quota.spec.name.clone())
+    }
 }
 
 /// `GET /v1/quota-usages`
-async fn usages<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    answer(&call, &USES, usage_of).await
+async fn usages<C: Cluster>(call: Call<C>) -> Result<Json<Vec<&'static QuotaUsage>>, ApiError> {
+    if !may_list(&call) {
+        return Err(ApiError::permission_denied());
+    }
+    read::page(&call, Usages { caller: call.authorized.clone() }).await
 }
 
-/// Answers with one quota that the caller may see.
-async fn answer_one<C: Cluster>(
-    call: &Call<C>,
-    tables: &[Table],
-    show: fn(&State, &Quota) -> Value,
-) -> Result<Reply, ApiError> {
-    object(call, tables, |state| {
-        let index = state.indexes.newest(tables).max(1);
-        let quota = state.quota(call.param("name"));
-        let is_allowed = match quota {
-            Some(quota) => is_visible(call, state, quota),
-            None => call.authorized.allows(Capability::QuotaRead, On::Cluster),
-        };
-        if !is_allowed {
-            return Err(ApiError::permission_denied());
-        }
+/// A single usage may take long to count, so those of a page are all counted beforehand, apart from the runtime.
+struct Usages {
+    caller: Authorized,
+}
 
-        let quota = found(call, quota, index, "quota not found")?;
-        Ok(Read { index, value: show(state, quota) })
+impl List for Usages {
+    type Record = QuotaUsage;
+    type Entry<'a> = &'a QuotaUsage;
+    const TABLES: &'static [Table] = &QuotaUsage::TABLES;
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, QuotaUsage>, ApiError> {
+        let query = seek.query;
+        // The one after the page gives the next token.
+        let needed = if query.per_page > 0 && query.filter.is_empty() {
+            query.per_page.saturating_add(1)
+        } else {
+            usize::MAX
+        };
+
+        let quotas = seek.ordered(state.quotas_in(seek.names(&query.prefix)));
+        let visible = quotas.filter(|quota| is_name_visible(&self.caller, state, &quota.spec.name));
+        let usages: Vec<_> = visible.take(needed).map(|quota| QuotaUsage::count(state, quota)).collect();
+        Ok(Box::new(usages.into_iter()))
+    }
+
+    fn needs_scan(&self, _: Seek<'_>) -> bool {
+        true
+    }
+
+    fn scope(_: &QuotaUsage) -> On<'_> {
+        On::Cluster
+    }
+
+    fn entry<'a>(&self, _: &State, usage: &'a QuotaUsage) -> &'a QuotaUsage {
+        usage
+    }
+}
+
+impl Paged for Usages {
+    fn key(_: Seek<'_>, usage: &QuotaUsage) -> PageKey {
+        PageKey::Id(usage.name.clone())
+    }
+}
+
+/// Returns the quota of the path, or refuses a caller that may not know whether it exists.
+fn permitted<'a, C: Cluster>(call: &Call<C>, state: &'a State) -> Result<Option<&'a Arc<Quota>>, ApiError> {
+    let quota = state.quota(call.param("name"));
+    let is_allowed = match quota {
+        Some(quota) => is_visible(call, state, quota),
+        None => call.authorized.allows(Capability::QuotaRead, On::Cluster),
+    };
+    if is_allowed { Ok(quota) } else { Err(ApiError::permission_denied()) }
+}
+
+/// `GET /v1/quota/:name`
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<Doc<'static, QuotaSpec>>, ApiError> {
+    read::object(&call, &SPECS, |state| {
+        let index = state.indexes.newest(&SPECS).max(1);
+        let quota = found(&call, permitted(&call, state)?, index, "quota not found")?;
+        at_index(index, &Doc::Borrowed(&quota.spec))
     })
     .await
 }
 
-/// `GET /v1/quota/:name`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    answer_one(&call, &SPECS, |_, quota| quota.spec.to_json()).await
-}
-
 /// `GET /v1/quota/usage/:name`
-async fn usage<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    answer_one(&call, &USES, usage_of).await
-}
-
-/// Renders the usage of a quota in this region, under the hash of the limit that applies here.
-fn usage_of(state: &State, quota: &Quota) -> Value {
-    let spec = &quota.spec;
-    let mut used = Map::new();
-    if let Some(limit) = quota.limit() {
-        let name = &spec.name;
-        let taken = state.quota_use(name);
-        let signed = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
-        let devices = limit.region_limit.devices.iter().map(|device| {
-            let amount = taken.devices_like(&device.name);
-            // Nomad's clients read `Count` as an integer, so the exact amount has a field of its own.
-            let count = amount.ceil();
-            let share = (amount != Share::devices(count)).then(|| amount.as_f64());
-            DeviceAsk { name: device.name.clone(), count, share, ..DeviceAsk::default() }
-        });
-        let variables_mb = signed(state.quota_variables(name).div_ceil(MIB));
-        let host_volumes_mb = signed(state.quota_volumes(name).div_ceil(MIB));
-        let region_limit = QuotaResources {
-            cpu: signed(taken.cpu_mhz),
-            cores: signed(taken.cores),
-            memory_mb: signed(taken.memory_mb),
-            memory_max_mb: signed(taken.memory_max_mb),
-            devices: devices.collect(),
-            storage: QuotaStorage { variables_mb, host_volumes_mb },
-            ..QuotaResources::default()
-        };
-        let (region, hash) = (limit.region.clone(), limit.hash.clone());
-        let view = QuotaLimit { region, region_limit, variables_limit: variables_mb, hash: hash.clone() };
-        used.insert(hash, view.to_json());
-    }
-    json!({
-        "Name": spec.name, "Used": used,
-        "CreateIndex": spec.create_index, "ModifyIndex": state.indexes.newest(&USES),
+async fn usage<C: Cluster>(call: Call<C>) -> Result<Json<QuotaUsage>, ApiError> {
+    // A caller that is refused neither waits nor takes a turn to scan.
+    permitted(&call, &call.backend.snapshot())?;
+    read::scanned(&call, &QuotaUsage::TABLES, |state, index| {
+        let quota = found(&call, permitted(&call, state)?, index, "quota not found")?;
+        Json::new(&QuotaUsage::count(state, quota))
     })
+    .await
 }
 
 /// `PUT /v1/quota` and `PUT /v1/quota/:name`
 async fn upsert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let draft = QuotaSpecDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let sent: Sent<QuotaSpec> = call.take().await?;
+    let draft = sent.draft().map_err(|error| ApiError::bad_request(error.to_string()))?.unwrap_or_default();
     let spec = draft.resolve().normalised().map_err(|error| ApiError::bad_request(error.to_string()))?;
     let path = call.parts.uri.path().trim_end_matches('/');
     if path != "/v1/quota" && call.param("name") != spec.name {

@@ -3,27 +3,31 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::request::{HostCertificateRequest, JoinTokenRequest, RolloverRequest, SecretText};
+use api::view::{AuthorityView, HostCertificateView, JoinTokenSocket, JoinTokenView, RolloverView};
 use http::StatusCode;
 use pki::admission::{Inviter, may_invite};
-use pki::rollover::Step;
-use serde::Deserialize as _;
-use serde_json::{Value, json};
-use trust::redeem::Redemption;
+use pki::rollover::{Stage, Step};
+use trust::redeem::{Redeemed, Redemption};
 use wire::Role;
 use wire::ca::Presented;
 use wire::http::ListenerKind;
 
-use super::body::field;
+use super::lifetime;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Membership, Renewal, Reply, Route};
+use crate::{ApiError, Call, Json, Membership, Renewal, Reply, Rollover, Route};
 
 /// Longest time that a token may be valid.
 const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
 /// The default lifetime of a token.
 const DEFAULT_TTL: Duration = Duration::from_secs(15 * 60);
+
+/// The media type of bodies that only agents send, whose fields are not public.
+const BETWEEN_AGENTS: &str = "application/json";
+const PEM: &str = "application/x-pem-file";
 
 const NOT_INVITING: &str = "a join token takes a management token of ACLs; without one, only root on the server itself gets it: \
                             run 'nomadctl tls token' there";
@@ -51,17 +55,29 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             "/v1/tls/rollover",
             &[Capability::OperatorWrite],
             Reach::Leader,
-            handler(roll_over::<C>),
+            handler(roll_over::<C>).takes::<RolloverRequest>(),
         ),
         Route {
             // Only servers are heard.
             scope: Scope::Open,
-            ..route(Method::Write, "/v1/tls/membership", &[], Reach::Agent, handler(membership::<C>))
+            ..route(
+                Method::Write,
+                "/v1/tls/membership",
+                &[],
+                Reach::Agent,
+                handler(membership::<C>).consumes(BETWEEN_AGENTS),
+            )
         },
         Route {
             // The certificate of the connection is the permission.
             scope: Scope::Open,
-            ..route(Method::Write, "/v1/tls/renewal", &[], Reach::Agent, handler(renewal::<C>))
+            ..route(
+                Method::Write,
+                "/v1/tls/renewal",
+                &[],
+                Reach::Agent,
+                handler(renewal::<C>).consumes(BETWEEN_AGENTS).produces(PEM),
+            )
         },
         Route {
             scope: Scope::Open,
@@ -70,34 +86,59 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         Route {
             // A token of ACLs is not the only way.
             scope: Scope::Open,
-            ..route(Method::Write, "/v1/tls/token", &[], Reach::Agent, handler(token::<C>))
+            ..route(
+                Method::Write,
+                "/v1/tls/token",
+                &[],
+                Reach::Agent,
+                handler(token::<C>).takes::<JoinTokenRequest>(),
+            )
         },
         Route {
             // The token is the permission.
             scope: Scope::Open,
-            ..route(Method::Write, "/v1/tls/certificate", &[], Reach::Agent, handler(certificate::<C>))
+            ..route(
+                Method::Write,
+                "/v1/tls/certificate",
+                &[],
+                Reach::Agent,
+                handler(certificate::<C>).takes::<HostCertificateRequest>(),
+            )
         },
     ]
 }
 
 /// `GET /v1/tls/authority`
-async fn authority<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn authority<C: Cluster>(call: Call<C>) -> Result<Json<AuthorityView>, ApiError> {
     let found = call.backend.region_authority()?;
-    Reply::json(&json!({ "Region": found.region, "CA": found.certificate }))
+    Json::new(&AuthorityView { region: found.region, ca: found.certificate })
 }
 
 /// `GET /v1/tls/rollover`
-async fn rollover<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    Reply::json(&call.backend.rollover().await?)
+async fn rollover<C: Cluster>(call: Call<C>) -> Result<Json<RolloverView>, ApiError> {
+    Json::new(&rollover_view(call.backend.rollover().await?))
 }
 
 /// `PUT /v1/tls/rollover`
-async fn roll_over<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let step = field(&body, "Step").and_then(|step| Step::deserialize(step).ok());
-    let step = step.ok_or_else(|| ApiError::bad_request("Step must be begin, renew or finish"))?;
-    let regardless = field(&body, "Regardless").and_then(Value::as_bool).unwrap_or(false);
-    Reply::json(&call.backend.roll_over(step, regardless).await?)
+async fn roll_over<C: Cluster>(mut call: Call<C>) -> Result<Json<RolloverView>, ApiError> {
+    let request: RolloverRequest = call.take().await?;
+    let step = match request.step.as_str() {
+        "begin" => Step::Begin,
+        "renew" => Step::Renew,
+        "finish" => Step::Finish,
+        _ => return Err(ApiError::bad_request("Step must be begin, renew or finish")),
+    };
+    Json::new(&rollover_view(call.backend.roll_over(step, request.regardless).await?))
+}
+
+fn rollover_view(rollover: Rollover) -> RolloverView {
+    let Rollover { stage, authority, other, members, behind_count, behind } = rollover;
+    let stage = match stage {
+        Stage::Settled => "settled",
+        Stage::Introduced => "introduced",
+        Stage::Replacing => "replacing",
+    };
+    RolloverView { stage: stage.to_owned(), authority, other, members, behind_count, behind }
 }
 
 /// `PUT /v1/tls/membership`: what a server of the region gives a member over the connection between the two.
@@ -109,9 +150,8 @@ async fn membership<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if !(caller.is_agent() && caller.via.quic_peer().is_some_and(is_ours)) {
         return Err(ApiError::permission_denied());
     }
-    let body = call.take_json().await?;
-    let given = Membership::deserialize(&body);
-    call.backend.hold(&given.map_err(|error| ApiError::bad_request(error.to_string()))?)?;
+    let membership: Membership = call.take().await?;
+    call.backend.hold(&membership)?;
     Ok(Reply::empty())
 }
 
@@ -123,16 +163,16 @@ async fn renewal<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let member: Result<Renewal, _> = serde_json::from_slice(&call.take_body().await?);
     let member = member.map_err(|error| ApiError::bad_request(error.to_string()))?;
     let certificate = call.backend.renew_certificate((&peer, &presented), &member).await?;
-    Ok(Reply::new(ReplyBody::Bytes("application/x-pem-file", certificate.into())))
+    Ok(Reply::new(ReplyBody::Bytes(PEM, certificate.into())))
 }
 
 /// `GET /v1/tls/token`: where this host's root gets one without a token of ACLs.
-async fn place<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    Reply::json(&json!({ "Socket": call.backend.own_socket() }))
+async fn place<C: Cluster>(call: Call<C>) -> Result<Json<JoinTokenSocket>, ApiError> {
+    Json::new(&JoinTokenSocket { socket: call.backend.own_socket() })
 }
 
 /// `PUT /v1/tls/token`
-async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn token<C: Cluster>(mut call: Call<C>) -> Result<Json<JoinTokenView>, ApiError> {
     let caller = call.authorized.caller();
     let inviter = match (&caller.token, &caller.via) {
         // The route is open, so nobody has looked at the token yet. Without ACLs there is no access.
@@ -151,34 +191,31 @@ async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if !may_invite(inviter) {
         return Err(ApiError::new(StatusCode::FORBIDDEN, NOT_INVITING));
     }
-    let body = call.take_json().await?;
-    let role = match field(&body, "Role").and_then(Value::as_str) {
-        Some("server") => Role::Server,
-        Some("client") => Role::Client,
+    let request: JoinTokenRequest = call.take().await?;
+    let role = match request.role.as_str() {
+        "server" => Role::Server,
+        "client" => Role::Client,
         _ => return Err(ApiError::bad_request("Role must be server or client")),
     };
-    let valid = match field(&body, "TTL").and_then(Value::as_i64) {
-        None | Some(0) => DEFAULT_TTL,
-        Some(nanos) => Duration::from_nanos(u64::try_from(nanos).unwrap_or(0)),
+    let valid = match lifetime::parse(&request.ttl, "TTL")? {
+        None => DEFAULT_TTL,
+        Some(nanos) => Duration::from_nanos(u64::try_from(nanos.0).unwrap_or(0)),
     };
     if valid.is_zero() || valid > MAX_TTL {
         return Err(ApiError::bad_request("TTL must be a positive number of nanoseconds, a day at most"));
     }
     let token = call.backend.join_token(role, valid)?;
-    Reply::json(&json!({ "Token": token, "TTL": u64::try_from(valid.as_nanos()).unwrap_or(0) }))
+    Json::new(&JoinTokenView { token: SecretText(token), ttl: u64::try_from(valid.as_nanos()).unwrap_or(0) })
 }
 
 /// `PUT /v1/tls/certificate`
-async fn certificate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn certificate<C: Cluster>(mut call: Call<C>) -> Result<Json<HostCertificateView>, ApiError> {
     let address = match &call.authorized.caller().via {
         ListenerKind::Tcp { peer, .. } => Some(peer.ip()),
         ListenerKind::Unix | ListenerKind::Quic(_) => None,
     };
-    let body = call.take_json().await?;
-    let text = |name: &str| field(&body, name).and_then(Value::as_str).unwrap_or_default().to_owned();
-    let host = Redemption { token: text("Token"), request: text("Request"), proof: text("Proof"), address };
-    let certified = call.backend.certify_host(&host)?;
-    Reply::json(&json!({
-        "Certificate": certified.certificate, "CA": certified.ca, "Proof": certified.proof,
-    }))
+    let HostCertificateRequest { token, request, proof } = call.take().await?;
+    let host = Redemption { token: token.0, request, proof: proof.0, address };
+    let Redeemed { certificate, ca, proof } = call.backend.certify_host(&host)?;
+    Json::new(&HostCertificateView { certificate, ca, proof })
 }

@@ -5,26 +5,26 @@
 
 use std::sync::Arc;
 
+use api::request::{VariableLockRequest, VariableRequest};
 use http::StatusCode;
 use model::document::GoMap;
-use model::{
-    LockId, MAX_VARIABLE_BYTES, Nanos, Variable, VariableError, VariableKey, VariableLock, check_path,
-};
-use serde_json::{Value, json};
+use model::{LockId, MAX_VARIABLE_BYTES, Variable, VariableError, VariableKey, VariableLock, check_path};
+use serde::Serialize;
 use state::apply::VariableCommand;
 use state::watch::WatchKey;
-use state::{Applied, ApplyError, Command, Reply as Outcome, Table};
+use state::{Applied, ApplyError, Command, Reply as Outcome, State, Table};
 
-use super::body::field;
 use super::errors::not_applied;
-use super::reading::{in_namespace, object};
+use super::lifetime;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::filter::{self, EvaluateError};
 use crate::propose::Propose as _;
 use crate::query::parse_uint;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::views::LockIds;
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, paginate, views};
+use crate::views::{LockIds, VariableDetails, VariableMetadata};
+use crate::{ApiError, Call, Json, Meta, PageKey, Reply, Route};
 
 /// The endpoints of variables.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -45,11 +45,25 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Scope::Object,
             filter: Filter::Entries,
             reach: Reach::Region,
-            handler: handler(list::<C>),
+            handler: handler(list::<C>).paged(),
         },
-        route(Method::Get, &[Capability::Variables("read")], Reach::Region, handler(read::<C>)),
-        route(Method::Write, &[Capability::Variables("write")], Reach::Leader, handler(write::<C>)),
-        route(Method::Delete, &[Capability::Variables("destroy")], Reach::Leader, handler(delete::<C>)),
+        route(Method::Get, &[Capability::Variables("read")], Reach::Region, handler(one::<C>)),
+        route(
+            Method::Write,
+            &[Capability::Variables("write")],
+            Reach::Leader,
+            handler(write::<C>).takes::<VariableRequest>().numbers(&["cas"]).texts(&[
+                "lock-acquire",
+                "lock-renew",
+                "lock-release",
+            ]),
+        ),
+        route(
+            Method::Delete,
+            &[Capability::Variables("destroy")],
+            Reach::Leader,
+            handler(delete::<C>).numbers(&["cas"]),
+        ),
         Route::refusing("/v1/var/*path", handler(no_such_method::<C>)),
     ]
 }
@@ -68,46 +82,74 @@ fn key_of<C: Cluster>(call: &Call<C>) -> VariableKey {
 }
 
 /// `GET /v1/vars`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let found = crate::blocking(&*call.backend, &call.query, &[Table::Variables], |state| {
-        let wanted = |variable: &&Arc<Variable>| {
-            in_namespace(&call, &variable.key.namespace)
-                && variable.key.path.starts_with(call.query.prefix.as_str())
-        };
-        let variables: Vec<Arc<Variable>> = state.variables().filter(wanted).cloned().collect();
-        Ok(Read { index: state.indexes.of(Table::Variables).max(1), value: variables })
-    })
-    .await?;
-    let order = Order::of(&call.query);
-    let mut variables = found.value;
-    if order == Order::Falling {
-        variables.reverse();
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<VariableMetadata<'static>>>, ApiError> {
+    read::page(&call, Variables { lock_ids: LockIds::for_reader(&call.authorized) }).await
+}
+
+struct Variables {
+    lock_ids: LockIds,
+}
+
+/// Filters see the record as Nomad keeps it, where the fields lie one level deeper.
+#[derive(Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct FilteredVariable<'a> {
+    variable_metadata: VariableMetadata<'a>,
+}
+
+impl List for Variables {
+    type Record = Arc<Variable>;
+    type Entry<'a> = VariableMetadata<'a>;
+    const TABLES: &'static [Table] = &[Table::Variables];
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Arc<Variable>>, ApiError> {
+        let span = seek.namespaced(&seek.query.prefix, |namespace, path| VariableKey { namespace, path });
+        Ok(seek.ordered(state.variables_in(span).cloned()))
     }
-    let seen = call.authorized.filter(variables, |variable| on(&variable.key));
-    let place = |variable: &Arc<Variable>| PageKey::Namespaced {
-        namespace: variable.key.namespace.to_string(),
-        id: variable.key.path.to_string(),
-    };
-    let lock_ids = LockIds::for_reader(&call.authorized);
-    // Filters see the record as Nomad keeps it, where these fields lie one level deeper.
-    let document = |variable: &Arc<Variable>| json!({ "VariableMetadata": views::variable_metadata(variable, lock_ids) });
-    let page = paginate(seen, &call.query, order, place, document)?;
-    let meta = call.read_meta(found.index).with_next_token(page.next_token);
-    Ok(Reply::list(&page.entries.map(|variable| views::variable_metadata(&variable, lock_ids)))?
-        .with_meta(meta))
+
+    fn includes(&self, _: &State, seek: Seek<'_>, variable: &Arc<Variable>) -> bool {
+        variable.key.path.starts_with(seek.query.prefix.as_str())
+    }
+
+    fn scope(variable: &Arc<Variable>) -> On<'_> {
+        on(&variable.key)
+    }
+
+    fn entry<'a>(&self, _: &State, variable: &'a Arc<Variable>) -> VariableMetadata<'a> {
+        VariableMetadata::new(variable, self.lock_ids)
+    }
+}
+
+impl Paged for Variables {
+    fn key(_: Seek<'_>, variable: &Arc<Variable>) -> PageKey {
+        PageKey::Namespaced {
+            namespace: variable.key.namespace.to_string(),
+            id: variable.key.path.to_string(),
+        }
+    }
+
+    fn matches(
+        &self,
+        _: &State,
+        variable: &Arc<Variable>,
+        filter: &filter::Filter,
+    ) -> Result<bool, EvaluateError> {
+        filter
+            .matches(&FilteredVariable { variable_metadata: VariableMetadata::new(variable, self.lock_ids) })
+    }
 }
 
 /// `GET /v1/var/:path`
-async fn read<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<VariableDetails<'static>>, ApiError> {
     let key = key_of(&call);
     call.authorized.require(on(&key))?;
     let lock_ids = LockIds::for_reader(&call.authorized);
-    object(&call, &[WatchKey::Variable(key.clone())], |state| {
+    read::object(&call, &[WatchKey::Variable(key.clone())], |state| {
         let table = state.indexes.of(Table::Variables).max(1);
         let missing = || ApiError::not_found("variable not found").with_meta(call.read_meta(table));
         let variable = state.variable(&key).ok_or_else(missing)?;
         let items = call.backend.open_items(variable)?;
-        Ok(Read { index: variable.modify_index, value: views::variable(variable, &items, lock_ids) })
+        at_index(variable.modify_index, &VariableMetadata::new(variable, lock_ids).with_items(Some(&items)))
     })
     .await
 }
@@ -141,39 +183,39 @@ fn cas<C: Cluster>(call: &Call<C>) -> Result<Option<u64>, ApiError> {
 }
 
 /// `PUT /v1/var/:path`
-async fn write<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn write<C: Cluster>(mut call: Call<C>) -> Result<Json<VariableDetails<'static>>, ApiError> {
     let (operation, cas) = (LockOperation::of(&call)?, cas(&call)?);
     if operation.is_some() && cas.is_some() {
         return Err(ApiError::bad_request("CAS can't be used with lock operations"));
     }
-    let body = call.take_json().await?;
-    let items = items(&body)?;
-    let lock = field(&body, "Lock").filter(|lock| !lock.is_null());
-    let held = lock.map(lock_id).transpose()?.flatten();
+    let VariableRequest { namespace, items, lock } = call.take().await?;
+    let held = lock_id(&lock)?;
     let mut key = key_of(&call);
     // The body says where the variable belongs, whatever the address says.
-    if let Some(namespace) = field(&body, "Namespace").and_then(Value::as_str).filter(|name| !name.is_empty())
-    {
+    if !namespace.is_empty() {
         key.namespace = namespace.into();
     }
     call.authorized.require(on(&key)).map_err(|error| error.with_meta(Meta::default()))?;
     check_path(&key.path).map_err(|error| refused(&error))?;
     let command = match operation {
         None => {
-            let items =
-                items.ok_or_else(|| ApiError::bad_request("variable missing required Items object"))?;
-            check_items(&items)?;
-            let items = call.backend.seal_items(&key, &items).await?;
+            let items = items
+                .as_ref()
+                .ok_or_else(|| ApiError::bad_request("variable missing required Items object"))?;
+            check_items(items)?;
+            let items = call.backend.seal_items(&key, items).await?;
             VariableCommand::Write { key: key.clone(), items, cas, lock: held }
         }
         Some(LockOperation::Acquire) => {
             let keep_items = items.is_none();
-            let items = items.unwrap_or_default();
-            check_size(&items)?;
-            let time = |name| lock.map_or(Ok(None), |lock| duration(lock, name));
-            let lock = VariableLock::new(LockId(call.backend.random_id()), time("TTL")?, time("LockDelay")?);
+            let no_items = GoMap::new();
+            let items = items.as_ref().unwrap_or(&no_items);
+            check_size(items)?;
+            let ttl = lifetime::parse(&lock.ttl, "Lock.TTL")?;
+            let delay = lifetime::parse(&lock.lock_delay, "Lock.LockDelay")?;
+            let lock = VariableLock::new(LockId(call.backend.random_id()), ttl, delay);
             let lock = lock.map_err(|error| refused(&error))?;
-            let items = call.backend.seal_items(&key, &items).await?;
+            let items = call.backend.seal_items(&key, items).await?;
             VariableCommand::Acquire { key: key.clone(), items, keep_items, lock }
         }
         Some(operation @ (LockOperation::Renew | LockOperation::Release)) => {
@@ -188,15 +230,14 @@ async fn write<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     };
     let (applied, variable) = commit(&call, &key, command).await?;
     let variable = variable.ok_or_else(|| ApiError::internal("the servers answered without the variable"))?;
-    // Only the holder can write to a locked variable.
-    let reply = match operation {
-        None | Some(LockOperation::Acquire) => {
-            Reply::json(&views::variable(&variable, &call.backend.open_items(&variable)?, LockIds::Shown))?
-        }
-        Some(LockOperation::Renew | LockOperation::Release) => {
-            Reply::json(&views::variable_metadata(&variable, LockIds::Shown))?
-        }
+    let items = match operation {
+        // These are the items that were just sealed, so there is nothing to decrypt.
+        None => items,
+        Some(LockOperation::Acquire) => Some(call.backend.open_items(&variable)?),
+        Some(LockOperation::Renew | LockOperation::Release) => None,
     };
+    // Only the holder can write to a locked variable.
+    let reply = Json::new(&VariableMetadata::new(&variable, LockIds::Shown).with_items(items.as_ref()))?;
     // A renewal changes nothing that could be waited for.
     let silent = operation == Some(LockOperation::Renew);
     Ok(if silent { reply } else { reply.with_meta(Meta::write(applied.index)) })
@@ -219,16 +260,14 @@ async fn commit<C: Cluster>(
     match &applied.reply {
         Ok(Outcome::Variable(variable)) => Ok((Arc::clone(&applied), Some(Arc::clone(variable)))),
         Ok(Outcome::Done | Outcome::Each(_) | Outcome::Set(_)) => Ok((applied, None)),
-        Err(ApplyError::VariableLocked(_)) => Err(conflict(&views::no_variable(key), 0)),
-        Err(ApplyError::VariableConflict(None)) => Err(conflict(&views::no_variable(key), 0)),
+        Err(ApplyError::VariableLocked(_) | ApplyError::VariableConflict(None)) => {
+            Err(conflict(&VariableMetadata::absent(key), 0))
+        }
         Err(ApplyError::VariableConflict(Some(variable))) => {
             let readable = call.authorized.allows(Capability::Variables("read"), on(key));
             let lock_ids = LockIds::for_reader(&call.authorized);
-            let view = if readable {
-                views::variable(variable, &call.backend.open_items(variable)?, lock_ids)
-            } else {
-                views::variable_metadata(variable, lock_ids)
-            };
+            let items = readable.then(|| call.backend.open_items(variable)).transpose()?;
+            let view = VariableMetadata::new(variable, lock_ids).with_items(items.as_ref());
             Err(conflict(&view, variable.modify_index))
         }
         Err(error) => Err(not_applied(error)),
@@ -236,20 +275,16 @@ async fn commit<C: Cluster>(
 }
 
 /// 409 with what is there instead.
-fn conflict(view: &Value, index: u64) -> ApiError {
-    ApiError::new(StatusCode::CONFLICT, view.to_string()).with_meta(Meta::write(index))
+fn conflict(view: &impl Serialize, index: u64) -> ApiError {
+    match serde_json::to_string(view) {
+        Ok(json) => ApiError::new(StatusCode::CONFLICT, json).with_meta(Meta::write(index)),
+        Err(error) => ApiError::internal(error.to_string()),
+    }
 }
 
 /// Words a refusal as clients of Nomad know it.
 fn refused(error: &VariableError) -> ApiError {
     ApiError::bad_request(format!("RPC Error:: 400,{error}")).with_meta(Meta::default())
-}
-
-fn items(body: &Value) -> Result<Option<GoMap>, ApiError> {
-    let Some(items) = field(body, "Items").filter(|items| !items.is_null()) else { return Ok(None) };
-    serde_json::from_value(items.clone())
-        .map(Some)
-        .map_err(|error| ApiError::bad_request(format!("Items must be an object of texts: {error}")))
 }
 
 fn check_items(items: &GoMap) -> Result<(), ApiError> {
@@ -261,21 +296,9 @@ fn check_size(items: &GoMap) -> Result<(), ApiError> {
     if size > MAX_VARIABLE_BYTES { Err(refused(&VariableError::TooLarge)) } else { Ok(()) }
 }
 
-fn lock_id(lock: &Value) -> Result<Option<LockId>, ApiError> {
-    let Some(text) = field(lock, "ID").and_then(Value::as_str).filter(|text| !text.is_empty()) else {
+fn lock_id(lock: &VariableLockRequest) -> Result<Option<LockId>, ApiError> {
+    if lock.id.is_empty() {
         return Ok(None);
-    };
-    text.parse().map(Some).map_err(|error| ApiError::bad_request(format!("Lock.ID: {error}")))
-}
-
-/// A duration of a lock, as text such as `30s` or in nanoseconds; none when it is not set.
-fn duration(lock: &Value, name: &str) -> Result<Option<Nanos>, ApiError> {
-    let bad = || ApiError::bad_request(format!("Lock.{name} must be a duration such as \"15s\""));
-    let nanos = match field(lock, name) {
-        None | Some(Value::Null) => return Ok(None),
-        Some(Value::String(text)) if text.is_empty() => return Ok(None),
-        Some(Value::String(text)) => text.parse().map_err(|_| bad())?,
-        Some(other) => other.as_i64().map(Nanos).ok_or_else(bad)?,
-    };
-    Ok(Some(nanos).filter(|nanos| *nanos != Nanos::ZERO))
+    }
+    lock.id.parse().map(Some).map_err(|error| ApiError::bad_request(format!("Lock.ID: {error}")))
 }

@@ -2,6 +2,7 @@
 //!
 //! Documents (jobs, namespaces, node pools) write themselves; these are views of what the state keeps compact.
 
+pub(crate) mod acl;
 mod alloc;
 mod alloc_parts;
 mod alloc_resources;
@@ -29,7 +30,9 @@ mod node_hardware;
 mod node_parts;
 mod node_resources;
 mod placing;
+mod quota;
 mod read_meta;
+mod root_key;
 mod scaling_policy;
 mod service;
 mod task_event;
@@ -61,12 +64,15 @@ pub(crate) use metric::Metric;
 pub(crate) use node::{NodeDetails, NodeListEntry, NodeListParts};
 pub(crate) use node_change::{NodeChanged, NodeEvals, NodeEvaluated};
 pub(crate) use placing::Placing;
+pub(crate) use quota::QuotaUsage;
 pub(crate) use read_meta::ReadMeta;
+pub(crate) use root_key::{JsonWebKeySet, OidcDiscovery, root_key_view};
 pub(crate) use scaling_policy::{ScalingPolicy, ScalingPolicyStub};
 pub use service::service;
 pub use task_event::event_words;
 pub(crate) use untyped::{deployment, eval, node, unmet_dependency};
-pub use variable::{LockIds, no_variable, root_key, variable, variable_metadata};
+pub use variable::{LockIds, no_variable, root_key, variable_metadata};
+pub(crate) use variable::{VariableDetails, VariableMetadata};
 pub use what_if::{MAX_MOVES, what_if};
 pub use whole::whole;
 

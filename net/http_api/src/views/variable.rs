@@ -1,9 +1,12 @@
-//! Variables and root keys, as the API shows them.
+//! Variables, as the API shows them.
 
 use model::document::GoMap;
-use model::{RootKey, Timestamp, Variable, VariableKey, VariableLock};
+use model::{Nanos, RootKey, Variable, VariableKey};
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::{Id, Text, root_key_view};
 use crate::authorize::Authorized;
 
 /// Whether a view includes the ID of a lock, with which any writer could release it.
@@ -15,6 +18,43 @@ pub enum LockIds {
     Hidden,
 }
 
+/// A variable's location and times of change, without its items.
+#[derive(Default, Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct VariableMetadata<'a> {
+    create_index: u64,
+    create_time: i64,
+    modify_index: u64,
+    modify_time: i64,
+    namespace: &'a str,
+    path: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lock: Option<HeldLock>,
+}
+
+/// A variable.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct VariableDetails<'a> {
+    #[serde(flatten)]
+    metadata: VariableMetadata<'a>,
+    /// Missing after a lock is renewed or released.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    items: Option<&'a GoMap>,
+}
+
+/// The lock of a variable.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct HeldLock {
+    /// Empty unless the caller holds the lock or has a management token.
+    #[serde(rename = "ID")]
+    id: Id,
+    lock_delay: Text<Nanos>,
+    #[serde(rename = "TTL")]
+    ttl: Text<Nanos>,
+}
+
 impl LockIds {
     /// Returns what a caller sees of a lock that it has not proved to hold.
     pub(crate) fn for_reader(caller: &Authorized) -> Self {
@@ -22,52 +62,51 @@ impl LockIds {
     }
 }
 
-/// Renders a variable's location and times of change, without its items.
+impl<'a> VariableMetadata<'a> {
+    pub(crate) fn new(variable: &'a Variable, lock_ids: LockIds) -> Self {
+        let lock = variable.lock.as_ref().map(|lock| HeldLock {
+            id: match lock_ids {
+                LockIds::Shown => Id(lock.id.0),
+                LockIds::Hidden => Id::default(),
+            },
+            lock_delay: Text(lock.delay),
+            ttl: Text(lock.ttl),
+        });
+        Self {
+            create_index: variable.create_index,
+            create_time: variable.create_time.0,
+            modify_index: variable.modify_index,
+            modify_time: variable.modify_time.0,
+            namespace: &variable.key.namespace,
+            path: &variable.key.path,
+            lock,
+        }
+    }
+
+    /// Describes a variable that is not there, or of which the caller may only know that somebody else holds it.
+    pub(crate) fn absent(key: &'a VariableKey) -> Self {
+        Self { namespace: &key.namespace, path: &key.path, ..Self::default() }
+    }
+
+    pub(crate) const fn with_items(self, items: Option<&'a GoMap>) -> VariableDetails<'a> {
+        VariableDetails { metadata: self, items }
+    }
+}
+
+/// Renders a variable without its items.
 #[must_use]
 pub fn variable_metadata(variable: &Variable, lock_ids: LockIds) -> Value {
-    let mut view = json!({
-        "CreateIndex": variable.create_index, "CreateTime": variable.create_time.0,
-        "ModifyIndex": variable.modify_index, "ModifyTime": variable.modify_time.0,
-        "Namespace": &*variable.key.namespace, "Path": &*variable.key.path,
-    });
-    if let Some(lock) = &variable.lock {
-        view["Lock"] = lock_view(lock, lock_ids);
-    }
-    view
+    json!(VariableMetadata::new(variable, lock_ids))
 }
 
-fn lock_view(lock: &VariableLock, lock_ids: LockIds) -> Value {
-    let id = match lock_ids {
-        LockIds::Shown => lock.id.to_string(),
-        LockIds::Hidden => String::new(),
-    };
-    json!({ "ID": id, "LockDelay": lock.delay.to_string(), "TTL": lock.ttl.to_string() })
-}
-
-/// A variable with its items.
-#[must_use]
-pub fn variable(variable: &Variable, items: &GoMap, lock_ids: LockIds) -> Value {
-    let mut view = variable_metadata(variable, lock_ids);
-    view["Items"] = json!(items);
-    view
-}
-
-/// A variable that is not there, or of which the caller may know no more than that somebody else holds it.
+/// Renders a variable that is not there.
 #[must_use]
 pub fn no_variable(key: &VariableKey) -> Value {
-    json!({
-        "CreateIndex": 0, "CreateTime": 0, "ModifyIndex": 0, "ModifyTime": 0,
-        "Namespace": &*key.namespace, "Path": &*key.path,
-    })
+    json!(VariableMetadata::absent(key))
 }
 
 /// Renders the metadata of a root key.
 #[must_use]
 pub fn root_key(key: &RootKey) -> Value {
-    let time = |time: Timestamp| time.0;
-    json!({
-        "Algorithm": "aes256-gcm", "CreateIndex": key.create_index, "CreateTime": time(key.create_time),
-        "KeyID": key.id.to_string(), "ModifyIndex": key.modify_index, "PublishTime": time(key.publish_time),
-        "State": key.state.as_str(),
-    })
+    json!(root_key_view(key))
 }

@@ -3,95 +3,89 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_auth_method;
-use model::{AclAuthMethod, AclAuthMethodDraft, Name, Secret};
-use serde_json::Value;
+use model::{AclAuthMethod, Name, Secret};
 use state::Table;
 use state::apply::AclCommand;
 
-use super::document::{
-    change, check_path, hash, lifetimes, propose, read_durations, refused, show_durations, stored, stub,
-    undecodable,
-};
+use super::document::{change, check_path, decode, for_replication, lifetimes, propose, refused, stored};
 use super::{enabled, managed, open, shared};
 use crate::cluster::Cluster;
+use crate::read::{self, at_index};
 use crate::route::{Filter, Method, Reach};
-use crate::routes::reading::{found, object};
-use crate::{ApiError, Call, Read, Reply, Route};
+use crate::routes::reading::{found, read_durations};
+use crate::views::acl::{AclAuthMethodDetails, AclAuthMethodStub, REDACTED};
+use crate::views::{Sent, hash};
+use crate::{ApiError, Call, ErrorKind, Json, Reply, Route};
 
-const STUB: [&str; 6] = ["CreateIndex", "Default", "Hash", "ModifyIndex", "Name", "Type"];
 const LEEWAYS: [&str; 3] = ["ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway"];
-/// The placeholder for a secret; in a request it means the stored secret.
-const REDACTED: &str = "redacted";
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         open(Method::Get, "/v1/acl/auth-methods", Reach::Region, enabled(list::<C>)),
         managed("/v1/acl/auth-method/:name", Filter::None, enabled(one::<C>)),
-        shared(Method::Write, "/v1/acl/auth-method", enabled(create::<C>)),
-        shared(Method::Write, "/v1/acl/auth-method/:name", enabled(update::<C>)),
+        shared(Method::Write, "/v1/acl/auth-method", enabled(create::<C>).takes::<Sent<AclAuthMethod>>()),
+        shared(
+            Method::Write,
+            "/v1/acl/auth-method/:name",
+            enabled(update::<C>).takes::<Sent<AclAuthMethod>>(),
+        ),
         shared(Method::Delete, "/v1/acl/auth-method/:name", enabled(delete::<C>)),
     ]
 }
 
-pub(super) fn view(method: &AclAuthMethod) -> Value {
-    let mut view = method.to_json();
-    show_durations(&mut view, &["MaxTokenTTL"]);
-    if let Some(config) = view.get_mut("Config").filter(|config| !config.is_null()) {
-        show_durations(config, &LEEWAYS);
-        if config["OIDCClientSecret"] != "" {
-            config["OIDCClientSecret"] = REDACTED.into();
-        }
-        config["OIDCClientAssertion"] = Value::Null;
-    }
-    view
-}
-
 /// `GET /v1/acl/auth-methods`: whoever wants to log in sees what there is.
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let found = crate::blocking(&*call.backend, &call.query, &[Table::AclAuthMethods], |state| {
-        let methods = state.acl_auth_methods().map(|method| stub(&view(method), &STUB));
-        Ok(Read { index: state.indexes.of(Table::AclAuthMethods).max(1), value: methods.collect::<Vec<_>>() })
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<AclAuthMethodStub<'static>>>, ApiError> {
+    read::object(&call, &[Table::AclAuthMethods], |state| {
+        let methods: Vec<_> = state.acl_auth_methods().map(|method| AclAuthMethodStub::new(method)).collect();
+        at_index(state.indexes.of(Table::AclAuthMethods).max(1), &methods)
     })
-    .await?;
-    Ok(Reply::json(&found.value)?.with_meta(call.read_meta(found.index)))
+    .await
 }
 
 /// `GET /v1/acl/auth-method/:name`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::AclAuthMethods], |state| {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<AclAuthMethodDetails<'static>>, ApiError> {
+    read::object(&call, &[Table::AclAuthMethods], |state| {
         let table = state.indexes.of(Table::AclAuthMethods);
         let method = state.acl_auth_method(call.param("name"));
         let method = found(&call, method, table, "ACL auth-method not found")?;
         // The server of another region needs the secret of the issuer: people log in there as well.
-        let whole = call.authorized.caller().is_agent();
-        let value = if whole { method.to_json() } else { view(method) };
-        Ok(Read { index: method.modify_index, value })
+        if call.authorized.caller().is_agent() {
+            return for_replication(method.modify_index, &**method);
+        }
+        at_index(method.modify_index, &AclAuthMethodDetails::new(method))
     })
     .await
 }
 
 /// `PUT /v1/acl/auth-method`
-async fn create<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    upsert(&call, body).await
+async fn create<C: Cluster>(mut call: Call<C>) -> Result<Json<AclAuthMethodDetails<'static>>, ApiError> {
+    let method = decode_method(call.take().await?)?;
+    upsert(&call, method).await
 }
 
 /// `PUT /v1/acl/auth-method/:name`
-async fn update<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    check_path(&body, "Name", call.param("name"), "ACL auth-method name does not match request path")?;
-    upsert(&call, body).await
+async fn update<C: Cluster>(mut call: Call<C>) -> Result<Json<AclAuthMethodDetails<'static>>, ApiError> {
+    let method = decode_method(call.take().await?)?;
+    check_path(&method.name, call.param("name"), "ACL auth-method name")?;
+    upsert(&call, method).await
 }
 
-async fn upsert<C: Cluster>(call: &Call<C>, mut body: Value) -> Result<Reply, ApiError> {
-    read_durations(&mut body, &["MaxTokenTTL"])?;
-    if let Some(config) = body.get_mut("Config") {
+fn decode_method(mut sent: Sent<AclAuthMethod>) -> Result<AclAuthMethod, ApiError> {
+    read_durations(&mut sent.json, &["MaxTokenTTL"])?;
+    if let Some(config) = sent.json.get_mut("Config") {
         read_durations(config, &LEEWAYS)?;
         if config.get("OIDCClientAssertion").is_some_and(|assertion| !assertion.is_null()) {
-            return Err(ApiError::bad_request("OIDCClientAssertion is not supported; use OIDCClientSecret"));
+            let text = "OIDCClientAssertion is not supported; use OIDCClientSecret";
+            return Err(ApiError::bad_request(text).with_kind(ErrorKind::Unsupported));
         }
     }
-    let method = AclAuthMethodDraft::from_json(&body).map_err(undecodable)?.resolve();
+    decode(&sent)
+}
+
+async fn upsert<C: Cluster>(
+    call: &Call<C>,
+    method: AclAuthMethod,
+) -> Result<Json<AclAuthMethodDetails<'static>>, ApiError> {
     let mut method = admit_auth_method(lifetimes(call), method).map_err(refused)?;
     let known = call.backend.snapshot().acl_auth_method(&method.name).map(Arc::clone);
     if let Some(config) = method.config.as_mut().filter(|config| config.client_secret.reveal() == REDACTED) {
@@ -101,7 +95,10 @@ async fn upsert<C: Cluster>(call: &Call<C>, mut body: Value) -> Result<Reply, Ap
     method.hash = hash(method.to_json());
     let name = method.name.clone();
     let applied = propose(call, AclCommand::UpsertAuthMethods(vec![method])).await?;
-    stored(call.backend.snapshot().acl_auth_method(&name).map(|method| view(method)), applied.index)
+    stored(
+        call.backend.snapshot().acl_auth_method(&name).map(|method| AclAuthMethodDetails::new(method)),
+        applied.index,
+    )
 }
 
 /// `DELETE /v1/acl/auth-method/:name`

@@ -1,38 +1,18 @@
-//! Shared code of ACL documents: durations as text, hashes, ids, and writing.
+//! Shared code of ACL documents: decoding, ids, and writing.
 
 use std::sync::Arc;
 
 use control::request::acl::{AclError, Lifetimes};
-use http::StatusCode;
-use model::Nanos;
-use serde_json::Value;
+use model::document::Document;
+use serde::Serialize;
 use state::apply::AclCommand;
 use state::{Applied, ApplyError, Command};
 
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
-use crate::routes::field;
-pub(super) use crate::routes::reading::read_durations;
-pub(super) use crate::views::hash;
-use crate::{ApiError, Call, Meta, Reply};
-
-/// Turns durations into the text that clients are shown; nothing is an empty text.
-pub(super) fn show_durations(view: &mut Value, names: &[&str]) {
-    for name in names {
-        if let Some(nanos) = view.get(name).and_then(Value::as_i64) {
-            view[*name] = if nanos == 0 { "".into() } else { Nanos(nanos).to_string().into() };
-        }
-    }
-}
-
-/// Shows only some fields of a document.
-pub(super) fn stub(view: &Value, names: &[&str]) -> Value {
-    names
-        .iter()
-        .map(|name| ((*name).to_owned(), view[*name].clone()))
-        .collect::<serde_json::Map<_, _>>()
-        .into()
-}
+use crate::routes::errors::not_applied;
+use crate::views::{Doc, Sent};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, Read, Reply};
 
 /// A fresh random id.
 pub(super) fn new_id<C: Cluster>(call: &Call<C>) -> String {
@@ -50,9 +30,16 @@ pub(super) fn refused(error: AclError) -> ApiError {
     ApiError::bad_request(error.0)
 }
 
-/// Says why a body is no document.
-pub(super) fn undecodable(error: model::document::DecodeError) -> ApiError {
-    ApiError::bad_request(error.to_string())
+/// Decodes the document of a request.
+pub(super) fn decode<T: Document>(sent: &Sent<T>) -> Result<T, ApiError> {
+    sent.draft().map(T::resolve).map_err(|error| ApiError::bad_request(error.to_string()))
+}
+
+/// Encodes a document as it is stored, secrets included, for the server of another region that copies it.
+///
+/// Only agents get this form, so the route's schema remains that of the public view `V`.
+pub(super) fn for_replication<T: Document, V>(index: u64, document: &T) -> Result<Read<Json<V>>, ApiError> {
+    Ok(Read { index, value: Json::assume(Json::new(&Doc::Borrowed(document))?.into()) })
 }
 
 /// Has the region agree on a change.
@@ -63,11 +50,14 @@ pub(super) async fn propose<C: Cluster>(
     let applied = call.propose(Command::Acl(command)).await?;
     match &applied.reply {
         Ok(_) => Ok(applied),
-        Err(error @ (ApplyError::AclBootstrapped { .. } | ApplyError::AclTokensNotFound(_))) => {
-            Err(ApiError::new(StatusCode::BAD_REQUEST, error.to_string()))
+        Err(error @ ApplyError::AclBootstrapped { .. }) => {
+            Err(ApiError::bad_request(error.to_string()).with_kind(ErrorKind::Conflict))
+        }
+        Err(error @ ApplyError::AclTokensNotFound(_)) => {
+            Err(ApiError::bad_request(error.to_string()).with_kind(ErrorKind::NotFound))
         }
         Err(ApplyError::OneTimeTokenNotFound) => Err(ApiError::permission_denied()),
-        Err(error) => Err(ApiError::internal(error.to_string())),
+        Err(error) => Err(not_applied(error)),
     }
 }
 
@@ -78,13 +68,16 @@ pub(super) async fn change<C: Cluster>(call: &Call<C>, command: AclCommand) -> R
 }
 
 /// Answers a change with what was stored.
-pub(super) fn stored(view: Option<Value>, index: u64) -> Result<Reply, ApiError> {
-    let view = view.ok_or_else(|| ApiError::internal("it was deleted at the same time"))?;
-    Ok(Reply::json(&view)?.with_meta(Meta::write(index)))
+pub(super) fn stored<T: Serialize>(view: Option<T>, index: u64) -> Result<Json<T>, ApiError> {
+    let deleted = || ApiError::internal("it was deleted at the same time").with_kind(ErrorKind::Conflict);
+    Ok(Json::new(&view.ok_or_else(deleted)?)?.with_meta(Meta::write(index)))
 }
 
-/// Refuses a body whose id is not the one of the path.
-pub(super) fn check_path(body: &Value, name: &str, wanted: &str, text: &str) -> Result<(), ApiError> {
-    let given = field(body, name).and_then(Value::as_str).unwrap_or_default();
-    if given == wanted { Ok(()) } else { Err(ApiError::bad_request(text)) }
+/// Refuses a body whose id is not the one of the path; `subject` names that id.
+pub(super) fn check_path(given: &str, wanted: &str, subject: &str) -> Result<(), ApiError> {
+    if given == wanted {
+        Ok(())
+    } else {
+        Err(ApiError::bad_request(format!("{subject} does not match request path")))
+    }
 }

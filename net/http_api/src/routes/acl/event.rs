@@ -1,10 +1,15 @@
 //! Changes of ACLs as the event stream tells them: without secrets.
 
+use std::collections::BTreeMap;
+
+use model::{AclBindingRule, AclPolicy, AclRole};
+use serde::Serialize;
 use serde_json::{Value, json};
 use state::State;
 use state::apply::AclChange;
 
-use super::{auth_methods, tokens};
+use crate::views::Doc;
+use crate::views::acl::{AclAuthMethodDetails, AclTokenDetails};
 
 /// A change, for the event stream.
 pub(in crate::routes) struct AclEvent {
@@ -18,6 +23,19 @@ pub(in crate::routes) struct AclEvent {
     pub(in crate::routes) payload: Value,
 }
 
+/// The document of an event.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Record<'a> {
+    Policy(Doc<'a, AclPolicy>),
+    Role(Doc<'a, AclRole>),
+    Token(Box<AclTokenDetails<'a>>),
+    AuthMethod(Box<AclAuthMethodDetails<'a>>),
+    BindingRule(Doc<'a, AclBindingRule>),
+    /// Only the key of a document that neither state has.
+    Gone(BTreeMap<&'static str, &'a str>),
+}
+
 /// Topics that only management tokens may follow.
 pub(in crate::routes) const TOPICS: [&str; 5] =
     ["ACLPolicy", "ACLRole", "ACLToken", "ACLAuthMethod", "ACLBindingRule"];
@@ -28,10 +46,7 @@ impl AclEvent {
         let (kinds, key, name, document) = Self::look_up(change, state);
         let kind = if document.is_some() { kinds[0] } else { kinds[1] };
         let document = document.or_else(|| Self::look_up(change, removed?).3);
-        let mut document = document.unwrap_or_else(|| json!({ name: key }));
-        if document.get("SecretID").is_some() {
-            document["SecretID"] = "".into();
-        }
+        let document = document.unwrap_or_else(|| Record::Gone([(name, key)].into()));
         let topic = match change {
             AclChange::Policy(_) => TOPICS[0],
             AclChange::Role(_) => TOPICS[1],
@@ -50,27 +65,30 @@ impl AclEvent {
     /// The types of a record's events, its key, the field of the key, and the record if the state has it.
     fn look_up<'a>(
         change: &'a AclChange,
-        state: &State,
-    ) -> ([&'static str; 2], &'a str, &'static str, Option<Value>) {
+        state: &'a State,
+    ) -> ([&'static str; 2], &'a str, &'static str, Option<Record<'a>>) {
         match change {
             AclChange::Policy(name) => {
-                let policy = state.acl_policy(name).map(|stored| stored.policy.to_json());
+                let policy =
+                    state.acl_policy(name).map(|stored| Record::Policy(Doc::Borrowed(&stored.policy)));
                 (["ACLPolicyUpserted", "ACLPolicyDeleted"], name, "Name", policy)
             }
             AclChange::Role(id) => {
-                let role = state.acl_role(id).map(|role| role.to_json());
+                let role = state.acl_role(id).map(|role| Record::Role(Doc::Borrowed(role)));
                 (["ACLRoleUpserted", "ACLRoleDeleted"], id, "ID", role)
             }
             AclChange::Token(accessor) => {
-                let token = state.acl_token(accessor).map(|token| tokens::view(state, token));
+                let token = state.acl_token(accessor).map(|token| AclTokenDetails::new(state, token));
+                let token = token.map(|token| Record::Token(Box::new(token.without_secret())));
                 (["ACLTokenUpserted", "ACLTokenDeleted"], accessor, "AccessorID", token)
             }
             AclChange::AuthMethod(name) => {
-                let method = state.acl_auth_method(name).map(|method| auth_methods::view(method));
+                let method = state.acl_auth_method(name).map(|method| AclAuthMethodDetails::new(method));
+                let method = method.map(|method| Record::AuthMethod(Box::new(method)));
                 (["ACLAuthMethodUpserted", "ACLAuthMethodDeleted"], name, "Name", method)
             }
             AclChange::BindingRule(id) => {
-                let rule = state.acl_binding_rule(id).map(|rule| rule.to_json());
+                let rule = state.acl_binding_rule(id).map(|rule| Record::BindingRule(Doc::Borrowed(rule)));
                 (["ACLBindingRuleUpserted", "ACLBindingRuleDeleted"], id, "ID", rule)
             }
         }

@@ -3,7 +3,7 @@
 //! Limits: the body has been read to know it, so it is sent anew.
 
 use axum::body::Body;
-use serde_json::Value;
+use serde::Serialize;
 
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
@@ -13,14 +13,16 @@ use crate::{ApiError, Call, Destination, Reply, forward};
 /// Has the region that decides about what all regions share answer; nothing if it is this one.
 pub(super) async fn ask_authority<C: Cluster>(
     call: &mut Call<C>,
-    body: &Value,
+    body: Option<&impl Serialize>,
 ) -> Result<Option<Reply>, ApiError> {
     let authority = call.backend.authoritative_region().to_owned();
     if authority == call.backend.region() {
         return Ok(None);
     }
     let mut request = request(call);
-    *request.body_mut() = if body.is_null() { Body::empty() } else { Body::from(body.to_string()) };
+    let body =
+        body.map(serde_json::to_vec).transpose().map_err(|error| ApiError::internal(error.to_string()))?;
+    *request.body_mut() = body.map_or_else(Body::empty, Body::from);
     let headers = request.headers_mut();
     headers.remove(http::header::CONTENT_LENGTH);
     headers.remove(http::header::CONTENT_ENCODING);

@@ -2,44 +2,41 @@
 
 use std::sync::Arc;
 
+use api::request::{LoginRequest, OidcAuthUrlRequest, OidcCompleteRequest};
+use api::view::OidcAuthUrl;
 use control::request::acl::{NewToken, admit_token};
 use http::StatusCode;
 use login::{Callback, Claims, LoginError, claims_of, verify_jwt};
 use model::{AclAuthMethod, AclToken, AuthMethodConfig, RoleLink, Secret};
-use serde_json::{Value, json};
+use serde::Serialize;
 use state::State;
 use state::apply::AclCommand;
 
-use super::document::{hash, lifetimes, new_id, propose, refused};
+use super::document::{lifetimes, new_id, propose, refused};
 use super::forward_region::ask_authority;
 use super::{enabled, open};
 use crate::cluster::Cluster;
 use crate::filter::Filter;
 use crate::route::{Method, Reach};
-use crate::routes::field;
-use crate::{ApiError, Call, Meta, Reply, Route};
+use crate::views::acl::AclTokenDetails;
+use crate::views::hash;
+use crate::{ApiError, Call, ErrorKind, Json, Meta, Reply, Route};
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let open = |path, handler| open(Method::Write, path, Reach::Leader, handler);
     vec![
-        open("/v1/acl/login", enabled(jwt::<C>)),
-        open("/v1/acl/oidc/auth-url", enabled(begin::<C>)),
-        open("/v1/acl/oidc/complete-auth", enabled(finish::<C>)),
+        open("/v1/acl/login", enabled(jwt::<C>).takes::<LoginRequest>()),
+        open("/v1/acl/oidc/auth-url", enabled(begin::<C>).takes::<OidcAuthUrlRequest>()),
+        open("/v1/acl/oidc/complete-auth", enabled(finish::<C>).takes::<OidcCompleteRequest>()),
     ]
 }
 
-/// Reads texts that must be there; `what` is how the request is called, and each name has its words.
-fn texts<const N: usize>(
-    body: &Value,
-    what: &str,
-    names: [(&str, &str); N],
-) -> Result<[String; N], ApiError> {
-    let values =
-        names.map(|(name, _)| field(body, name).and_then(Value::as_str).unwrap_or_default().to_owned());
-    let missing = names.iter().zip(&values).filter(|(_, value)| value.is_empty());
-    let lines: Vec<String> = missing.map(|((_, words), _)| format!("\t* missing {words}\n")).collect();
+/// Refuses a request with empty fields. Each field comes with the words that name it, and `what` names the request.
+fn require(what: &str, fields: &[(&String, &str)]) -> Result<(), ApiError> {
+    let missing = fields.iter().filter(|(value, _)| value.is_empty());
+    let lines: Vec<String> = missing.map(|(_, words)| format!("\t* missing {words}\n")).collect();
     if lines.is_empty() {
-        return Ok(values);
+        return Ok(());
     }
     let noun = if lines.len() == 1 { "error" } else { "errors" };
     let text = format!("invalid {what} request: {} {noun} occurred:\n{}\n", lines.len(), lines.concat());
@@ -52,7 +49,8 @@ fn method(
     name: &str,
     wanted: &str,
 ) -> Result<(Arc<AclAuthMethod>, AuthMethodConfig), ApiError> {
-    let missing = || ApiError::bad_request(format!("auth-method {name:?} not found"));
+    let missing =
+        || ApiError::bad_request(format!("auth-method {name:?} not found")).with_kind(ErrorKind::NotFound);
     let method = state.acl_auth_method(name).ok_or_else(missing)?;
     if method.method_type != wanted {
         return Err(ApiError::bad_request(format!("unsupported auth-method type: {}", method.method_type)));
@@ -62,71 +60,86 @@ fn method(
 
 #[expect(clippy::needless_pass_by_value, reason = "it is what map_err hands over")]
 fn not_logged_in(error: LoginError) -> ApiError {
-    let status = match error {
-        LoginError::Token(_) => StatusCode::UNAUTHORIZED,
-        LoginError::Config(_) | LoginError::Unknown(_) => StatusCode::BAD_REQUEST,
-        LoginError::Issuer { .. } => StatusCode::INTERNAL_SERVER_ERROR,
-    };
-    ApiError::new(status, error.to_string())
+    let text = error.to_string();
+    match error {
+        LoginError::Token(_) => ApiError::new(StatusCode::UNAUTHORIZED, text),
+        LoginError::Config(_) | LoginError::Unknown(_) => ApiError::bad_request(text),
+        LoginError::Issuer { .. } => ApiError::internal(text).with_kind(ErrorKind::Unavailable),
+    }
 }
 
 /// Has a login that gives a token for all regions answered where such tokens are made.
 async fn elsewhere<C: Cluster>(
     call: &mut Call<C>,
     method: &AclAuthMethod,
-    body: &Value,
+    request: &impl Serialize,
 ) -> Result<Option<Reply>, ApiError> {
-    if method.token_locality == "global" { ask_authority(call, body).await } else { Ok(None) }
+    if method.token_locality == "global" { ask_authority(call, Some(request)).await } else { Ok(None) }
 }
 
 /// `POST /v1/acl/login`
-async fn jwt<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let names = [("AuthMethodName", "auth method name"), ("LoginToken", "login token")];
-    let [name, token] = texts(&body, "login", names)?;
-    let (method, config) = method(&call.backend.snapshot(), &name, "JWT")?;
-    if let Some(reply) = elsewhere(&mut call, &method, &body).await? {
-        return Ok(reply);
+async fn jwt<C: Cluster>(mut call: Call<C>) -> Result<Json<AclTokenDetails<'static>>, ApiError> {
+    let request: LoginRequest = call.take().await?;
+    let fields = [(&request.auth_method_name, "auth method name"), (&request.login_token.0, "login token")];
+    require("login", &fields)?;
+
+    let (method, config) = method(&call.backend.snapshot(), &request.auth_method_name, "JWT")?;
+    if let Some(reply) = elsewhere(&mut call, &method, &request).await? {
+        return Ok(Json::assume(reply));
     }
-    let claims = verify_jwt(&config, call.backend.now(), &token).await.map_err(not_logged_in)?;
+    let claims =
+        verify_jwt(&config, call.backend.now(), &request.login_token.0).await.map_err(not_logged_in)?;
     give_token(&call, &method, &claims_of(&config, &claims).map_err(not_logged_in)?).await
 }
 
 /// `POST /v1/acl/oidc/auth-url`
-async fn begin<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let names = [
-        ("AuthMethodName", "auth method name"),
-        ("ClientNonce", "client nonce"),
-        ("RedirectURI", "redirect URI"),
+async fn begin<C: Cluster>(mut call: Call<C>) -> Result<Json<OidcAuthUrl>, ApiError> {
+    let request: OidcAuthUrlRequest = call.take().await?;
+    let fields = [
+        (&request.auth_method_name, "auth method name"),
+        (&request.client_nonce.0, "client nonce"),
+        (&request.redirect_uri, "redirect URI"),
     ];
-    let [name, nonce, redirect_uri] = texts(&body, "OIDC auth-url", names)?;
-    let (method, config) = method(&call.backend.snapshot(), &name, "OIDC")?;
-    if let Some(reply) = elsewhere(&mut call, &method, &body).await? {
-        return Ok(reply);
+    require("OIDC auth-url", &fields)?;
+
+    let (method, config) = method(&call.backend.snapshot(), &request.auth_method_name, "OIDC")?;
+    if let Some(reply) = elsewhere(&mut call, &method, &request).await? {
+        return Ok(Json::assume(reply));
     }
-    let asked = Callback { method: name, nonce, redirect_uri, ..Callback::default() };
+    let callback = Callback {
+        method: request.auth_method_name,
+        nonce: request.client_nonce.0,
+        redirect_uri: request.redirect_uri,
+        ..Callback::default()
+    };
     let random = [new_id(&call), format!("{}{}", new_id(&call), new_id(&call))];
-    let begun = call.backend.logins().begin(call.backend.now(), &config, &asked, random).await;
-    Reply::json(&json!({ "AuthURL": begun.map_err(not_logged_in)? }))
+    let begun = call.backend.logins().begin(call.backend.now(), &config, &callback, random).await;
+    Json::new(&OidcAuthUrl { auth_url: begun.map_err(not_logged_in)? })
 }
 
 /// `POST /v1/acl/oidc/complete-auth`
-async fn finish<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_optional_json().await?.unwrap_or(Value::Null);
-    let names = [
-        ("AuthMethodName", "auth method name"),
-        ("ClientNonce", "client nonce"),
-        ("State", "state"),
-        ("Code", "code"),
-        ("RedirectURI", "redirect URI"),
+async fn finish<C: Cluster>(mut call: Call<C>) -> Result<Json<AclTokenDetails<'static>>, ApiError> {
+    let request: OidcCompleteRequest = call.take_optional().await?.unwrap_or_default();
+    let fields = [
+        (&request.auth_method_name, "auth method name"),
+        (&request.client_nonce.0, "client nonce"),
+        (&request.state, "state"),
+        (&request.code.0, "code"),
+        (&request.redirect_uri, "redirect URI"),
     ];
-    let [name, nonce, state, code, redirect_uri] = texts(&body, "OIDC complete-auth", names)?;
-    let (method, config) = method(&call.backend.snapshot(), &name, "OIDC")?;
-    if let Some(reply) = elsewhere(&mut call, &method, &body).await? {
-        return Ok(reply);
+    require("OIDC complete-auth", &fields)?;
+
+    let (method, config) = method(&call.backend.snapshot(), &request.auth_method_name, "OIDC")?;
+    if let Some(reply) = elsewhere(&mut call, &method, &request).await? {
+        return Ok(Json::assume(reply));
     }
-    let answer = Callback { method: name, nonce, state, code, redirect_uri };
+    let answer = Callback {
+        method: request.auth_method_name,
+        nonce: request.client_nonce.0,
+        redirect_uri: request.redirect_uri,
+        state: request.state,
+        code: request.code.0,
+    };
     let claims = call.backend.logins().finish(call.backend.now(), &config, &answer).await;
     let claims = claims_of(&config, &claims.map_err(not_logged_in)?).map_err(not_logged_in)?;
     give_token(&call, &method, &claims).await
@@ -180,9 +193,10 @@ async fn give_token<C: Cluster>(
     call: &Call<C>,
     method: &AclAuthMethod,
     claims: &Claims,
-) -> Result<Reply, ApiError> {
+) -> Result<Json<AclTokenDetails<'static>>, ApiError> {
     let state = call.backend.snapshot();
-    let nothing = || ApiError::bad_request("no role or policy bindings matched");
+    let nothing =
+        || ApiError::bad_request("no role or policy bindings matched").with_kind(ErrorKind::PermissionDenied);
     let mut token = bind(&state, method, claims).ok_or_else(nothing)?;
     let names =
         [("auth_method_type", method.method_type.as_str()), ("auth_method_name", method.name.as_str())];
@@ -198,5 +212,5 @@ async fn give_token<C: Cluster>(
     propose(call, AclCommand::UpsertTokens(vec![token])).await?;
     let state = call.backend.snapshot();
     let token = state.acl_token(&accessor).ok_or_else(ApiError::permission_denied)?;
-    Ok(Reply::json(&super::tokens::view(&state, token))?.with_meta(Meta::write(0)))
+    Ok(Json::new(&AclTokenDetails::new(&state, token))?.with_meta(Meta::write(0)))
 }

@@ -5,6 +5,7 @@
 
 mod auth_methods;
 mod binding_rules;
+mod bootstrap;
 mod document;
 mod event;
 mod forward_region;
@@ -26,6 +27,7 @@ use crate::{ApiError, Call, ErrorKind, Route};
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let groups = [
         policies::routes(),
+        bootstrap::routes(),
         tokens::routes(),
         self_token::routes(),
         roles::routes(),

@@ -3,61 +3,81 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_role;
-use model::{AclRole, AclRoleDraft, Name};
-use serde_json::Value;
+use model::{AclRole, Name};
 use state::apply::AclCommand;
 use state::{State, Table};
 
-use super::document::{change, check_path, hash, new_id, propose, refused, stored, undecodable};
+use super::document::{change, check_path, decode, new_id, propose, refused, stored};
 use super::{enabled, own, shared};
+use crate::authorize::On;
 use crate::cluster::Cluster;
+use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Method};
-use crate::routes::reading::{Entry, Listing, as_id, object};
-use crate::{ApiError, Call, Order, PageKey, Read, Reply, Route};
+use crate::routes::reading::as_id;
+use crate::views::{Doc, Sent, hash};
+use crate::{ApiError, Authorized, Call, ErrorKind, Json, PageKey, Reply, Route};
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
-        own("/v1/acl/roles", Filter::Entries, enabled(list::<C>)),
+        own("/v1/acl/roles", Filter::Entries, enabled(list::<C>).paged()),
         own("/v1/acl/role/:id", Filter::None, enabled(by_id::<C>)),
         own("/v1/acl/role/name/:name", Filter::None, enabled(by_name::<C>)),
-        shared(Method::Write, "/v1/acl/role", enabled(create::<C>)),
-        shared(Method::Write, "/v1/acl/role/:id", enabled(update::<C>)),
+        shared(Method::Write, "/v1/acl/role", enabled(create::<C>).takes::<Sent<AclRole>>()),
+        shared(Method::Write, "/v1/acl/role/:id", enabled(update::<C>).takes::<Sent<AclRole>>()),
         shared(Method::Delete, "/v1/acl/role/:id", enabled(delete::<C>)),
     ]
 }
 
 /// Whether the caller may see a role: management tokens see all, others their own.
-fn may_see<C: Cluster>(call: &Call<C>, state: &State, role: &AclRole) -> bool {
-    let token = call.authorized.access().and_then(|access| state.acl_token(&access.accessor));
-    call.authorized.is_management()
-        || token.is_some_and(|token| token.roles.iter().any(|link| link.id == role.id))
+fn may_see(caller: &Authorized, state: &State, role: &AclRole) -> bool {
+    let token = caller.access().and_then(|access| state.acl_token(&access.accessor));
+    caller.is_management() || token.is_some_and(|token| token.roles.iter().any(|link| link.id == role.id))
 }
 
 /// `GET /v1/acl/roles`
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let prefix = as_id(&call.query.prefix);
-    let listing = Listing { call: &call, tables: &[Table::AclRoles], order: Order::of(&call.query) };
-    listing
-        .answer(|state| {
-            let wanted = |role: &&Arc<AclRole>| role.id.starts_with(&prefix) && may_see(&call, state, role);
-            let entry = |role: &Arc<AclRole>| Entry {
-                namespace: None,
-                key: PageKey::Id(role.id.clone()),
-                document: role.to_json(),
-                stub: role.to_json(),
-            };
-            Ok(state.acl_roles().filter(wanted).map(entry).collect())
-        })
-        .await
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<Doc<'static, AclRole>>>, ApiError> {
+    read::page(&call, Roles { caller: call.authorized.clone() }).await
+}
+
+struct Roles {
+    caller: Authorized,
+}
+
+impl List for Roles {
+    type Record = Arc<AclRole>;
+    type Entry<'a> = Doc<'a, AclRole>;
+    const TABLES: &'static [Table] = &[Table::AclRoles];
+
+    fn records<'a>(&self, state: &'a State, seek: Seek<'_>) -> Result<Records<'a, Arc<AclRole>>, ApiError> {
+        Ok(seek.ordered(state.acl_roles_in(seek.names(&as_id(&seek.query.prefix))).cloned()))
+    }
+
+    fn includes(&self, state: &State, _: Seek<'_>, role: &Arc<AclRole>) -> bool {
+        may_see(&self.caller, state, role)
+    }
+
+    fn scope(_: &Arc<AclRole>) -> On<'_> {
+        On::Cluster
+    }
+
+    fn entry<'a>(&self, _: &State, role: &'a Arc<AclRole>) -> Doc<'a, AclRole> {
+        Doc::Borrowed(role)
+    }
+}
+
+impl Paged for Roles {
+    fn key(_: Seek<'_>, role: &Arc<AclRole>) -> PageKey {
+        PageKey::Id(role.id.clone())
+    }
 }
 
 async fn one<C: Cluster>(
     call: &Call<C>,
     find: impl Fn(&State) -> Option<&Arc<AclRole>> + Sync,
-) -> Result<Reply, ApiError> {
-    object(call, &[Table::AclRoles], |state| match find(state) {
-        Some(role) if may_see(call, state, role) => {
-            Ok(Read { index: role.modify_index, value: role.to_json() })
+) -> Result<Json<Doc<'static, AclRole>>, ApiError> {
+    read::object(call, &[Table::AclRoles], |state| match find(state) {
+        Some(role) if may_see(&call.authorized, state, role) => {
+            at_index(role.modify_index, &Doc::Borrowed(&**role))
         }
         None if call.authorized.is_management() => {
             let meta = call.read_meta(state.indexes.of(Table::AclRoles));
@@ -69,35 +89,48 @@ async fn one<C: Cluster>(
 }
 
 /// `GET /v1/acl/role/:id`
-async fn by_id<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn by_id<C: Cluster>(call: Call<C>) -> Result<Json<Doc<'static, AclRole>>, ApiError> {
     one(&call, |state| state.acl_role(call.param("id"))).await
 }
 
 /// `GET /v1/acl/role/name/:name`
-async fn by_name<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn by_name<C: Cluster>(call: Call<C>) -> Result<Json<Doc<'static, AclRole>>, ApiError> {
     one(&call, |state| state.acl_role_named(call.param("name"))).await
 }
 
 /// `PUT /v1/acl/role`
-async fn create<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    upsert(&call, &body).await
+async fn create<C: Cluster>(mut call: Call<C>) -> Result<Json<Doc<'static, AclRole>>, ApiError> {
+    let role = decode(&call.take().await?)?;
+    upsert(&call, role).await
 }
 
 /// `PUT /v1/acl/role/:id`
-async fn update<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    check_path(&body, "ID", call.param("id"), "ACL role ID does not match request path")?;
-    upsert(&call, &body).await
+async fn update<C: Cluster>(mut call: Call<C>) -> Result<Json<Doc<'static, AclRole>>, ApiError> {
+    let role: AclRole = decode(&call.take().await?)?;
+    check_path(&role.id, call.param("id"), "ACL role ID")?;
+    upsert(&call, role).await
 }
 
-async fn upsert<C: Cluster>(call: &Call<C>, body: &Value) -> Result<Reply, ApiError> {
-    let role = AclRoleDraft::from_json(body).map_err(undecodable)?.resolve();
-    let role = admit_role(&call.backend.snapshot(), role, new_id(call)).map_err(refused)?;
+async fn upsert<C: Cluster>(call: &Call<C>, role: AclRole) -> Result<Json<Doc<'static, AclRole>>, ApiError> {
+    let state = call.backend.snapshot();
+    let kind = refusal_kind(&state, &role);
+    let role = admit_role(&state, role, new_id(call)).map_err(|error| refused(error).with_kind(kind))?;
+
     let role = AclRole { hash: hash(role.to_json()), ..role };
     let id = role.id.clone();
     let applied = propose(call, AclCommand::UpsertRoles(vec![role])).await?;
-    stored(call.backend.snapshot().acl_role(&id).map(|role| role.to_json()), applied.index)
+    stored(call.backend.snapshot().acl_role(&id).map(|role| Doc::Borrowed(&**role)), applied.index)
+}
+
+/// Returns the kind of the error in case a role is refused.
+fn refusal_kind(state: &State, role: &AclRole) -> ErrorKind {
+    if !role.id.is_empty() && state.acl_role(&role.id).is_none() {
+        ErrorKind::NotFound
+    } else if state.acl_role_named(&role.name).is_some_and(|other| other.id != role.id) {
+        ErrorKind::Conflict
+    } else {
+        ErrorKind::Invalid
+    }
 }
 
 /// `DELETE /v1/acl/role/:id`
