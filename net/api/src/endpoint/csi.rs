@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
+use crate::request::{CsiSnapshotsRequest, CsiVolumesRequest};
 use crate::view::{CsiExternalVolumesView, CsiPluginView, CsiSnapshotsView, CsiVolumeView};
 use crate::{ApiError, Client, Method, Reply, Request};
 
@@ -43,13 +44,13 @@ impl CsiApi<'_> {
 
     /// Has the servers know a volume that its plugin has already.
     pub async fn register(&self, id: &str, volume: Value) -> Result<Reply<Value>, ApiError> {
-        let body = json!({ "Volumes": [volume] });
+        let body = CsiVolumesRequest { volumes: vec![volume] };
         self.client.for_storage().json(Request::put(path(id, ""), Query::default(), body)).await
     }
 
     /// Has the plugin make a volume.
     pub async fn create(&self, id: &str, volume: Value) -> Result<Reply<Value>, ApiError> {
-        let body = json!({ "Volumes": [volume] });
+        let body = CsiVolumesRequest { volumes: vec![volume] };
         self.client.for_storage().json(Request::put(path(id, "/create"), Query::default(), body)).await
     }
 
@@ -87,7 +88,7 @@ impl CsiApi<'_> {
 
     /// Has the plugin make a snapshot of a volume.
     pub async fn create_snapshot(&self, snapshot: Value) -> Result<Reply<CsiSnapshotsView>, ApiError> {
-        let body = json!({ "Snapshots": [snapshot] });
+        let body = CsiSnapshotsRequest { snapshots: vec![snapshot] };
         self.client.for_storage().json(Request::put("/v1/volumes/snapshot", Query::default(), body)).await
     }
 

@@ -1,9 +1,8 @@
 //! `/v1/status`, `/v1/regions` and `/v1/search`.
 
-use serde_json::json;
-
 use super::jobs::list;
 use crate::call::Query;
+use crate::request::SearchRequest;
 use crate::view::SearchResponse;
 use crate::{ApiError, Client, Reply, Request};
 
@@ -40,7 +39,7 @@ impl StatusApi<'_> {
 
     /// Finds what begins with a text; `context` is a noun such as `jobs`, or `all`.
     pub async fn search(&self, prefix: &str, context: &str) -> Result<Reply<SearchResponse>, ApiError> {
-        let body = json!({ "Prefix": prefix, "Context": context });
+        let body = SearchRequest { prefix: prefix.to_owned(), context: context.to_owned() };
         self.client.json(Request::put("/v1/search", Query::default(), body)).await
     }
 }

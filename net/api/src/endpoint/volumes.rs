@@ -1,9 +1,10 @@
 //! `/v1/volume`, `/v1/volumes` and `/v1/plugins`.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
+use crate::request::HostVolumeRequest;
 use crate::view::{VolumeAnswer, VolumeClaimView, VolumeView};
 use crate::{ApiError, Client, Method, Reply, Request};
 
@@ -67,7 +68,7 @@ impl VolumesApi<'_> {
         let path = format!("/v1/volume/host/{action}");
         self.client
             .for_storage()
-            .json(Request::put(path, Query::default(), json!({ "Volume": volume })))
+            .json(Request::put(path, Query::default(), HostVolumeRequest { volume: Some(volume) }))
             .await
     }
 }

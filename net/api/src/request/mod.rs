@@ -3,6 +3,7 @@
 //! One that carries a document, such as a job, is generic over it: this crate does not know their fields.
 
 mod acl;
+mod csi;
 mod deployment;
 mod eval;
 mod intention;
@@ -11,14 +12,17 @@ mod job_action;
 mod job_statuses;
 mod lifetime;
 mod node;
+mod search;
 mod secret_text;
 mod trust;
 mod variable;
+mod volume;
 
 pub use acl::{
     BootstrapRequest, IntroductionRequest, LoginRequest, OidcAuthUrlRequest, OidcCompleteRequest,
     OneTimeExchangeRequest,
 };
+pub use csi::{CsiSnapshotRequest, CsiSnapshotsRequest, CsiVolumesRequest};
 pub use deployment::{
     AllocHealthRequest, DeploymentRequest, PauseDeploymentRequest, PromoteDeploymentRequest,
 };
@@ -32,6 +36,8 @@ pub use job_action::{
 pub use job_statuses::{JobReference, JobStatusesRequest};
 pub use lifetime::Lifetime;
 pub use node::{DrainNodeRequest, DrainSpec, NodeEligibilityRequest};
+pub use search::{FuzzySearchRequest, SearchRequest};
 pub use secret_text::SecretText;
 pub use trust::{HostCertificateRequest, JoinTokenRequest, RolloverRequest};
 pub use variable::{VariableLockRequest, VariableRequest};
+pub use volume::HostVolumeRequest;
