@@ -13,9 +13,9 @@ use model::{
 };
 use tokio::time::{Instant, timeout};
 
-use crate::ApiError;
 use crate::cluster::Cluster;
 use crate::routes::ask_node;
+use crate::{ApiError, ErrorKind};
 
 /// Longer than a client waits for its plugin.
 const CALL_LIMIT: Duration = Duration::from_secs(150);
@@ -49,11 +49,12 @@ impl<'a, C: Cluster> Plugin<'a, C> {
     }
 
     /// Checks that a controller runs and has a capability; `doing` names it for the user.
-    pub(crate) fn require(&self, capability: ControllerCapability, doing: &str) -> Result<(), CsiError> {
+    pub(crate) fn require(&self, capability: ControllerCapability, doing: &str) -> Result<(), ApiError> {
         if self.controller()?.1.controller_can(capability) {
             return Ok(());
         }
-        Err(CsiError::rejected(format!("CSI plugin {} does not support {doing}", self.volume.plugin_id)))
+        let text = format!("CSI plugin {} does not support {doing}", self.volume.plugin_id);
+        Err(ApiError::internal(text).with_kind(ErrorKind::Unsupported))
     }
 
     /// Calls the controller once.

@@ -5,42 +5,41 @@
 
 use std::collections::BTreeSet;
 
+use api::request::CsiVolumesRequest;
 use control::csi::{changed_volume, needs_expansion};
-use model::{
-    ControllerCall, ControllerCapability, CsiErrorKind, CsiOperation, CsiVolume, CsiVolumeDraft,
-    PublicationPhase,
-};
-use serde_json::{Value, json};
+use model::{ControllerCall, ControllerCapability, CsiErrorKind, CsiOperation, CsiVolume, PublicationPhase};
 use state::apply::{CsiCommand, CsiUpsert};
 use state::{ApplyError, State};
 
-use super::body::field;
 use super::csi::{commit, shared_storage};
 use super::csi_access::{check_claims, check_content_source, require_plugin_right};
+use super::csi_reads::plugin_ids;
 use super::errors::not_applied;
 use crate::authorize::{Authorized, On};
 use crate::cluster::Cluster;
 use crate::csi::Plugin;
-use crate::{ApiError, Call, Meta, Reply, views};
+use crate::views::{CsiVolumesStored, Sent, redacted_csi_volume};
+use crate::{ApiError, Call, ErrorKind, Json, Meta};
+
+pub(super) type Request = CsiVolumesRequest<Sent<CsiVolume>>;
+type Stored = Json<CsiVolumesStored<'static>>;
 
 /// Volumes in one request.
 const MAX_VOLUMES: usize = 10_000;
 
 /// `PUT /v1/volume/csi/:id`: all volumes or none.
-pub(super) async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+pub(super) async fn register<C: Cluster>(mut call: Call<C>) -> Result<Stored, ApiError> {
     require_plugin_right(&call.authorized)?;
-    let body = call.take_json().await?;
-    let volumes = wanted(&call, &body)?;
+    let volumes = wanted(&mut call).await?;
     check_claims(&call.backend.snapshot(), &volumes)?;
     let index = store(&call, &volumes, false).await?;
     answer(&call, &volumes, index, "")
 }
 
 /// `PUT /v1/volume/csi/:id/create`: each volume is stored as soon as it exists, so that a later failure loses none.
-pub(super) async fn create<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+pub(super) async fn create<C: Cluster>(mut call: Call<C>) -> Result<Stored, ApiError> {
     require_plugin_right(&call.authorized)?;
-    let body = call.take_json().await?;
-    let mut volumes = wanted(&call, &body)?;
+    let mut volumes = wanted(&mut call).await?;
     let warnings: Vec<String> = volumes.iter_mut().filter_map(discard_plugin_fields).collect();
 
     let mut index = 0;
@@ -70,39 +69,40 @@ fn answer<C: Cluster>(
     volumes: &[CsiVolume],
     index: u64,
     warnings: &str,
-) -> Result<Reply, ApiError> {
+) -> Result<Stored, ApiError> {
     let state = call.backend.snapshot();
     let stored = volumes.iter().filter_map(|volume| state.csi().volume(&volume.namespace, &volume.id));
-    let volumes: Vec<Value> = stored.map(|volume| views::csi_document(volume)).collect();
-    Ok(Reply::json(&json!({ "Index": index, "Volumes": volumes, "Warnings": warnings }))?
-        .with_meta(Meta::write(index)))
+    let volumes = stored.map(|volume| redacted_csi_volume(volume)).collect();
+    Ok(Json::new(&CsiVolumesStored { index, volumes, warnings })?.with_meta(Meta::write(index)))
 }
 
 fn invalid(problem: impl std::fmt::Display) -> ApiError {
-    ApiError::internal(format!("volume validation failed: {problem}"))
+    ApiError::internal(format!("volume validation failed: {problem}")).with_kind(ErrorKind::Invalid)
 }
 
 /// Reads the volumes that a caller wants, and checks them.
-fn wanted<C: Cluster>(call: &Call<C>, body: &Value) -> Result<Vec<CsiVolume>, ApiError> {
-    let given = field(body, "Volumes").and_then(Value::as_array).filter(|volumes| !volumes.is_empty());
-    let given = given.ok_or_else(|| ApiError::internal("missing volume definition"))?;
+async fn wanted<C: Cluster>(call: &mut Call<C>) -> Result<Vec<CsiVolume>, ApiError> {
+    let given = call.take::<Request>().await?.volumes;
+    if given.is_empty() {
+        return Err(ApiError::internal("missing volume definition").with_kind(ErrorKind::Invalid));
+    }
     if given.len() > MAX_VOLUMES {
         return Err(ApiError::bad_request(format!("more than {MAX_VOLUMES} volumes in one request")));
     }
     let state = call.backend.snapshot();
-    let plugins = views::csi_plugins(&state);
+    let plugins = plugin_ids(call, &state).await?;
     let mut seen = BTreeSet::new();
-    let read = |given: &Value| {
-        let draft =
-            CsiVolumeDraft::from_json(given).map_err(|error| ApiError::bad_request(error.to_string()))?;
-        let mut volume = draft.resolve();
+    let read = |given: &Sent<CsiVolume>| {
+        let draft = given.draft().map_err(|error| ApiError::bad_request(error.to_string()))?;
+        let mut volume = draft.unwrap_or_default().resolve();
         if volume.namespace.is_empty() {
             volume.namespace.clone_from(&call.query.namespace);
         }
         call.authorized.require(On::Namespace(&volume.namespace))?;
         let plugin = volume.plugin_id.as_str();
-        if !plugin.is_empty() && !plugins.contains_key(plugin) {
-            return Err(ApiError::internal(format!("no CSI plugin named: {plugin} could be found")));
+        if !plugin.is_empty() && !plugins.contains(plugin) {
+            return Err(ApiError::internal(format!("no CSI plugin named: {plugin} could be found"))
+                .with_kind(ErrorKind::NotFound));
         }
         volume.check().map_err(invalid)?;
         if state.namespace(&volume.namespace).is_none() {
@@ -210,7 +210,8 @@ async fn create_storage<C: Cluster>(
         return Err(invalid(format!(
             "another volume of plugin {} is named {:?}",
             volume.plugin_id, volume.name
-        )));
+        ))
+        .with_kind(ErrorKind::Conflict));
     }
     if !volume.clone_id.is_empty() {
         plugin.require(ControllerCapability::Clone, "cloning volumes")?;
@@ -231,7 +232,8 @@ async fn create_storage<C: Cluster>(
     };
     // The other volume may have been registered, or renamed since it was created.
     if let Some(shared) = shared_storage(state, &made) {
-        return Err(invalid(format!("{shared}: choose another name than {:?}", made.name)));
+        return Err(invalid(format!("{shared}: choose another name than {:?}", made.name))
+            .with_kind(ErrorKind::Conflict));
     }
     Ok(made)
 }
@@ -246,6 +248,7 @@ async fn expand<C: Cluster>(
         let id = &plugin.volume.plugin_id;
         let in_use = |error| {
             ApiError::internal(format!("CSI plugin {id} expands only volumes that are not in use: {error}"))
+                .with_kind(ErrorKind::Conflict)
         };
         state.require_unpublished(plugin.volume).map_err(in_use)?;
     }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use model::{ControllerCall, ControllerCapability, CsiErrorKind, CsiVolume, Name, NodeId, PublicationPhase};
-use serde_json::json;
 use state::apply::CsiCommand;
 use state::{ApplyError, Table};
 use tokio::sync::OwnedMutexGuard;
@@ -14,16 +13,17 @@ use super::errors::not_applied;
 use super::reading::found;
 use crate::cluster::Cluster;
 use crate::csi::{Attempt, Plugin, advance};
-use crate::{ApiError, Call, Meta, Reply};
+use crate::views::VolumeRemoved;
+use crate::{ApiError, Call, ErrorKind, Json, Meta, Reply};
 
 /// `DELETE /v1/volume/csi/:id`: `force` also forgets publications that cannot be undone.
-pub(super) async fn deregister<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+pub(super) async fn deregister<C: Cluster>(call: Call<C>) -> Result<Json<VolumeRemoved>, ApiError> {
     let force = call.query.raw.boolean("force")?.unwrap_or(false);
     let (volume, _lock) = locked(&call).await?;
     release_all(&call, &volume, force).await?;
     let (namespace, id) = volume.key();
     let index = commit(&call, CsiCommand::Deregister { namespace, id }).await?;
-    Ok(Reply::json(&json!({ "Index": index }))?.with_meta(Meta::write(index)))
+    Ok(Json::new(&VolumeRemoved { index })?.with_meta(Meta::write(index)))
 }
 
 /// `DELETE /v1/volume/csi/:id/delete`
@@ -34,7 +34,8 @@ pub(super) async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError>
     plugin.secrets.extend(header_secrets(&call)?);
     plugin.require(ControllerCapability::CreateDelete, "deleting volumes")?;
     if let Some(shared) = shared_storage(&call.backend.snapshot(), &volume) {
-        return Err(ApiError::internal(format!("{shared}: deregister one of the two instead")));
+        return Err(ApiError::internal(format!("{shared}: deregister one of the two instead"))
+            .with_kind(ErrorKind::Conflict));
     }
     release_all(&call, &volume, false).await?;
     if let Err(error) = plugin.call(ControllerCall::Delete).await
@@ -102,7 +103,9 @@ async fn release<C: Cluster>(
     // One step marks the record and one unpublishes the volume.
     for _ in 0..2 {
         let step = advance(&*call.backend, &volume.key(), node, Attempt { failures: 0, force }).await;
-        step.map_err(|error| ApiError::internal(format!("{published}: {}", error.text())))?;
+        step.map_err(|error| {
+            ApiError::internal(format!("{published}: {}", error.text())).with_kind(error.kind())
+        })?;
     }
     Ok(())
 }

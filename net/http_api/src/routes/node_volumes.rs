@@ -6,7 +6,8 @@ use axum::body::Body;
 use axum::extract::Request;
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header};
-use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
+use model::{CsiError, CsiResponse, DynamicVolume, NodeId};
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -15,12 +16,11 @@ use super::volume_paths::ForeignPaths;
 use crate::authorize::Scope;
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route, body};
+use crate::views::{Doc, Sent};
+use crate::{ApiError, Call, ErrorKind, Json, Route, body};
 
 /// Longest answer of a client, in bytes: a plugin may list thousands of volumes.
 const MAX_ANSWER: usize = 16 << 20;
-/// The key of a registration that lists the paths to avoid. Older clients ignore it.
-const FOREIGN_PATHS: &str = "ForeignPaths";
 
 /// An operation on a volume on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,12 +34,30 @@ pub(super) enum Action {
 }
 
 /// A volume that a node has created.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MadeVolume {
     /// Its path on the node.
     pub path: String,
     /// Its size; 0 where the plugin does not say.
     pub bytes: i64,
+}
+
+/// A server's request to the node of a host volume.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct NodeVolumeRequest<Volume> {
+    #[serde(flatten)]
+    volume: Volume,
+    /// The paths that a registration must avoid. Older clients ignore them.
+    foreign_paths: Option<Vec<String>>,
+}
+
+/// A node's answer to a server. Calls to CSI plugins have a format that is private to agents.
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+enum NodeVolumeAnswer {
+    Host(MadeVolume),
+    Csi(#[schemars(with = "serde_json::Value")] Result<CsiResponse, CsiError>),
 }
 
 impl Action {
@@ -64,7 +82,9 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         scope: Scope::Open,
         filter: Filter::None,
         reach: Reach::Agent,
-        handler: handler(carry_out::<C>),
+        handler: handler(carry_out::<C>)
+            .takes::<NodeVolumeRequest<Doc<'_, DynamicVolume>>>()
+            .texts(&["node_id"]),
     }]
 }
 
@@ -74,7 +94,7 @@ pub(super) async fn ask<C: Cluster>(
     action: Action,
     volume: &DynamicVolume,
 ) -> Result<MadeVolume, ApiError> {
-    ask_node(&*call.backend, volume.node(), action.word(), volume.to_json().to_string()).await
+    ask_node(&*call.backend, volume.node(), action.word(), encode(&Doc::Borrowed(volume))?).await
 }
 
 /// Registers a volume on its node, unless its directory overlaps a foreign one.
@@ -84,9 +104,12 @@ pub(super) async fn register<C: Cluster>(
     foreign: ForeignPaths,
 ) -> Result<MadeVolume, ApiError> {
     foreign.check(&volume.host_path)?;
-    let mut request = volume.to_json();
-    request[FOREIGN_PATHS] = foreign.0.into();
-    ask_node(&*call.backend, volume.node(), Action::Register.word(), request.to_string()).await
+    let request = NodeVolumeRequest { volume: Doc::Borrowed(volume), foreign_paths: Some(foreign.0) };
+    ask_node(&*call.backend, volume.node(), Action::Register.word(), encode(&request)?).await
+}
+
+fn encode(request: &impl Serialize) -> Result<String, ApiError> {
+    serde_json::to_string(request).map_err(|error| ApiError::internal(error.to_string()))
 }
 
 /// Sends JSON to the client of a node, through whichever server it is connected to.
@@ -114,37 +137,38 @@ pub(super) async fn answer_of_node<C: Cluster>(
 ) -> Result<Bytes, ApiError> {
     let response = backend.to_node(node, request).await?;
     let status = response.status();
+    let kind = ErrorKind::from_headers(response.headers()).unwrap_or(ErrorKind::of_status(status));
     let answer = body::collect_at_most(response.into_body(), limit).await?;
     if status != StatusCode::OK {
-        return Err(ApiError::internal(String::from_utf8_lossy(&answer).trim().to_owned()));
+        return Err(ApiError::internal(String::from_utf8_lossy(&answer).trim()).with_kind(kind));
     }
     Ok(answer)
 }
 
 /// `PUT /v1/client/volume/:action`
-async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Json<NodeVolumeAnswer>, ApiError> {
     if !call.authorized.caller().is_agent() {
         return Err(ApiError::permission_denied());
     }
     if let Some(reply) = answered_elsewhere(&mut call).await? {
-        return Ok(reply);
+        return Ok(Json::assume(reply));
     }
-    let client =
-        call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is not a client"))?;
+    let client = call
+        .backend
+        .local_client()
+        .ok_or_else(|| ApiError::internal("this agent is not a client").with_kind(ErrorKind::Unsupported))?;
     if call.param("action") == "csi" {
         let request = serde_json::from_slice(&call.take_body().await?);
         let request = request.map_err(|error| ApiError::bad_request(error.to_string()))?;
-        return Reply::json(&client.call_csi(request).await);
+        return Json::new(&NodeVolumeAnswer::Csi(client.call_csi(request).await));
     }
     let action = Action::ALL.into_iter().find(|action| action.word() == call.param("action"));
     let action = action.ok_or_else(ApiError::resource_not_found)?;
-    let request = call.take_json().await?;
-    let draft = DynamicVolumeDraft::from_json(&request);
-    let volume = draft.map_err(|error| ApiError::bad_request(error.to_string()))?.resolve();
+    let request = call.take::<NodeVolumeRequest<Sent<DynamicVolume>>>().await?;
+    let draft = request.volume.draft().map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let volume = draft.unwrap_or_default().resolve();
 
-    if let Some(paths) = request[FOREIGN_PATHS].as_array() {
-        let foreign =
-            ForeignPaths(paths.iter().filter_map(|path| path.as_str().map(str::to_owned)).collect());
+    if let Some(foreign) = request.foreign_paths.map(ForeignPaths) {
         let path = volume.host_path.clone();
         let checked = tokio::task::spawn_blocking(move || foreign.check_on_disk(&path)).await;
         checked.map_err(|_| ApiError::internal("cannot resolve the host path"))??;
@@ -155,5 +179,5 @@ async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         Action::Register => client.register_volume(volume).await,
         Action::Delete => client.delete_volume(volume).await.map(|()| MadeVolume::default()),
     };
-    Reply::json(&made.map_err(ApiError::internal)?)
+    Json::new(&NodeVolumeAnswer::Host(made.map_err(ApiError::internal)?))
 }

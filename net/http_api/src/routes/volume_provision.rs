@@ -15,7 +15,7 @@ use super::node_volumes::{Action, ask, register};
 use super::volume_paths::{ForeignPaths, contains};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
-use crate::{ApiError, Call};
+use crate::{ApiError, Call, ErrorKind};
 
 /// The volume that a request finds under its ID.
 pub(super) enum Before {
@@ -33,7 +33,8 @@ impl Before {
         match self {
             Self::Orphan { path } if Path::new(path) != Path::new(new) => Err(ApiError::internal(format!(
                 "cannot adopt the node's volume of that name: its path is {path:?}"
-            ))),
+            ))
+            .with_kind(ErrorKind::Conflict)),
             Self::Nothing | Self::Stored(_) | Self::Orphan { .. } => Ok(()),
         }
     }

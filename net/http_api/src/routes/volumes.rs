@@ -1,28 +1,31 @@
 //! `/v1/volumes`, `/v1/volume/host/…` and `/v1/volumes/claim…`: dynamic volumes of nodes.
 
+use std::ops::Bound::Included;
 use std::sync::Arc;
 
-use control::request::{find_orphan, place_volume};
-use model::{DynamicVolume, DynamicVolumeDraft, Name, NodeStatus, VolumeClaim};
-use serde_json::{Value, json};
+use api::request::HostVolumeRequest;
+use control::request::{PlaceVolumeError, find_orphan, place_volume};
+use model::{DynamicVolume, Name, NodeStatus};
 use state::apply::VolumeCommand;
 use state::{ApplyError, Command, Snapshot, Table};
 
-use super::body::field;
-use super::csi;
-use super::derived::derived;
 use super::detached::detached;
 use super::errors::not_applied;
 use super::node_volumes::{Action, ask};
-use super::reading::{Entry, Listing, as_id, found, in_namespace};
+use super::reading::{found, in_namespace};
+use super::volume_lists::{claims, list};
 use super::volume_provision::{Before, provision};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Reply, Route, views};
+use crate::views::{Doc, HostVolumeStatus, HostVolumeStored, Sent, VolumeRemoved};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, Reply, Route, read};
 
-const READ: &[Capability] = &[Capability::Namespace("host-volume-read")];
+type Request = HostVolumeRequest<Sent<DynamicVolume>>;
+type Stored = Json<HostVolumeStored<'static>>;
+
+pub(super) const READ: &[Capability] = &[Capability::Namespace("host-volume-read")];
 /// The capabilities for listing; the requested type decides which one is needed.
 const LIST: &[Capability] = &[READ[0], Capability::Namespace("csi-list-volume")];
 const CREATE: &[Capability] = &[Capability::Namespace("host-volume-create")];
@@ -43,16 +46,15 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let (region, leader) = (Reach::Region, Reach::Leader);
     let listed = |route: Route<C>| Route { filter: Filter::Entries, ..route };
     let unknown = || handler(|_: Call<C>| async { Err::<Reply, _>(ApiError::resource_not_found()) });
+
+    let list = handler(list::<C>).paged().texts(&["type", "node_id", "node_pool", "plugin_id"]);
+    let claims = handler(claims::<C>).paged().texts(&["job_id", "task_group", "volume_name"]);
+    let create = detached(create::<C>).takes::<Request>();
+    let register = detached(register::<C>).takes::<Request>();
+    let delete = detached(delete::<C>).flags(&["force"]);
     vec![
-        listed(route(Method::Get, "/v1/volumes", LIST, Scope::Namespace, region, handler(list::<C>))),
-        listed(route(
-            Method::Get,
-            "/v1/volumes/claims",
-            READ,
-            Scope::Namespace,
-            region,
-            handler(claims::<C>),
-        )),
+        listed(route(Method::Get, "/v1/volumes", LIST, Scope::Namespace, region, list)),
+        listed(route(Method::Get, "/v1/volumes/claims", READ, Scope::Namespace, region, claims)),
         route(
             Method::Delete,
             "/v1/volumes/claim/:id",
@@ -61,105 +63,48 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             leader,
             handler(delete_claim::<C>),
         ),
-        route(Method::Write, "/v1/volume/host/create", CREATE, Scope::Object, leader, detached(create::<C>)),
-        route(
-            Method::Write,
-            "/v1/volume/host/register",
-            REGISTER,
-            Scope::Object,
-            leader,
-            detached(register::<C>),
-        ),
+        route(Method::Write, "/v1/volume/host/create", CREATE, Scope::Object, leader, create),
+        route(Method::Write, "/v1/volume/host/register", REGISTER, Scope::Object, leader, register),
         route(Method::Get, "/v1/volume/host/:id", READ, Scope::Namespace, region, handler(one::<C>)),
-        route(Method::Delete, "/v1/volume/host/:id", DELETE, Scope::Namespace, leader, detached(delete::<C>)),
+        route(Method::Delete, "/v1/volume/host/:id", DELETE, Scope::Namespace, leader, delete),
         Route::refusing("/v1/volume/host/:id", unknown()),
     ]
 }
 
-/// `GET /v1/volumes`: nothing without a type.
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    match call.query.raw.text("type") {
-        "host" => {}
-        "csi" => return csi::list(call).await,
-        "" => return Reply::list(&call.authorized.filter(Vec::<Value>::new(), |_| On::Cluster)),
-        _ => return Err(ApiError::resource_not_found()),
-    }
-    let listing = Listing { call: &call, tables: &[Table::Volumes], order: Order::of(&call.query) };
-    let prefix = as_id(&call.query.prefix);
-    let wanted = |volume: &&Arc<DynamicVolume>| {
-        let asked = |name: &str, value: &str| {
-            let text = call.query.raw.text(name);
-            text.is_empty() || text == value
-        };
-        in_namespace(&call, &volume.namespace)
-            && call.authorized.allows(READ[0], On::Namespace(&volume.namespace))
-            && volume.id.starts_with(&prefix)
-            && asked("node_id", &volume.node_id)
-            && asked("node_pool", &volume.node_pool)
-    };
-    listing
-        .answer(|state| {
-            let mut volumes: Vec<&Arc<DynamicVolume>> = state.volumes().filter(wanted).collect();
-            volumes.sort_by_key(|volume| (&volume.namespace, &volume.id));
-            let entry = |volume: &Arc<DynamicVolume>| Entry {
-                namespace: Some(volume.namespace.clone()),
-                key: PageKey::Namespaced { namespace: volume.namespace.clone(), id: volume.id.clone() },
-                document: volume.to_json(),
-                stub: stub(volume),
-            };
-            Ok(volumes.into_iter().map(entry).collect())
-        })
-        .await
-}
-
-fn stub(volume: &DynamicVolume) -> Value {
-    json!({
-        "ID": volume.id, "Name": volume.name, "Namespace": volume.namespace, "PluginID": volume.plugin_id,
-        "NodePool": volume.node_pool, "NodeID": volume.node_id, "CapacityBytes": volume.capacity_bytes,
-        "State": volume.state, "CreateIndex": volume.create_index, "CreateTime": volume.create_time,
-        "ModifyIndex": volume.modify_index, "ModifyTime": volume.modify_time,
-    })
-}
-
 /// `GET /v1/volume/host/:id`
-async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    derived(&call, &[Table::Volumes, Table::Allocs], |state| {
+async fn one<C: Cluster>(call: Call<C>) -> Result<Json<HostVolumeStatus<'static>>, ApiError> {
+    read::derived(&call, &[Table::Volumes, Table::Allocs], |state| {
         let volume = state.volume(call.param("id")).filter(|volume| in_namespace(&call, &volume.namespace));
         let volume =
             volume.filter(|volume| call.authorized.allows(READ[0], On::Namespace(&volume.namespace)));
         let volume = found(&call, volume, state.indexes.of(Table::Volumes), "volume not found")?;
-        let allocs = state
-            .allocs_of_volume(volume)
-            .map(|alloc| json!(views::AllocationStub::new(alloc, views::StubParts::USUAL)));
-        let mut value = volume.to_json();
-        value["Allocations"] = allocs.collect();
-        Ok(value)
+        Json::new(&HostVolumeStatus::new(state, volume))
     })
     .await
 }
 
 /// `PUT /v1/volume/host/create`
-async fn create<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn create<C: Cluster>(call: Call<C>) -> Result<Stored, ApiError> {
     make(call, Action::Create).await
 }
 
 /// `PUT /v1/volume/host/register`
-async fn register<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn register<C: Cluster>(call: Call<C>) -> Result<Stored, ApiError> {
     make(call, Action::Register).await
 }
 
 /// Has a node make or find a volume, and stores it. One that only the node knows is adopted.
-async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
+async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Stored, ApiError> {
+    let request = call.take::<Request>().await?;
     let state = call.backend.snapshot();
-    let mut volume = wanted(&call, &state, &body, action)?;
+    let mut volume = wanted(&call, &state, request, action)?;
     // The servers cannot tell whose data an orphan holds, so adopting it takes the right to register any path.
     let may_adopt = call.authorized.allows(REGISTER[0], On::Namespace(&volume.namespace));
-    let orphan = find_orphan(&state, &volume).filter(|_| may_adopt);
-    let node = match orphan {
-        Some((node, _)) => Arc::clone(node),
-        None => place_volume(&state, &volume).map_err(|error| ApiError::internal(error.to_string()))?,
+    let place = || match find_orphan(&state, &volume).filter(|_| may_adopt) {
+        orphan @ Some((node, _)) => Ok((Arc::clone(node), orphan)),
+        None => Ok((place_volume(&state, &volume).map_err(|error| not_placed(&error))?, None)),
     };
+    let (node, orphan) = call.account.scan(place).await?;
     state.check_volume_quota(&volume).map_err(|error| not_applied(&error))?;
     let known = state.volume(&volume.id);
     if let Some((_, orphan)) = orphan {
@@ -185,7 +130,8 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Reply, Ap
             return Err(ApiError::internal(format!(
                 "another request has just created or deleted volume {:?}",
                 volume.name
-            )));
+            ))
+            .with_kind(ErrorKind::Conflict));
         }
     };
     let index = provision(&call, action, &mut volume, &before).await?;
@@ -193,27 +139,36 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Reply, Ap
         format!("adopted the existing volume at {} on node {}, with its data", orphan.path, node.name)
     });
     let answer =
-        json!({ "Index": index, "Volume": volume.to_json(), "Warnings": warning.unwrap_or_default() });
-    Ok(Reply::json(&answer)?.with_meta(Meta::write(index)))
+        HostVolumeStored { index, volume: Doc::Borrowed(&volume), warnings: warning.unwrap_or_default() };
+    Ok(Json::new(&answer)?.with_meta(Meta::write(index)))
+}
+
+fn not_placed(error: &PlaceVolumeError) -> ApiError {
+    let kind = match error {
+        PlaceVolumeError::NodeNotFound(_) | PlaceVolumeError::VolumeNotFound(_) => ErrorKind::NotFound,
+        PlaceVolumeError::PoolNotAllowed { .. } => ErrorKind::Invalid,
+        PlaceVolumeError::Node { .. } | PlaceVolumeError::NoNode { .. } => ErrorKind::Failed,
+    };
+    ApiError::internal(error.to_string()).with_kind(kind)
 }
 
 /// Reads what a caller wants, and checks it.
 fn wanted<C: Cluster>(
     call: &Call<C>,
     state: &Snapshot,
-    body: &Value,
+    request: Request,
     action: Action,
 ) -> Result<DynamicVolume, ApiError> {
-    let given = field(body, "Volume").filter(|volume| volume.is_object());
-    let given = given.ok_or_else(|| ApiError::bad_request("missing volume definition"))?;
-    let draft =
-        DynamicVolumeDraft::from_json(given).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let mut volume = draft.resolve();
+    let given = request.volume.ok_or_else(|| ApiError::bad_request("missing volume definition"))?;
+    let draft = given.draft().map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let mut volume = draft.unwrap_or_default().resolve();
     if volume.namespace.is_empty() {
         volume.namespace.clone_from(&call.query.namespace);
     }
     call.authorized.require(On::Namespace(&volume.namespace))?;
-    let invalid = |text: String| ApiError::internal(format!("volume validation failed: {text}"));
+    let invalid = |text: String| {
+        ApiError::internal(format!("volume validation failed: {text}")).with_kind(ErrorKind::Invalid)
+    };
     volume.check().map_err(|problem| invalid(problem.to_string()))?;
     match action {
         Action::Register if volume.node_id.is_empty() => return Err(invalid("missing node ID".to_owned())),
@@ -231,7 +186,7 @@ fn wanted<C: Cluster>(
 }
 
 /// `DELETE /v1/volume/host/:id`: with `force` also one whose node cannot be asked.
-async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn delete<C: Cluster>(call: Call<C>) -> Result<Json<VolumeRemoved>, ApiError> {
     let force = call.query.raw.boolean("force")?.unwrap_or(false);
     let state = call.backend.snapshot();
     let volume = state.volume(call.param("id")).filter(|volume| volume.namespace == call.query.namespace);
@@ -253,49 +208,19 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let namespace = Name::from(volume.namespace.as_str());
     let applied = call.propose(Command::Volume(VolumeCommand::Delete { namespace, id })).await?;
     applied.reply.as_ref().map_err(not_applied)?;
-    Ok(Reply::json(&json!({ "Index": applied.index }))?.with_meta(Meta::write(applied.index)))
-}
-
-/// `GET /v1/volumes/claims`
-async fn claims<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let listing = Listing { call: &call, tables: &[Table::VolumeClaims], order: Order::of(&call.query) };
-    let prefix = as_id(&call.query.prefix);
-    let wanted = |claim: &&Arc<VolumeClaim>| {
-        let asked = |name: &str, value: &str| {
-            let text = call.query.raw.text(name);
-            text.is_empty() || text == value
-        };
-        in_namespace(&call, &claim.namespace)
-            && claim.id.starts_with(&prefix)
-            && asked("job_id", &claim.job_id)
-            && asked("task_group", &claim.task_group)
-            && asked("volume_name", &claim.volume_name)
-    };
-    listing
-        .answer(|state| {
-            let mut claims: Vec<&Arc<VolumeClaim>> = state.volume_claims().filter(wanted).collect();
-            claims.sort_by_key(|claim| (&claim.namespace, &claim.id));
-            let entry = |claim: &Arc<VolumeClaim>| Entry {
-                namespace: Some(claim.namespace.clone()),
-                key: PageKey::Namespaced { namespace: claim.namespace.clone(), id: claim.id.clone() },
-                document: claim.to_json(),
-                stub: claim.to_json(),
-            };
-            Ok(claims.into_iter().map(entry).collect())
-        })
-        .await
+    Ok(Json::new(&VolumeRemoved { index: applied.index })?.with_meta(Meta::write(applied.index)))
 }
 
 /// `DELETE /v1/volumes/claim/:id`
 async fn delete_claim<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let state = call.backend.snapshot();
-    let known = state
-        .volume_claims()
-        .any(|claim| claim.id == call.param("id") && claim.namespace == call.query.namespace);
+    let id = Name::from(call.param("id"));
+    let only_id = (Included(Name::clone(&id)), Included(Name::clone(&id)));
+    let known = state.volume_claims_in(only_id).any(|claim| claim.namespace == call.query.namespace);
     if !known {
         return Err(ApiError::not_found("volume claim not found"));
     }
-    let applied = call.propose(Command::Volume(VolumeCommand::Release(Name::from(call.param("id"))))).await?;
+    let applied = call.propose(Command::Volume(VolumeCommand::Release(id))).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(Reply::empty().with_meta(Meta::write(applied.index)))
 }
