@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use http_api::stats::HostFacts;
 use http_api::{ApiError, Diagnostics, Schedulers};
 use model::JobKind;
 use serde_json::{Value, json};
@@ -24,23 +25,27 @@ use crate::host::facts;
 const MAX_LOG: u64 = 64 << 20;
 
 impl AgentBackend {
-    /// Reads every gauge that the configuration wants.
-    pub(crate) async fn gauges(&self) -> Vec<Gauge> {
-        let client = self.local.get().map(|client| &**client);
-        let certificates = self.certificates.expiries(&self.reload.in_force(&self.config));
-        gauges::gauges(&self.config, &certificates, self.server.as_ref(), client).await
+    /// Reads the gauges that summarize the state. This scans it, so it must not run on the runtime.
+    pub(crate) fn state_gauges(&self) -> Vec<Gauge> {
+        self.server.as_ref().map_or_else(Vec::new, |server| gauges::of_state(&self.config, server))
     }
 }
 
 impl Diagnostics for AgentBackend {
-    fn metrics(&self) -> BoxFuture<'_, Report> {
+    fn live_gauges(&self) -> BoxFuture<'_, Vec<Gauge>> {
         async move {
-            let mut report = metrics::report(self.gauges().await);
-            report.retain(|series| self.config.telemetry.shows(&series.name));
-            report.label(&gauges::host_label(&self.config));
-            report
+            let client = self.local.get().map(|client| &**client);
+            let certificates = self.certificates.expiries(&self.reload.in_force(&self.config));
+            gauges::live(&self.config, &certificates, self.server.as_ref(), client).await
         }
         .boxed()
+    }
+
+    fn metrics(&self, live_gauges: Vec<Gauge>) -> Report {
+        let mut report = metrics::report(live_gauges.into_iter().chain(self.state_gauges()).collect());
+        report.retain(|series| self.config.telemetry.shows(&series.name));
+        report.label(&gauges::host_label(&self.config));
+        report
     }
 
     fn serves_prometheus(&self) -> bool {
@@ -51,7 +56,7 @@ impl Diagnostics for AgentBackend {
         self.config.enable_debug
     }
 
-    fn host(&self) -> Value {
+    fn host(&self) -> HostFacts {
         facts::read()
     }
 

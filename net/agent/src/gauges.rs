@@ -15,8 +15,8 @@ use crate::{alarm_gauges, client_gauges};
 /// Jobs without room that have gauges of their own; the sums cover all.
 const MAX_BLOCKED_JOBS: usize = 1_000;
 
-/// Reads every gauge that the configuration wants.
-pub(crate) async fn gauges(
+/// Reads the wanted gauges of the process and its running parts.
+pub(crate) async fn live(
     config: &AgentConfig,
     certificates: &[Expiry],
     server: Option<&Server>,
@@ -29,17 +29,26 @@ pub(crate) async fn gauges(
     alarm_gauges::of_certificates(certificates, &mut all);
     if let Some(server) = server {
         of_server(server, &mut all).await;
-        alarm_gauges::of_server(server, &mut all);
-        // Dashboards add these up over all servers, so only one may show them.
-        if server.view().leading {
-            of_jobs(&server.snapshot(), telemetry, &mut all);
-        }
     }
     let mut found = all.into_vec();
     if let Some(client) = client {
         found.extend(client_gauges::gauges(client, server, telemetry, &host).await);
     }
     found.retain(|gauge| telemetry.shows(&gauge.series.name));
+    found
+}
+
+/// Reads the wanted gauges that take a scan of the state.
+pub(crate) fn of_state(config: &AgentConfig, server: &Server) -> Vec<Gauge> {
+    let mut all = Gauges::with_labels(host_label(config));
+    alarm_gauges::of_server(server, &mut all);
+    // Dashboards add these up over all servers, so only one may show them.
+    if server.view().leading {
+        of_jobs(&server.snapshot(), &config.telemetry, &mut all);
+    }
+
+    let mut found = all.into_vec();
+    found.retain(|gauge| config.telemetry.shows(&gauge.series.name));
     found
 }
 

@@ -5,17 +5,17 @@ use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
-use client::{Client, FileEntry, Metadata};
+use client::{Client, ControlError, FileEntry, Metadata};
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use http_api::TaskCommand;
 use http_api::cluster::{FileInfo, LocalClient, NodeMetadata};
 use http_api::routes::MadeVolume;
+use http_api::stats::{AllocStatistics, CheckStatus, HostStatistics};
+use http_api::{ApiError, ErrorKind, TaskCommand};
 use model::link::AllocPush;
 use model::{
     AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, NodeId, Timestamp, UsageOf, UsageSeries,
 };
-use serde_json::Value;
 use wire::with_causes;
 
 use crate::{show_stats, task_command};
@@ -52,11 +52,11 @@ impl LocalClient for ApiClient {
         self.0.data(alloc)
     }
 
-    fn host_stats(&self) -> Value {
+    fn host_stats(&self) -> HostStatistics {
         show_stats::host(&self.0.host_stats())
     }
 
-    fn alloc_stats(&self, alloc: AllocId, task: Option<String>) -> BoxFuture<'_, Option<Value>> {
+    fn alloc_stats(&self, alloc: AllocId, task: Option<String>) -> BoxFuture<'_, Option<AllocStatistics>> {
         async move {
             let stats = self.0.alloc_stats(alloc, task.as_deref()).await;
             stats.map(|stats| show_stats::alloc(&stats))
@@ -68,8 +68,8 @@ impl LocalClient for ApiClient {
         self.0.usage(of, since)
     }
 
-    fn checks(&self, alloc: AllocId) -> Value {
-        show_stats::checks(&self.0.checks(alloc))
+    fn checks(&self, alloc: AllocId) -> Vec<CheckStatus> {
+        self.0.checks(alloc).iter().map(show_stats::check).collect()
     }
 
     fn exec(
@@ -78,25 +78,25 @@ impl LocalClient for ApiClient {
         task: String,
         command: Vec<String>,
         terminal: bool,
-    ) -> BoxFuture<'_, Result<TaskCommand, String>> {
+    ) -> BoxFuture<'_, Result<TaskCommand, ApiError>> {
         async move {
             let request = task_command::request(command, terminal);
-            let session = self.0.exec(alloc, &task, request).await.map_err(|error| error.to_string())?;
-            task_command::of_session(session).map_err(|error| error.to_string())
+            let session = self.0.exec(alloc, &task, request).await.map_err(internal)?;
+            task_command::of_session(session).map_err(|error| ApiError::internal(error.to_string()))
         }
         .boxed()
     }
 
-    fn collect_garbage(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<(), String>> {
-        async move { self.0.collect_garbage(alloc).await.map_err(|error| error.to_string()) }.boxed()
+    fn collect_garbage(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<(), ApiError>> {
+        async move { self.0.collect_garbage(alloc).await.map_err(internal) }.boxed()
     }
 
     fn foreign_allocs(&self) -> BoxFuture<'_, Result<AllocPush, String>> {
         async move { self.0.foreign_allocs().await.map_err(|error| error.to_string()) }.boxed()
     }
 
-    fn stop_foreign(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<usize, String>> {
-        async move { self.0.stop_foreign(alloc).await.map_err(|error| error.to_string()) }.boxed()
+    fn stop_foreign(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<usize, ApiError>> {
+        async move { self.0.stop_foreign(alloc).await.map_err(bad_request) }.boxed()
     }
 
     fn metadata(&self) -> NodeMetadata {
@@ -106,10 +106,10 @@ impl LocalClient for ApiClient {
     fn apply_metadata(
         &self,
         changes: BTreeMap<String, Option<String>>,
-    ) -> BoxFuture<'_, Result<NodeMetadata, String>> {
+    ) -> BoxFuture<'_, Result<NodeMetadata, ApiError>> {
         async move {
             let changed = self.0.change_metadata(changes).await;
-            changed.map(metadata).map_err(|error| error.to_string())
+            changed.map(metadata).map_err(bad_request)
         }
         .boxed()
     }
@@ -119,12 +119,8 @@ impl LocalClient for ApiClient {
         alloc: AllocId,
         task: Option<String>,
         ended: bool,
-    ) -> BoxFuture<'_, Result<(), String>> {
-        async move {
-            let asked = self.0.restart(alloc, task.as_deref(), ended).await;
-            asked.map_err(|error| error.to_string())
-        }
-        .boxed()
+    ) -> BoxFuture<'_, Result<(), ApiError>> {
+        async move { self.0.restart(alloc, task.as_deref(), ended).await.map_err(internal) }.boxed()
     }
 
     fn create_volume(&self, volume: DynamicVolume) -> BoxFuture<'_, Result<MadeVolume, String>> {
@@ -150,9 +146,27 @@ impl LocalClient for ApiClient {
         alloc: AllocId,
         task: Option<String>,
         signal: String,
-    ) -> BoxFuture<'_, Result<(), String>> {
-        async move { self.0.signal(alloc, task.as_deref(), &signal).await.map_err(|error| error.to_string()) }
-            .boxed()
+    ) -> BoxFuture<'_, Result<(), ApiError>> {
+        async move { self.0.signal(alloc, task.as_deref(), &signal).await.map_err(internal) }.boxed()
+    }
+}
+
+fn internal(error: ControlError) -> ApiError {
+    ApiError::internal(error.to_string()).with_kind(kind_of(&error))
+}
+
+fn bad_request(error: ControlError) -> ApiError {
+    ApiError::bad_request(error.to_string()).with_kind(kind_of(&error))
+}
+
+const fn kind_of(error: &ControlError) -> ErrorKind {
+    match error {
+        ControlError::UnknownAlloc(_) | ControlError::UnknownTask(_) => ErrorKind::NotFound,
+        ControlError::Ended | ControlError::NotEnded(_) | ControlError::NotRunning => ErrorKind::Conflict,
+        ControlError::NotForeign(_) | ControlError::TooMuchMetadata(_) => ErrorKind::Invalid,
+        ControlError::ExecDisabled => ErrorKind::PermissionDenied,
+        ControlError::ShuttingDown => ErrorKind::Unavailable,
+        ControlError::Driver(_) => ErrorKind::Failed,
     }
 }
 

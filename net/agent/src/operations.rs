@@ -16,7 +16,7 @@ use http_api::{
 };
 use keyring::KeySource;
 use pki::rollover::Step;
-use server::{MembershipFailure, RestoreError};
+use server::MembershipFailure;
 use trust::redeem::{Redeemed, Redemption};
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
@@ -24,6 +24,7 @@ use wire::{PeerIdentity, Role};
 use crate::backend::AgentBackend;
 use crate::certificates::rotate;
 use crate::new_hosts::{NO_KEY, NewHosts};
+use crate::operator_errors::{group_unchanged, not_restored, not_saved};
 use gossip::leaving;
 
 /// The error message of an agent whose certificates are not managed by its region's authority.
@@ -75,15 +76,12 @@ impl Operations for AgentBackend {
     }
 
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {
-        async move { self.server()?.save_state(key).await.map(Bytes::from).map_err(internal) }.boxed()
+        async move { self.server()?.save_state(key).await.map(Bytes::from).map_err(not_saved) }.boxed()
     }
 
     fn restore_state(&self, archive: Bytes, key: KeySource) -> BoxFuture<'_, Result<usize, ApiError>> {
-        let failed = |error: RestoreError| {
-            if error.is_about_the_key() { ApiError::bad_request(error.to_string()) } else { internal(error) }
-        };
         async move {
-            let restored = self.server()?.restore_state(archive, key).await.map_err(failed)?;
+            let restored = self.server()?.restore_state(archive, key).await.map_err(not_restored)?;
             Ok(restored.unreadable)
         }
         .boxed()
@@ -94,7 +92,7 @@ impl Operations for AgentBackend {
     }
 
     fn remove_server<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<(), ApiError>> {
-        async move { self.server()?.remove_server(id).await.map_err(internal) }.boxed()
+        async move { self.server()?.remove_server(id).await.map_err(group_unchanged) }.boxed()
     }
 
     fn without_proof(&self) -> BoxFuture<'_, Vec<String>> {
@@ -108,7 +106,7 @@ impl Operations for AgentBackend {
     }
 
     fn transfer_leadership<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<(), ApiError>> {
-        async move { self.server()?.transfer_leadership(id).await.map_err(internal) }.boxed()
+        async move { self.server()?.transfer_leadership(id).await.map_err(group_unchanged) }.boxed()
     }
 
     fn client_servers(&self) -> Option<Vec<String>> {
@@ -259,7 +257,7 @@ impl Operations for AgentBackend {
                     gone.extend(alive);
                     Departure::Gone
                 }
-                Err(error) => return Err(internal(error)),
+                Err(error) => return Err(group_unchanged(error)),
             };
             let Some(gossip) = &self.gossip else { return Ok(departure) };
             // The leader of their region hears of it, too.

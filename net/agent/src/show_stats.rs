@@ -3,130 +3,163 @@
 use std::collections::BTreeMap;
 
 use client::{
-    AllocStats, CheckResult, DeviceStats, DiskStats, GpuUsage, HostStats, Reading, TaskUsage, UsageOfTask,
+    AllocStats, CheckResult, CpuCore, DeviceStats, DiskStats, GpuUsage, HostStats, Reading, TaskUsage,
+    UsageOfTask,
 };
-use serde_json::{Map, Value, json};
+use http_api::stats::{
+    AllocStatistics, CheckStatus, CoreStatistics, CpuStatistics, DeviceGroupStatistics, DeviceReading,
+    DeviceReadings, DeviceStatistics, DiskStatistics, GpuStatistics, HostMemoryStatistics, HostStatistics,
+    MemoryStatistics, ResourceStatistics, TaskStatistics,
+};
+use model::Timestamp;
 
 /// A host's figures.
-pub(crate) fn host(stats: &HostStats) -> Value {
-    let cpus: Vec<Value> = stats
-        .cpus
-        .iter()
-        .map(|core| {
-            json!({
-                "CPU": core.name, "Idle": core.idle, "System": core.system,
-                "TotalPercent": core.user + core.system, "TotalTicks": core.ticks, "User": core.user,
-            })
-        })
-        .collect();
-    let disk = |disk: &DiskStats| {
-        json!({
-            "Available": disk.available, "Device": disk.device, "InodesUsedPercent": disk.inodes_percent,
-            "Mountpoint": disk.mount_point, "Size": disk.size, "Used": disk.used, "UsedPercent": disk.used_percent,
-        })
-    };
-    json!({
-        "AllocDirStats": disk(&stats.alloc_dir), "CPU": cpus,
-        "CPUTicksConsumed": stats.cpus.iter().map(|core| core.ticks).sum::<f64>(),
-        "DeviceStats": devices(&stats.devices, &stats.plugin_devices, stats.at.0),
-        "DiskStats": stats.disks.iter().map(disk).collect::<Vec<_>>(),
-        "Memory": {
-            "Available": stats.memory.available, "Free": stats.memory.free, "Total": stats.memory.total,
-            "Used": stats.memory.used,
+pub(crate) fn host(stats: &HostStats) -> HostStatistics {
+    HostStatistics {
+        alloc_dir_stats: of_disk(&stats.alloc_dir),
+        cpu: stats.cpus.iter().map(of_core).collect(),
+        cpu_ticks_consumed: stats.cpus.iter().map(|core| core.ticks).sum(),
+        device_stats: devices(&stats.devices, &stats.plugin_devices, stats.at),
+        disk_stats: stats.disks.iter().map(of_disk).collect(),
+        memory: HostMemoryStatistics {
+            available: stats.memory.available,
+            free: stats.memory.free,
+            total: stats.memory.total,
+            used: stats.memory.used,
         },
-        "Timestamp": stats.at.0, "Uptime": stats.uptime_s,
-    })
+        timestamp: stats.at.0,
+        uptime: stats.uptime_s,
+    }
+}
+
+fn of_core(core: &CpuCore) -> CoreStatistics {
+    CoreStatistics {
+        cpu: core.name.clone(),
+        idle: core.idle,
+        system: core.system,
+        total_percent: core.user + core.system,
+        total_ticks: core.ticks,
+        user: core.user,
+    }
+}
+
+fn of_disk(disk: &DiskStats) -> DiskStatistics {
+    DiskStatistics {
+        available: disk.available,
+        device: disk.device.clone(),
+        inodes_used_percent: disk.inodes_percent,
+        mountpoint: disk.mount_point.clone(),
+        size: disk.size,
+        used: disk.used,
+        used_percent: disk.used_percent,
+    }
 }
 
 /// An allocation's figures.
-pub(crate) fn alloc(stats: &AllocStats) -> Value {
-    let tasks: Map<String, Value> =
-        stats.tasks.iter().map(|(name, task)| (name.to_string(), of_task(task))).collect();
-    let all: Vec<GpuUsage> = stats.tasks.values().flat_map(|task| task.devices.iter().cloned()).collect();
+pub(crate) fn alloc(stats: &AllocStats) -> AllocStatistics {
+    let gpus: Vec<GpuUsage> = stats.tasks.values().flat_map(|task| task.devices.iter().cloned()).collect();
     let others: Vec<DeviceStats> =
         stats.tasks.values().flat_map(|task| task.plugin_devices.clone()).collect();
-    let total = usage(&stats.total, devices(&all, &others, stats.at.0));
-    json!({ "ResourceUsage": total, "Tasks": tasks, "Timestamp": stats.at.0 })
+    AllocStatistics {
+        resource_usage: usage(&stats.total, devices(&gpus, &others, stats.at)),
+        tasks: stats.tasks.iter().map(|(name, task)| (name.to_string(), of_task(task))).collect(),
+        timestamp: stats.at.0,
+    }
 }
 
-fn of_task(task: &UsageOfTask) -> Value {
-    let at = task.at.0;
-    let process = |(pid, usage): (&i32, &TaskUsage)| (pid.to_string(), of_process(usage));
-    let pids: Map<String, Value> = task.processes.iter().map(process).collect();
-    let pids = Some(pids).filter(|pids| !pids.is_empty());
-    let devices = devices(&task.devices, &task.plugin_devices, at);
-    json!({ "Pids": pids, "ResourceUsage": usage(&task.usage, devices), "Timestamp": at })
+fn of_task(task: &UsageOfTask) -> TaskStatistics {
+    let processes = task.processes.iter().map(|(pid, process)| (pid.to_string(), of_process(process)));
+    TaskStatistics {
+        pids: (!task.processes.is_empty()).then(|| processes.collect()),
+        resource_usage: usage(&task.usage, devices(&task.devices, &task.plugin_devices, task.at)),
+        timestamp: task.at.0,
+    }
 }
 
 /// A process has fewer figures than its task.
-fn of_process(process: &TaskUsage) -> Value {
-    let mut shown = usage(process, Value::Null);
-    shown["CpuStats"]["Measured"] = json!(["System Mode", "User Mode", "Percent"]);
-    shown["MemoryStats"]["Measured"] = json!(["RSS", "Swap"]);
+fn of_process(process: &TaskUsage) -> ResourceStatistics {
+    let mut shown = usage(process, None);
+    shown.cpu_stats.measured = &["System Mode", "User Mode", "Percent"];
+    shown.memory_stats.measured = &["RSS", "Swap"];
     shown
 }
 
-fn usage(usage: &TaskUsage, devices: Value) -> Value {
-    json!({
-        "CpuStats": {
-            "Measured": ["Percent", "System Mode", "User Mode", "Total Ticks"], "Percent": usage.cpu_percent,
-            "SystemMode": usage.system_percent, "ThrottledPeriods": usage.throttled_periods,
-            "ThrottledTime": usage.throttled_ns, "TotalTicks": usage.cpu_ticks, "UserMode": usage.user_percent,
+fn usage(usage: &TaskUsage, device_stats: Option<Vec<DeviceGroupStatistics>>) -> ResourceStatistics {
+    ResourceStatistics {
+        cpu_stats: CpuStatistics {
+            measured: &["Percent", "System Mode", "User Mode", "Total Ticks"],
+            percent: usage.cpu_percent,
+            system_mode: usage.system_percent,
+            throttled_periods: usage.throttled_periods,
+            throttled_time: usage.throttled_ns,
+            total_ticks: usage.cpu_ticks,
+            user_mode: usage.user_percent,
         },
-        "DeviceStats": devices,
-        "MemoryStats": {
-            "Cache": usage.cache, "KernelMaxUsage": 0, "KernelUsage": 0, "MappedFile": 0,
-            "MaxUsage": usage.max_usage, "Measured": ["RSS", "Cache", "Swap", "Usage", "Max Usage"],
-            "RSS": usage.rss, "Swap": usage.swap, "Usage": usage.usage,
+        device_stats,
+        memory_stats: MemoryStatistics {
+            cache: usage.cache,
+            max_usage: usage.max_usage,
+            measured: &["RSS", "Cache", "Swap", "Usage", "Max Usage"],
+            rss: usage.rss,
+            swap: usage.swap,
+            usage: usage.usage,
+            ..MemoryStatistics::default()
         },
-    })
+    }
 }
 
 /// Devices by what they are, each with its figures; nothing when there are none.
-fn devices(gpus: &[GpuUsage], others: &[DeviceStats], at: i64) -> Value {
-    let mut groups: BTreeMap<[&str; 3], Map<String, Value>> = BTreeMap::new();
+fn devices(gpus: &[GpuUsage], others: &[DeviceStats], at: Timestamp) -> Option<Vec<DeviceGroupStatistics>> {
+    let mut groups: BTreeMap<[&str; 3], BTreeMap<String, DeviceStatistics>> = BTreeMap::new();
     for gpu in gpus {
-        let stats: Map<String, Value> =
-            gpu.readings.iter().map(|one| (one.name.to_owned(), reading(one))).collect();
-        let instance = json!({
-            "Stats": { "Attributes": stats, "Nested": null }, "Summary": gpu.readings.first().map(reading),
-            "Timestamp": model::Timestamp(at).to_string(),
-        });
-        groups.entry([gpu.vendor.name(), "gpu", &gpu.model]).or_default().insert(gpu.id.clone(), instance);
+        let group = groups.entry([gpu.vendor.name(), "gpu", &gpu.model]).or_default();
+        group.insert(gpu.id.clone(), DeviceStatistics::Gpu(Box::new(of_gpu(gpu, at))));
     }
     for device in others {
         let group = groups.entry(device.group.each_ref().map(String::as_str)).or_default();
-        group.insert(device.id.clone(), device.stats.clone());
+        group.insert(device.id.clone(), DeviceStatistics::Plugin(device.stats.clone()));
     }
-    let group = |([vendor, kind, name], instances): ([&str; 3], _)| json!({ "InstanceStats": instances, "Name": name, "Type": kind, "Vendor": vendor });
-    let groups: Vec<Value> = groups.into_iter().map(group).collect();
-    if groups.is_empty() { Value::Null } else { groups.into() }
-}
 
-fn reading(reading: &Reading) -> Value {
-    json!({
-        "BoolVal": null, "Desc": reading.name, "FloatDenominatorVal": null, "FloatNumeratorVal": null,
-        "IntDenominatorVal": reading.of, "IntNumeratorVal": reading.value, "StringVal": null, "Unit": reading.unit,
-    })
-}
-
-/// The last results of checks, by id; null without any.
-pub(crate) fn checks(results: &[CheckResult]) -> Value {
-    let entry = |result: &CheckResult| {
-        let mut shown = json!({
-            "Check": &*result.check, "Group": &*result.group, "ID": &*result.id,
-            "Mode": if result.counts { "healthiness" } else { "readiness" }, "Output": result.output,
-            "Service": &*result.service, "Status": result.status.as_str(),
-            "Timestamp": result.at.0 / 1_000_000_000,
-        });
-        if result.status_code != 0 {
-            shown["StatusCode"] = result.status_code.into();
-        }
-        if !result.task.is_empty() {
-            shown["Task"] = (&*result.task).into();
-        }
-        (result.id.to_string(), shown)
+    let group = |([vendor, kind, name], instance_stats): ([&str; 3], _)| DeviceGroupStatistics {
+        instance_stats,
+        name: name.to_owned(),
+        kind: kind.to_owned(),
+        vendor: vendor.to_owned(),
     };
-    let shown: Map<String, Value> = results.iter().map(entry).collect();
-    if shown.is_empty() { Value::Null } else { shown.into() }
+    (!groups.is_empty()).then(|| groups.into_iter().map(group).collect())
+}
+
+fn of_gpu(gpu: &GpuUsage, at: Timestamp) -> GpuStatistics {
+    let attributes = gpu.readings.iter().map(|reading| (reading.name, of_reading(reading))).collect();
+    GpuStatistics {
+        stats: DeviceReadings { attributes, nested: () },
+        summary: gpu.readings.first().map(of_reading),
+        timestamp: at.to_string(),
+    }
+}
+
+fn of_reading(reading: &Reading) -> DeviceReading {
+    DeviceReading {
+        desc: reading.name,
+        int_denominator_val: reading.of,
+        int_numerator_val: Some(reading.value),
+        unit: reading.unit,
+        ..DeviceReading::default()
+    }
+}
+
+/// The last result of a check.
+pub(crate) fn check(result: &CheckResult) -> CheckStatus {
+    CheckStatus {
+        check: result.check.to_string(),
+        group: result.group.to_string(),
+        id: result.id.to_string(),
+        mode: if result.counts { "healthiness" } else { "readiness" }.to_owned(),
+        output: result.output.clone(),
+        service: result.service.to_string(),
+        status: result.status.as_str().to_owned(),
+        timestamp: result.at.0 / 1_000_000_000,
+        status_code: result.status_code,
+        task: result.task.to_string(),
+    }
 }

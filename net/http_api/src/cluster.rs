@@ -26,6 +26,7 @@ use crate::SearchLimits;
 use crate::access::{AclSettings, Identity};
 use crate::csi::VolumeLocks;
 use crate::routes::{MadeVolume, SharedJobIndex};
+use crate::stats::{AllocStatistics, CheckStatus, HostStatistics};
 use crate::{ApiError, Backend, Diagnostics, Operations, Secrets, TaskCommand};
 
 /// A server of this region.
@@ -220,16 +221,16 @@ pub trait LocalClient: Send + Sync {
     fn data(&self, alloc: AllocId) -> std::io::Result<Option<(File, std::path::PathBuf)>>;
 
     /// Returns the host's figures, as `/v1/client/stats` shows them.
-    fn host_stats(&self) -> Value;
+    fn host_stats(&self) -> HostStatistics;
 
     /// Returns the figures of an allocation or of one of its tasks, as `/v1/client/allocation/:id/stats` shows them.
-    fn alloc_stats(&self, alloc: AllocId, task: Option<String>) -> BoxFuture<'_, Option<Value>>;
+    fn alloc_stats(&self, alloc: AllocId, task: Option<String>) -> BoxFuture<'_, Option<AllocStatistics>>;
 
     /// Returns the usage that it has recorded since a time.
     fn usage(&self, of: &UsageOf, since: Timestamp) -> Vec<UsageSeries>;
 
-    /// Returns the last results of an allocation's checks, as `/v1/client/allocation/:id/checks` shows them.
-    fn checks(&self, alloc: AllocId) -> Value;
+    /// Returns the last results of an allocation's checks.
+    fn checks(&self, alloc: AllocId) -> Vec<CheckStatus>;
 
     /// Runs a command in a task; the error says why it does not run.
     fn exec(
@@ -238,16 +239,16 @@ pub trait LocalClient: Send + Sync {
         task: String,
         command: Vec<String>,
         terminal: bool,
-    ) -> BoxFuture<'_, Result<TaskCommand, String>>;
+    ) -> BoxFuture<'_, Result<TaskCommand, ApiError>>;
 
     /// Removes the files of an allocation that has ended, or of all.
-    fn collect_garbage(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<(), String>>;
+    fn collect_garbage(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<(), ApiError>>;
 
     /// Returns the allocations that run here for another cluster, with their jobs.
     fn foreign_allocs(&self) -> BoxFuture<'_, Result<AllocPush, String>>;
 
     /// Stops an allocation that runs for another cluster, or all of them, and returns how many.
-    fn stop_foreign(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<usize, String>>;
+    fn stop_foreign(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<usize, ApiError>>;
 
     /// Returns what is said of the node.
     fn metadata(&self) -> NodeMetadata;
@@ -256,11 +257,15 @@ pub trait LocalClient: Send + Sync {
     fn apply_metadata(
         &self,
         changes: BTreeMap<String, Option<String>>,
-    ) -> BoxFuture<'_, Result<NodeMetadata, String>>;
+    ) -> BoxFuture<'_, Result<NodeMetadata, ApiError>>;
 
     /// Restarts one task, or all that run; with `ended` also those that are over.
-    fn restart(&self, alloc: AllocId, task: Option<String>, ended: bool)
-    -> BoxFuture<'_, Result<(), String>>;
+    fn restart(
+        &self,
+        alloc: AllocId,
+        task: Option<String>,
+        ended: bool,
+    ) -> BoxFuture<'_, Result<(), ApiError>>;
     /// Has a plugin make a dynamic volume.
     fn create_volume(&self, volume: DynamicVolume) -> BoxFuture<'_, Result<MadeVolume, String>>;
 
@@ -279,5 +284,5 @@ pub trait LocalClient: Send + Sync {
         alloc: AllocId,
         task: Option<String>,
         signal: String,
-    ) -> BoxFuture<'_, Result<(), String>>;
+    ) -> BoxFuture<'_, Result<(), ApiError>>;
 }

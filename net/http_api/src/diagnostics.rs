@@ -8,11 +8,11 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use model::{JobKind, Timestamp};
-use serde_json::Value;
 use telemetry::journal::JournalQuery;
-use telemetry::metrics::Report;
+use telemetry::metrics::{Gauge, Report};
 
 use crate::ApiError;
+use crate::stats::HostFacts;
 
 /// The status of a server's workers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,8 +31,11 @@ pub struct Schedulers {
 
 /// Everything the routes that look into an agent need.
 pub trait Diagnostics: Send + Sync {
-    /// Returns its figures, gauges read now.
-    fn metrics(&self) -> BoxFuture<'_, Report>;
+    /// Reads the gauges of its running parts, whose number does not grow with the cluster.
+    fn live_gauges(&self) -> BoxFuture<'_, Vec<Gauge>>;
+
+    /// Returns all its figures, with `live_gauges` among them. This scans the state, so it must not run on the runtime.
+    fn metrics(&self, live_gauges: Vec<Gauge>) -> Report;
 
     /// Whether the configuration lets Prometheus read them.
     fn serves_prometheus(&self) -> bool;
@@ -41,7 +44,7 @@ pub trait Diagnostics: Send + Sync {
     fn debug_allowed(&self) -> bool;
 
     /// Returns what the host is, as `/v1/agent/host` shows it, without secrets.
-    fn host(&self) -> Value;
+    fn host(&self) -> HostFacts;
 
     /// Reads the log files of the agent, the oldest lines first; none when it writes no file.
     fn log_files(&self) -> BoxFuture<'_, std::io::Result<Option<String>>>;

@@ -19,6 +19,7 @@ mod reader;
 pub mod routes;
 mod screen;
 mod secrets;
+pub mod stats;
 pub mod views;
 pub mod what_if;
 

@@ -17,7 +17,7 @@ fn figures_are_shown_by_name_and_labels() {
     gauges.count("nomad.nomad.heartbeat.active", 3);
     let report = registry.report(gauges.into_vec());
 
-    let json = report.to_json(Timestamp(1_795_363_058_000_000_000));
+    let json = serde_json::json!(report.summary(Timestamp(1_795_363_058_000_000_000)));
     assert_eq!(json["Timestamp"], "2026-11-22 15:57:30 +0000 UTC");
     let counter = &json["Counters"][0];
     assert_eq!(
@@ -58,7 +58,7 @@ fn labels_without_end_cannot_fill_the_memory() {
     for number in 0..MAX_SERIES + 10 {
         registry.count(Series::new("requests").with("path", number.to_string()), 1.0);
     }
-    let json = registry.report(Vec::new()).to_json(Timestamp(0));
+    let json = serde_json::json!(registry.report(Vec::new()).summary(Timestamp(0)));
     let counters = json["Counters"].as_array().unwrap();
     assert_eq!(counters.len(), MAX_SERIES + 1);
     let dropped = counters.iter().find(|one| one["Name"] == "nomad.telemetry.dropped").unwrap();

@@ -2,10 +2,11 @@
 //!
 //! Values of variables whose names sound like secrets are left out.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use serde_json::{Map, Value, json};
+use http_api::stats::{HostAddress, HostFacts, MountedDisk};
 
 /// Parts of names that mean a secret.
 const SECRETS: [&str; 8] = ["TOKEN", "SECRET", "PASSWORD", "PASSWD", "KEY", "CREDENTIAL", "LICENSE", "AUTH"];
@@ -28,28 +29,28 @@ const VIRTUAL: [&str; 14] = [
 ];
 
 /// Everything, as `/v1/agent/host` shows it.
-pub(crate) fn read() -> Value {
+pub(crate) fn read() -> HostFacts {
     let uname = rustix::system::uname();
     let part = |text: &std::ffi::CStr| text.to_string_lossy().into_owned();
     let system = [uname.machine(), uname.nodename(), uname.release(), uname.sysname(), uname.version()];
-    json!({
-        "OS": system.map(part).join(" "),
-        "Network": networks(),
-        "ResolvConf": fs::read_to_string("/etc/resolv.conf").unwrap_or_default(),
-        "Hosts": fs::read_to_string("/etc/hosts").unwrap_or_default(),
-        "Environment": std::env::vars().map(variable).collect::<Map<_, _>>(),
-        "Disk": disks(),
-    })
+    HostFacts {
+        os: system.map(part).join(" "),
+        network: networks(),
+        resolv_conf: fs::read_to_string("/etc/resolv.conf").unwrap_or_default(),
+        hosts: fs::read_to_string("/etc/hosts").unwrap_or_default(),
+        environment: std::env::vars().map(variable).collect(),
+        disk: disks(),
+    }
 }
 
-fn variable((name, value): (String, String)) -> (String, Value) {
+fn variable((name, value): (String, String)) -> (String, String) {
     let upper = name.to_uppercase();
     let secret = SECRETS.iter().any(|part| upper.contains(part));
-    (name, if secret { "<redacted>".into() } else { value.into() })
+    (name, if secret { "<redacted>".into() } else { value })
 }
 
 /// Size and use of every mounted disk, in MB.
-fn disks() -> Map<String, Value> {
+fn disks() -> BTreeMap<String, MountedDisk> {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     let disk = |line: &str| {
         let mut words = line.split(' ');
@@ -60,13 +61,13 @@ fn disks() -> Map<String, Value> {
         let found = rustix::fs::statvfs(place).ok().filter(|found| found.f_blocks > 0)?;
         let mb = |blocks: u64| blocks.saturating_mul(found.f_frsize) >> 20;
         let used = found.f_blocks.saturating_sub(found.f_bfree);
-        Some((place.to_owned(), json!({ "DiskMB": mb(found.f_blocks), "UsedMB": mb(used) })))
+        Some((place.to_owned(), MountedDisk { disk_mb: mb(found.f_blocks), used_mb: mb(used) }))
     };
     mounts.lines().filter_map(disk).collect()
 }
 
 /// The addresses of every interface.
-fn networks() -> Vec<Value> {
+fn networks() -> Vec<HostAddress> {
     let four = fs::read_to_string("/proc/net/fib_trie").unwrap_or_default();
     let mut found: Vec<IpAddr> = Vec::new();
     let lines: Vec<&str> = four.lines().collect();
@@ -83,7 +84,10 @@ fn networks() -> Vec<Value> {
     found.extend(six.lines().filter_map(address).map(IpAddr::from));
     found.sort_unstable();
     found.dedup();
-    let shown = |address: &IpAddr| json!({ "address": address.to_string(), "type": if address.is_ipv4() { "IPv4" } else { "IPv6" } });
+    let shown = |address: &IpAddr| HostAddress {
+        address: address.to_string(),
+        family: if address.is_ipv4() { "IPv4" } else { "IPv6" },
+    };
     found.iter().map(shown).collect()
 }
 
@@ -97,6 +101,6 @@ mod tests {
         assert_eq!(shown("NOMAD_TOKEN"), "<redacted>");
         assert_eq!(shown("aws_secret_access_key"), "<redacted>");
         assert_eq!(shown("PATH"), "x");
-        assert!(read()["Network"].as_array().is_some_and(|all| !all.is_empty()));
+        assert!(!read().network.is_empty());
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use http_api::Diagnostics as _;
 use telemetry::metrics::{self, Gauge, Sample, SampleKind, Series};
 use tokio::time::MissedTickBehavior;
 
@@ -33,7 +34,7 @@ pub(crate) async fn run(backend: Arc<AgentBackend>) {
     loop {
         let (mut samples, limit) = (Vec::new(), events.max_capacity());
         tokio::select! {
-            _ = collection.tick() => samples = totals.convert(backend.gauges().await),
+            _ = collection.tick() => samples = totals.convert(read_gauges(Arc::clone(&backend)).await),
             _ = events.recv_many(&mut samples, limit) => {
                 samples.retain(|sample| telemetry.shows(&sample.series.name));
                 samples.iter_mut().for_each(|sample| sample.series.labels.extend_from_slice(&host));
@@ -43,6 +44,13 @@ pub(crate) async fn run(backend: Arc<AgentBackend>) {
         join_all(sinks.iter_mut().map(|sink| sink.send(&samples))).await;
         tokio::time::sleep(FLUSH_INTERVAL).await;
     }
+}
+
+async fn read_gauges(backend: Arc<AgentBackend>) -> Vec<Gauge> {
+    let mut gauges = backend.live_gauges().await;
+    let scan = tokio::task::spawn_blocking(move || backend.state_gauges());
+    gauges.extend(scan.await.unwrap_or_default());
+    gauges
 }
 
 /// The last values of the gauges that are running totals. Collectors expect those as increments.

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::call::{LogStream, Query};
+use crate::request::GossipKeyRequest;
 use crate::view::{GossipKeys, JoinAnswer, Members};
 use crate::{ApiError, Client, Reply, Request};
 
@@ -57,7 +58,7 @@ impl AgentApi<'_> {
 
     /// Has all servers `list`, `install`, `use` or `remove` a key of gossip.
     pub async fn gossip_keys(&self, order: &str, key: &str) -> Result<Reply<GossipKeys>, ApiError> {
-        let body = serde_json::json!({ "Key": key });
+        let body = GossipKeyRequest { key: key.to_owned() };
         let path = format!("/v1/agent/keyring/{order}");
         self.client.json(Request::put(path, Query::default(), body)).await
     }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::jobs::list;
 use crate::call::{LogOrigin, LogQuery, LogStream, Query, segment};
-use crate::view::{CheckStatus, FileInfo, HostStats, NodeMetadataView, ResourceUsage};
-use crate::{ApiError, Body, Client, Method, Reply, Request, Response};
+use crate::request::{NodeMetadataRequest, PauseTaskRequest, RestartTasksRequest, SignalTasksRequest};
+use crate::view::{CheckStatus, FileInfo, ForeignStopped, HostStats, NodeMetadataView, ResourceUsage};
+use crate::{ApiError, Client, Method, Reply, Request, Response};
 
 /// Requests to the node of an allocation.
 #[derive(Clone, Copy, Debug)]
@@ -111,17 +112,17 @@ impl ClientApi<'_> {
         node: &str,
         changes: &BTreeMap<String, Option<String>>,
     ) -> Result<Reply<NodeMetadataView>, ApiError> {
-        let body = Body::Json(json!({ "NodeID": node, "Meta": changes }));
-        let request = Request::new(Method::POST, "/v1/client/metadata", of_node(node));
-        self.client.json(Request { body, ..request }).await
+        let body = NodeMetadataRequest { node_id: node.to_owned(), meta: changes.clone() };
+        let request = Request::put("/v1/client/metadata", of_node(node), body);
+        self.client.json(Request { method: Method::POST, ..request }).await
     }
 
     /// Ends what a node runs for another cluster, or one allocation of it. Returns how many.
     pub async fn stop_foreign(&self, node: &str, alloc: Option<&str>) -> Result<u64, ApiError> {
         let query = alloc.map_or_else(|| of_node(node), |alloc| of_node(node).with("alloc_id", alloc));
         let request = Request::put("/v1/client/foreign/stop", query, Value::Null);
-        let reply: Reply<Value> = self.client.json(request).await?;
-        Ok(reply.raw["Stopped"].as_u64().unwrap_or(0))
+        let reply: Reply<ForeignStopped> = self.client.json(request).await?;
+        Ok(reply.value.stopped)
     }
 
     async fn frames(&self, path: String, query: Query) -> Result<LogStream, ApiError> {
@@ -137,7 +138,7 @@ impl ClientApi<'_> {
         all: bool,
     ) -> Result<Reply<Value>, ApiError> {
         let path = format!("/v1/client/allocation/{}/restart", segment(alloc));
-        let body = json!({ "TaskName": task.unwrap_or_default(), "AllTasks": all });
+        let body = RestartTasksRequest { task_name: task.unwrap_or_default().to_owned(), all_tasks: all };
         self.client.json(Request::put(path, Query::default(), body)).await
     }
 
@@ -150,7 +151,7 @@ impl ClientApi<'_> {
     /// Overrules the schedule of a task: `pause`, `run`, or `scheduled` to follow it again.
     pub async fn pause(&self, alloc: &str, task: &str, state: &str) -> Result<Reply<Value>, ApiError> {
         let path = format!("/v1/client/allocation/{}/pause", segment(alloc));
-        let body = json!({ "Task": task, "ScheduleState": state });
+        let body = PauseTaskRequest { task: task.to_owned(), schedule_state: state.to_owned() };
         self.client.json(Request::put(path, Query::default(), body)).await
     }
 
@@ -162,7 +163,8 @@ impl ClientApi<'_> {
         signal: &str,
     ) -> Result<Reply<Value>, ApiError> {
         let path = format!("/v1/client/allocation/{}/signal", segment(alloc));
-        let body = json!({ "Task": task.unwrap_or_default(), "Signal": signal });
+        let body =
+            SignalTasksRequest { task: task.unwrap_or_default().to_owned(), signal: signal.to_owned() };
         self.client.json(Request::put(path, Query::default(), body)).await
     }
 }

@@ -65,7 +65,8 @@ impl NodesApi<'_> {
     /// Has a node get a new proof of who it is.
     pub async fn renew_identity(&self, id: &str) -> Result<Reply<Value>, ApiError> {
         let query = Query::default().with("node_id", id);
-        self.client.json(Request::put("/v1/client/identity/renew", query, json!({ "NodeID": id }))).await
+        let body = crate::request::RenewIdentityRequest { node_id: id.to_owned() };
+        self.client.json(Request::put("/v1/client/identity/renew", query, body)).await
     }
 
     /// Lists the allocations of a node.

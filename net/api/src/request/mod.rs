@@ -3,6 +3,9 @@
 //! One that carries a document, such as a job, is generic over it: this crate does not know their fields.
 
 mod acl;
+mod agent;
+mod autopilot;
+mod client;
 mod csi;
 mod deployment;
 mod eval;
@@ -21,6 +24,11 @@ mod volume;
 pub use acl::{
     BootstrapRequest, IntroductionRequest, LoginRequest, OidcAuthUrlRequest, OidcCompleteRequest,
     OneTimeExchangeRequest,
+};
+pub use agent::{GossipKeyRequest, SchedulerWorkersRequest};
+pub use autopilot::{AutopilotConfigRequest, AutopilotDuration};
+pub use client::{
+    NodeMetadataRequest, PauseTaskRequest, RenewIdentityRequest, RestartTasksRequest, SignalTasksRequest,
 };
 pub use csi::{CsiSnapshotRequest, CsiSnapshotsRequest, CsiVolumesRequest};
 pub use deployment::{

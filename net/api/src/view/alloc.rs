@@ -245,24 +245,30 @@ view! {
     CheckStatus {
         /// Name.
         check: String,
-        /// Service.
-        service: String,
-        /// Task; empty for the group's.
-        task: String,
-        /// `healthiness` or `readiness`.
-        mode: String,
-        /// `success`, `failure` or `pending`.
-        status: String,
+        /// Name of the allocation.
+        group: String,
         /// Id.
         #[serde(rename = "ID")]
         id: String,
-        /// Name of the allocation.
-        group: String,
-        /// Status code of an HTTP answer; 0 without one.
-        status_code: u16,
-        /// The time of the check, in seconds since the epoch.
-        timestamp: i64,
+        /// `healthiness` or `readiness`.
+        mode: String,
         /// The response, or the reason that there was none.
         output: String,
+        /// Service.
+        service: String,
+        /// `success`, `failure` or `pending`.
+        status: String,
+        /// The time of the check, in seconds since the epoch.
+        timestamp: i64,
+        /// Status code of an HTTP answer; 0 without one.
+        #[serde(skip_serializing_if = "is_zero")]
+        status_code: u16,
+        /// Task; empty for the group's.
+        #[serde(skip_serializing_if = "String::is_empty")]
+        task: String,
     }
+}
+
+fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
+    *number == T::default()
 }

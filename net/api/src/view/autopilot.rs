@@ -21,22 +21,24 @@ view! {
         disable_upgrade_migration: bool,
         /// Without effect.
         enable_custom_upgrades: bool,
+        /// Index that first stored it.
+        create_index: u64,
         /// Index that last changed it.
         modify_index: u64,
     }
 
     /// The health of the servers.
     AutopilotHealth {
-        /// Whether all are healthy.
-        healthy: bool,
         /// The number of voters that may fail.
         failure_tolerance: u64,
+        /// Whether all are healthy.
+        healthy: bool,
         /// Id of the leader.
         leader: String,
-        /// Ids of those that vote.
-        voters: Vec<String>,
         /// The servers.
         servers: Vec<ServerHealthView>,
+        /// Ids of those that vote.
+        voters: Vec<String>,
     }
 
     /// The health of one server.
@@ -54,16 +56,16 @@ view! {
         version: String,
         /// Whether it leads.
         leader: bool,
-        /// Whether it votes.
-        voter: bool,
-        /// Whether it is healthy.
-        healthy: bool,
         /// The time since the last contact with it, in Go's duration format.
         last_contact: String,
         /// Term of its last entry.
         last_term: u64,
         /// Index of its last entry.
         last_index: u64,
+        /// Whether it is healthy.
+        healthy: bool,
+        /// Whether it votes.
+        voter: bool,
         /// The time at which its health last changed.
         stable_since: String,
     }
@@ -76,5 +78,7 @@ view! {
         to: RaftServer,
         /// Whether it led before.
         noop: bool,
+        /// Always null: a failure is answered with an error status.
+        err: Option<String>,
     }
 }

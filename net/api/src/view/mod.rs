@@ -37,7 +37,7 @@ pub use acl::{
     IntroductionView, JobAclView, OidcAuthUrl, OneTimeTokenAnswer, OneTimeTokenView,
 };
 pub use adoption::AdoptedJob;
-pub use agent::{GossipKeys, JoinAnswer, Member, Members, RaftConfiguration, RaftServer};
+pub use agent::{ForeignStopped, GossipKeys, JoinAnswer, Member, Members, RaftConfiguration, RaftServer};
 pub use alloc::{
     AddressPort, AllocDeployment, AllocStopped, AllocStub, AllocView, AllocatedResources, CheckStatus,
     CpuView, DesiredTransition, MemoryView, NetworkView, SharedResources, TaskEventView, TaskResourcesView,

@@ -7,10 +7,10 @@ use super::view;
 view! {
     /// The metadata of a node.
     NodeMetadataView {
-        /// The effective values.
-        meta: BTreeMap<String, String>,
         /// The values set at run time; none removes a key.
         dynamic: BTreeMap<String, Option<String>>,
+        /// The effective values.
+        meta: BTreeMap<String, String>,
         /// The values from its configuration.
         #[serde(rename = "Static")]
         fixed: BTreeMap<String, String>,

@@ -5,7 +5,7 @@
 use axum::body::Body;
 use futures::TryStreamExt as _;
 use regex::bytes::RegexBuilder;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::ApiError;
 
@@ -16,8 +16,25 @@ const MAX_TEXT: usize = 800;
 /// The end of a piece that is searched only together with the next, so that matches and their lines are whole.
 const OVERLAP: usize = 4 << 10;
 
+/// The lines of a log that contain a text.
+#[derive(Serialize)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct LogMatches {
+    matches: Vec<LogMatch>,
+    /// Whether there are more.
+    truncated: bool,
+}
+
+/// A line, with its offset in the log.
+#[derive(Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct LogMatch {
+    offset: usize,
+    line: String,
+}
+
 /// Returns the lines that contain a text, ignoring case, with their offsets from the start of `log`.
-pub(crate) async fn find(log: Body, text: &str) -> Result<Value, ApiError> {
+pub(crate) async fn find(log: Body, text: &str) -> Result<LogMatches, ApiError> {
     if text.len() > MAX_TEXT {
         return Err(ApiError::bad_request(format!("find must not be longer than {MAX_TEXT} bytes")));
     }
@@ -32,18 +49,19 @@ pub(crate) async fn find(log: Body, text: &str) -> Result<Value, ApiError> {
         let limit = window.len().saturating_sub(if piece.is_some() { OVERLAP } else { 0 });
         while let Some(found) = pattern.find_at(&window, from).filter(|found| found.start() < limit) {
             if matches.len() == MAX_MATCHES {
-                return Ok(json!({ "Matches": matches, "Truncated": true }));
+                return Ok(LogMatches { matches, truncated: true });
             }
             let in_line = |byte: &&u8| **byte != b'\n';
             let start = found.start()
                 - window[..found.start()].iter().rev().take(CONTEXT).take_while(in_line).count();
             from = found.end() + window[found.end()..].iter().take(CONTEXT).take_while(in_line).count();
-            matches.push(
-                json!({ "Offset": offset + start, "Line": String::from_utf8_lossy(&window[start..from]) }),
-            );
+            matches.push(LogMatch {
+                offset: offset + start,
+                line: String::from_utf8_lossy(&window[start..from]).into_owned(),
+            });
         }
         if piece.is_none() {
-            return Ok(json!({ "Matches": matches, "Truncated": false }));
+            return Ok(LogMatches { matches, truncated: false });
         }
         let done = limit.saturating_sub(CONTEXT);
         window.drain(..done);
@@ -53,12 +71,14 @@ pub(crate) async fn find(log: Body, text: &str) -> Result<Value, ApiError> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
 
     async fn search(log: &str, piece: usize, text: &str) -> Value {
         let pieces: Vec<_> =
             log.as_bytes().chunks(piece).map(|piece| std::io::Result::Ok(piece.to_vec())).collect();
-        find(Body::from_stream(futures::stream::iter(pieces)), text).await.unwrap()
+        json!(find(Body::from_stream(futures::stream::iter(pieces)), text).await.unwrap())
     }
 
     #[tokio::test]

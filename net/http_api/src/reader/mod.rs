@@ -15,5 +15,6 @@ mod tests;
 
 pub(crate) use find::find;
 pub(crate) use follow::{Follow, Source, stream};
+pub(crate) use frame::FileFrame;
 pub(crate) use media_type::{harmless, media_type};
 pub(crate) use position::Position;

@@ -11,12 +11,12 @@ use axum::body::BodyDataStream;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use model::{AllocId, DynamicVolume, NodeId, Timestamp};
-use serde_json::Value;
 
 use super::{Follow, Position, Source, stream};
-use crate::TaskCommand;
 use crate::cluster::{FileInfo, LocalClient, NodeMetadata};
 use crate::routes::MadeVolume;
+use crate::stats::{AllocStatistics, CheckStatus, HostStatistics};
+use crate::{ApiError, TaskCommand};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -85,15 +85,15 @@ impl LocalClient for Files {
         unreachable!("only files are asked for")
     }
 
-    fn host_stats(&self) -> Value {
+    fn host_stats(&self) -> HostStatistics {
         unreachable!("only files are asked for")
     }
 
-    fn alloc_stats(&self, _: AllocId, _: Option<String>) -> BoxFuture<'_, Option<Value>> {
+    fn alloc_stats(&self, _: AllocId, _: Option<String>) -> BoxFuture<'_, Option<AllocStatistics>> {
         unreachable!("only files are asked for")
     }
 
-    fn checks(&self, _: AllocId) -> Value {
+    fn checks(&self, _: AllocId) -> Vec<CheckStatus> {
         unreachable!("only files are asked for")
     }
 
@@ -103,11 +103,11 @@ impl LocalClient for Files {
         _: String,
         _: Vec<String>,
         _: bool,
-    ) -> BoxFuture<'_, Result<TaskCommand, String>> {
+    ) -> BoxFuture<'_, Result<TaskCommand, ApiError>> {
         unreachable!("only files are asked for")
     }
 
-    fn collect_garbage(&self, _: Option<AllocId>) -> BoxFuture<'_, Result<(), String>> {
+    fn collect_garbage(&self, _: Option<AllocId>) -> BoxFuture<'_, Result<(), ApiError>> {
         unreachable!("only files are asked for")
     }
 
@@ -115,7 +115,7 @@ impl LocalClient for Files {
         unreachable!("only files are asked for")
     }
 
-    fn stop_foreign(&self, _: Option<AllocId>) -> BoxFuture<'_, Result<usize, String>> {
+    fn stop_foreign(&self, _: Option<AllocId>) -> BoxFuture<'_, Result<usize, ApiError>> {
         unreachable!("only files are asked for")
     }
 
@@ -126,15 +126,15 @@ impl LocalClient for Files {
     fn apply_metadata(
         &self,
         _: BTreeMap<String, Option<String>>,
-    ) -> BoxFuture<'_, Result<NodeMetadata, String>> {
+    ) -> BoxFuture<'_, Result<NodeMetadata, ApiError>> {
         unreachable!("only files are asked for")
     }
 
-    fn restart(&self, _: AllocId, _: Option<String>, _: bool) -> BoxFuture<'_, Result<(), String>> {
+    fn restart(&self, _: AllocId, _: Option<String>, _: bool) -> BoxFuture<'_, Result<(), ApiError>> {
         unreachable!("only files are asked for")
     }
 
-    fn signal(&self, _: AllocId, _: Option<String>, _: String) -> BoxFuture<'_, Result<(), String>> {
+    fn signal(&self, _: AllocId, _: Option<String>, _: String) -> BoxFuture<'_, Result<(), ApiError>> {
         unreachable!("only files are asked for")
     }
 }

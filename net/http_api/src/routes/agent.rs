@@ -1,13 +1,46 @@
 //! `/v1/agent/…`
 
+use api::view::Member;
 use http::StatusCode;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
-use super::members::member;
+use super::members::member_view;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Position, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Json, Position, Reply, Route};
+
+/// An agent's description of itself.
+#[derive(Serialize, JsonSchema)]
+struct AgentSelf<'a> {
+    config: &'a Value,
+    member: Member,
+    stats: &'a Value,
+}
+
+/// The health of the parts that an agent runs.
+#[derive(Serialize, JsonSchema)]
+struct AgentHealth {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    server: Option<AgentPartHealth>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    client: Option<AgentPartHealth>,
+}
+
+/// The health of an agent's server or client.
+#[derive(Serialize, JsonSchema)]
+struct AgentPartHealth {
+    message: &'static str,
+    ok: bool,
+}
+
+impl AgentPartHealth {
+    const fn new(ok: bool, problem: &'static str) -> Self {
+        Self { message: if ok { "ok" } else { problem }, ok }
+    }
+}
 
 /// The endpoints about the agent itself.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -22,38 +55,35 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     vec![
         get("/v1/agent/self", &[Capability::AgentRead], Scope::Cluster, handler(this::<C>)),
-        get("/v1/agent/health", &[], Scope::Open, handler(health::<C>)),
+        get("/v1/agent/health", &[], Scope::Open, handler(health::<C>).texts(&["type"])),
         get("/v1/agent/servers", &[Capability::AgentRead], Scope::Cluster, handler(servers::<C>)),
         Route::of_cluster(
             Method::Write,
             "/v1/agent/servers",
             &[Capability::AgentWrite],
             Reach::Agent,
-            handler(set_servers::<C>),
+            handler(set_servers::<C>).texts(&["address"]),
         ),
     ]
 }
 
 /// `GET /v1/agent/self`
-async fn this<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn this<C: Cluster>(call: Call<C>) -> Result<Json<AgentSelf<'static>>, ApiError> {
     let agent = call.backend.agent();
     let members = call.backend.members();
-    let is_own = |one: &&gossip::Member| {
-        *one.profile.name == *agent.name && *one.profile.region == *call.backend.region()
+    let is_own = |member: &&gossip::Member| {
+        *member.profile.name == *agent.name && *member.profile.region == *call.backend.region()
     };
     let member = match members.iter().find(is_own) {
-        Some(own) => member(own, agent.version),
-        None => json!({
-            "Addr": "", "DelegateCur": 0, "DelegateMax": 0, "DelegateMin": 0, "Name": "", "Port": 0,
-            "ProtocolCur": 0, "ProtocolMax": 0, "ProtocolMin": 0, "Status": "none", "Tags": null,
-        }),
+        Some(own) => member_view(own, agent.version),
+        None => Member { status: "none".to_owned(), ..Member::default() },
     };
-    Reply::json(&json!({ "config": agent.config, "member": member, "stats": agent.stats }))
+    Json::new(&AgentSelf { config: &agent.config, member, stats: &agent.stats })
 }
 
 /// `GET /v1/agent/servers`: those that the client part of the agent knows
-async fn servers<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    Reply::json(&call.backend.client_servers().ok_or_else(no_client)?)
+async fn servers<C: Cluster>(call: Call<C>) -> Result<Json<Vec<String>>, ApiError> {
+    Json::new(&call.backend.client_servers().ok_or_else(no_client)?)
 }
 
 /// `PUT /v1/agent/servers?address=…&address=…`
@@ -72,20 +102,20 @@ fn no_client() -> ApiError {
 }
 
 /// `GET /v1/agent/health?type=server&type=client`
-async fn health<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn health<C: Cluster>(call: Call<C>) -> Result<Json<AgentHealth>, ApiError> {
     let wanted: Vec<&str> = call.query.raw.all("type").collect();
     let asks = |kind: &str| wanted.is_empty() || wanted.contains(&kind);
-    let mut body = json!({});
-    let mut healthy = true;
-    if asks("server") && call.backend.position() != Position::Client {
-        let ok = call.backend.contact().known_leader;
-        healthy &= ok;
-        body["server"] = json!({ "message": if ok { "ok" } else { "No cluster leader" }, "ok": ok });
+    let server = (asks("server") && call.backend.position() != Position::Client)
+        .then(|| AgentPartHealth::new(call.backend.contact().known_leader, "No cluster leader"));
+    let client = (asks("client") && call.backend.local_client().is_some()).then(|| {
+        let has_servers = call.backend.client_servers().is_some_and(|servers| !servers.is_empty());
+        AgentPartHealth::new(has_servers, "no known servers")
+    });
+
+    let health = AgentHealth { server, client };
+    if health.server.iter().chain(&health.client).all(|part| part.ok) {
+        return Json::new(&health);
     }
-    if asks("client") && call.backend.local_client().is_some() {
-        let ok = call.backend.client_servers().is_some_and(|servers| !servers.is_empty());
-        healthy &= ok;
-        body["client"] = json!({ "message": if ok { "ok" } else { "no known servers" }, "ok": ok });
-    }
-    if healthy { Reply::json(&body) } else { Err(ApiError::internal(body.to_string())) }
+    let text = serde_json::to_string(&health).map_err(|error| ApiError::internal(error.to_string()))?;
+    Err(ApiError::internal(text).with_kind(ErrorKind::Unavailable))
 }

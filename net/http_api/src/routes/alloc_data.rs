@@ -25,7 +25,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         scope: Scope::Object,
         filter: Filter::None,
         reach: Reach::Agent,
-        handler: handler(snapshot::<C>),
+        handler: handler(snapshot::<C>).produces("application/x-tar"),
     }]
 }
 
@@ -94,7 +94,7 @@ fn asks_for_heir<C: Cluster>(call: &Call<C>, previous: AllocId) -> bool {
         return false;
     }
     let state = call.backend.snapshot();
-    let asked = || {
+    let is_proven = || {
         let given = call.parts.headers.get(HEIR)?.to_str().ok()?;
         let heir = state.alloc(given.split(' ').next()?.parse().ok()?)?;
         let disk = heir.job.group(&heir.group)?.ephemeral_disk.as_ref()?;
@@ -103,5 +103,5 @@ fn asks_for_heir<C: Cluster>(call: &Call<C>, previous: AllocId) -> bool {
         let wanted = replaces && disk.migrate && !heir.desired.is_terminal();
         Some(wanted && given == heir_proof(heir.id, previous, node.secret))
     };
-    asked().unwrap_or(false)
+    is_proven().unwrap_or(false)
 }

@@ -2,28 +2,34 @@
 
 use std::time::Duration;
 
-use http::StatusCode;
-use model::JobKind;
-use serde_json::{Value, json};
-use telemetry::metrics::Report;
+use api::request::SchedulerWorkersRequest;
+use schemars::JsonSchema;
+use serde::Serialize;
 use telemetry::profile;
 
-use super::body::field;
-use super::forward_agent::answered_elsewhere;
+use super::forward_agent::{AGENT_PARAMETERS, answered_elsewhere};
+use super::metrics::metrics;
+use super::scheduler_workers::{scheduler_config, schedulers, set_schedulers};
 use crate::answer::ReplyBody;
-use crate::authorize::{Capability, On, Scope};
+use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::stats::HostFacts;
+use crate::{ApiError, Call, Json, Reply, Route};
 
-/// The scheduler of the servers' own work, which always runs.
-const CORE: &str = "_core";
 /// The maximum duration of a CPU profile.
 const LONGEST_PROFILE: Duration = Duration::from_mins(5);
 /// The type of a profile's content.
 const PROFILE: &str = "application/octet-stream";
-/// The time limit for finding out which metrics a caller may see.
-const WHO_ASKS: Duration = Duration::from_secs(2);
+
+/// The remaining users of Vault's legacy tokens. The lists are always empty.
+#[derive(Default, Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct VaultUpgradeCheck {
+    jobs_without_vault_identity: Vec<String>,
+    outdated_nodes: Vec<String>,
+    vault_tokens: Vec<String>,
+}
 
 /// The endpoints that look into one agent.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -33,10 +39,26 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         Route::of_cluster(method, path, capability, Reach::Agent, handler)
     };
     vec![
-        Route { scope: Scope::Open, ..route(Method::Get, "/v1/metrics", &[], handler(metrics::<C>)) },
-        route(Method::Get, "/v1/agent/host", READ, handler(host::<C>)),
-        route(Method::Get, "/v1/agent/pprof/:name", WRITE, handler(pprof::<C>)),
-        Route { scope: Scope::Open, ..route(Method::Get, "/debug/pprof/:name", &[], handler(debug::<C>)) },
+        Route {
+            scope: Scope::Open,
+            ..route(Method::Get, "/v1/metrics", &[], handler(metrics::<C>).texts(&["format"]))
+        },
+        route(Method::Get, "/v1/agent/host", READ, handler(host::<C>).texts(AGENT_PARAMETERS)),
+        route(
+            Method::Get,
+            "/v1/agent/pprof/:name",
+            WRITE,
+            handler(pprof::<C>).produces(PROFILE).numbers(&["seconds"]).texts(AGENT_PARAMETERS),
+        ),
+        Route {
+            scope: Scope::Open,
+            ..route(
+                Method::Get,
+                "/debug/pprof/:name",
+                &[],
+                handler(debug::<C>).produces(PROFILE).numbers(&["seconds"]),
+            )
+        },
         route(
             Method::Get,
             "/v1/operator/upgrade-check/:name",
@@ -46,45 +68,22 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         route(Method::Write, "/v1/agent/reload", WRITE, handler(reload::<C>)),
         route(Method::Get, "/v1/agent/schedulers", READ, handler(schedulers::<C>)),
         route(Method::Get, "/v1/agent/schedulers/config", READ, handler(scheduler_config::<C>)),
-        route(Method::Write, "/v1/agent/schedulers/config", WRITE, handler(set_schedulers::<C>)),
+        route(
+            Method::Write,
+            "/v1/agent/schedulers/config",
+            WRITE,
+            handler(set_schedulers::<C>).takes::<SchedulerWorkersRequest>(),
+        ),
     ]
 }
 
-/// The metrics, of jobs only those that the caller may read. Whoever cannot be known now is told the others.
-async fn seen_metrics<C: Cluster>(call: &Call<C>) -> Report {
-    let mut report = call.backend.metrics().await;
-    let caller = tokio::time::timeout(WHO_ASKS, call.authorized.again(&*call.backend, None)).await;
-    let caller = caller.ok().and_then(Result::ok);
-    let reads = |namespace: &str| {
-        let read = Capability::Namespace("read-job");
-        caller.as_ref().is_some_and(|caller| caller.allows(read, On::Namespace(namespace)))
-    };
-    report.retain(|series| series.label("namespace").is_none_or(reads));
-    report
-}
-
-/// `GET /v1/metrics?format=prometheus`
-async fn metrics<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    if call.query.raw.text("format") != "prometheus" {
-        return Reply::json(&seen_metrics(&call).await.to_json(call.backend.now()));
-    }
-    if !call.backend.serves_prometheus() {
-        return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Prometheus is not enabled"));
-    }
-    let text = seen_metrics(&call).await.to_prometheus();
-    Ok(Reply::new(ReplyBody::Bytes(
-        "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
-        text.into(),
-    )))
-}
-
 /// `GET /v1/agent/host?node_id=…&server_id=…`
-async fn host<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn host<C: Cluster>(mut call: Call<C>) -> Result<Json<HostFacts>, ApiError> {
     if let Some(reply) = answered_elsewhere(&mut call).await? {
-        return Ok(reply);
+        return Ok(Json::assume(reply));
     }
     check_debug(&call)?;
-    Reply::json(&call.backend.host())
+    Json::new(&call.backend.host())
 }
 
 /// `GET /v1/agent/pprof/:name`
@@ -136,81 +135,16 @@ async fn profile<C: Cluster>(call: &Call<C>) -> Result<Reply, ApiError> {
 }
 
 /// `GET /v1/operator/upgrade-check/vault-workload-identity`: whether jobs still get Vault tokens the old way. None does.
-async fn upgrade_check<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn upgrade_check<C: Cluster>(call: Call<C>) -> Result<Json<VaultUpgradeCheck>, ApiError> {
     let name = call.param("name");
     if name != "vault-workload-identity" {
         return Err(ApiError::not_found(format!("Path /v1/operator/upgrade-check/{name} not found")));
     }
-    Reply::json(&json!({ "JobsWithoutVaultIdentity": [], "OutdatedNodes": [], "VaultTokens": [] }))
+    Json::new(&VaultUpgradeCheck::default())
 }
 
 /// `PUT /v1/agent/reload`
 async fn reload<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     call.backend.reload().await?;
     Ok(Reply::empty())
-}
-
-fn this_server<C: Cluster>(call: &Call<C>) -> Result<crate::Schedulers, ApiError> {
-    call.backend.schedulers().ok_or_else(|| ApiError::bad_request("server is not enabled"))
-}
-
-fn kinds(schedulers: &crate::Schedulers) -> Vec<&'static str> {
-    schedulers.kinds.iter().map(|kind| kind.as_str()).chain([CORE]).collect()
-}
-
-fn server_id<C: Cluster>(call: &Call<C>) -> String {
-    format!("{}.{}", call.backend.agent().name, call.backend.region())
-}
-
-/// `GET /v1/agent/schedulers`
-async fn schedulers<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let found = this_server(&call)?;
-    let server = server_id(&call);
-    let worker = |number: usize| {
-        json!({
-            "id": model::EvalId::derive(&[u128::from(number as u64), found.started.0.unsigned_abs().into()]).to_string(),
-            "enabled_schedulers": kinds(&found),
-            "started": found.started.to_string(),
-            "status": "Started",
-            "workload_status": if number < found.busy { "Scheduling" } else { "WaitingToDequeue" },
-        })
-    };
-    let workers: Vec<Value> = (0..found.count).map(worker).collect();
-    Reply::json(&json!({ "server_id": server, "schedulers": workers }))
-}
-
-/// `GET /v1/agent/schedulers/config`
-async fn scheduler_config<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let found = this_server(&call)?;
-    Reply::json(&json!({
-        "server_id": server_id(&call), "num_schedulers": found.count, "enabled_schedulers": kinds(&found),
-    }))
-}
-
-/// `PUT /v1/agent/schedulers/config`
-async fn set_schedulers<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let known = this_server(&call)?;
-    let invalid = || ApiError::bad_request("Invalid request");
-    let count = match field(&body, "num_schedulers") {
-        None => known.count,
-        Some(count) => count.as_u64().and_then(|count| usize::try_from(count).ok()).ok_or_else(invalid)?,
-    };
-    let wanted = match field(&body, "enabled_schedulers").filter(|wanted| !wanted.is_null()) {
-        None => known.kinds.clone(),
-        Some(wanted) => {
-            let names = wanted.as_array().ok_or_else(invalid)?;
-            let kind = |name: &Value| name.as_str()?.parse::<JobKind>().ok();
-            names
-                .iter()
-                .filter(|name| name.as_str() != Some(CORE))
-                .map(|name| kind(name).ok_or_else(invalid))
-                .collect::<Result<_, _>>()?
-        }
-    };
-    if count > known.most {
-        return Err(invalid());
-    }
-    call.backend.set_schedulers(count, wanted);
-    scheduler_config(call).await
 }

@@ -21,17 +21,19 @@ use crate::cluster::Cluster;
 use crate::exec::{MAX_MESSAGE, Manner, Owner, Sessions, attend, handshake, refuse, relay};
 use crate::route::{Filter, Method, Reach, handler};
 use crate::screen::emulate;
-use crate::{ApiError, Call, Reply, Route, body};
+use crate::{ApiError, Call, ErrorKind, Reply, Route, body};
 
 /// The further right that a command needs in a task that sees the whole host.
 const ON_HOST: Capability = Capability::Namespace("alloc-node-exec");
 /// Longest time that a client may take for its handshake.
 const HANDSHAKE_LIMIT: std::time::Duration = std::time::Duration::from_secs(10);
+/// The media type of a session over plain HTTP.
+const FRAMES: &str = "application/x-ndjson";
 
 /// The endpoints of commands in tasks.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let sessions = Sessions::default();
-    let route = |path, reach, find: Find<C>| {
+    let route = |path, reach, find: Find<C>, parameters: &[&'static str]| {
         let sessions = sessions.clone();
         Route {
             method: Method::GetOrWrite,
@@ -40,12 +42,16 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Scope::Object,
             filter: Filter::None,
             reach,
-            handler: handler(move |call| begin::<C>(call, sessions.clone(), find)),
+            handler: handler(move |call| begin::<C>(call, sessions.clone(), find))
+                .produces(FRAMES)
+                .texts(parameters)
+                .texts(&["task", "session"])
+                .flags(&["tty", "ws_handshake", "prompt", "screen"]),
         }
     };
     vec![
-        route("/v1/client/allocation/:id/exec", Reach::Agent, exec::<C>),
-        route("/v1/job/*id/action", Reach::Region, action::<C>),
+        route("/v1/client/allocation/:id/exec", Reach::Agent, exec::<C>, &["command"]),
+        route("/v1/job/*id/action", Reach::Region, action::<C>, &["action", "allocID", "group"]),
     ]
 }
 
@@ -80,6 +86,7 @@ fn exec<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
         })
         .map_err(|error| {
             ApiError::internal(format!("failed to marshal command into json: {}", error.text()))
+                .with_kind(ErrorKind::Invalid)
         })?;
     wanted(call, alloc_id(call.param("id"))?, command)
 }
@@ -172,13 +179,12 @@ async fn without_socket<C: Cluster>(
         sessions.send(session, &owner, frames).await?;
         return Ok(Reply::empty());
     }
-    let started = local.exec(wanted.alloc, wanted.task, wanted.command, wanted.terminal).await;
-    let command = started.map_err(ApiError::internal)?;
+    let command = local.exec(wanted.alloc, wanted.task, wanted.command, wanted.terminal).await?;
     let command = if wanted.screen { emulate(command) } else { command };
     let id = format!("{:032x}", call.backend.random_id());
     let output = sessions.open(id, owner, frames, command, wanted.manner);
     // Otherwise nginx holds the output back until its buffer is full.
-    Ok(Reply::new(ReplyBody::Stream("application/x-ndjson", output))
+    Ok(Reply::new(ReplyBody::Stream(FRAMES, output))
         .with_header(HeaderName::from_static("x-accel-buffering"), HeaderValue::from_static("no")))
 }
 
@@ -212,7 +218,7 @@ async fn converse<C: Cluster>(mut call: Call<C>, mut socket: WebSocket, find: Fi
             match local.exec(alloc, wanted.task, wanted.command, wanted.terminal).await {
                 Ok(command) if wanted.screen => Box::pin(attend(socket, emulate(command), manner)),
                 Ok(command) => Box::pin(attend(socket, command, manner)),
-                Err(reason) => return refuse(socket, &ApiError::internal(reason)).await,
+                Err(error) => return refuse(socket, &error).await,
             }
         }
     };

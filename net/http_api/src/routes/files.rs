@@ -4,12 +4,12 @@ use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::sync::Arc;
 
+use api::view;
 use axum::body::Body;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS, X_XSS_PROTECTION};
 use model::AllocId;
-use serde_json::{Value, json};
 
 use super::locate::{CallTarget, alloc_id, namespace_of, place};
 use super::logs::switch;
@@ -17,9 +17,9 @@ use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, FileInfo, LocalClient};
 use crate::query::parse_int;
-use crate::reader::{Follow, Position, Source, harmless, media_type, stream};
+use crate::reader::{FileFrame, Follow, Position, Source, harmless, media_type, stream};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Json, Reply, Route};
 
 /// Bytes read at a time.
 const CHUNK: usize = 256 << 10;
@@ -33,14 +33,26 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         scope: Scope::Object,
         filter: Filter::None,
         reach: Reach::Agent,
-        handler,
+        handler: handler.texts(&["path"]),
     };
     vec![
         route(Method::Get, "/v1/client/fs/ls/:id", handler(list::<C>)),
         route(Method::Get, "/v1/client/fs/stat/:id", handler(stat::<C>)),
-        route(Method::Get, "/v1/client/fs/cat/:id", handler(cat::<C>)),
-        route(Method::Get, "/v1/client/fs/readat/:id", handler(read_at::<C>)),
-        route(Method::Get, "/v1/client/fs/stream/:id", handler(stream_file::<C>)),
+        route(Method::Get, "/v1/client/fs/cat/:id", handler(cat::<C>).produces("application/octet-stream")),
+        route(
+            Method::Get,
+            "/v1/client/fs/readat/:id",
+            handler(read_at::<C>).produces("application/octet-stream").numbers(&["offset", "limit"]),
+        ),
+        route(
+            Method::Get,
+            "/v1/client/fs/stream/:id",
+            handler(stream_file::<C>)
+                .streams::<FileFrame<'static>>()
+                .flags(&["follow"])
+                .numbers(&["offset"])
+                .texts(&["origin"]),
+        ),
         Route::refusing("/v1/client/fs/*other", handler(unknown::<C>)),
     ]
 }
@@ -55,18 +67,23 @@ pub(super) fn file_error(error: &io::Error) -> ApiError {
     match error.kind() {
         io::ErrorKind::NotFound => ApiError::not_found(error.to_string()),
         io::ErrorKind::CrossesDevices => ApiError::bad_request("path escapes the allocation directory"),
-        io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidInput | io::ErrorKind::IsADirectory => {
-            ApiError::bad_request(error.to_string())
+        io::ErrorKind::PermissionDenied => {
+            ApiError::bad_request(error.to_string()).with_kind(ErrorKind::PermissionDenied)
         }
+        io::ErrorKind::InvalidInput | io::ErrorKind::IsADirectory => ApiError::bad_request(error.to_string()),
         _ => ApiError::internal(error.to_string()),
     }
 }
 
-fn describe(file: &FileInfo) -> Value {
-    json!({
-        "FileMode": file.mode, "IsDir": file.is_dir, "ModTime": file.modified.to_string(), "Name": file.name,
-        "Size": file.size,
-    })
+fn describe(file: FileInfo) -> view::FileInfo {
+    view::FileInfo {
+        file_mode: file.mode,
+        is_dir: file.is_dir,
+        mod_time: file.modified.to_string(),
+        name: file.name,
+        size: file.size,
+        content_type: String::new(),
+    }
 }
 
 fn path<C: Cluster>(call: &Call<C>) -> Result<String, ApiError> {
@@ -115,23 +132,23 @@ pub(super) fn pieces(from: impl io::Read + Send + 'static) -> Body {
 }
 
 /// `GET /v1/client/fs/ls/:id?path=/`
-async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn list<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<view::FileInfo>>, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let path = call.query.raw.get("path").unwrap_or("/").to_owned();
     let local = match place(&mut call, id).await? {
-        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Elsewhere(reply) => return Ok(Json::assume(reply)),
         CallTarget::Here(local) => local,
     };
     let files = on_disk(move || local.list(id, &path)).await?;
-    Reply::json(&files.iter().map(describe).collect::<Vec<_>>())
+    Json::new(&files.into_iter().map(describe).collect::<Vec<_>>())
 }
 
 /// `GET /v1/client/fs/stat/:id?path=…`
-async fn stat<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn stat<C: Cluster>(mut call: Call<C>) -> Result<Json<view::FileInfo>, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let path = path(&call)?;
     let local = match place(&mut call, id).await? {
-        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Elsewhere(reply) => return Ok(Json::assume(reply)),
         CallTarget::Here(local) => local,
     };
     let (file, kind) = on_disk(move || {
@@ -142,9 +159,7 @@ async fn stat<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         Ok((file, kind))
     })
     .await?;
-    let mut shown = describe(&file);
-    shown["ContentType"] = kind.into();
-    Reply::json(&shown)
+    Json::new(&view::FileInfo { content_type: kind.to_owned(), ..describe(file) })
 }
 
 fn beginning(file: File) -> io::Result<Vec<u8>> {
@@ -155,7 +170,7 @@ fn beginning(file: File) -> io::Result<Vec<u8>> {
 
 /// `GET /v1/client/fs/cat/:id?path=…`
 async fn cat<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let asked = async {
+    let answer = async {
         let id = alloc_id(call.param("id"))?;
         let path = path(&call)?;
         match place(&mut call, id).await? {
@@ -163,12 +178,12 @@ async fn cat<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
             CallTarget::Here(local) => contents(local, id, path, 0, u64::MAX).await,
         }
     };
-    asked.await.or_else(as_contents)
+    answer.await.or_else(as_contents)
 }
 
 /// `GET /v1/client/fs/readat/:id?path=…&offset=…&limit=…`
 async fn read_at<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let asked = async {
+    let answer = async {
         let id = alloc_id(call.param("id"))?;
         let path = path(&call)?;
         let number = |name: &str| {
@@ -185,7 +200,7 @@ async fn read_at<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
             CallTarget::Here(local) => contents(local, id, path, offset, limit).await,
         }
     };
-    asked.await.or_else(as_contents)
+    answer.await.or_else(as_contents)
 }
 
 /// Nomad answers requests for contents with 200 and the reason as their text, and clients expect that. Who may not ask
@@ -241,7 +256,9 @@ async fn stream_file<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
             };
             // Clients take 404 for an allocation that is not there.
             let body = stream(local, wanted).await.map_err(|error| match error.kind() {
-                io::ErrorKind::NotFound => ApiError::bad_request(error.to_string()),
+                io::ErrorKind::NotFound => {
+                    ApiError::bad_request(error.to_string()).with_kind(ErrorKind::NotFound)
+                }
                 _ => file_error(&error),
             })?;
             Reply::new(ReplyBody::Stream("text/plain; charset=utf-8", body))

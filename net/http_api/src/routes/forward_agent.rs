@@ -5,7 +5,10 @@ use model::NodeId;
 use super::locate::{forward_to_server, request};
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Position, Reply};
+use crate::{ApiError, Call, ErrorKind, Position, Reply};
+
+/// The query parameters that name another agent.
+pub(super) const AGENT_PARAMETERS: &[&str] = &["node_id", "server_id"];
 
 /// Passes the call on when it names another agent; none when this one is to answer.
 pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result<Option<Reply>, ApiError> {
@@ -27,10 +30,12 @@ pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result
             let leader = server == "leader";
             let region = call.backend.region();
             let server = super::members::unspelled(server, &call.backend.members());
-            let found = servers
-                .iter()
-                .find(|one| if leader { one.leader } else { is_named(&one.name, &one.id, region, &server) });
-            let found = found.ok_or_else(|| ApiError::internal(format!("unknown Nomad server {server}")))?;
+            let found = servers.iter().find(|peer| {
+                if leader { peer.leader } else { is_named(&peer.name, &peer.id, region, &server) }
+            });
+            let found = found.ok_or_else(|| {
+                ApiError::internal(format!("unknown Nomad server {server}")).with_kind(ErrorKind::NotFound)
+            })?;
             if found.name == own {
                 return Ok(None);
             }

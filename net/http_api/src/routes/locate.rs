@@ -5,11 +5,12 @@ use std::sync::Arc;
 use axum::extract::Request;
 use http::StatusCode;
 use model::{AllocId, NodeId};
+use serde::de::DeserializeOwned;
 
 use crate::answer::ReplyBody;
 use crate::authorize::On;
 use crate::cluster::{Cluster, LocalClient};
-use crate::{ApiError, Call, Destination, Position, Reply};
+use crate::{ApiError, Call, Destination, ErrorKind, Position, Reply, body};
 
 /// The place where a call is answered.
 pub(super) enum CallTarget {
@@ -73,7 +74,7 @@ pub(super) async fn place_of_node<C: Cluster>(
         }
         _ => {}
     }
-    let unknown = || ApiError::new(unknown, format!("Unknown node {wanted}"));
+    let unknown = || ApiError::new(unknown, format!("Unknown node {wanted}")).with_kind(ErrorKind::NotFound);
     if call.backend.position() == Position::Client {
         return ask_server(call, unknown).await;
     }
@@ -104,6 +105,14 @@ pub(super) async fn forward_to_server<C: Cluster>(call: &mut Call<C>) -> Result<
     let request = request(call);
     let response = call.backend.forward(Destination::Server, request).await?;
     Ok(Reply::new(ReplyBody::Response(Box::new(response))))
+}
+
+/// Decodes the body and leaves it in the call, which may yet be passed on.
+pub(super) async fn peek<C: Cluster, T: DeserializeOwned>(call: &mut Call<C>) -> Result<T, ApiError> {
+    let bytes = call.take_body().await?;
+    let request = body::typed(call.decode_json(&bytes).await?)?;
+    call.put_back(bytes);
+    Ok(request)
 }
 
 /// The request as it came, to be passed on.

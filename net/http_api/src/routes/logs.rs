@@ -6,9 +6,9 @@ use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::query::parse_bool;
-use crate::reader::{Follow, Position, Source, find, stream};
+use crate::reader::{FileFrame, Follow, Position, Source, find, stream};
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Json, Reply, Route};
 
 /// The endpoint of a task's logs.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -19,7 +19,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         scope: Scope::Object,
         filter: Filter::None,
         reach: Reach::Agent,
-        handler: handler(logs::<C>),
+        handler: handler(logs::<C>)
+            .streams::<FileFrame<'static>>()
+            .texts(&["task", "type", "origin", "find", "resume"])
+            .flags(&["follow", "until_end", "plain"])
+            .numbers(&["offset"]),
     }]
 }
 
@@ -62,13 +66,14 @@ async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         CallTarget::Elsewhere(reply) => reply,
         CallTarget::Here(local) => {
             if local.is_running(id, &task).is_none() {
-                return Err(ApiError::bad_request(format!("unknown task name {task:?}")));
+                return Err(ApiError::bad_request(format!("unknown task name {task:?}"))
+                    .with_kind(ErrorKind::NotFound));
             }
             let source = Source::Log { task, kind };
             let wanted = Follow { alloc: id, source, follow, until_end, position, plain };
             let body = stream(local, wanted).await.map_err(|error| file_error(&error))?;
             if !sought.is_empty() {
-                return Reply::json(&find(body, &sought).await?);
+                return Json::new(&find(body, &sought).await?).map(Reply::from);
             }
             let kind = if plain { "text/plain" } else { "application/json" };
             Reply::new(ReplyBody::Stream(kind, body))

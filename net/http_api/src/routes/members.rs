@@ -1,17 +1,26 @@
 //! `/v1/agent/members`, `join`, `force-leave` and `keyring/…`: the servers of all regions.
 
+use api::request::GossipKeyRequest;
+use api::view::{self, GossipKeys, JoinAnswer, Members};
 use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Member};
 use http::StatusCode;
 use model::errors_occurred;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::body::field;
 use super::locate::forward_to_server;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Departure, Position, Reply, Route};
+use crate::{ApiError, Call, Departure, Json, Position, Reply, Route};
+
+/// The answer for a server that was told to leave, but still runs.
+#[derive(Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct ServerStays {
+    /// The reason, with advice.
+    stays: String,
+}
 
 /// The endpoints about who belongs to the cluster.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -20,76 +29,112 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const WRITE: &[Capability] = &[Capability::AgentWrite];
     vec![
         route(Method::Get, "/v1/agent/members", READ, Reach::Agent, handler(members::<C>)),
-        route(Method::Write, "/v1/agent/join", WRITE, Reach::Agent, handler(join::<C>)),
-        route(Method::Write, "/v1/agent/force-leave", WRITE, Reach::Leader, handler(force_leave::<C>)),
+        route(Method::Write, "/v1/agent/join", WRITE, Reach::Agent, handler(join::<C>).texts(&["address"])),
+        route(
+            Method::Write,
+            "/v1/agent/force-leave",
+            WRITE,
+            Reach::Leader,
+            handler(force_leave::<C>).texts(&["node"]).flags(&["prune"]),
+        ),
         Route {
             scope: Scope::Cluster,
-            ..route(Method::Any, "/v1/agent/keyring/:order", WRITE, Reach::Agent, handler(keyring::<C>))
+            ..route(
+                Method::Any,
+                "/v1/agent/keyring/:order",
+                WRITE,
+                Reach::Agent,
+                handler(keyring::<C>).takes::<GossipKeyRequest>(),
+            )
         },
     ]
 }
 
 /// `GET /v1/agent/members`
-async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn members<C: Cluster>(mut call: Call<C>) -> Result<Json<Members>, ApiError> {
     if call.backend.position() == Position::Client {
         // Clients take no part in gossip: a server knows.
-        return forward_to_server(&mut call).await;
+        return forward_to_server(&mut call).await.map(Json::assume);
     }
     let agent = call.backend.agent();
     let known = call.backend.members();
     let mut members: Vec<&Member> = known.iter().collect();
     members.sort_by_key(|member| (&member.profile.region, &member.profile.name, member.profile.id));
-    let show = |one: &Member| {
-        let mut shown = member(one, agent.version);
-        if one.status == gossip::Status::Alive && call.backend.is_leaving(one.profile.id) {
-            shown["Status"] = "leaving".into();
+    let show = |member: &Member| {
+        let mut shown = member_view(member, agent.version);
+        if member.status == gossip::Status::Alive && call.backend.is_leaving(member.profile.id) {
+            shown.status = "leaving".into();
         }
         shown
     };
-    let members: Vec<Value> = members.into_iter().map(show).collect();
-    Reply::json(&json!({
-        "Members": members, "ServerDC": agent.datacenter, "ServerName": agent.name,
-        "ServerRegion": call.backend.spelled_region(),
-    }))
+    let members = members.into_iter().map(show).collect();
+    Json::new(&Members {
+        members,
+        server_dc: agent.datacenter,
+        server_name: agent.name,
+        server_region: call.backend.spelled_region().to_owned(),
+    })
 }
 
 /// A server as `/v1/agent/members` and `/v1/agent/self` show it: `version` is that of the API, since clients ask for a
 /// least one of Nomad's; its own is the revision.
-pub(super) fn member(member: &Member, version: &str) -> Value {
+pub(super) fn member_view(member: &Member, version: &str) -> view::Member {
     let profile = &member.profile;
     let (host, port) = profile.address.rsplit_once(':').unwrap_or((&profile.address, "0"));
-    let mut tags = json!({
-        "role": "nomad", "region": profile.spelled_region(), "dc": &*profile.datacenter,
-        "id": format!("{:016x}", profile.id), "port": port, "rpc_addr": host, "build": version,
-        "revision": profile.release(),
-        "vsn": "1", "raft_vsn": "3",
-    });
+    let (id, expect) = (format!("{:016x}", profile.id), profile.expect.to_string());
+    let mut tags = vec![
+        ("role", "nomad"),
+        ("region", profile.spelled_region()),
+        ("dc", &profile.datacenter),
+        ("id", &id),
+        ("port", port),
+        ("rpc_addr", host),
+        ("build", version),
+        ("revision", profile.release()),
+        ("vsn", "1"),
+        ("raft_vsn", "3"),
+    ];
     if profile.expect > 0 {
-        tags["expect"] = profile.expect.to_string().into();
+        tags.push(("expect", &expect));
     }
     if profile.expect == 1 {
-        tags["bootstrap"] = "1".into();
+        tags.push(("bootstrap", "1"));
     }
-    json!({
-        "Addr": host, "DelegateCur": 4, "DelegateMax": 5, "DelegateMin": 2,
-        "Name": format!("{}.{}", profile.name, profile.spelled_region()), "Port": port.parse::<u16>().unwrap_or(0),
-        "ProtocolCur": 2, "ProtocolMax": 5, "ProtocolMin": 1, "Status": member.status.as_str(), "Tags": tags,
-    })
+    let tags = tags.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+
+    view::Member {
+        addr: host.to_owned(),
+        delegate_cur: 4,
+        delegate_max: 5,
+        delegate_min: 2,
+        name: format!("{}.{}", profile.name, profile.spelled_region()),
+        port: port.parse::<u16>().unwrap_or(0),
+        protocol_cur: 2,
+        protocol_max: 5,
+        protocol_min: 1,
+        status: member.status.as_str().to_owned(),
+        tags,
+    }
+}
+
+/// The JSON of [`member_view`].
+pub(super) fn member(member: &Member, version: &str) -> serde_json::Value {
+    serde_json::json!(member_view(member, version))
 }
 
 /// The name of a server as the list of members shows it, with the region in lower case; any other name as it is.
 pub(super) fn unspelled(name: &str, members: &[Member]) -> String {
-    let plain = members.iter().find_map(|one| {
-        let region = name.strip_prefix(&*one.profile.name)?.strip_prefix('.')?;
+    let plain = members.iter().find_map(|member| {
+        let region = name.strip_prefix(&*member.profile.name)?.strip_prefix('.')?;
         region
-            .eq_ignore_ascii_case(&one.profile.region)
-            .then(|| format!("{}.{}", one.profile.name, one.profile.region))
+            .eq_ignore_ascii_case(&member.profile.region)
+            .then(|| format!("{}.{}", member.profile.name, member.profile.region))
     });
     plain.unwrap_or_else(|| name.to_owned())
 }
 
 /// `PUT /v1/agent/join?address=…&address=…`
-async fn join<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn join<C: Cluster>(call: Call<C>) -> Result<Json<JoinAnswer>, ApiError> {
     only_servers(&call)?;
     let addresses: Vec<String> = call.query.raw.all("address").map(str::to_owned).collect();
     if addresses.is_empty() {
@@ -102,7 +147,7 @@ async fn join<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         .map(|(address, problem)| format!("failed to join {address}: {problem}"))
         .collect();
     let error = if lines.is_empty() { String::new() } else { errors_occurred(&lines) };
-    Reply::json(&json!({ "num_joined": joined.count, "error": error, "warning": "" }))
+    Json::new(&JoinAnswer { joined: joined.count as u64, error, warning: String::new() })
 }
 
 /// `PUT /v1/agent/force-leave?node=…&prune`
@@ -115,15 +160,14 @@ async fn force_leave<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let name = unspelled(name, &call.backend.members());
     match call.backend.force_leave(&name, listed).await? {
         Departure::Gone => Ok(Reply::empty()),
-        Departure::Stays(reason) => Reply::json(&json!({ "Stays": reason })),
+        Departure::Stays(reason) => Json::new(&ServerStays { stays: reason }).map(Reply::from),
     }
 }
 
 /// `/v1/agent/keyring/list`, `install`, `use` and `remove`, with any method
-async fn keyring<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn keyring<C: Cluster>(mut call: Call<C>) -> Result<Json<GossipKeys>, ApiError> {
     only_servers(&call)?;
-    let body = call.take_optional_json().await?.unwrap_or(Value::Null);
-    let key = field(&body, "Key").and_then(Value::as_str).unwrap_or_default().to_owned();
+    let GossipKeyRequest { key } = call.take_optional().await?.unwrap_or_default();
     let order = match call.param("order") {
         "list" => KeyOrder::List,
         "install" => KeyOrder::Install(key),
@@ -139,8 +183,11 @@ async fn keyring<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         }
         return Err(ApiError::internal(format!("{}/{servers} nodes reported failure", complaints.len())));
     }
-    let keys = if lists { json!(keys) } else { json!({}) };
-    Reply::json(&json!({ "Keys": keys, "Messages": {}, "NumNodes": servers }))
+    let mut answer = GossipKeys { num_nodes: servers as u64, ..GossipKeys::default() };
+    if lists {
+        answer.keys = keys.into_iter().map(|(key, count)| (key, count as u64)).collect();
+    }
+    Json::new(&answer)
 }
 
 fn only_servers<C: Cluster>(call: &Call<C>) -> Result<(), ApiError> {

@@ -11,15 +11,15 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::TryStreamExt as _;
 use model::Nanos;
-use serde_json::json;
 use telemetry::journal::JournalQuery;
 use telemetry::log::{Follower, Level, follow};
 
-use super::forward_agent::answered_elsewhere;
+use super::forward_agent::{AGENT_PARAMETERS, answered_elsewhere};
 use crate::answer::ReplyBody;
 use crate::authorize::Capability;
 use crate::cluster::Cluster;
-use crate::route::{Method, Reach, handler};
+use crate::reader::FileFrame;
+use crate::route::{Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
 
 /// The default for how far back the journal is read.
@@ -32,10 +32,13 @@ const HEARTBEAT: Duration = Duration::from_secs(1);
 /// The endpoints of the log.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const READ: &[Capability] = &[Capability::AgentRead];
-    vec![
-        Route::of_cluster(Method::Get, "/v1/agent/monitor", READ, Reach::Agent, handler(monitor::<C>)),
-        Route::of_cluster(Method::Get, "/v1/agent/monitor/export", READ, Reach::Agent, handler(export::<C>)),
-    ]
+    let route = |path, handler: Handler<C>| {
+        let handler = handler.streams::<FileFrame<'static>>().texts(AGENT_PARAMETERS).flags(&["plain"]);
+        Route::of_cluster(Method::Get, path, READ, Reach::Agent, handler)
+    };
+    let monitor = handler(monitor::<C>).texts(&["log_level"]).flags(&["log_json", "log_include_location"]);
+    let export = handler(export::<C>).texts(&["service_name", "logs_since"]).flags(&["on_disk", "follow"]);
+    vec![route("/v1/agent/monitor", monitor), route("/v1/agent/monitor/export", export)]
 }
 
 /// A followed log with its output format.
@@ -112,7 +115,8 @@ async fn export<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let text = call.backend.log_files().await;
     let text = text.map_err(|error| ApiError::internal(format!("cannot read the log: {error}")))?;
     let text = text.ok_or_else(|| ApiError::bad_request("the agent writes no log file: set log_file"))?;
-    Ok(Reply::new(ReplyBody::Bytes(kind, if plain { text.into() } else { frames(text.as_bytes()) })))
+    let bytes = if plain { text.into() } else { call.account.scan(|| Ok(frames(text.as_bytes()))).await? };
+    Ok(Reply::new(ReplyBody::Bytes(kind, bytes)))
 }
 
 /// Cuts a text into frames that every client takes.
@@ -121,7 +125,8 @@ fn frames(text: &[u8]) -> Bytes {
 }
 
 fn frame(text: &[u8]) -> Bytes {
-    json!({ "Data": STANDARD.encode(text), "FileEvent": "log" }).to_string().into()
+    FileFrame { data: Some(&STANDARD.encode(text)), file: None, file_event: Some("log"), offset: None }
+        .encode()
 }
 
 /// Reads what is wanted of the journal. Whoever may read the agent's log may not read those of other services.

@@ -2,17 +2,37 @@
 
 use std::sync::Arc;
 
-use model::{SchedulerConfig, SchedulerConfigDraft};
-use serde_json::json;
+use model::SchedulerConfig;
+use schemars::JsonSchema;
+use serde::Serialize;
 use state::{Command, Reply as Applied, Table};
 
 use super::errors::not_applied;
-use super::reading::object;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
+use crate::read::{self, at_index};
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Read, Reply, Route};
+use crate::views::{Doc, ReadMeta, Sent};
+use crate::{ApiError, Call, Json, Meta, Reply, Route};
+
+/// The scheduler's settings.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct SchedulerConfigAnswer<'a> {
+    #[serde(flatten)]
+    meta: ReadMeta,
+    scheduler_config: Doc<'a, SchedulerConfig>,
+}
+
+/// The result of changing the scheduler's settings.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct SchedulerConfigUpdated {
+    index: u64,
+    /// False if `cas` did not match.
+    updated: bool,
+}
 
 /// The endpoints of operators.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -23,7 +43,13 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const SCHEDULER: &str = "/v1/operator/scheduler/configuration";
     vec![
         route(Method::Get, SCHEDULER, READ, Reach::Region, handler(scheduler::<C>)),
-        route(Method::Write, SCHEDULER, WRITE, Reach::Leader, handler(set_scheduler::<C>)),
+        route(
+            Method::Write,
+            SCHEDULER,
+            WRITE,
+            Reach::Leader,
+            handler(set_scheduler::<C>).takes::<Sent<SchedulerConfig>>().numbers(&["cas"]),
+        ),
         Route {
             scope: Scope::Open,
             ..route(Method::Get, "/v1/operator/license", &[], Reach::Agent, handler(license::<C>))
@@ -39,25 +65,25 @@ pub(super) async fn no_such_method<C: Cluster>(_: Call<C>) -> Result<Reply, ApiE
 }
 
 /// `GET /v1/operator/scheduler/configuration`
-async fn scheduler<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::Config], |state| {
+async fn scheduler<C: Cluster>(call: Call<C>) -> Result<Json<SchedulerConfigAnswer<'static>>, ApiError> {
+    read::object(&call, &[Table::Config], |state| {
         let index = state.indexes.of(Table::Config);
         let contact = call.backend.contact();
         let config = SchedulerConfig { queue: Some(state.config.queue().clone()), ..state.config.shown() };
-        let value = json!({
-            "Index": index, "KnownLeader": contact.known_leader, "LastContact": contact.last_contact_ms,
-            "NextToken": "", "SchedulerConfig": config.to_json(),
-        });
-        Ok(Read { index: index.max(1), value })
+        let answer = SchedulerConfigAnswer {
+            meta: ReadMeta::new(index, contact),
+            scheduler_config: Doc::Borrowed(&config),
+        };
+        at_index(index.max(1), &answer)
     })
     .await
 }
 
 /// `PUT /v1/operator/scheduler/configuration`
-async fn set_scheduler<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
+async fn set_scheduler<C: Cluster>(mut call: Call<C>) -> Result<Json<SchedulerConfigUpdated>, ApiError> {
+    let sent: Sent<SchedulerConfig> = call.take().await?;
     let mut draft =
-        SchedulerConfigDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
+        sent.draft().map_err(|error| ApiError::bad_request(error.to_string()))?.unwrap_or_default();
     let known = Arc::clone(&call.backend.snapshot().config);
     let queue = draft.queue.take().map(|draft| known.queue().changed(draft)).transpose();
     let queue = queue.map_err(|error| ApiError::bad_request(error.to_string()))?;
@@ -74,8 +100,8 @@ async fn set_scheduler<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError>
         Applied::Set(done) => *done,
         Applied::Done | Applied::Each(_) | Applied::Variable(_) => true,
     };
-    let body = json!({ "Index": applied.index, "Updated": updated });
-    Ok(Reply::json(&body)?.with_meta(Meta::write(applied.index)))
+    let body = SchedulerConfigUpdated { index: applied.index, updated };
+    Ok(Json::new(&body)?.with_meta(Meta::write(applied.index)))
 }
 
 fn with_defaults(mut config: SchedulerConfig) -> SchedulerConfig {

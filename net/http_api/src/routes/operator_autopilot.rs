@@ -1,8 +1,9 @@
 //! `/v1/operator/autopilot/…`
 
+use api::request::{AutopilotConfigRequest, AutopilotDuration};
+use api::view::{AutopilotConfigView, AutopilotHealth, ServerHealthView};
 use http::StatusCode;
 use model::{AutopilotConfig, Nanos};
-use serde_json::{Map, Value, json};
 use state::{Command, Reply as Applied};
 
 use super::errors::not_applied;
@@ -10,7 +11,7 @@ use crate::authorize::Capability;
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, Json, Route, body};
 
 const CONFIGURATION: &str = "/v1/operator/autopilot/configuration";
 
@@ -21,37 +22,40 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const WRITE: &[Capability] = &[Capability::OperatorWrite];
     vec![
         route(Method::Get, CONFIGURATION, READ, Reach::Region, handler(configuration::<C>)),
-        route(Method::Put, CONFIGURATION, WRITE, Reach::Leader, handler(configure::<C>)),
+        route(
+            Method::Put,
+            CONFIGURATION,
+            WRITE,
+            Reach::Leader,
+            handler(configure::<C>).takes::<AutopilotConfigRequest>().numbers(&["cas"]),
+        ),
         Route::refusing(CONFIGURATION, handler(super::operator::no_such_method::<C>)),
         route(Method::Get, "/v1/operator/autopilot/health", READ, Reach::Leader, handler(health::<C>)),
     ]
 }
 
 /// `GET /v1/operator/autopilot/configuration`
-async fn configuration<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn configuration<C: Cluster>(call: Call<C>) -> Result<Json<AutopilotConfigView>, ApiError> {
     let config = call.backend.snapshot().autopilot.clone();
-    Reply::json(&json!({
-        "CleanupDeadServers": config.cleanup_dead_servers,
-        "LastContactThreshold": config.last_contact_threshold.to_string(),
-        "MaxTrailingLogs": config.max_trailing_logs,
-        "MinQuorum": config.min_quorum,
-        "ServerStabilizationTime": config.server_stabilization_time.to_string(),
-        "EnableRedundancyZones": config.enable_redundancy_zones,
-        "DisableUpgradeMigration": config.disable_upgrade_migration,
-        "EnableCustomUpgrades": config.enable_custom_upgrades,
-        "CreateIndex": config.create_index,
-        "ModifyIndex": config.modify_index,
-    }))
+    Json::new(&AutopilotConfigView {
+        cleanup_dead_servers: config.cleanup_dead_servers,
+        last_contact_threshold: config.last_contact_threshold.to_string(),
+        max_trailing_logs: config.max_trailing_logs,
+        min_quorum: config.min_quorum,
+        server_stabilization_time: config.server_stabilization_time.to_string(),
+        enable_redundancy_zones: config.enable_redundancy_zones,
+        disable_upgrade_migration: config.disable_upgrade_migration,
+        enable_custom_upgrades: config.enable_custom_upgrades,
+        create_index: config.create_index,
+        modify_index: config.modify_index,
+    })
 }
 
 /// `PUT /v1/operator/autopilot/configuration`: what is not given stays as it is.
-async fn configure<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let fields = body
-        .as_object()
-        .ok_or_else(|| ApiError::bad_request("Error parsing autopilot config: not an object"))?;
-    let mut config = AutopilotConfig::clone(&call.backend.snapshot().autopilot);
-    change(&mut config, fields)?;
+async fn configure<C: Cluster>(mut call: Call<C>) -> Result<Json<bool>, ApiError> {
+    let bytes = call.take_body().await?;
+    let request = body::typed(call.decode_json(&bytes).await?).map_err(|error| unreadable(error.text()))?;
+    let config = changed(&call.backend.snapshot().autopilot, request)?;
     let cas = call.query.raw.get("cas").map(str::parse).transpose();
     let cas = cas.map_err(|_| ApiError::bad_request("Error parsing cas value: not a number"))?;
     let command = Command::SetAutopilotConfig { config: Box::new(config), cas };
@@ -60,67 +64,79 @@ async fn configure<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         Applied::Set(done) => *done,
         Applied::Done | Applied::Each(_) | Applied::Variable(_) => true,
     };
-    Reply::json(&updated)
+    Json::new(&updated)
 }
 
-fn change(config: &mut AutopilotConfig, fields: &Map<String, Value>) -> Result<(), ApiError> {
-    let bad = |name: &str, wanted: &str| {
-        ApiError::bad_request(format!("Error parsing autopilot config: {name} must be {wanted}"))
+fn changed(known: &AutopilotConfig, request: AutopilotConfigRequest) -> Result<AutopilotConfig, ApiError> {
+    let threshold = duration("LastContactThreshold", request.last_contact_threshold)?;
+    let stabilization = duration("ServerStabilizationTime", request.server_stabilization_time)?;
+    Ok(AutopilotConfig {
+        last_contact_threshold: threshold.unwrap_or(known.last_contact_threshold),
+        server_stabilization_time: stabilization.unwrap_or(known.server_stabilization_time),
+        cleanup_dead_servers: request.cleanup_dead_servers.unwrap_or(known.cleanup_dead_servers),
+        max_trailing_logs: request.max_trailing_logs.unwrap_or(known.max_trailing_logs),
+        min_quorum: request.min_quorum.unwrap_or(known.min_quorum),
+        enable_redundancy_zones: request.enable_redundancy_zones.unwrap_or(known.enable_redundancy_zones),
+        disable_upgrade_migration: request
+            .disable_upgrade_migration
+            .unwrap_or(known.disable_upgrade_migration),
+        enable_custom_upgrades: request.enable_custom_upgrades.unwrap_or(known.enable_custom_upgrades),
+        ..*known
+    })
+}
+
+fn duration(name: &str, given: Option<AutopilotDuration>) -> Result<Option<Nanos>, ApiError> {
+    let span = match given {
+        None => return Ok(None),
+        Some(AutopilotDuration::Text(text)) => text.parse().ok(),
+        Some(AutopilotDuration::Nanos(nanos)) => Some(Nanos(nanos)),
     };
-    for (name, value) in fields {
-        let flag = || value.as_bool().ok_or_else(|| bad(name, "true or false"));
-        let number = || value.as_u64().ok_or_else(|| bad(name, "a whole number"));
-        let span = || {
-            let span = match value {
-                Value::String(text) => text.parse().ok(),
-                other => other.as_i64().map(Nanos),
-            };
-            span.filter(|span| *span >= Nanos::ZERO).ok_or_else(|| bad(name, "a duration such as 200ms"))
-        };
-        match name.to_ascii_lowercase().as_str() {
-            "cleanupdeadservers" => config.cleanup_dead_servers = flag()?,
-            "lastcontactthreshold" => config.last_contact_threshold = span()?,
-            "maxtrailinglogs" => config.max_trailing_logs = number()?,
-            "minquorum" => config.min_quorum = number()?,
-            "serverstabilizationtime" => config.server_stabilization_time = span()?,
-            "enableredundancyzones" => config.enable_redundancy_zones = flag()?,
-            "disableupgrademigration" => config.disable_upgrade_migration = flag()?,
-            "enablecustomupgrades" => config.enable_custom_upgrades = flag()?,
-            // Indexes are the servers' own, and unknown fields mean nothing, as everywhere.
-            _ => {}
-        }
-    }
-    Ok(())
+    let invalid = || unreadable(&format!("{name} must be a duration such as 200ms"));
+    span.filter(|span| *span >= Nanos::ZERO).map(Some).ok_or_else(invalid)
+}
+
+fn unreadable(problem: &str) -> ApiError {
+    ApiError::bad_request(format!("Error parsing autopilot config: {problem}"))
 }
 
 /// `GET /v1/operator/autopilot/health`: 429 while a server is not healthy.
-async fn health<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn health<C: Cluster>(call: Call<C>) -> Result<Json<AutopilotHealth>, ApiError> {
     let health = call.backend.health().ok_or_else(ApiError::no_leader)?;
     let infos = call.backend.servers();
     let region = call.backend.region();
     let version = call.backend.agent().version;
-    let servers: Vec<Value> = health
+    let servers = health
         .servers
         .iter()
-        .filter_map(|one| {
-            let report = &one.report;
+        .filter_map(|server| {
+            let report = &server.report;
             let info = infos.iter().find(|info| info.number == report.id)?;
             let silent = if report.leads { Nanos::ZERO } else { report.silent.unwrap_or(Nanos(-1)) };
-            Some(json!({
-                "ID": info.id, "Name": format!("{}.{region}", info.name), "Address": info.address,
-                "SerfStatus": if one.answers { "alive" } else { "failed" }, "Version": version,
-                "Leader": report.leads, "LastContact": silent.to_string(), "LastTerm": report.last.0,
-                "LastIndex": report.last.1, "Healthy": one.healthy, "Voter": report.voter,
-                "StableSince": one.stable_since.to_string(),
-            }))
+            Some(ServerHealthView {
+                id: info.id.clone(),
+                name: format!("{}.{region}", info.name),
+                address: info.address.clone(),
+                serf_status: if server.answers { "alive" } else { "failed" }.to_owned(),
+                version: version.to_owned(),
+                leader: report.leads,
+                last_contact: silent.to_string(),
+                last_term: report.last.0,
+                last_index: report.last.1,
+                healthy: server.healthy,
+                voter: report.voter,
+                stable_since: server.stable_since.to_string(),
+            })
         })
         .collect();
-    let voters: Vec<&str> = infos.iter().filter(|info| info.voter).map(|info| info.id.as_str()).collect();
-    let leader = infos.iter().find(|info| info.leader).map_or("", |info| info.id.as_str());
-    let body = json!({
-        "FailureTolerance": health.failure_tolerance, "Healthy": health.healthy, "Leader": leader,
-        "Servers": servers, "Voters": voters,
-    });
+    let voters = infos.iter().filter(|info| info.voter).map(|info| info.id.clone()).collect();
+    let leader = infos.iter().find(|info| info.leader).map(|info| info.id.clone()).unwrap_or_default();
+    let body = AutopilotHealth {
+        failure_tolerance: health.failure_tolerance as u64,
+        healthy: health.healthy,
+        leader,
+        servers,
+        voters,
+    };
     let status = if health.healthy { StatusCode::OK } else { StatusCode::TOO_MANY_REQUESTS };
-    Ok(Reply::json(&body)?.with_status(status))
+    Ok(Json::new(&body)?.with_status(status))
 }

@@ -1,11 +1,11 @@
 //! `/v1/operator/raft/…`
 
-use serde_json::{Value, json};
+use api::view::{LeadershipTransfer, RaftConfiguration, RaftServer};
 
 use crate::authorize::Capability;
 use crate::cluster::{Cluster, ServerInfo};
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Json, Reply, Route};
 
 const CONFIGURATION: &str = "/v1/operator/raft/configuration";
 const PEER: &str = "/v1/operator/raft/peer";
@@ -20,25 +20,29 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         route(Method::Get, CONFIGURATION, Reach::Region, handler(configuration::<C>)),
         refused(CONFIGURATION, handler(only_get::<C>)),
-        route(Method::Delete, PEER, Reach::Leader, handler(remove::<C>)),
+        route(Method::Delete, PEER, Reach::Leader, handler(remove::<C>).texts(&["id"])),
         refused(PEER, handler(super::operator::no_such_method::<C>)),
-        route(Method::Write, TRANSFER, Reach::Leader, handler(transfer::<C>)),
+        route(Method::Write, TRANSFER, Reach::Leader, handler(transfer::<C>).texts(&["id", "address"])),
         refused(TRANSFER, handler(super::operator::no_such_method::<C>)),
     ]
 }
 
-fn describe(server: &ServerInfo, region: &str) -> Value {
-    json!({
-        "Address": server.address, "ID": server.id, "Leader": server.leader,
-        "Node": format!("{}.{region}", server.name), "RaftProtocol": "3", "Voter": server.voter,
-    })
+fn describe(server: &ServerInfo, region: &str) -> RaftServer {
+    RaftServer {
+        address: server.address.clone(),
+        id: server.id.clone(),
+        leader: server.leader,
+        node: format!("{}.{region}", server.name),
+        raft_protocol: "3".to_owned(),
+        voter: server.voter,
+    }
 }
 
 /// `GET /v1/operator/raft/configuration`
-async fn configuration<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn configuration<C: Cluster>(call: Call<C>) -> Result<Json<RaftConfiguration>, ApiError> {
     let region = call.backend.region().to_owned();
-    let servers: Vec<Value> = call.backend.servers().iter().map(|server| describe(server, &region)).collect();
-    Reply::json(&json!({ "Index": 0, "Servers": servers }))
+    let servers = call.backend.servers().iter().map(|server| describe(server, &region)).collect();
+    Json::new(&RaftConfiguration { index: 0, servers })
 }
 
 /// Any other method: 405 and nothing more.
@@ -63,7 +67,7 @@ async fn remove<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 }
 
 /// `PUT /v1/operator/raft/transfer-leadership?id=` or `?address=`
-async fn transfer<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn transfer<C: Cluster>(call: Call<C>) -> Result<Json<LeadershipTransfer>, ApiError> {
     let query = &call.query.raw;
     let (id, address) = (query.text("id"), query.text("address"));
     match (id.is_empty(), address.is_empty()) {
@@ -78,7 +82,7 @@ async fn transfer<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             return ApiError::bad_request("id must be a uuid: uuid string is wrong length");
         }
         let what = if id.is_empty() { address } else { id };
-        ApiError::internal(format!("no server {what:?} is part of the group"))
+        ApiError::internal(format!("no server {what:?} is part of the group")).with_kind(ErrorKind::NotFound)
     })?;
     let from = servers.iter().find(|server| server.leader).unwrap_or(to);
     let noop = from.id == to.id;
@@ -86,7 +90,5 @@ async fn transfer<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         call.backend.transfer_leadership(&to.id).await?;
     }
     let region = call.backend.region();
-    Reply::json(&json!({
-        "From": describe(from, region), "To": describe(to, region), "Noop": noop, "Err": null,
-    }))
+    Json::new(&LeadershipTransfer { from: describe(from, region), to: describe(to, region), noop, err: None })
 }

@@ -1,11 +1,9 @@
 //! `/v1/status/…` and `/v1/regions`.
 
-use serde_json::Value;
-
 use crate::authorize::Scope;
 use crate::cluster::{Cluster, ServerInfo, leader_address};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, Json, Route};
 
 /// The endpoints about the servers that anybody may ask.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -26,20 +24,20 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 }
 
 /// `GET /v1/status/leader`
-async fn leader<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    Reply::json(leader_address(&call.backend.servers()))
+async fn leader<C: Cluster>(call: Call<C>) -> Result<Json<&'static str>, ApiError> {
+    Json::new(&leader_address(&call.backend.servers()))
 }
 
 /// `GET /v1/status/peers`
-async fn peers<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn peers<C: Cluster>(call: Call<C>) -> Result<Json<Vec<String>>, ApiError> {
     let peers: Vec<String> =
         call.backend.servers().into_iter().filter(|server| server.voter).map(address).collect();
-    Reply::json(&peers)
+    Json::new(&peers)
 }
 
 /// `GET /v1/regions`
-async fn regions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    Reply::json(&Value::from(call.backend.regions()))
+async fn regions<C: Cluster>(call: Call<C>) -> Result<Json<Vec<String>>, ApiError> {
+    Json::new(&call.backend.regions())
 }
 
 fn address(server: ServerInfo) -> String {

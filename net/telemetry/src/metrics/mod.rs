@@ -12,6 +12,7 @@ mod report;
 mod sample;
 mod series;
 pub mod statsd;
+mod summary;
 
 pub use gauge::{Gauge, Gauges};
 pub use registry::{
@@ -20,3 +21,4 @@ pub use registry::{
 pub use report::{Measured, Report};
 pub use sample::{Sample, SampleKind};
 pub use series::Series;
+pub use summary::MetricsSummary;

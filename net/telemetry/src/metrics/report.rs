@@ -1,12 +1,11 @@
-//! A report of all metrics at one moment, as JSON in the form that Nomad's clients read.
+//! A report of all metrics at one moment.
 
 use std::collections::BTreeMap;
 
 use primitives::Timestamp;
-use serde_json::{Map, Value, json};
 
-use super::registry::{INTERVAL, Interval};
-use super::{Gauge, Series, prometheus};
+use super::registry::Interval;
+use super::{Gauge, MetricsSummary, Series, prometheus};
 
 /// The aggregated samples of one series.
 #[derive(Clone, Copy, Debug, PartialEq, Default)]
@@ -93,19 +92,8 @@ impl Report {
 
     /// As `/v1/metrics` shows it.
     #[must_use]
-    pub fn to_json(&self, now: Timestamp) -> Value {
-        let gauge = |gauge: &Gauge| json!({ "Name": gauge.series.name, "Value": gauge.value, "Labels": labels(&gauge.series) });
-        let gathered = |series: &BTreeMap<Series, Measured>| -> Vec<Value> {
-            series.iter().map(|(series, measured)| measured_json(series, measured)).collect()
-        };
-        json!({
-            "Timestamp": timestamp(now),
-            "Gauges": self.gauges.iter().map(gauge).collect::<Vec<_>>(),
-            "PrecisionGauges": [],
-            "Points": [],
-            "Counters": gathered(&self.interval.counters),
-            "Samples": gathered(&self.interval.times),
-        })
+    pub fn summary(&self, now: Timestamp) -> MetricsSummary<'_> {
+        MetricsSummary::new(self, now)
     }
 
     /// As Prometheus reads it: gauges, and counters and times since the start.
@@ -113,25 +101,4 @@ impl Report {
     pub fn to_prometheus(&self) -> String {
         prometheus::write(self)
     }
-}
-
-fn measured_json(series: &Series, measured: &Measured) -> Value {
-    json!({
-        "Name": series.name, "Labels": labels(series), "Count": measured.count, "Sum": measured.sum,
-        "Min": measured.min, "Max": measured.max, "Mean": measured.mean(), "Stddev": measured.deviation(),
-        "Rate": measured.sum / INTERVAL.as_secs_f64(),
-    })
-}
-
-fn labels(series: &Series) -> Value {
-    let entry = |(label, text): &(&'static str, String)| ((*label).to_owned(), text.as_str().into());
-    series.labels.iter().map(entry).collect::<Map<_, _>>().into()
-}
-
-/// `2026-11-22 15:54:50 +0000 UTC`: the start of the interval.
-fn timestamp(now: Timestamp) -> String {
-    let interval = i64::try_from(INTERVAL.as_nanos()).unwrap_or(i64::MAX);
-    let text = Timestamp(now.0 - now.0.rem_euclid(interval)).to_string();
-    let (date, time) = text.split_once('T').unwrap_or((&text, ""));
-    format!("{date} {} +0000 UTC", time.trim_end_matches('Z'))
 }

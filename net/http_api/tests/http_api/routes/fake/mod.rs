@@ -18,6 +18,7 @@ use http_api::access::{AclSettings, Identity};
 use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::query::Consistency;
+use http_api::stats::HostFacts;
 use http_api::{
     ApiError, Backend, Contact, Destination, Diagnostics, Position, Rotation, Schedulers, Secrets, Watch,
     access,
@@ -26,12 +27,12 @@ use keyring::Keyring;
 use model::document::GoMap;
 use model::{IntroductionRules, JobKind, NodeId, RootKeyId, Sealed, Timestamp, VariableKey};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::json;
 use state::apply::KeyringCommand;
 use state::watch::WatchKey;
 use state::{Applied, Command, Entry, News, Snapshot, State};
 use telemetry::journal::JournalQuery;
-use telemetry::metrics::{Gauges, Registry, Report, Series};
+use telemetry::metrics::{Gauge, Gauges, Registry, Report, Series};
 use tokio::sync::watch;
 
 /// The start of the fake's clock, in ns since the epoch.
@@ -367,18 +368,20 @@ impl Secrets for Fake {
 }
 
 impl Diagnostics for Fake {
-    fn metrics(&self) -> BoxFuture<'_, Report> {
-        Box::pin(async move {
-            let registry = Registry::default();
-            registry.count(Series::new("nomad.http.requests").with("method", "GET"), 1.0);
-            let mut gauges = Gauges::with_labels(vec![("host", "vm".to_owned())]);
-            gauges.add("nomad.client.allocated.cpu", 390.0);
-            for job in self.snapshot().jobs() {
-                let labels = [("job", job.id.as_str()), ("namespace", job.namespace.as_str())];
-                gauges.add_of("nomad.nomad.job_summary.running", &labels, 1.0);
-            }
-            registry.report(gauges.into_vec())
-        })
+    fn live_gauges(&self) -> BoxFuture<'_, Vec<Gauge>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    fn metrics(&self, _: Vec<Gauge>) -> Report {
+        let registry = Registry::default();
+        registry.count(Series::new("nomad.http.requests").with("method", "GET"), 1.0);
+        let mut gauges = Gauges::with_labels(vec![("host", "vm".to_owned())]);
+        gauges.add("nomad.client.allocated.cpu", 390.0);
+        for job in self.snapshot().jobs() {
+            let labels = [("job", job.id.as_str()), ("namespace", job.namespace.as_str())];
+            gauges.add_of("nomad.nomad.job_summary.running", &labels, 1.0);
+        }
+        registry.report(gauges.into_vec())
     }
 
     fn serves_prometheus(&self) -> bool {
@@ -389,8 +392,8 @@ impl Diagnostics for Fake {
         !self.acl.enabled
     }
 
-    fn host(&self) -> Value {
-        json!({ "OS": "Linux" })
+    fn host(&self) -> HostFacts {
+        HostFacts { os: "Linux".to_owned(), ..HostFacts::default() }
     }
 
     fn log_files(&self) -> BoxFuture<'_, std::io::Result<Option<String>>> {
