@@ -20,7 +20,9 @@ use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
 use http_api::routes::SharedJobIndex;
-use http_api::{ApiError, Backend, Contact, Destination, Position, SearchLimits, Watch, access, forward};
+use http_api::{
+    ApiError, Backend, Contact, Destination, ErrorKind, Position, SearchLimits, Watch, access, forward,
+};
 use model::{JobLimits, NodeId, Timestamp};
 use server::{NodePath, Server, WriteError};
 use state::watch::WatchKey;
@@ -30,6 +32,7 @@ use trust::Trust;
 use wire::http::ListenerKind;
 use wire::{Endpoint, Http, Pool, Region};
 
+use crate::api_errors::{unavailable, unsupported};
 use crate::contact::contact_of;
 use crate::expiry::Certificates;
 use crate::local_client::ApiClient;
@@ -144,7 +147,7 @@ impl AgentBackend {
     }
 
     pub(crate) fn server(&self) -> Result<&Server, ApiError> {
-        self.server.as_ref().ok_or_else(|| ApiError::internal("this agent is not a server"))
+        self.server.as_ref().ok_or_else(|| unsupported("this agent is not a server"))
     }
 
     /// The leader's address, as soon as somebody leads. Empty when it is this server.
@@ -173,9 +176,7 @@ impl AgentBackend {
     /// Says that nobody leads, and why. Clients know by the first words that they may ask for what one server knows.
     fn no_leader(&self) -> ApiError {
         match &self.server {
-            Some(server) => {
-                ApiError::internal(format!("rpc error: No cluster leader: {}", server.why_no_leader()))
-            }
+            Some(server) => unavailable(format!("rpc error: No cluster leader: {}", server.why_no_leader())),
             None => ApiError::no_leader(),
         }
     }
@@ -432,7 +433,9 @@ impl Cluster for AgentBackend {
             match self.server()?.path_to(node).await {
                 NodePath::Direct(connection) => forward::pass_on(&connection, request).await,
                 NodePath::Through(address) => self.pass_to(&address, request).await,
-                NodePath::None => Err(ApiError::not_found("No path to node")),
+                NodePath::None => {
+                    Err(ApiError::not_found("No path to node").with_kind(ErrorKind::Unavailable))
+                }
             }
         }
         .boxed()

@@ -5,6 +5,7 @@
 #![forbid(unsafe_code)]
 
 mod alarm_gauges;
+mod api_errors;
 mod assemble;
 mod backend;
 mod certificates;

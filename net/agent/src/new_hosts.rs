@@ -26,6 +26,8 @@ use wire::ca::{JoinToken, LeafRequest, Presented};
 use wire::endpoint::Newcomer;
 use wire::{Region, Role, with_causes};
 
+use crate::api_errors::unsupported;
+
 /// Tokens that wait to be used.
 const MAX_TOKENS: usize = 1_024;
 /// Proofs that may be wrong.
@@ -152,7 +154,7 @@ impl NewHosts {
                 // The region may have moved to another authority, in files, since.
                 let trusted = if ca.is_empty() { None } else { Some(read(ca)?) };
                 let is_in_use = |kept: &Authority| trusted.is_none_or(|trusted| kept.is_in(&trusted));
-                kept.filter(is_in_use).ok_or_else(|| ApiError::internal(NO_KEY))
+                kept.filter(is_in_use).ok_or_else(|| unsupported(NO_KEY))
             }
         }
     }

@@ -1,31 +1,28 @@
 //! The agent as the routes of operators see it.
 
-use std::collections::BTreeSet;
-use std::time::Duration;
+use std::collections::{BTreeSet};
+use std::time::{Duration};
 
-use bytes::Bytes;
-use control::autopilot::GroupHealth;
-use futures::FutureExt;
-use futures::future::BoxFuture;
-use gossip::leaving::Listed;
-use gossip::{KeyOrder, KeyReport, Status};
-use http_api::cluster::Cluster as _;
-use http_api::{
-    ApiError, Departure, Joined, Membership, Operations, ParseJobError, ParseRequest, RegionAuthority,
-    Renewal, Rollover,
-};
-use keyring::KeySource;
-use pki::rollover::Step;
-use server::MembershipFailure;
+use bytes::{Bytes};
+use control::autopilot::{GroupHealth};
+use futures::{FutureExt};
+use futures::future::{BoxFuture};
+use gossip::{KeyOrder, KeyReport, Status, leaving};
+use gossip::leaving::{Listed};
+use http_api::{ApiError, Departure, Joined, Membership, Operations, ParseJobError, ParseRequest, RegionAuthority, Renewal, Rollover};
+use http_api::cluster::{Cluster as _};
+use keyring::{KeySource};
+use pki::rollover::{Step};
+use server::{MembershipFailure};
 use trust::redeem::{Redeemed, Redemption};
-use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
+use wire::ca::{Presented};
 
-use crate::backend::AgentBackend;
-use crate::certificates::rotate;
+use crate::api_errors::{membership_error, restore_error, unavailable, unsupported};
+use crate::backend::{AgentBackend};
+use crate::certificates::{rotate};
 use crate::new_hosts::{NO_KEY, NewHosts};
 use crate::operator_errors::{group_unchanged, not_restored, not_saved};
-use gossip::leaving;
 
 /// The error message of an agent whose certificates are not managed by its region's authority.
 const IN_FILES: &str = "its certificates are in the files of its tls block: run 'nomadctl tls ca rotate -dir DIR' on \
@@ -38,7 +35,7 @@ fn internal(error: impl std::fmt::Display) -> ApiError {
 
 impl AgentBackend {
     pub(crate) fn new_hosts(&self) -> Result<&NewHosts, ApiError> {
-        self.new_hosts.as_ref().ok_or_else(|| ApiError::internal(NO_KEY))
+        self.new_hosts.as_ref().ok_or_else(|| unsupported(NO_KEY))
     }
 
     /// Joins the server at an address: its cluster when it is of this region, its gossip in any case.
@@ -81,7 +78,7 @@ impl Operations for AgentBackend {
 
     fn restore_state(&self, archive: Bytes, key: KeySource) -> BoxFuture<'_, Result<usize, ApiError>> {
         async move {
-            let restored = self.server()?.restore_state(archive, key).await.map_err(not_restored)?;
+            let restored = self.server()?.restore_state(archive, key).await.map_err(restore_error)?;
             Ok(restored.unreadable)
         }
         .boxed()
@@ -92,7 +89,7 @@ impl Operations for AgentBackend {
     }
 
     fn remove_server<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<(), ApiError>> {
-        async move { self.server()?.remove_server(id).await.map_err(group_unchanged) }.boxed()
+        async move { self.server()?.remove_server(id).await.map_err(membership_error) }.boxed()
     }
 
     fn without_proof(&self) -> BoxFuture<'_, Vec<String>> {
@@ -106,7 +103,7 @@ impl Operations for AgentBackend {
     }
 
     fn transfer_leadership<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<(), ApiError>> {
-        async move { self.server()?.transfer_leadership(id).await.map_err(group_unchanged) }.boxed()
+        async move { self.server()?.transfer_leadership(id).await.map_err(membership_error) }.boxed()
     }
 
     fn client_servers(&self) -> Option<Vec<String>> {
@@ -117,7 +114,7 @@ impl Operations for AgentBackend {
         async move {
             match self.link.get() {
                 Some(link) => link.turn_to(addresses).await.map_err(internal),
-                None => Err(internal("this agent is not a client")),
+                None => Err(unsupported("this agent is not a client")),
             }
         }
         .boxed()
@@ -141,7 +138,7 @@ impl Operations for AgentBackend {
         async move {
             match &self.gossip {
                 Some(gossip) => Ok(gossip.keys(order).await),
-                None => Err(ApiError::internal("this agent is not a server")),
+                None => Err(unsupported("this agent is not a server")),
             }
         }
         .boxed()
@@ -176,7 +173,7 @@ impl Operations for AgentBackend {
             if self.config.has_certificates() {
                 return crate::renewal::spread::progress(self).await;
             }
-            self.trust.as_ref().ok_or_else(|| internal(IN_FILES))?;
+            self.trust.as_ref().ok_or_else(|| unsupported(IN_FILES))?;
             rotate::rollover(self.server.as_ref()).await.map_err(internal)
         }
         .boxed()
@@ -184,7 +181,7 @@ impl Operations for AgentBackend {
 
     fn roll_over(&self, step: Step, regardless: bool) -> BoxFuture<'_, Result<Rollover, ApiError>> {
         async move {
-            let trust = self.trust.as_ref().ok_or_else(|| internal(IN_FILES))?;
+            let trust = self.trust.as_ref().ok_or_else(|| unsupported(IN_FILES))?;
             rotate::step(trust, self.server.as_ref(), step, regardless).await.map_err(ApiError::bad_request)
         }
         .boxed()
@@ -197,7 +194,9 @@ impl Operations for AgentBackend {
     fn region_authority(&self) -> Result<RegionAuthority, ApiError> {
         let region = self.region.as_str().to_owned();
         let certificate = match &self.trust {
-            Some(trust) => trust.authority().ok_or_else(|| internal("this agent has no certificate yet"))?,
+            Some(trust) => {
+                trust.authority().ok_or_else(|| unavailable("this agent has no certificate yet"))?
+            }
             None if self.config.has_certificates() => {
                 let file = &self.config.tls.ca_file;
                 let text = std::fs::read_to_string(file);
@@ -205,7 +204,7 @@ impl Operations for AgentBackend {
                 // Some keep a key in the same file.
                 trust::each(&text).collect()
             }
-            None => return Err(internal("agents with tls.insecure have no CA of their own")),
+            None => return Err(unsupported("agents with tls.insecure have no CA of their own")),
         };
         Ok(RegionAuthority { region, certificate })
     }
@@ -257,7 +256,7 @@ impl Operations for AgentBackend {
                     gone.extend(alive);
                     Departure::Gone
                 }
-                Err(error) => return Err(group_unchanged(error)),
+                Err(error) => return Err(membership_error(error)),
             };
             let Some(gossip) = &self.gossip else { return Ok(departure) };
             // The leader of their region hears of it, too.

@@ -14,6 +14,7 @@ use http_api::{ApiError, forward};
 use tokio::time::{Instant, timeout_at};
 use wire::{Connection, DialError, Expect, Http, Region, Target, with_causes};
 
+use crate::api_errors::unavailable;
 use crate::backend::AgentBackend;
 
 /// Servers that are tried.
@@ -97,7 +98,7 @@ impl AgentBackend {
             }
             return response;
         }
-        Err(ApiError::internal(format!("rpc error: {}", no_server(region, &problems))))
+        Err(unavailable(format!("rpc error: {}", no_server(region, &problems))))
     }
 
     async fn connect(&self, region: &Region, address: &str) -> Result<(Target, Connection<Http>), String> {

@@ -8,14 +8,11 @@ use futures::future::BoxFuture;
 use http_api::{ApiError, Rotation, Secrets};
 use model::document::GoMap;
 use model::{Nanos, RootKeyId, Sealed, VariableKey};
-use server::{IntroduceError, KeyError, NewKey};
+use server::{IntroduceError, NewKey};
 use state::Applied;
 
+use crate::api_errors::key_error;
 use crate::backend::AgentBackend;
-
-fn failed(error: KeyError) -> ApiError {
-    ApiError::internal(wire::with_causes(&error))
-}
 
 impl Secrets for AgentBackend {
     fn seal_items<'a>(
@@ -23,16 +20,16 @@ impl Secrets for AgentBackend {
         key: &'a VariableKey,
         items: &'a GoMap,
     ) -> BoxFuture<'a, Result<Sealed, ApiError>> {
-        async move { self.server()?.seal_items(key, items).await.map_err(failed) }.boxed()
+        async move { self.server()?.seal_items(key, items).await.map_err(key_error) }.boxed()
     }
 
     fn unseal_items(&self, key: &VariableKey, sealed: &Sealed) -> Result<GoMap, ApiError> {
-        self.server()?.unseal_items(key, sealed).map_err(failed)
+        self.server()?.unseal_items(key, sealed).map_err(key_error)
     }
 
     fn rotate_root_key(&self, how: Rotation) -> BoxFuture<'_, Result<(Arc<Applied>, RootKeyId), ApiError>> {
         let Rotation { publish_time, full } = how;
-        async move { self.server()?.rotate_root_key(NewKey { publish_time, full }).await.map_err(failed) }
+        async move { self.server()?.rotate_root_key(NewKey { publish_time, full }).await.map_err(key_error) }
             .boxed()
     }
 

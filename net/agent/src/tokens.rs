@@ -18,6 +18,7 @@ use http_api::{ApiError, Backend, Destination};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::api_errors::unavailable;
 use crate::backend::AgentBackend;
 use crate::host::reset_file::ResetFile;
 
@@ -122,7 +123,7 @@ pub(crate) async fn is_valid(agent: &AgentBackend, secret: &str) -> Result<bool,
         // That there are no ACLs is said to valid ones only.
         StatusCode::OK | StatusCode::BAD_REQUEST => Ok(true),
         StatusCode::FORBIDDEN => Ok(false),
-        other => Err(ApiError::internal(format!("a server cannot check the token: {other}"))),
+        other => Err(unavailable(format!("a server cannot check the token: {other}"))),
     }
 }
 
@@ -131,7 +132,7 @@ async fn fetch(agent: &AgentBackend, secret: &str) -> Result<Access, ApiError> {
     match response.status() {
         StatusCode::OK => {}
         StatusCode::FORBIDDEN => return Err(ApiError::permission_denied()),
-        other => return Err(ApiError::internal(format!("a server cannot check the token: {other}"))),
+        other => return Err(unavailable(format!("a server cannot check the token: {other}"))),
     }
     let unreadable = || ApiError::internal("a server's answer about the token cannot be read");
     let body = axum::body::to_bytes(response.into_body(), MAX_ANSWER).await.map_err(|_| unreadable())?;

@@ -9,10 +9,11 @@ use axum::extract::Request;
 use axum::response::Response;
 use http::header::{
     ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
-    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, HeaderValue,
-    ORIGIN, VARY,
+    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_REQUEST_HEADERS,
+    ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, ORIGIN, VARY,
 };
 use http::{Method, StatusCode};
+use wire::http::ERROR_KIND;
 
 const READ: [&str; 2] = ["HEAD", "GET"];
 const READ_AND_WRITE: [&str; 4] = ["HEAD", "GET", "PUT", "DELETE"];
@@ -74,6 +75,9 @@ impl Sharing {
         if allowed {
             headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
             headers.insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
+            if headers.contains_key(ERROR_KIND) {
+                headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from(ERROR_KIND));
+            }
         }
     }
 }
@@ -104,6 +108,14 @@ mod tests {
             .collect();
         headers.sort();
         format!("{line}: {}\n{}", response.status().as_u16(), headers.concat())
+    }
+
+    #[test]
+    fn other_sites_may_read_the_kind_of_an_error() {
+        let request = Request::builder().uri("/v1/var/a").header(ORIGIN, "http://x.invalid");
+        let mut response = Response::builder().header(ERROR_KIND, "not_found").body(Body::empty()).unwrap();
+        Sharing::of(&request.body(Body::empty()).unwrap()).unwrap().put(&mut response);
+        assert_eq!(response.headers()[ACCESS_CONTROL_EXPOSE_HEADERS], "x-nomad-error-kind");
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //! Limits: says nothing of causes; they are logged where they happen.
 
 use http::StatusCode;
+use model::{CsiError, CsiErrorKind};
 use wire::http::ErrorKind;
 
 use crate::Meta;
@@ -118,8 +119,15 @@ impl ApiError {
     }
 }
 
-impl From<model::CsiError> for ApiError {
-    fn from(error: model::CsiError) -> Self {
-        ApiError::internal(error.message)
+impl From<CsiError> for ApiError {
+    fn from(error: CsiError) -> Self {
+        let kind = match error.kind {
+            CsiErrorKind::Transient => ErrorKind::Unavailable,
+            CsiErrorKind::Internal => ErrorKind::Failed,
+            CsiErrorKind::NotFound => ErrorKind::NotFound,
+            CsiErrorKind::Unimplemented => ErrorKind::Unsupported,
+            CsiErrorKind::Rejected => ErrorKind::Invalid,
+        };
+        ApiError::internal(error.message).with_kind(kind)
     }
 }

@@ -11,7 +11,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use wire::http::{CarriesHttp, ListenerKind};
 use wire::{Connection, Role};
 
-use crate::ApiError;
+use crate::{ApiError, ErrorKind};
 
 /// Start of the names of headers that agents use among themselves.
 const INTERNAL: &str = "x-nomadctl-";
@@ -57,9 +57,11 @@ pub async fn pass_on<P: CarriesHttp>(
     mut request: Request,
 ) -> Result<Response, ApiError> {
     seal(&mut request)?;
+    // A write may have been carried out, so its caller is not told to try again.
+    let kind = if request.method().is_safe() { ErrorKind::Unavailable } else { ErrorKind::Failed };
     wire::http::proxy(connection, request).await.map_err(|error| {
         tracing::debug!(%error, peer = %connection.peer().dns_name(), "a forwarded request failed");
-        ApiError::internal(format!("rpc error: {}", wire::with_causes(&error)))
+        ApiError::internal(format!("rpc error: {}", wire::with_causes(&error))).with_kind(kind)
     })
 }
 
@@ -86,7 +88,8 @@ fn seal(request: &mut Request) -> Result<(), ApiError> {
         return Err(ApiError::new(
             StatusCode::LOOP_DETECTED,
             format!("the request was passed on {MAX_HOPS} times without reaching its place"),
-        ));
+        )
+        .with_kind(ErrorKind::Unavailable));
     }
     let headers = request.headers_mut();
     headers.insert(HOPS, HeaderValue::from(u16::from(hops)));

@@ -11,7 +11,7 @@ use http_body_util::BodyExt as _;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Lease;
-use crate::ApiError;
+use crate::{ApiError, ErrorKind};
 
 /// Largest request body in bytes.
 pub(crate) const MAX_BODY: usize = 32 << 20;
@@ -85,7 +85,7 @@ fn too_slow() -> ApiError {
     let text = format!(
         "the request body arrives too slowly: less than {MIN_PROGRESS} bytes in {PROGRESS_TIMEOUT:?}"
     );
-    ApiError::new(StatusCode::REQUEST_TIMEOUT, text)
+    ApiError::new(StatusCode::REQUEST_TIMEOUT, text).with_kind(ErrorKind::Unavailable)
 }
 
 #[cfg(test)]

@@ -7,8 +7,8 @@ use smallvec::SmallVec;
 use text::query_pairs;
 
 use super::scalar::{ScalarError, parse_bool};
-use crate::ApiError;
 use crate::short_text::ShortText;
+use crate::{ApiError, ErrorKind};
 
 /// Decoded names and values. A short query keeps no allocation, which a blocking query would free before its answer goes out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,6 +71,7 @@ impl Parameters {
         }
         parse_bool(value).map(Some).map_err(|error: ScalarError| {
             ApiError::internal(format!("Failed to parse value of \"{name}\" ({value}) as a bool: {error}"))
+                .with_kind(ErrorKind::Invalid)
         })
     }
 }
