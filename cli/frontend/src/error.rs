@@ -133,7 +133,7 @@ impl CommandError {
             api::ApiError::Connect { failure: api::ConnectFailure::WrongName(_), .. } => failed.hint(
                 "Use an address that the certificate has, or give one of its names with -tls-server-name.",
             ),
-            api::ApiError::Status { status: 400, text } if text.contains("to an HTTPS server") => {
+            api::ApiError::Status { status: 400, text, .. } if text.contains("to an HTTPS server") => {
                 failed.hint("Begin -address or NOMAD_ADDR with https://.")
             }
             api::ApiError::Alert { is_expired: true, .. } => failed.hint(

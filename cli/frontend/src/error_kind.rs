@@ -16,7 +16,7 @@ pub enum ErrorKind {
     NotFound,
     /// A prefix matches several objects.
     Ambiguous,
-    /// The object already exists, is locked, or has changed.
+    /// The object already exists, has changed, or is in a state that does not allow the request.
     Conflict,
     /// The token is missing, unknown, or lacks a capability.
     PermissionDenied,
@@ -36,7 +36,7 @@ pub enum ErrorKind {
     Failed,
 }
 
-/// Like Nomad's, the API answers many mistakes with 400 or 500, and only the text tells them apart. The first match counts.
+/// Nomad and agents before 0.4 answer many mistakes with 400 or 500, and only the text tells them apart. The first match counts.
 const PHRASES: [(&str, ErrorKind); 18] = [
     ("error occurred:", ErrorKind::Invalid),
     ("errors occurred:", ErrorKind::Invalid),
@@ -65,12 +65,13 @@ impl ErrorKind {
             | ApiError::Alert { .. }
             | ApiError::Tls(_) => ErrorKind::Tls,
             ApiError::Connect { .. } | ApiError::Broken { .. } => ErrorKind::Unreachable,
-            ApiError::Status { status, text } => ErrorKind::of_response(*status, text),
+            ApiError::Status { kind: Some(kind), .. } => ErrorKind::from(*kind),
+            ApiError::Status { kind: None, status, text } => ErrorKind::guess(*status, text),
             ApiError::Decode { .. } | ApiError::TooLarge { .. } => ErrorKind::Failed,
         }
     }
 
-    fn of_response(status: u16, text: &str) -> ErrorKind {
+    fn guess(status: u16, text: &str) -> ErrorKind {
         let text = text.to_lowercase();
         let by_phrase = PHRASES.iter().find(|(phrase, _)| text.contains(phrase)).map(|(_, kind)| *kind);
 
@@ -83,5 +84,31 @@ impl ErrorKind {
             400..=499 => by_phrase.unwrap_or(ErrorKind::Invalid),
             _ => by_phrase.unwrap_or(ErrorKind::Failed),
         }
+    }
+}
+
+impl From<api::ErrorKind> for ErrorKind {
+    fn from(kind: api::ErrorKind) -> ErrorKind {
+        match kind {
+            api::ErrorKind::Invalid => ErrorKind::Invalid,
+            api::ErrorKind::NotFound => ErrorKind::NotFound,
+            api::ErrorKind::Conflict => ErrorKind::Conflict,
+            api::ErrorKind::PermissionDenied => ErrorKind::PermissionDenied,
+            api::ErrorKind::Unavailable => ErrorKind::Unavailable,
+            api::ErrorKind::Unsupported => ErrorKind::Unsupported,
+            api::ErrorKind::Failed => ErrorKind::Failed,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_counts_only_if_the_agent_sends_no_kind() {
+        let error = |kind| ApiError::Status { status: 500, kind, text: "key not found".to_owned() };
+        assert_eq!(ErrorKind::of_request(&error(Some(api::ErrorKind::Failed))), ErrorKind::Failed);
+        assert_eq!(ErrorKind::of_request(&error(None)), ErrorKind::NotFound);
     }
 }

@@ -12,6 +12,7 @@ pub(crate) struct Request {
 
 pub(crate) struct Response {
     pub(crate) status: u16,
+    pub(crate) headers: ureq::http::HeaderMap,
     pub(crate) body: Vec<u8>,
 }
 
@@ -44,7 +45,7 @@ impl Request {
 
         let mut response = agent.run(self.head.body(self.body)?)?;
         let body = response.body_mut().with_config().read_to_vec()?;
-        Ok(Response { status: response.status().as_u16(), body })
+        Ok(Response { status: response.status().as_u16(), headers: response.headers().clone(), body })
     }
 
     /// Whether the agent answers with 200.

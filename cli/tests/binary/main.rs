@@ -32,6 +32,7 @@ mod dev_loop;
 mod disks;
 mod drains;
 mod drills;
+mod error_kinds;
 mod followed_logs;
 mod formats;
 mod full_disk;
@@ -202,6 +203,7 @@ const TESTS: &[Test] = &[
     ("a_drain_moves_two_allocations_at_a_time", drains::two_leave_at_a_time),
     ("a_drain_moves_everything_at_its_deadline", drains::all_leave_at_the_deadline),
     ("every_command_gives_json_and_notices_lost_output", json_walk::every_command_gives_json),
+    ("errors_have_their_kind_through_every_agent", error_kinds::reach_the_command_line),
     ("lost_output_is_an_error", lost_output::is_an_error_unless_the_reader_left),
     ("budgets_bound_recursion_in_job_files", budgets::hcl::recursion),
     ("budgets_bound_repetition_in_job_files", budgets::hcl::repetition),

@@ -137,6 +137,11 @@ tls {{
         format!("http://127.0.0.1:{}", self.servers[server].http)
     }
 
+    /// HTTP address of a client.
+    pub(crate) fn client_http(&self, client: usize) -> String {
+        format!("http://127.0.0.1:{}", self.clients[client].http)
+    }
+
     /// QUIC address of a server.
     pub(crate) fn quic(&self, server: usize) -> String {
         format!("quic://127.0.0.1:{}", self.servers[server].rpc)

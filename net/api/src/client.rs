@@ -16,6 +16,7 @@ use hyper::body::Incoming;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio_tungstenite::tungstenite::handshake::client::generate_key;
+use wire::http::ErrorKind;
 
 use crate::call::{ExecReceiver, ExecSender, Query, session};
 use crate::reply::RawReply;
@@ -309,9 +310,9 @@ impl Response {
         if (200..300).contains(&self.status) {
             return Ok(self);
         }
-        let status = self.status;
+        let (status, kind) = (self.status, ErrorKind::from_headers(&self.headers));
         let text = self.collect(MAX_ERROR).await?;
-        Err(ApiError::Status { status, text: String::from_utf8_lossy(&text).trim().to_owned() })
+        Err(ApiError::Status { status, kind, text: String::from_utf8_lossy(&text).trim().to_owned() })
     }
 
     /// Decodes the body; another status than 2xx is an error.

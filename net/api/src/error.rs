@@ -3,6 +3,8 @@
 //! Purpose: one error for every request, worded so that a person knows where it failed.
 //! Limits: says nothing about what to do; that is the command line's business.
 
+use wire::http::ErrorKind;
+
 use crate::transport::TlsSetupError;
 
 /// An error that left a request without a usable answer.
@@ -49,6 +51,8 @@ pub enum ApiError {
     Status {
         /// The HTTP status.
         status: u16,
+        /// The kind of the error. Nomad and agents before 0.4 send none.
+        kind: Option<ErrorKind>,
         /// The body, without surrounding white space.
         text: String,
     },

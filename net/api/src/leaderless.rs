@@ -5,7 +5,7 @@
 
 use parking_lot::Mutex;
 
-use crate::{ApiError, Method, Request};
+use crate::{ApiError, ErrorKind, Method, Request};
 
 /// The last contact reported by a server that has heard from no leader since its start.
 pub const NEVER_MS: u64 = 9_223_372_036_854;
@@ -35,7 +35,8 @@ impl LeaderlessReads {
             return None;
         }
         let leaderless = match error {
-            ApiError::Status { status: 500, text } => {
+            // The kind alone would also cover a busy storage plugin, where a stale read does not help.
+            ApiError::Status { status: 500, kind: None | Some(ErrorKind::Unavailable), text } => {
                 text == "No cluster leader" || text.starts_with("rpc error: ")
             }
             _ => false,

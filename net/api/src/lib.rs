@@ -38,3 +38,4 @@ pub use leaderless::{LeaderlessReads, NEVER_MS};
 pub use reply::{Meta, Reply};
 pub use request::DrainSpec;
 pub use transport::{Address, AddressError, QuicCloser, TlsFiles, TlsSetupError};
+pub use wire::http::ErrorKind;

@@ -62,7 +62,7 @@ impl<'a> Reader<'a> {
             let query = Query { per_page: PAGE, next_token, ..Query::default() };
             let (page, next) = match self.read(&self.client, path, query).await {
                 // Routes that are younger than the cluster, features that it does not have, and ACLs that are off.
-                Err(ApiError::Status { status: 400 | 404 | 501, text }) if entries.is_empty() => {
+                Err(ApiError::Status { status: 400 | 404 | 501, text, .. }) if entries.is_empty() => {
                     return Ok(Listed::Unknown(text));
                 }
                 answer => answer?,
@@ -90,9 +90,9 @@ impl<'a> Reader<'a> {
     /// Says which of the two clusters refuses.
     fn named(&self, error: ApiError) -> ApiError {
         match error {
-            ApiError::Status { status, text } => {
+            ApiError::Status { status, kind, text } => {
                 let address = &self.client.config().address;
-                ApiError::Status { status, text: format!("{text}, says {address}") }
+                ApiError::Status { status, kind, text: format!("{text}, says {address}") }
             }
             other => other,
         }

@@ -147,7 +147,7 @@ impl RunArgs {
         client.jobs().register(&request).await.map_err(|error| match error.body() {
             Some(text) if text.contains("Enforcing job modify index") => {
                 let start = text.find("Enforcing").unwrap_or(0);
-                CommandError::failed(format!("{}\nJob not updated", &text[start..]))
+                CommandError::from_api(format!("{}\nJob not updated", &text[start..]), &error)
             }
             _ => CommandError::request("submitting job", &error),
         })
