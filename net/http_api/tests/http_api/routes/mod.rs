@@ -6,6 +6,7 @@
 mod acl;
 mod admission;
 mod blocking;
+mod client_views;
 mod clients;
 mod diagnostics;
 mod errors;
@@ -17,6 +18,7 @@ mod large_jobs;
 mod matrix;
 mod members;
 mod nodes;
+mod openapi;
 mod operator;
 mod pages;
 mod plans;

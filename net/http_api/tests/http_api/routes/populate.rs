@@ -20,11 +20,13 @@ use tower::ServiceExt;
 use wire::http::ListenerKind;
 
 use super::fake::Fake;
+use super::openapi::Contract;
 
 /// The API of a fake server.
 pub(super) struct World {
     pub(super) fake: Arc<Fake>,
     api: Api<Fake>,
+    contract: &'static Contract,
 }
 
 /// A response from the API.
@@ -69,7 +71,7 @@ impl World {
         let api = Api::new(ApiConfig::default(), routes::all(), Arc::clone(&fake));
         fake.apply(Command::InitCluster { id: Name::from("c"), holds: true });
         fake.apply(Command::RegisterNode { node: Box::new(node), evals: Vec::new() });
-        World { fake, api }
+        World { fake, api, contract: Contract::get() }
     }
 
     /// The cluster of the recordings.
@@ -127,7 +129,7 @@ impl World {
         self.ask_as("", method, path, body).await
     }
 
-    /// Sends one request with a token; an empty one is none.
+    /// Sends one request with a token; an empty one is none. The answer must fit the OpenAPI document.
     pub(super) async fn ask_as(&self, token: &str, method: &str, path: &str, body: Option<String>) -> Answer {
         let response = self.open_as(token, method, path, body).await;
         let header = |name: &str| {
@@ -136,7 +138,11 @@ impl World {
         let (content_type, index) = (header("content-type"), header("x-nomad-index").parse().unwrap_or(0));
         let status = response.status().as_u16();
         let body = response.into_body().collect().await.unwrap().to_bytes();
-        Answer { status, content_type, index, text: String::from_utf8(body.to_vec()).unwrap() }
+        let text = String::from_utf8(body.to_vec()).unwrap();
+        if status == 200 && content_type.starts_with("application/json") {
+            self.contract.assert_describes(method, path, &text);
+        }
+        Answer { status, content_type, index, text }
     }
 
     /// Sends one request with a token and returns the answer with its body unread.
