@@ -109,6 +109,11 @@ pub trait Cluster:
     /// Returns this server's history, unless that is switched off. Reading it blocks.
     fn history(&self) -> Option<Arc<dyn history::Source>>;
 
+    /// Counts the records that a list has examined, including those that it skipped.
+    fn count_examined(&self, records: u32) {
+        telemetry::metrics::count("nomad.http.records_examined", records);
+    }
+
     /// Returns the servers of this region.
     fn servers(&self) -> Vec<ServerInfo>;
 

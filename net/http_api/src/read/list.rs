@@ -129,7 +129,12 @@ impl<C: Cluster, L: List> Listing<'_, C, L> {
         };
 
         let mut pace = self.call.account.pace();
-        let (records, next_token) = self.choose(&state, candidates, &mut pace).await?;
+        let mut examined = 0;
+        let candidates = Box::new(candidates.inspect(|_| examined += 1));
+        let chosen = self.choose(&state, candidates, &mut pace).await;
+        self.call.backend.count_examined(examined);
+
+        let (records, next_token) = chosen?;
         let mut index = index_of(&state, L::TABLES);
         if L::IS_SELECTION && self.call.query.index > 0 {
             index = selection.observe(index, self.hash(&state, records.as_slice(), &mut pace).await?);

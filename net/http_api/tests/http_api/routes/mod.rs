@@ -13,6 +13,7 @@ mod errors;
 mod explain;
 mod fake;
 mod gpus;
+mod growth;
 mod identities;
 mod large_jobs;
 mod matrix;

@@ -44,7 +44,8 @@ const KEPT_EVENTS: usize = 1_000;
 pub(super) struct Fake {
     state: watch::Sender<Snapshot>,
     log: Arc<Mutex<EventRing>>,
-    history: Mutex<Vec<history::Record>>,
+    history: Mutex<Arc<Vec<history::Record>>>,
+    examined: Mutex<u64>,
     ids: Mutex<u128>,
     acl: AclSettings,
     logins: login::Pending,
@@ -72,6 +73,7 @@ impl Fake {
             log: Arc::new(Mutex::new(EventRing::new(KEPT_EVENTS))),
             ids: Mutex::new(0),
             history: Mutex::default(),
+            examined: Mutex::default(),
             gossip_keys: Mutex::default(),
             node_calls: Mutex::default(),
         }
@@ -85,6 +87,11 @@ impl Fake {
     /// Returns what the node was asked since the last call.
     pub(super) fn take_node_calls(&self) -> String {
         std::mem::take(&mut self.node_calls.lock())
+    }
+
+    /// Returns how many records lists have examined since the last call.
+    pub(super) fn take_examined(&self) -> u64 {
+        std::mem::take(&mut self.examined.lock())
     }
 
     /// Takes back everything since a state; the log of events stays.
@@ -111,6 +118,7 @@ impl Fake {
         let observation = history::Observation::before(&state, entry);
         let applied = Arc::new(state.apply(state.index + 1, entry));
         let mut history = self.history.lock();
+        let history = Arc::make_mut(&mut history);
         // A test may have gone back to an earlier state.
         history.retain(|record| record.position.0 < applied.index);
         history.extend(observation.records(&state, &applied));
@@ -191,7 +199,11 @@ impl Cluster for Fake {
     }
 
     fn history(&self) -> Option<Arc<dyn history::Source>> {
-        Some(Arc::new(self.history.lock().clone()))
+        Some(Arc::<Vec<_>>::clone(&self.history.lock()))
+    }
+
+    fn count_examined(&self, records: u32) {
+        *self.examined.lock() += u64::from(records);
     }
 
     fn volume_locks(&self) -> &http_api::csi::VolumeLocks {

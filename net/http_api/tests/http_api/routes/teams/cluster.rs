@@ -22,29 +22,29 @@ const POLICY: &str = r#"
     quota { policy = "read" }
 "#;
 
-pub(super) struct Cluster {
-    pub(super) world: World,
+pub(crate) struct Cluster {
+    pub(in crate::routes) world: World,
     /// The management token.
-    pub(super) root: String,
-    pub(super) alpha: Team,
-    pub(super) bravo: Team,
+    pub(crate) root: String,
+    pub(crate) alpha: Team,
+    pub(crate) bravo: Team,
 }
 
 #[derive(Default)]
-pub(super) struct Team {
-    pub(super) token: String,
+pub(crate) struct Team {
+    pub(crate) token: String,
     placeholders: Vec<(&'static str, String)>,
 }
 
 impl Team {
     /// Replaces `$team`, `$alloc` and the like with this team's name and IDs.
-    pub(super) fn fill(&self, template: &str) -> String {
+    pub(crate) fn fill(&self, template: &str) -> String {
         self.placeholders.iter().fold(template.to_owned(), |text, (name, value)| text.replace(name, value))
     }
 }
 
 impl Cluster {
-    pub(super) async fn new() -> Self {
+    pub(crate) async fn new() -> Self {
         let world = World::with_acl(node(), AclSettings { enabled: true, ..AclSettings::default() });
         let root = secret(&world.ask_as("", "POST", "/v1/acl/bootstrap", None).await.json());
         let mut cluster = Self { world, root, alpha: Team::default(), bravo: Team::default() };
@@ -62,14 +62,14 @@ impl Cluster {
     }
 
     /// Sends a request with the management token, and asserts that it succeeds.
-    pub(super) async fn manage(&self, request: &str) -> Answer {
+    pub(in crate::routes) async fn manage(&self, request: &str) -> Answer {
         let answer = self.send(&self.root, request).await;
         assert_eq!(answer.status, 200, "{request}: {}", answer.text);
         answer
     }
 
     /// Creates a policy, a role and a token of the same name, and returns the token's secret.
-    pub(super) async fn add_token(&self, name: &str, rules: &str) -> String {
+    pub(crate) async fn add_token(&self, name: &str, rules: &str) -> String {
         let policy = json!({ "Name": name, "Rules": rules });
         self.manage(&format!("PUT /v1/acl/policy/{name} {policy}")).await;
         let role = json!({ "Name": name, "Policies": [{ "Name": name }] });
@@ -82,9 +82,9 @@ impl Cluster {
         let placeholders = vec![("$team", name.to_owned()), ("$node", node().id.to_string())];
         let mut team = Team { token: String::new(), placeholders };
         team.token = self.add_token(&team.fill("acl-$team"), &team.fill(POLICY)).await;
-        for request in read_entries("setup.txt") {
+        for request in read_entries("teams/setup.txt") {
             self.manage(&team.fill(&request)).await;
-            self.offer_host_volumes();
+            self.offer_host_volumes(node());
             self.world.settle();
         }
 
@@ -111,10 +111,10 @@ impl Cluster {
         team
     }
 
-    /// Reports the registered host volumes as present, as the node's client would.
-    fn offer_host_volumes(&self) {
-        let mut node = Box::new(node());
-        for volume in self.world.fake.snapshot().volumes() {
+    /// Registers a node with its host volumes, as its client would.
+    pub(crate) fn offer_host_volumes(&self, node: model::Node) {
+        let (id, mut node) = (node.id.to_string(), Box::new(node));
+        for volume in self.world.fake.snapshot().volumes().filter(|volume| volume.node_id == id) {
             let offer = model::HostVolume { id: volume.id.as_str().into(), ..model::HostVolume::default() };
             node.host_volumes.insert(volume.name.as_str().into(), offer);
         }
@@ -122,9 +122,9 @@ impl Cluster {
     }
 }
 
-/// Reads a file of this folder: one entry a line, continued by indented lines, with `#` for comments.
-pub(super) fn read_entries(file: &str) -> Vec<String> {
-    let path = format!("{}/tests/http_api/routes/teams/{file}", env!("CARGO_MANIFEST_DIR"));
+/// Reads a file below `routes`: one entry a line, continued by indented lines, with `#` for comments.
+pub(crate) fn read_entries(file: &str) -> Vec<String> {
+    let path = format!("{}/tests/http_api/routes/{file}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).unwrap().replace("\n ", " ");
     text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned).collect()
 }

@@ -1,6 +1,6 @@
 //! Two teams on one cluster, `alpha` and `bravo`: neither sees or changes what the other has.
 
-mod cluster;
+pub(super) mod cluster;
 mod storage;
 mod visibility;
 mod walk;

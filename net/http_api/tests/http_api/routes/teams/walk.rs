@@ -108,7 +108,7 @@ fn requests() -> Vec<(String, String)> {
         let (expected, request) = entry.split_once(' ').unwrap();
         (expected.to_owned(), request.trim_start().to_owned())
     };
-    read_entries("walk.txt").iter().map(split).collect()
+    read_entries("teams/walk.txt").iter().map(split).collect()
 }
 
 /// Sends a request in a namespace, and then undoes its changes.
