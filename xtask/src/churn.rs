@@ -31,7 +31,7 @@ pub(crate) fn churn(args: &[&str]) -> Result<()> {
 }
 
 /// Reads a duration such as `90s`, `10m` or `1h`.
-fn duration(text: &str) -> Result<Duration> {
+pub(crate) fn duration(text: &str) -> Result<Duration> {
     let (number, unit) = text.split_at(text.len().saturating_sub(1));
     let seconds = match unit {
         "s" => 1,

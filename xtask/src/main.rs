@@ -16,6 +16,7 @@ mod fix;
 mod install;
 mod lanes;
 mod nightly;
+mod openapi;
 mod python;
 mod released;
 mod run;
@@ -57,6 +58,11 @@ Usage: cargo xtask <tool>
                      planted bugs, 3,000 seeds of ten minutes, 20 seeds of each drill (a test that kills or damages
                      agents), 500 crash points, 200 killed servers, an hour of churn, the binary's tests against the
                      release build; in parts of less than an hour each (an unknown PART lists them)
+  nightly readers [--for DURATION] [--nodes N] [--built DIR] [--binary PATH]
+                     20 readers on the most expensive routes of three servers, with 120 allocations for each of 1,000
+                     nodes; fails on an election, a lost client or a failed request
+  nightly openapi [--binary PATH]
+                     generates a Python client from the OpenAPI document, and runs and stops a job with it
   crash [--points N | --kills N]
                      kills a real server at N of the first 500 system calls of its disk, or N servers under load,
                      and looks for what they had acknowledged
@@ -70,6 +76,9 @@ Usage: cargo xtask <tool>
                      placing through HTTP on 5,000 nodes, two million containers, or ten times the usual sizes, beside the goals
   bench control [writes|jobs|restart|watches|dispatches ...]
                      throughput, restart and watches of the control plane, beside the goals
+  bench day [--nodes N[,N...]] [--built DIR] [--binary PATH]
+                     deployments, drains, reads and upkeep on 500 and 5,000 occupied nodes, beside the goals;
+                     DIR has nomadctl and examples/fleet, and is by default the folder of PATH
   bench dev          times and memory of the dev cluster, beside the goals
   bench scheduler [NODES...] [ROWS...]
                      processor time per placement on clusters of up to 100,000 nodes, beside the goals
@@ -111,6 +120,8 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["compat", binary] => compat::compat(Some(binary))?,
         ["sequences", rest @ ..] => compare::sequences(rest)?,
         ["dist", rest @ ..] => dist::dist(rest)?,
+        ["nightly", "readers", option, ..] if option.starts_with('-') => bench::readers(&args[2..])?,
+        ["nightly", "openapi", option, ..] if option.starts_with('-') => openapi::openapi(&args[2..])?,
         ["nightly", parts @ ..] => nightly::nightly(parts)?,
         ["sim", rest @ ..] => sim::sim(rest)?,
         ["released"] => released::released(None)?,
@@ -121,6 +132,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["cgroup2", rest @ ..] => cgroup2::cgroup2(rest)?,
         ["bench", "cluster", rest @ ..] => bench::cluster(rest)?,
         ["bench", "control", rest @ ..] => bench::control(rest)?,
+        ["bench", "day", rest @ ..] => bench::day(rest)?,
         ["bench", "dev"] => bench::dev()?,
         ["bench", "scheduler", sizes @ ..] => bench::scheduler(sizes)?,
         ["bench", "trace", dir, options @ ..] => bench::trace(dir, options)?,

@@ -7,7 +7,7 @@
 use anyhow::{Result, bail};
 
 use crate::run::{cargo_optimised, release, stage, tests, tests_of_release};
-use crate::{cgroup2, churn, compare, crash, install, released, sim};
+use crate::{bench, cgroup2, churn, compare, crash, install, openapi, released, sim};
 
 /// Generated cases of each property.
 const CASES: &str = "100000";
@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 31] = [
+const PARTS: [Part; 33] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -26,6 +26,8 @@ const PARTS: [Part; 31] = [
     ("large-plans", || {
         stage("large plans", tests_of_release("binary", "large_plans")?.env("NOMADCTL_NODES", "5000"))
     }),
+    ("readers", || bench::readers(&[])),
+    ("openapi", || openapi::openapi(&[])),
     ("csi", csi),
     ("storage", || {
         let mut drills = tests("binary", "postgresql_survives");

@@ -17,6 +17,8 @@ use super::server::Server;
 const LOOK: Duration = Duration::from_millis(10);
 /// The same for each node of a large fleet: a look counts them all, on the cores that are being measured.
 const LOOK_FOR_EACH: Duration = Duration::from_micros(5);
+/// The timeout for all nodes to register.
+const JOINED: Duration = Duration::from_secs(180);
 
 /// A process of simulated nodes.
 pub(crate) struct Fleet {
@@ -29,18 +31,26 @@ pub(crate) struct Fleet {
 impl Fleet {
     /// Starts `count` nodes with the numbers from `first` on, which run what is placed on them.
     pub(crate) fn start(program: &Path, server: &Server, first: u32, count: u32) -> Result<Self> {
-        Self::start_as("running", program, server, first, count)
+        Self::start_as("running", program, std::slice::from_ref(server), first, count)
     }
 
     /// Starts `count` nodes that are alive but never ask for what is placed on them.
     pub(crate) fn start_idle(program: &Path, server: &Server, count: u32) -> Result<Self> {
-        Self::start_as("idle", program, server, 0, count)
+        Self::start_as("idle", program, std::slice::from_ref(server), 0, count)
     }
 
-    fn start_as(kind: &str, program: &Path, server: &Server, first: u32, count: u32) -> Result<Self> {
+    /// Starts `count` nodes that are spread over the servers, and waits until all are registered.
+    pub(crate) fn join(program: &Path, servers: &[Server], count: u32) -> Result<Self> {
+        let mut fleet = Self::start_as("running", program, servers, 0, count)?;
+        fleet.wait(Instant::now(), JOINED, |counts| counts["registered"] == count)?;
+        Ok(fleet)
+    }
+
+    fn start_as(kind: &str, program: &Path, servers: &[Server], first: u32, count: u32) -> Result<Self> {
+        let addresses: Vec<String> = servers.iter().map(|server| server.rpc.to_string()).collect();
         let mut command = Command::new(program);
-        command.args(server.client_files());
-        command.args([server.rpc.to_string(), first.to_string(), count.to_string(), kind.to_owned()]);
+        command.args(servers.first().context("a fleet needs a server")?.client_files());
+        command.args([addresses.join(","), first.to_string(), count.to_string(), kind.to_owned()]);
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().with_context(|| format!("cannot run {}", program.display()))?;
         let commands = child.stdin.take().context("the fleet has no standard input")?;

@@ -236,6 +236,22 @@ impl Job {
     }
 }
 
+/// Returns a group `g` with one task that never ends.
+pub(super) fn group(count: u32, mhz: u32, megabytes: u32) -> Value {
+    json!({
+        "Name": "g", "Count": count,
+        "Tasks": [{
+            "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "100h" },
+            "Resources": { "CPU": mhz, "MemoryMB": megabytes },
+        }],
+    })
+}
+
+/// Registers a job of one group, without waiting for its placement.
+pub(super) fn register(server: &Server, id: &str, kind: &str, group: &Value) -> Result<()> {
+    server.put("/v1/jobs", &json!({ "Job": { "ID": id, "Name": id, "Type": kind, "TaskGroups": [group] } }))
+}
+
 /// The sum of these fields over all groups.
 fn total(groups: &Value, fields: &[&str]) -> u64 {
     let groups = groups.as_object().into_iter().flat_map(|groups| groups.values());

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 use crate::run::{cargo, stage, target_dir};
 
@@ -25,6 +25,27 @@ impl Programs {
 
         stage("build of the server and load generators", &mut build)?;
         Ok(Self::in_directory(&target_dir().join("release")))
+    }
+
+    /// Those in `built`, or else beside `binary`, which takes the server's place. Builds them if neither is given.
+    pub(super) fn find(built: Option<&str>, binary: Option<&str>) -> Result<Self> {
+        let binary = binary.map(std::path::absolute).transpose()?;
+        let Some(dir) = built.map(Path::new).or(binary.as_deref().and_then(Path::parent)) else {
+            return Self::build();
+        };
+        let mut programs = Self::in_directory(&std::path::absolute(dir)?);
+        if let Some(binary) = binary {
+            programs.server = binary;
+        }
+
+        for program in [&programs.server, &programs.fleet] {
+            ensure!(
+                program.is_file(),
+                "{} is missing; run `cargo build --release -p nomadctl --bin nomadctl -p agent --example fleet`",
+                program.display()
+            );
+        }
+        Ok(programs)
     }
 
     /// Those that cargo left in the directory of a profile.

@@ -10,8 +10,9 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use serde_json::Value;
 
-use super::http;
+use super::{http, process};
 
 /// The timeout for a server to become leader.
 const READY: Duration = Duration::from_secs(20);
@@ -22,6 +23,8 @@ const LOOK: Duration = Duration::from_millis(5);
 pub(crate) struct Server {
     binary: PathBuf,
     dir: PathBuf,
+    /// The directory of the cluster's certificates.
+    certificates: PathBuf,
     config: PathBuf,
     child: Child,
     /// Address of its HTTP API.
@@ -38,22 +41,57 @@ impl Server {
 
     /// As [`Server::start`], with further settings in its `server` block.
     pub(crate) fn start_with(binary: &Path, settings: &str) -> Result<Self> {
-        let dir = std::env::temp_dir().join(format!("nomadctl-bench-{}", std::process::id()));
-        fs::create_dir_all(&dir)?;
-        for args in [&["ca", "create"][..], &["cert", "create", "-server"], &["cert", "create", "-client"]] {
-            let output = Command::new(binary).arg("tls").args(args).current_dir(&dir).output()?;
-            if !output.status.success() {
-                bail!("tls {args:?} failed: {}", String::from_utf8_lossy(&output.stderr));
-            }
+        Self::start_cluster(binary, 1, settings)?.pop().context("no server was started")
+    }
+
+    /// Starts the servers of one region and waits until each knows the leader.
+    pub(crate) fn start_cluster(binary: &Path, count: usize, settings: &str) -> Result<Vec<Self>> {
+        let mut servers: Vec<Self> = Vec::new();
+        for number in 0..count {
+            let dir = std::env::temp_dir().join(format!("nomadctl-bench-{}-{number}", std::process::id()));
+            fs::create_dir_all(&dir)?;
+            let mut settings = format!("bootstrap_expect = {count} {settings}");
+            let certificates = if let Some(first) = servers.first() {
+                let join = format!(r#"retry_join = ["{}"] retry_interval = "1s""#, first.rpc);
+                settings = format!("{settings} server_join {{ {join} }}");
+                first.dir.clone()
+            } else {
+                create_certificates(binary, &dir)?;
+                dir.clone()
+            };
+
+            let http = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
+            let rpc = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
+            let config = dir.join("server.hcl");
+            fs::write(&config, configuration(number, &dir, &certificates, http, rpc, &settings))?;
+            let child = spawn(binary, &dir, &config)?;
+            servers.push(Self { binary: binary.to_owned(), dir, certificates, config, child, http, rpc });
         }
-        let http = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
-        let rpc = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
-        let config = dir.join("server.hcl");
-        fs::write(&config, configuration(&dir, http, rpc, settings))?;
-        let child = spawn(binary, &dir, &config)?;
-        let mut server = Self { binary: binary.to_owned(), dir, config, child, http, rpc };
-        server.await_leader()?;
-        Ok(server)
+
+        servers.iter_mut().try_for_each(Self::await_leader)?;
+        Ok(servers)
+    }
+
+    /// Returns the JSON at a path of its API.
+    pub(crate) fn get(&self, path: &str) -> Result<Value> {
+        http::request(self.http, "GET", path, "")
+    }
+
+    /// Writes to a path of its API.
+    pub(crate) fn put(&self, path: &str, body: &Value) -> Result<()> {
+        http::request(self.http, "PUT", path, &body.to_string()).map(drop)
+    }
+
+    /// Returns one of its Raft statistics, such as `term`.
+    pub(crate) fn raft_stat(&self, name: &str) -> Result<u64> {
+        let agent = self.get("/v1/agent/self")?;
+        let number = agent["stats"]["raft"][name].as_str().and_then(|text| text.parse::<u64>().ok());
+        number.with_context(|| format!("the server reports no {name}"))
+    }
+
+    /// Returns its resident memory.
+    pub(crate) fn megabytes(&self) -> Result<f64> {
+        Ok(process::resident(self.pid())?.megabytes())
     }
 
     /// Its pid.
@@ -69,7 +107,7 @@ impl Server {
     /// Paths of the authority's certificate, and of the clients' certificate and key.
     pub(crate) fn client_files(&self) -> [PathBuf; 3] {
         ["nomad-agent-ca.pem", "global-client-nomad.pem", "global-client-nomad-key.pem"]
-            .map(|name| self.dir.join(name))
+            .map(|name| self.certificates.join(name))
     }
 
     /// Kills it as a power cut would, and starts it again at once.
@@ -80,7 +118,7 @@ impl Server {
         Ok(())
     }
 
-    /// Waits until it leads.
+    /// Waits until it knows a leader.
     pub(crate) fn await_leader(&mut self) -> Result<()> {
         let deadline = Instant::now() + READY;
         loop {
@@ -108,6 +146,16 @@ impl Drop for Server {
     }
 }
 
+fn create_certificates(binary: &Path, dir: &Path) -> Result<()> {
+    for args in [&["ca", "create"][..], &["cert", "create", "-server"], &["cert", "create", "-client"]] {
+        let output = Command::new(binary).arg("tls").args(args).current_dir(dir).output()?;
+        if !output.status.success() {
+            bail!("tls {args:?} failed: {}", String::from_utf8_lossy(&output.stderr));
+        }
+    }
+    Ok(())
+}
+
 fn spawn(binary: &Path, dir: &Path, config: &Path) -> Result<Child> {
     let log = File::options().create(true).append(true).open(dir.join("server.log"))?;
     let mut command = Command::new(binary);
@@ -116,23 +164,30 @@ fn spawn(binary: &Path, dir: &Path, config: &Path) -> Result<Child> {
     command.spawn().with_context(|| format!("cannot run {}", binary.display()))
 }
 
-fn configuration(dir: &Path, http: SocketAddr, rpc: SocketAddr, settings: &str) -> String {
-    let dir = dir.display();
+fn configuration(
+    number: usize,
+    dir: &Path,
+    certificates: &Path,
+    http: SocketAddr,
+    rpc: SocketAddr,
+    settings: &str,
+) -> String {
+    let (dir, certificates) = (dir.display(), certificates.display());
     format!(
-        r#"name = "bench"
+        r#"name = "bench-{number}"
 data_dir = "{dir}/data"
 bind_addr = "127.0.0.1"
 ports {{ http = {} rpc = {} }}
-server {{ enabled = true bootstrap_expect = 1 {settings} }}
+server {{ enabled = true {settings} }}
 limits {{
   http_max_conns_per_client = 0
   rpc_max_conns_per_client = 0
 }}
 tls {{
   rpc = true
-  ca_file = "{dir}/nomad-agent-ca.pem"
-  cert_file = "{dir}/global-server-nomad.pem"
-  key_file = "{dir}/global-server-nomad-key.pem"
+  ca_file = "{certificates}/nomad-agent-ca.pem"
+  cert_file = "{certificates}/global-server-nomad.pem"
+  key_file = "{certificates}/global-server-nomad-key.pem"
 }}
 "#,
         http.port(),

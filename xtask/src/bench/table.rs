@@ -7,6 +7,8 @@ use std::fmt::Write;
 pub(crate) enum Unit {
     /// Seconds.
     Seconds,
+    /// Thousandths of a second.
+    Milliseconds,
     /// Millionths of a second.
     Microseconds,
     /// 1,000,000 bytes.
@@ -25,6 +27,7 @@ impl Unit {
     fn symbol(self) -> &'static str {
         match self {
             Self::Seconds => "s",
+            Self::Milliseconds => "ms",
             Self::Microseconds => "µs",
             Self::Megabytes => "MB",
             Self::Kilobytes => "kB",
@@ -82,6 +85,12 @@ impl Row {
     pub(crate) fn add(&mut self, sample: f64) {
         self.samples.push(sample);
         self.samples.sort_by(f64::total_cmp);
+    }
+
+    /// Returns it with one more sample.
+    pub(crate) fn with(mut self, sample: f64) -> Self {
+        self.add(sample);
+        self
     }
 
     /// The middle sample, the upper one of two.
