@@ -12,6 +12,7 @@ pub mod csi;
 mod diagnostics;
 mod job_growth;
 mod job_parser;
+mod lane;
 mod operations;
 mod propose;
 mod read;

@@ -41,16 +41,17 @@ impl SharedJobIndex {
         index
     }
 
-    fn clear(&self) {
-        if let Some(mut index) = self.index.try_lock() {
-            *index = JobIndex::default();
-        }
+    /// Empties the index unless a page is using it, and tells whether it did.
+    fn clear(&self) -> bool {
+        let Some(mut index) = self.index.try_lock() else { return false };
+        *index = JobIndex::default();
+        true
     }
 }
 
 /// Keeps the index of jobs current or empty, for ever, so that it holds on to no old snapshot.
 pub async fn keep_job_index<C: Cluster>(cluster: Arc<C>) {
-    let mut kept_until = Instant::now();
+    let (mut kept_until, mut is_filled) = (Instant::now(), false);
     loop {
         let start = Instant::now();
         if cluster.job_index().was_used.swap(false, Relaxed) {
@@ -61,8 +62,12 @@ pub async fn keep_job_index<C: Cluster>(cluster: Arc<C>) {
             let update = move || drop(cluster.job_index().updated(&cluster.snapshot(), cluster.now()));
             // A page that needs the index reports the failure.
             let _ = tokio::task::spawn_blocking(update).await;
-        } else {
-            cluster.job_index().clear();
+            is_filled = true;
+        } else if is_filled {
+            // It may be the last owner of a whole state, which takes long to free.
+            let cluster = Arc::clone(&cluster);
+            is_filled =
+                !tokio::task::spawn_blocking(move || cluster.job_index().clear()).await.unwrap_or(false);
         }
         sleep(PAUSE).await;
     }
@@ -83,7 +88,7 @@ mod tests {
         assert!(std::thread::scope(|scope| scope.spawn(page).join().is_err()));
         drop(state);
         assert!(Arc::strong_count(&job) > 1);
-        shared.clear();
+        assert!(shared.clear());
         assert_eq!(Arc::strong_count(&job), 1);
     }
 }
