@@ -1,27 +1,20 @@
-//! Simulated changes: the question as JSON, and the answer on any state, a live one or a saved one.
+//! Simulated changes: the question, and the answer on any state, a live one or a saved one.
 //!
-//! ```text
-//! {"Drain": {"Nodes": ["n1"], "Meta": {"rack": "r2"}, "Datacenter": "", "NodeClass": "", "NodePool": ""}}
-//! {"Lose":  as Drain}
-//! {"Add":   {"Count": 5, "Like": "n1"}}
-//! {"Run":   {"Job": {…}}}
-//! {"Scale": {"JobID": "web", "Group": "", "Count": 9}}
-//! ```
-//!
-//! Limits: [`PATIENCE`] for one answer.
+//! Limits: [`TIME_LIMIT`] for one answer.
 
 use std::time::{Duration, Instant};
 
+use api::request::{WhatIfNodes, WhatIfRequest, WhatIfRun};
 use control::what_if::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
-use model::{JobKey, JobLimits, NodeId, Timestamp};
+use model::{JobDraft, JobKey, JobLimits, NodeId, Timestamp};
 use serde_json::Value;
 use state::State;
 
-use crate::ApiError;
-use crate::routes::{field, job_draft, refused};
+use crate::routes::refused;
+use crate::{ApiError, ErrorKind};
 
 /// The time limit for computing an answer.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// The namespace of a question.
 #[derive(Clone, Copy, Debug)]
@@ -42,33 +35,27 @@ impl WhatIfQuestion {
     /// # Errors
     /// It is none, or its job is not valid.
     pub fn parse(
-        body: &Value,
+        request: WhatIfRequest,
         namespace: DraftNamespace<'_>,
         region: &str,
     ) -> Result<WhatIfQuestion, ApiError> {
-        let given: Vec<(&str, &Value)> = ["Drain", "Lose", "Add", "Run", "Scale"]
-            .into_iter()
-            .filter_map(|name| Some((name, field(body, name).filter(|value| !value.is_null())?)))
-            .collect();
-        let [(name, value)] = given.as_slice() else {
-            return Err(ApiError::bad_request(
-                "exactly one of Drain, Lose, Add, Run and Scale must be given",
-            ));
-        };
-        let text = |key: &str| field(value, key).and_then(Value::as_str).unwrap_or("").to_owned();
-        let number = |key: &str| field(value, key).and_then(Value::as_i64);
-        Ok(WhatIfQuestion(match *name {
-            "Drain" => Hypothesis::Drain(selector(value)?),
-            "Lose" => Hypothesis::Lose(selector(value)?),
-            "Add" => {
-                let count = number("Count").and_then(|count| u32::try_from(count).ok()).unwrap_or(0);
-                Hypothesis::Add { count, like: text("Like") }
+        let WhatIfRequest { drain, lose, add, run, scale } = request;
+        Ok(WhatIfQuestion(match (drain, lose, add, run, scale) {
+            (Some(nodes), None, None, None, None) => Hypothesis::Drain(selector(nodes)),
+            (None, Some(nodes), None, None, None) => Hypothesis::Lose(selector(nodes)),
+            (None, None, Some(add), None, None) => {
+                Hypothesis::Add { count: add.count.try_into().unwrap_or(0), like: add.like }
             }
-            "Run" => Hypothesis::Run(Box::new(job(value, namespace, region)?)),
+            (None, None, None, Some(run), None) => Hypothesis::Run(Box::new(job(run, namespace, region)?)),
+            (None, None, None, None, Some(scale)) => {
+                let count = scale.count.ok_or_else(|| ApiError::bad_request("Count must be a number"))?;
+                let job = JobKey::new(namespace.name, scale.job_id.as_str());
+                Hypothesis::Scale { job, group: scale.group, count }
+            }
             _ => {
-                let count = number("Count").ok_or_else(|| ApiError::bad_request("Count must be a number"))?;
-                let job = JobKey::new(namespace.name, text("JobID").as_str());
-                Hypothesis::Scale { job, group: text("Group"), count }
+                return Err(ApiError::bad_request(
+                    "exactly one of Drain, Lose, Add, Run and Scale must be given",
+                ));
             }
         }))
     }
@@ -79,7 +66,7 @@ impl WhatIfQuestion {
         selector.select(state).unwrap_or_default()
     }
 
-    /// Answers on a copy of `state`; `seed` is random.
+    /// Answers on a copy of `state`; `seed` is random. It gives up once the answer is no longer wanted.
     ///
     /// # Errors
     /// The question is about something that is not there, or takes too long.
@@ -89,9 +76,11 @@ impl WhatIfQuestion {
         now: Timestamp,
         region: &str,
         seed: u128,
+        is_wanted: &dyn Fn() -> bool,
     ) -> Result<WhatIf, ApiError> {
-        let deadline = Instant::now() + PATIENCE;
-        what_if(state, now, region, &self.0, seed, &|| Instant::now() < deadline).map_err(impossible)
+        let deadline = Instant::now() + TIME_LIMIT;
+        what_if(state, now, region, &self.0, seed, &|| is_wanted() && Instant::now() < deadline)
+            .map_err(impossible)
     }
 }
 
@@ -99,12 +88,17 @@ fn impossible(error: WhatIfError) -> ApiError {
     match error {
         // The real request has status 500 for these mistakes only because it has in Nomad.
         WhatIfError::Request(error) => match refused(error) {
-            error if error.status().is_server_error() => ApiError::bad_request(error.text()),
+            error if error.status().is_server_error() => {
+                let kind = if error.kind() == ErrorKind::Failed { ErrorKind::Invalid } else { error.kind() };
+                ApiError::bad_request(error.text()).with_kind(kind)
+            }
             error => error,
         },
         WhatIfError::Unbounded(_) => ApiError::internal(error.to_string()),
+        WhatIfError::NodeNotFound(_) => {
+            ApiError::bad_request(error.to_string()).with_kind(ErrorKind::NotFound)
+        }
         WhatIfError::NoNodes
-        | WhatIfError::NodeNotFound(_)
         | WhatIfError::SeveralNodes(_)
         | WhatIfError::TooManyNodes(_)
         | WhatIfError::NoGroup(_) => ApiError::bad_request(error.to_string()),
@@ -112,8 +106,14 @@ fn impossible(error: WhatIfError) -> ApiError {
 }
 
 /// The job of a question, with its defaults filled in and checked.
-fn job(value: &Value, namespace: DraftNamespace<'_>, region: &str) -> Result<model::Job, ApiError> {
-    let mut draft = job_draft(value)?;
+fn job(run: WhatIfRun<Value>, namespace: DraftNamespace<'_>, region: &str) -> Result<model::Job, ApiError> {
+    let sent = run.job.ok_or_else(|| ApiError::bad_request("Job must be specified"))?;
+    crate::job_growth::check_free_form(&sent)?;
+    let mut draft = JobDraft::from_json(&sent).map_err(|error| ApiError::bad_request(error.to_string()))?;
+    if draft.id.as_deref().unwrap_or("").is_empty() {
+        return Err(ApiError::bad_request("Job ID hasn't been provided"));
+    }
+
     if namespace.given || draft.namespace.as_deref().unwrap_or("").is_empty() {
         draft.namespace = Some(namespace.name.to_owned());
     }
@@ -128,20 +128,6 @@ fn job(value: &Value, namespace: DraftNamespace<'_>, region: &str) -> Result<mod
     }
 }
 
-fn selector(value: &Value) -> Result<Selector, ApiError> {
-    let text = |key: &str| field(value, key).and_then(Value::as_str).unwrap_or("").to_owned();
-    let wrong = |what: &str| ApiError::bad_request(format!("{what} must be texts"));
-    let nodes = field(value, "Nodes").and_then(Value::as_array).into_iter().flatten();
-    let nodes = nodes.map(|node| node.as_str().map(str::to_owned).ok_or_else(|| wrong("Nodes")));
-    let meta = field(value, "Meta").and_then(Value::as_object).into_iter().flatten();
-    let meta = meta.map(|(key, value)| {
-        value.as_str().map(|value| (key.clone(), value.to_owned())).ok_or_else(|| wrong("values of Meta"))
-    });
-    Ok(Selector {
-        nodes: nodes.collect::<Result<_, _>>()?,
-        meta: meta.collect::<Result<_, _>>()?,
-        datacenter: text("Datacenter"),
-        class: text("NodeClass"),
-        pool: text("NodePool"),
-    })
+fn selector(WhatIfNodes { nodes, meta, datacenter, node_class, node_pool }: WhatIfNodes) -> Selector {
+    Selector { nodes, meta, datacenter, class: node_class, pool: node_pool }
 }

@@ -42,6 +42,8 @@ pub fn reason_for_waiting(waiting: &Waiting<'_>) -> String {
 
 fn main_reason(group: &str, failed: &AllocMetric) -> String {
     let pass = &failed.pass;
+    let trimmed =
+        |miss: &NearMiss| NearMissView { reason: miss.reason.trim_end().to_owned(), ..near_miss(miss) };
     let metric = Metric {
         nodes_evaluated: pass.nodes_evaluated.into(),
         nodes_filtered: pass.nodes_filtered.into(),
@@ -49,7 +51,7 @@ fn main_reason(group: &str, failed: &AllocMetric) -> String {
         nodes_in_pool: pass.nodes_in_pool.into(),
         node_pool: pass.node_pool.to_string(),
         quota_exhausted: pass.quota_exhausted.iter().map(ToString::to_string).collect(),
-        nearest_miss: pass.near_misses.iter().map(near_miss).collect(),
+        nearest_miss: pass.near_misses.iter().map(trimmed).collect(),
         obstacle: pass.obstacle.map(|obstacle| obstacle.to_string()).unwrap_or_default(),
         ..Metric::default()
     };
@@ -57,19 +59,22 @@ fn main_reason(group: &str, failed: &AllocMetric) -> String {
     reason.unwrap_or_else(|| words::why_lines(group, &metric).swap_remove(0))
 }
 
-fn near_miss(miss: &NearMiss) -> NearMissView {
+/// Returns a reason and its closest node as the API shows them.
+#[must_use]
+pub fn near_miss(miss: &NearMiss) -> NearMissView {
     let mut view = NearMissView {
-        reason: miss.reason.trim_end().to_owned(),
+        reason: miss.reason.to_string(),
         exhausted: miss.exhausted,
         nodes: miss.nodes.into(),
         only_reason: miss.only.into(),
+        node_id: miss.node.text(),
         node_name: miss.node_name.to_string(),
         detail: miss.detail.as_ref().map(ToString::to_string).unwrap_or_default(),
         ..NearMissView::default()
     };
     match &miss.lack {
         Lack::Short { by, asked, unit } => {
-            (view.short, view.asked, view.unit) = (*by, *asked, unit.to_string());
+            (view.short, view.asked, view.unit) = (Some(*by), Some(*asked), unit.to_string());
         }
         Lack::Has(value) => view.has = Some(value.to_string()),
         Lack::Unset => view.unset = true,

@@ -35,7 +35,7 @@ impl JobArgs {
         let asked = client.explain().job(&job.id, self.nodes.query()).await;
         let reply = asked.map_err(|error| CommandError::request("explaining job", &error))?;
         if !self.output.is_machine()
-            && reply.value.groups.iter().any(|group| group.queued > 0)
+            && reply.value.groups.iter().any(|group| group.queued.unwrap_or(0) > 0)
             && let Some(position) = queue_position(&client, context.clock, &job.id).await
         {
             context.ui.print(&format!("{position}\n"));

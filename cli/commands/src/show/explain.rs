@@ -54,10 +54,11 @@ fn group_page(view: &ExplainView, group: &GroupExplainedView, length: Length) ->
 fn headline(view: &ExplainView, group: &GroupExplainedView, length: Length) -> String {
     let (job, name) = (&view.job_id, &group.group);
     let mut counts = match view.kind.as_str() {
-        "system" | "sysbatch" => format!("one on every node, {} placed", group.live),
-        _ => format!("{} wanted, {} placed", group.count, group.live),
+        "system" | "sysbatch" => format!("one on every node, {} placed", group.live.unwrap_or(0)),
+        _ => format!("{} wanted, {} placed", group.count.unwrap_or(0), group.live.unwrap_or(0)),
     };
-    for (allocs, what) in [(group.complete, "complete"), (group.queued, "waiting")] {
+    for (allocs, what) in [(group.complete.unwrap_or(0), "complete"), (group.queued.unwrap_or(0), "waiting")]
+    {
         if allocs > 0 {
             counts.push_str(&format!(", {allocs} {what}"));
         }
@@ -141,7 +142,7 @@ fn scored(group: &GroupExplainedView, length: Length) -> Option<String> {
             rank,
             length.id(&node.node_id).to_owned(),
             node.node_name.clone(),
-            three_digits(node.norm_score),
+            three_digits(node.norm_score.unwrap_or_default()),
         ];
         row.extend(
             terms
@@ -179,7 +180,7 @@ fn percent(amount: &AmountView) -> String {
     if amount.has == 0 {
         return "-".to_owned();
     }
-    let full = (amount.used + amount.asked) as f64 / amount.has as f64 * 100.0;
+    let full = (amount.used + amount.asked.unwrap_or(0)) as f64 / amount.has as f64 * 100.0;
     format!("{full:.0}%")
 }
 

@@ -69,11 +69,10 @@ impl AskArgs {
         let failed = |error: http_api::ApiError| {
             CommandError::invalid(format!("Error asking what would happen: {}", error.text()))
         };
-        let question = WhatIfQuestion::parse(question, namespace, &region).map_err(failed)?;
-        let what = question.answer(&state, state.now, &region, SEED).map_err(failed)?;
-        let raw = http_api::views::what_if(&what, &|_| true);
-        let value = serde::Deserialize::deserialize(&raw)
-            .map_err(|error| CommandError::failed(format!("Error reading the answer: {error}")))?;
-        Ok(Reply { value, raw, meta: Meta::default() })
+        let request = http_api::body::typed(question.clone()).map_err(failed)?;
+        let question = WhatIfQuestion::parse(request, namespace, &region).map_err(failed)?;
+        let what = question.answer(&state, state.now, &region, SEED, &|| true).map_err(failed)?;
+        let value = http_api::views::what_if(&what, &|_| true);
+        Ok(Reply { raw: serde_json::json!(value), value, meta: Meta::default() })
     }
 }

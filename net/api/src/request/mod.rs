@@ -20,6 +20,7 @@ mod secret_text;
 mod trust;
 mod variable;
 mod volume;
+mod what_if;
 
 pub use acl::{
     BootstrapRequest, IntroductionRequest, LoginRequest, OidcAuthUrlRequest, OidcCompleteRequest,
@@ -49,3 +50,4 @@ pub use secret_text::SecretText;
 pub use trust::{HostCertificateRequest, JoinTokenRequest, RolloverRequest};
 pub use variable::{VariableLockRequest, VariableRequest};
 pub use volume::HostVolumeRequest;
+pub use what_if::{WhatIfAdd, WhatIfNodes, WhatIfRequest, WhatIfRun, WhatIfScale};

@@ -5,9 +5,9 @@ use serde::{Deserialize, Deserializer};
 /// Declares a struct of which every field may be missing or `null`; names are Pascal case unless renamed.
 macro_rules! view {
     ($($(#[$meta:meta])* $name:ident { $($(#[$field_meta:meta])* $field:ident: $kind:ty,)* })*) => {$(
-        $(#[$meta])*
         #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
         #[serde(rename_all = "PascalCase", default, expecting = "an object")]
+        $(#[$meta])*
         pub struct $name {
             $(
                 $(#[$field_meta])*

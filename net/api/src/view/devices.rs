@@ -1,17 +1,22 @@
 //! Views of requested and reserved devices. Amounts are numbers of devices, with fractions for shares.
 
+use super::encode::whole_or_fraction;
 use super::view;
 
 view! {
     /// The use of some healthy devices.
     DeviceUseView {
         /// The sum of `used` and `free`.
+        #[serde(serialize_with = "whole_or_fraction")]
         total: f64,
         /// The amount that allocations hold.
+        #[serde(serialize_with = "whole_or_fraction")]
         used: f64,
         /// The amount that nobody holds.
+        #[serde(serialize_with = "whole_or_fraction")]
         free: f64,
         /// The part of `free` that none of the cluster's tasks can get.
+        #[serde(serialize_with = "whole_or_fraction")]
         stranded: f64,
     }
 
@@ -38,6 +43,7 @@ view! {
         /// Whether it works.
         healthy: bool,
         /// The part of it that allocations hold.
+        #[serde(serialize_with = "whole_or_fraction")]
         used: f64,
     }
 
@@ -46,6 +52,7 @@ view! {
         /// `type`, `vendor/type` or `vendor/type/model`.
         name: String,
         /// The count or the share.
+        #[serde(serialize_with = "whole_or_fraction")]
         amount: f64,
     }
 

@@ -14,6 +14,7 @@ mod csi;
 mod declare;
 mod deployment;
 mod devices;
+mod encode;
 mod eval;
 mod explain;
 mod files;
@@ -61,7 +62,9 @@ pub use explain::{
     StoppedView,
 };
 pub use files::FileInfo;
-pub use history::{Amounts, HistoryRecord, JobUsage, RestartView, TaskUsageView, UsedView};
+pub use history::{
+    Amounts, HistoryAlloc, HistoryRecord, JobUsage, RestartView, SuggestedAmounts, TaskUsageView, UsedView,
+};
 pub use job::{
     ActionView, ChildrenSummary, DispatchResponse, GroupScaleView, GroupSummary, JobStub, JobSummary,
     JobView, LifecycleView, ParameterizedView, PeriodicView, RegisterResponse, ReschedulePolicyView,

@@ -1,5 +1,6 @@
 //! The queue of jobs, and the dependencies that jobs wait for.
 
+use super::encode::null_if_default;
 use super::view;
 
 view! {
@@ -28,9 +29,13 @@ view! {
 
     /// Room that is held for the job at the head of a queue.
     HoldView {
+        /// The time at which the hold began, in nanoseconds since the epoch.
+        since: i64,
         /// The time at which the hold expires, in nanoseconds since the epoch.
         expires: i64,
         /// The time by which the work in its way has to end; 0 if some of that has no `max_run_duration`.
+        #[serde(serialize_with = "null_if_default")]
+        #[schemars(with = "Option<i64>")]
         latest_start: i64,
         /// The room on each node.
         nodes: Vec<HeldRoomView>,

@@ -1,5 +1,6 @@
 //! Views of simulated changes.
 
+use super::encode::{is_default, null_if_default};
 use super::{AmountView, DeviceUseView, GroupExplainedView, view};
 
 view! {
@@ -18,13 +19,22 @@ view! {
         /// Allocations that would end.
         stopped: u64,
         /// Each of them.
+        #[serde(serialize_with = "null_if_default")]
+        #[schemars(with = "Option<Vec<MoveView>>")]
         moves: Vec<MoveView>,
         /// The total number of moves, listed or not.
         moves_total: u64,
         /// Groups that would wait for room.
+        #[serde(serialize_with = "null_if_default")]
+        #[schemars(with = "Option<Vec<UnplacedView>>")]
         unplaced: Vec<UnplacedView>,
         /// Jobs that would wait for a promotion.
+        #[serde(serialize_with = "null_if_default")]
+        #[schemars(with = "Option<Vec<String>>")]
         awaits_promotion: Vec<String>,
+        /// The index of the state; none for a saved one.
+        #[serde(skip_serializing_if = "is_default")]
+        index: Option<u64>,
     }
 
     /// The utilisation of the nodes.
@@ -65,12 +75,12 @@ view! {
         alloc_id: String,
         /// Whether it gives way to one of higher priority.
         preempted: bool,
-        /// Whether a real run may choose another, equally good node.
-        tied: bool,
         /// The node that it leaves.
         from: Option<NamedNode>,
         /// The node that it goes to.
         to: Option<NamedNode>,
+        /// Whether a real run may choose another, equally good node.
+        tied: bool,
     }
 
     /// A node.

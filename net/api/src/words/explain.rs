@@ -10,7 +10,7 @@ pub type Id = fn(&str) -> &str;
 /// Whether a group that is wanted on every node is on some.
 #[must_use]
 pub fn runs_everywhere(kind: &str, group: &GroupExplainedView) -> bool {
-    matches!(kind, "system" | "sysbatch") && group.live > 0
+    matches!(kind, "system" | "sysbatch") && group.live.unwrap_or(0) > 0
 }
 
 /// Says that no node takes it, with the counts, or what else holds it back.
@@ -97,19 +97,20 @@ pub(super) fn instead_of(to: u64, from: u64, unit: &str) -> String {
 #[must_use]
 pub fn change_text(change: &ChangeView, id: Id) -> String {
     let (node, name) = (&change.node_name, &change.name);
+    let (unit, task) = (change.unit.as_deref().unwrap_or(""), change.task.as_deref().unwrap_or(""));
+    let stops = stopping(change.stopping.as_deref().unwrap_or_default(), id);
     match change.kind.as_str() {
         "lower" => {
-            let whose =
-                if change.task.is_empty() { String::new() } else { format!(" in task {:?}", change.task) };
-            let (less, what) = (instead_of(change.to, change.from, &change.unit), resource(change));
+            let whose = if task.is_empty() { String::new() } else { format!(" in task {task:?}") };
+            let (less, what) = (instead_of(change.to.unwrap_or(0), change.from, unit), resource(change));
             format!("ask for {less}{what}{whose}: it would then fit on {node}")
         }
         "free" if change.port > 0 => {
-            format!("free port {} on {node}{}", change.port, stopping(&change.stopping, id))
+            format!("free port {} on {node}{stops}", change.port)
         }
         "free" => {
-            let (by, what) = (amount(change.by, &change.unit), resource(change));
-            format!("free {by}{what} on {node}{}", stopping(&change.stopping, id))
+            let (by, what) = (amount(change.by, unit), resource(change));
+            format!("free {by}{what} on {node}{stops}")
         }
         "drop" => {
             let nodes = nodes_text(change.nodes);
@@ -168,8 +169,8 @@ pub fn lack(lack: &LackView) -> String {
     if let Some(reason) = device_reason(reason).filter(|_| !lack.detail.is_empty()) {
         return format!("{reason}: it {}", lack.detail);
     }
-    if lack.short > 0 {
-        return format!("{reason}: {} short of {}", amount(lack.short, &lack.unit), lack.asked);
+    if let Some(short @ 1..) = lack.short {
+        return format!("{reason}: {} short of {}", amount(short, &lack.unit), lack.asked.unwrap_or(0));
     }
     if let Some(has) = lack.has.as_ref().filter(|has| !has.is_empty()) {
         return format!("{reason}: it has {has:?}");

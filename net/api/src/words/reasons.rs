@@ -50,7 +50,7 @@ pub fn main_reason(metric: &Metric) -> Option<String> {
     }
     let sentence = if let Some(sentence) = device_sentence(reason, &nodes) {
         sentence
-    } else if miss.exhausted && miss.short > 0 {
+    } else if miss.exhausted && miss.short.unwrap_or(0) > 0 {
         format!("Not enough {} on {nodes}", dimension_name(reason))
     } else if miss.has.is_some() || miss.unset {
         format!("The constraint {reason} rules out {nodes}")
@@ -117,8 +117,8 @@ fn lack(miss: &NearMiss) -> Option<String> {
     if device_reason(&miss.reason).is_some() && !miss.detail.is_empty() {
         return Some(miss.detail.clone());
     }
-    if miss.short > 0 {
-        return Some(format!("is {} short", amount(miss.short, &miss.unit)));
+    if let Some(short @ 1..) = miss.short {
+        return Some(format!("is {} short", amount(short, &miss.unit)));
     }
     if let Some(value) = miss.has.as_ref().filter(|value| !value.is_empty()) {
         return Some(format!("has {value:?}"));
@@ -135,13 +135,15 @@ fn lack(miss: &NearMiss) -> Option<String> {
 /// Returns the smallest change that would make room on the closest node.
 fn change(miss: &NearMiss) -> Option<String> {
     let lowered =
-        miss.asked.checked_sub(miss.short).filter(|_| miss.short > 0 && miss.unit != "allocations")?;
+        miss.asked?.checked_sub(miss.short.filter(|short| *short > 0 && miss.unit != "allocations")?)?;
     if lowered > 0 {
-        return Some(format!("asking for {}", instead_of(lowered, miss.asked, &miss.unit)));
+        return Some(format!("asking for {}", instead_of(lowered, miss.asked?, &miss.unit)));
     }
 
     // A shortfall of devices is that of one request, and the group may have more.
-    device_reason(&miss.reason).is_none().then(|| format!("freeing {} on it", amount(miss.short, &miss.unit)))
+    device_reason(&miss.reason)
+        .is_none()
+        .then(|| format!("freeing {} on it", amount(miss.short.unwrap_or(0), &miss.unit)))
 }
 
 fn headline(group: &str, metric: &Metric) -> String {
@@ -236,8 +238,9 @@ mod tests {
 
     #[test]
     fn one_of_a_counted_unit_is_singular() {
-        let short =
-            |short, unit: &str| lack(&NearMiss { short, unit: unit.to_owned(), ..NearMiss::default() });
+        let short = |short, unit: &str| {
+            lack(&NearMiss { short: Some(short), unit: unit.to_owned(), ..NearMiss::default() })
+        };
         assert_eq!(short(1, "ports").unwrap(), "is 1 port short");
         assert_eq!(short(2, "ports").unwrap(), "is 2 ports short");
         assert_eq!(short(1, "Mbit/s").unwrap(), "is 1 Mbit/s short");

@@ -1,26 +1,25 @@
 //! `/v1/history`: what happened, from the disk of the server that answers. Nomad has no such endpoint.
 //!
-//! Limits: [`MAX_PAGE`] records a page, which may also end early; [`AT_ONCE`] queries at a time, and others wait.
+//! Limits: [`MAX_PAGE`] records a page, which may also end early. Queries take turns in a lane.
 
+use api::view::{HistoryAlloc, HistoryRecord};
 use history::{
     About, ChainError, Position, Query, Record, Source, Subject, SubjectKind, Viewer, chain_of_causes,
 };
 use model::Timestamp;
-use serde_json::{Value, json};
 use state::{Author, State};
-use tokio::sync::Semaphore;
 
 use super::quotas;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
+use crate::lane::Lane;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Authorized, Call, Reply, Route};
+use crate::{ApiError, Authorized, Call, ErrorKind, Json, Route};
 
 const USUAL_PAGE: usize = 100;
 const MAX_PAGE: usize = 1_000;
-const AT_ONCE: usize = 2;
 
-static RUNNING: Semaphore = Semaphore::const_new(AT_ONCE);
+static QUERIES: Lane = Lane::new("the history could not be read");
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let route = Route::of_cluster(
@@ -28,7 +27,10 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         "/v1/history",
         &[Capability::AnyToken],
         Reach::Region,
-        handler(list::<C>),
+        handler(list::<C>)
+            .texts(&["job", "node", "alloc", "since", "until", "search", "next_token"])
+            .numbers(&["per_page"])
+            .flags(&["problems", "requests"]),
     );
     // The query leaves out each record that the caller may not see.
     vec![Route { scope: Scope::Open, ..route }]
@@ -74,19 +76,19 @@ pub(super) async fn read<C: Cluster, T: Send + 'static>(
 ) -> Result<T, ApiError> {
     let off = || {
         ApiError::bad_request("the history is switched off on this server: its server.history.max_size is 0")
+            .with_kind(ErrorKind::Unsupported)
     };
     let (source, authorized) = (call.backend.history().ok_or_else(off)?, call.authorized.clone());
-    let state = call.backend.snapshot();
-    let permit = RUNNING.acquire().await;
-    let work = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
+    let backend = call.backend.clone();
+    let work = move || {
+        let state = backend.snapshot();
         let viewer = Viewer {
             may_see: &|subject, index| may_see(&authorized, &state, subject, index),
             knows_tokens: authorized.is_management(),
         };
         query(&*source, viewer)
-    });
-    work.await.map_err(|_| ApiError::internal("the history could not be read"))
+    };
+    QUERIES.run(work).await
 }
 
 /// Reads a parameter that is a time, or a span before now.
@@ -101,7 +103,7 @@ pub(super) fn time<C: Cluster>(call: &Call<C>, name: &str) -> Result<Option<Time
 }
 
 /// `GET /v1/history?job=|node=|alloc=&since=&until=&problems=&requests=&search=`, the newest first.
-async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<HistoryRecord>>, ApiError> {
     let parameters = call.query.clone();
     let named = ["job", "node", "alloc"].map(|name| parameters.raw.text(name).to_owned());
     if named.iter().filter(|name| !name.is_empty()).count() > 1 {
@@ -127,21 +129,22 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         ..Query::new(About::Cluster, limit)
     };
 
-    let index = call.backend.snapshot().index;
-    let page = read(&call, move |source, viewer| {
-        let about = match named.each_ref().map(String::as_str) {
-            ["", "", ""] => About::Cluster,
-            [job, "", ""] => About::Job(job),
-            [_, node, ""] => About::Node(node),
-            [.., alloc] => return chain(source, viewer, alloc),
-        };
+    let meta = call.read_meta(call.backend.snapshot().index);
+    read(&call, move |source, viewer| {
         let namespace = (!parameters.all_namespaces()).then_some(parameters.namespace.as_str());
-        Ok(Query { about, namespace, search: parameters.raw.text("search"), ..general }.run(source, viewer))
-    });
+        let search = parameters.raw.text("search");
+        let run = |about| Query { about, namespace, search, ..general }.run(source, viewer);
+        let history::Page { records, next } = match named.each_ref().map(String::as_str) {
+            ["", "", ""] => run(About::Cluster),
+            [job, "", ""] => run(About::Job(job)),
+            [_, node, ""] => run(About::Node(node)),
+            [.., alloc] => chain(source, viewer, alloc)?,
+        };
 
-    let history::Page { records, next } = page.await??;
-    let meta = call.read_meta(index).with_next_token(next.map(|next| next.to_string()).unwrap_or_default());
-    Ok(Reply::json(&Vec::from_iter(records.iter().map(view)))?.with_meta(meta))
+        let meta = meta.with_next_token(next.map(|next| next.to_string()).unwrap_or_default());
+        Ok(Json::new(&records.iter().map(view).collect())?.with_meta(meta))
+    })
+    .await?
 }
 
 fn chain(source: &dyn Source, viewer: Viewer<'_>, alloc: &str) -> Result<history::Page, ApiError> {
@@ -152,17 +155,30 @@ fn chain(source: &dyn Source, viewer: Viewer<'_>, alloc: &str) -> Result<history
     Ok(history::Page { records: records.into_iter().rev().collect(), next: None })
 }
 
-fn view(record: &Record) -> Value {
+fn view(record: &Record) -> HistoryRecord {
     let subject = &record.subject;
-    let allocs = record.allocs.iter().map(|alloc| {
-        json!({ "ID": alloc.id, "NodeID": alloc.node, "NodeName": alloc.node_name, "PreviousAllocation": alloc.previous.text() })
+    let allocs = record.allocs.iter().map(|alloc| HistoryAlloc {
+        id: alloc.id.to_string(),
+        node_id: alloc.node.to_string(),
+        node_name: alloc.node_name.to_string(),
+        previous_allocation: alloc.previous.text(),
     });
     let accessor = if let Some(Author::Token { accessor, .. }) = &record.author { &**accessor } else { "" };
-    json!({
-        "Index": record.position.0, "Time": record.time, "FirstTime": record.began(), "Count": u64::from(record.repeats) + 1,
-        "Kind": subject.kind.as_str(), "Namespace": subject.namespace.as_deref().unwrap_or_default(), "Name": subject.name,
-        "ChildID": subject.child.as_deref().unwrap_or_default(), "NodeID": subject.node.text(),
-        "Action": record.action.as_str(), "Severity": record.action.severity().as_str(), "Message": record.text(),
-        "Author": record.author_text().unwrap_or_default(), "AccessorID": accessor, "Allocations": Vec::from_iter(allocs),
-    })
+    HistoryRecord {
+        index: record.position.0,
+        time: record.time.0,
+        first_time: record.began().0,
+        count: u64::from(record.repeats) + 1,
+        kind: subject.kind.as_str().to_owned(),
+        namespace: subject.namespace.as_deref().unwrap_or_default().to_owned(),
+        name: subject.name.to_string(),
+        child_id: subject.child.as_deref().unwrap_or_default().to_owned(),
+        node_id: subject.node.text(),
+        action: record.action.as_str().to_owned(),
+        severity: record.action.severity().as_str().to_owned(),
+        message: record.text(),
+        author: record.author_text().unwrap_or_default(),
+        accessor_id: accessor.to_owned(),
+        allocations: allocs.collect(),
+    }
 }

@@ -93,7 +93,6 @@ mod volumes;
 
 pub(crate) use body::field;
 pub(crate) use errors::refused;
-pub(crate) use job_writes::job_draft;
 pub use node_volumes::MadeVolume;
 pub(crate) use node_volumes::ask_node;
 pub use pages::{SharedJobIndex, keep_job_index};

@@ -18,7 +18,10 @@ static COMPRESSED: LazyLock<Vec<Compressed>> =
 
 /// Everything below `/ui/`.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
-    let get = |path| Route { method: Method::Get, ..Route::refusing(path, handler(shell_or_file::<C>)) };
+    let get = |path| Route {
+        method: Method::Get,
+        ..Route::refusing(path, handler(shell_or_file::<C>).produces("text/html"))
+    };
     vec![get("/ui/"), get("/ui/*path")]
 }
 

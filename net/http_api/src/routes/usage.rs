@@ -6,15 +6,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::view::JobUsage;
 use axum::extract::Request;
 use futures::StreamExt as _;
 use history::{About, Query};
 use http::{StatusCode, Uri};
-use model::{
-    AllocId, Job, JobKey, Nanos, NodeId, Task, TaskGroup, Timestamp, USAGE_HISTORY_ATTRIBUTE, UsageOf,
-    UsageSeries, UsageSummary,
-};
-use serde_json::{Value, json};
+use model::{AllocId, JobKey, Nanos, NodeId, Timestamp, USAGE_HISTORY_ATTRIBUTE, UsageOf, UsageSummary};
 use text::percent_encode;
 
 use super::history::{first_visible_index, read, time};
@@ -22,9 +19,11 @@ use super::job_operations::named_job;
 use super::locate::{CallTarget, alloc_id, forward_to_server, place_of_node, request};
 use super::node_volumes::answer_of_node;
 use crate::authorize::{Capability, Scope};
-use crate::cluster::{Cluster, LocalClient};
+use crate::cluster::Cluster;
+use crate::lane::Lane;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Position, Reply, Route};
+use crate::views::{TasksUsage, UsageSeriesView, task_usages, used_view};
+use crate::{ApiError, Call, Json, Position, Route};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 const DAY: Nanos = Nanos::from_mins(24 * 60);
@@ -34,6 +33,8 @@ const NODE_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_ANSWER: usize = 1 << 20;
 /// The series of one answer, unless they are summed up.
 const MAX_SERIES: usize = 32;
+
+static READINGS: Lane = Lane::new("the usage could not be read");
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let of_job = |path, reach, handler| Route {
@@ -46,18 +47,26 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             "/v1/client/usage",
             &[Capability::NodeRead],
             Reach::Agent,
-            handler(of_host::<C>),
+            handler(of_host::<C>).texts(&["node_id", "since"]),
         ),
-        of_job("/v1/client/usage/tasks", Reach::Agent, handler(of_tasks::<C>)),
-        of_job("/v1/jobs/usage", Reach::Region, handler(summary::<C>)),
+        of_job(
+            "/v1/client/usage/tasks",
+            Reach::Agent,
+            handler(of_tasks::<C>).texts(&["node_id", "job", "alloc", "since"]).flags(&["summary"]),
+        ),
+        of_job("/v1/jobs/usage", Reach::Region, handler(summary::<C>).texts(&["job", "alloc", "since"])),
     ]
 }
 
 /// `GET /v1/client/usage?node_id=&since=`
-async fn of_host<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn of_host<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<UsageSeriesView>>, ApiError> {
     match place_of_node(&mut call, StatusCode::NOT_FOUND).await? {
-        CallTarget::Elsewhere(reply) => Ok(reply),
-        CallTarget::Here(local) => Reply::json(&series(local, UsageOf::Host, since(&call)?).await),
+        CallTarget::Elsewhere(reply) => Ok(Json::assume(reply)),
+        CallTarget::Here(local) => {
+            let since = since(&call)?;
+            let series = move || local.usage(&UsageOf::Host, since).into_iter().map(UsageSeriesView::from);
+            READINGS.run(move || Json::new(&series().collect())).await?
+        }
     }
 }
 
@@ -102,34 +111,34 @@ impl TasksQuery {
 }
 
 /// `GET /v1/client/usage/tasks?node_id=&job=&alloc=&since=&summary=`
-async fn of_tasks<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn of_tasks<C: Cluster>(mut call: Call<C>) -> Result<Json<TasksUsage>, ApiError> {
     // Only a server knows when the namespace was created. It sends the request back with that index.
     if call.backend.delegates_authorization() && call.authorized.caller().forwarded.is_none() {
-        return forward_to_server(&mut call).await;
+        return forward_to_server(&mut call).await.map(Json::assume);
     }
     let query = TasksQuery::of(&call)?;
     call.parts.uri = query.uri(call.query.raw.text("node_id"))?;
     let local = match place_of_node(&mut call, StatusCode::NOT_FOUND).await? {
-        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Elsewhere(reply) => return Ok(Json::assume(reply)),
         CallTarget::Here(local) => local,
     };
 
-    let mut all = series(local, UsageOf::Job(query.job, query.alloc), query.since).await;
-    all.retain(|series| series.job_modify_index >= query.min_job_index);
-    if query.summary {
-        return Reply::json(&summed_up(all.iter().map(UsageSummary::of)));
-    }
-    all.truncate(MAX_SERIES);
-    Reply::json(&all)
+    let work = move || {
+        let all = local.usage(&UsageOf::Job(query.job, query.alloc), query.since).into_iter();
+        let visible = all.filter(|series| series.job_modify_index >= query.min_job_index);
+        Json::new(&if query.summary {
+            let summaries = summed_up(visible.map(|series| UsageSummary::of(&series)));
+            TasksUsage::Summaries(summaries.iter().map(used_view).collect())
+        } else {
+            TasksUsage::Series(visible.take(MAX_SERIES).map(UsageSeriesView::from).collect())
+        })
+    };
+    READINGS.run(work).await?
 }
 
 fn since<C: Cluster>(call: &Call<C>) -> Result<Timestamp, ApiError> {
     let earliest = call.backend.now() - DAY;
     Ok(time(call, "since")?.map_or(earliest, |since| since.max(earliest)))
-}
-
-async fn series(local: Arc<dyn LocalClient>, of: UsageOf, since: Timestamp) -> Vec<UsageSeries> {
-    tokio::task::spawn_blocking(move || local.usage(&of, since)).await.unwrap_or_default()
 }
 
 fn summed_up(parts: impl Iterator<Item = UsageSummary>) -> Vec<UsageSummary> {
@@ -139,7 +148,7 @@ fn summed_up(parts: impl Iterator<Item = UsageSummary>) -> Vec<UsageSummary> {
 }
 
 /// `GET /v1/jobs/usage?job=&since=`
-async fn summary<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+async fn summary<C: Cluster>(mut call: Call<C>) -> Result<Json<JobUsage>, ApiError> {
     let mut query = TasksQuery { summary: true, ..TasksQuery::of(&call)? };
     let job = call
         .backend
@@ -151,7 +160,7 @@ async fn summary<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         query.job.id = job.parent_id.as_str().into();
     }
 
-    let nodes = nodes_of(&call, &query.job, query.since).await;
+    let nodes = nodes_of(&call, &query.job, query.since).await?;
     let mut requests = Vec::new();
     for node in nodes.iter().take(MAX_NODES) {
         let mut request = request(&mut call);
@@ -163,14 +172,22 @@ async fn summary<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let answers: Vec<_> = futures::stream::iter(requests).buffer_unordered(AT_ONCE).collect().await;
     let answers: Vec<Vec<UsageSummary>> = answers.into_iter().flatten().collect();
     let (answered, used) = (answers.len(), summed_up(answers.into_iter().flatten()));
-    Reply::json(&json!({
-        "JobID": job.id, "Namespace": job.namespace, "Since": query.since, "Nodes": nodes.len(), "NodesAnswered": answered,
-        "Tasks": tasks(&job, &used),
-    }))
+    Json::new(&JobUsage {
+        job_id: job.id.clone(),
+        namespace: job.namespace.clone(),
+        since: query.since.0,
+        nodes: nodes.len() as u64,
+        nodes_answered: answered as u64,
+        tasks: task_usages(&job, &used),
+    })
 }
 
 /// The nodes that run a job or its children, then those that did.
-async fn nodes_of<C: Cluster>(call: &Call<C>, key: &JobKey, since: Timestamp) -> Vec<NodeId> {
+async fn nodes_of<C: Cluster>(
+    call: &Call<C>,
+    key: &JobKey,
+    since: Timestamp,
+) -> Result<Vec<NodeId>, ApiError> {
     let job = key.clone();
     let past = read(call, move |source, viewer| {
         let query = Query {
@@ -183,11 +200,18 @@ async fn nodes_of<C: Cluster>(call: &Call<C>, key: &JobKey, since: Timestamp) ->
     let past = past.await.unwrap_or_default();
 
     let state = call.backend.snapshot();
-    let allocs = std::iter::once(key).chain(state.job_children(key)).flat_map(|key| state.allocs_of_job(key));
-    let present: BTreeSet<NodeId> = allocs.map(|alloc| alloc.node).collect();
+    let (mut present, mut pace) = (BTreeSet::new(), call.account.pace());
+    for key in std::iter::once(key).chain(state.job_children(key)) {
+        pace.step().await?;
+        for alloc in state.allocs_of_job(key) {
+            pace.step().await?;
+            present.insert(alloc.node);
+        }
+    }
+
     let past: BTreeSet<NodeId> =
         past.iter().flat_map(|record| &record.allocs).map(|alloc| alloc.node).collect();
-    present.iter().chain(past.difference(&present)).copied().collect()
+    Ok(present.iter().chain(past.difference(&present)).copied().collect())
 }
 
 async fn ask<C: Cluster>(backend: Arc<C>, node: NodeId, request: Request) -> Option<Vec<UsageSummary>> {
@@ -195,20 +219,4 @@ async fn ask<C: Cluster>(backend: Arc<C>, node: NodeId, request: Request) -> Opt
     let answer =
         tokio::time::timeout(NODE_TIMEOUT, answer_of_node(&*backend, node, request, MAX_ANSWER)).await;
     serde_json::from_slice(&answer.ok()?.ok()?).ok()
-}
-
-fn tasks(job: &Job, used: &[UsageSummary]) -> Vec<Value> {
-    let view = |group: &TaskGroup, task: &Task| {
-        let used = used.iter().find(|used| *used.task_group == *group.name && *used.task == *task.name);
-        let reserved = task.resources.clone().unwrap_or_default();
-        json!({
-            "TaskGroup": group.name, "Task": task.name, "Used": used,
-            "Reserved": { "CPU": reserved.cpu, "Cores": reserved.cores, "MemoryMB": reserved.memory_mb },
-            "Suggested": {
-                "CPU": used.filter(|_| reserved.cores == 0).and_then(UsageSummary::suggested_cpu),
-                "MemoryMB": used.and_then(UsageSummary::suggested_memory_mb),
-            },
-        })
-    };
-    job.task_groups.iter().flat_map(|group| group.tasks.iter().map(move |task| view(group, task))).collect()
 }

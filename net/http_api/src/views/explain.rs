@@ -2,15 +2,17 @@
 //!
 //! Limits: a page of nodes, [`Shown::nodes`] of each group.
 
-use model::{AllocMetric, DeviceAsk, Lack, NodeId, Share};
-use scheduler::{
-    Change, DeviceSurvey, DeviceUse, Fill, GroupExplained, NodeExplained, NodeVerdict, Reason, Resource,
+use api::view::{
+    AmountView, AskView, DeviceAskView, FillView, GroupExplainedView, LackView, NodeExplainedView,
+    UnmetDependency,
 };
-use serde_json::{Map, Value, json};
+use model::{DeviceAsk, Lack, NodeId, Share};
+use scheduler::{DeviceSurvey, DeviceUse, Fill, GroupExplained, NodeExplained, NodeVerdict, Reason};
 use state::Snapshot;
 
-use super::devices::{amount, device_use};
-use super::list;
+use super::devices::device_use;
+use super::explain_change::change_view;
+use super::explain_metric::metric_view;
 
 /// The selection of nodes to show.
 #[derive(Clone, Debug)]
@@ -26,14 +28,14 @@ pub struct Shown {
 /// Tells whether the caller may be told of a job, by its namespace.
 pub type MaySee<'a> = &'a dyn Fn(&str) -> bool;
 
-/// One group.
+/// Explains one group, without the counts of its allocations.
 #[must_use]
 pub fn group_explained(
     state: &Snapshot,
     group: &GroupExplained,
     shown: &Shown,
     may_see: MaySee<'_>,
-) -> Value {
+) -> GroupExplainedView {
     let survey = DeviceSurvey::new(state);
     let gpus = |node: &NodeExplained| state.node(node.node).map(|node| survey.gpus(node)).unwrap_or_default();
 
@@ -43,33 +45,40 @@ pub fn group_explained(
         shown.node.is_empty() || *node.name == *shown.node || node.node.to_string().starts_with(&shown.node)
     };
     let nodes = ranked.into_iter().filter(|(_, node)| wanted(node)).skip(shown.skip).take(shown.nodes);
-    let nodes: Vec<Value> = nodes.map(|(rank, node)| node_explained(group, rank, node, gpus(node))).collect();
-    let pass = std::sync::Arc::new(group.pass.clone());
-    let metric = AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 };
-    let changes = group.changes.iter().map(|one| change(state, one, may_see)).collect();
-    let ask = &group.ask;
-    json!({
-        "Group": &*group.group,
-        "Ask": {
-            "CPU": ask.cpu_mhz, "Cores": ask.cores, "MemoryMB": ask.memory_mb, "DiskMB": ask.disk_mb,
-            "MBits": ask.mbits, "Devices": list(group.devices.iter().map(device_ask).collect()),
-        },
-        "GPUs": device_use(group.nodes.iter().map(gpus).sum()),
-        "ScoresDeviceLoss": group.nodes.iter().any(|node| node.device_loss.is_some()),
-        "TiedNodes": tied_nodes(group),
-        "Metric": super::Metric::from(&metric),
-        "NodeID": group.best.map_or_else(String::new, |id| id.to_string()),
-        "NodeName": group.best.map_or_else(String::new, |id| name_of(state, id)),
-        "Preempted": list(group.evicted.iter().map(|id| id.to_string().into()).collect()),
-        "Changes": list(changes),
-        "Dependencies": list(group.dependencies.iter().map(super::unmet_dependency).collect()),
-        "Nodes": list(nodes),
-        "NodesTotal": total,
-    })
+    let dependencies = group.dependencies.iter().map(|dependency| UnmetDependency {
+        task_group: dependency.group.to_string(),
+        failed: dependency.failed,
+        description: dependency.to_string(),
+    });
+
+    GroupExplainedView {
+        group: group.group.to_string(),
+        ask: ask(group),
+        gpus: device_use(group.nodes.iter().map(gpus).sum()),
+        scores_device_loss: group.nodes.iter().any(|node| node.device_loss.is_some()),
+        tied_nodes: tied_nodes(group) as u64,
+        metric: metric_view(&group.pass),
+        node_id: group.best.map_or_else(String::new, |id| id.to_string()),
+        node_name: group.best.map_or_else(String::new, |id| name_of(state, id)),
+        preempted: group.evicted.iter().map(ToString::to_string).collect(),
+        changes: group.changes.iter().map(|change| change_view(state, change, may_see)).collect(),
+        dependencies: dependencies.collect(),
+        nodes: nodes.map(|(rank, node)| node_explained(group, rank, node, gpus(node))).collect(),
+        nodes_total: total as u64,
+        ..GroupExplainedView::default()
+    }
 }
 
-fn device_ask(ask: &DeviceAsk) -> Value {
-    json!({ "Name": ask.name, "Amount": amount(ask.total()) })
+fn ask(GroupExplained { ask, devices, .. }: &GroupExplained) -> AskView {
+    let device = |ask: &DeviceAsk| DeviceAskView { name: ask.name.clone(), amount: ask.total().as_f64() };
+    AskView {
+        cpu: ask.cpu_mhz,
+        cores: ask.cores.into(),
+        memory_mb: ask.memory_mb,
+        disk_mb: ask.disk_mb,
+        mbits: ask.mbits,
+        devices: devices.iter().map(device).collect(),
+    }
 }
 
 fn score(node: &NodeExplained) -> Option<f64> {
@@ -108,50 +117,52 @@ fn node_explained(
     rank: Option<usize>,
     node: &NodeExplained,
     gpus: DeviceUse,
-) -> Value {
-    let mut json = json!({
-        "NodeID": node.node.to_string(), "NodeName": &*node.name, "Rank": rank,
-        "Chosen": group.best == Some(node.node), "GroupAllocs": node.of_group, "Fill": fill(group, &node.fill),
-        "Lacks": list(node.lacks.iter().map(|(reason, lack)| lacking(node, reason, lack)).collect()),
-        "GPUs": device_use(gpus), "DeviceLoss": node.device_loss,
-    });
-    match &node.verdict {
-        NodeVerdict::Scored(score) => {
-            let parts: Map<String, Value> =
-                score.parts.iter().map(|(part, value)| (part.as_str().to_owned(), (*value).into())).collect();
-            json["Verdict"] = "scored".into();
-            json["NormScore"] = score.score.into();
-            json["Scores"] = parts.into();
-        }
-        NodeVerdict::Filtered(reason) => {
-            json["Verdict"] = "filtered".into();
-            json["Reason"] = reason.as_str().into();
-        }
-        NodeVerdict::Exhausted(reason) => {
-            json["Verdict"] = "exhausted".into();
-            json["Reason"] = reason.as_str().into();
-        }
+) -> NodeExplainedView {
+    let (verdict, reason, scores) = match &node.verdict {
+        NodeVerdict::Scored(score) => ("scored", "", Some(score.parts.iter())),
+        NodeVerdict::Filtered(reason) => ("filtered", reason.as_str(), None),
+        NodeVerdict::Exhausted(reason) => ("exhausted", reason.as_str(), None),
+    };
+    NodeExplainedView {
+        node_id: node.node.to_string(),
+        node_name: node.name.to_string(),
+        rank: rank.map(|rank| rank as u64),
+        chosen: group.best == Some(node.node),
+        group_allocs: node.of_group.into(),
+        fill: fill(group, &node.fill),
+        lacks: node.lacks.iter().map(|(reason, lack)| lacking(node, reason, lack)).collect(),
+        gpus: device_use(gpus),
+        device_loss: node.device_loss,
+        verdict: verdict.to_owned(),
+        reason: reason.to_owned(),
+        norm_score: score(node),
+        scores: scores
+            .into_iter()
+            .flatten()
+            .map(|(part, value)| (part.as_str().to_owned(), *value))
+            .collect(),
     }
-    json
 }
 
 /// Renders one shortcoming of a node.
-fn lacking(node: &NodeExplained, reason: &Reason, lack: &Lack) -> Value {
-    let mut json = json!({ "Reason": reason.to_string() });
-    if let (Value::Object(fields), Value::Object(lack)) =
-        (&mut json, json!(super::metric::LackView::from(lack)))
-    {
-        fields.extend(lack);
+fn lacking(node: &NodeExplained, reason: &Reason, lack: &Lack) -> LackView {
+    let detail = node.device_shortage.as_deref().filter(|_| reason.is_about_devices()).unwrap_or("");
+    let plain = LackView { reason: reason.to_string(), detail: detail.to_owned(), ..LackView::default() };
+    match lack {
+        Lack::Short { by, asked, unit } => {
+            LackView { short: Some(*by), asked: Some(*asked), unit: unit.to_string(), ..plain }
+        }
+        Lack::Has(value) => LackView { has: Some(value.to_string()), ..plain },
+        Lack::Unset => LackView { unset: true, ..plain },
+        Lack::HeldBy(job) => LackView { held_by: job.to_string(), ..plain },
+        Lack::Without(thing) => LackView { without: thing.to_string(), ..plain },
+        Lack::Plain => plain,
     }
-    if let Some(shortage) = node.device_shortage.as_deref().filter(|_| reason.is_about_devices()) {
-        json["Detail"] = shortage.into();
-    }
-    json
 }
 
 /// Renders a node's capacity and usage, with the new allocation counted separately.
-fn fill(group: &GroupExplained, fill: &Fill) -> Value {
-    let of = |has: u64, used: u64, asked: u64| json!({ "Has": has, "Used": used, "Asked": asked });
+fn fill(group: &GroupExplained, fill: &Fill) -> FillView {
+    let of = |has, used, requested| AmountView { has, used, asked: Some(requested) };
     let (has, used, ask) = (&fill.has, &fill.used, &group.ask);
 
     // `Devices` has whole numbers, which older commands rely on. `DeviceFill` is exact with shares too.
@@ -159,73 +170,19 @@ fn fill(group: &GroupExplained, fill: &Fill) -> Value {
     let requested: Share = group.devices.iter().map(DeviceAsk::total).sum();
     let device_fill = (devices > Share::ZERO).then(|| (devices_used + requested).as_f64() / devices.as_f64());
 
-    json!({
-        "CPU": of(has.cpu_mhz, used.cpu_mhz, ask.cpu_mhz),
-        "Memory": of(has.memory_mb, used.memory_mb, ask.memory_mb),
-        "Disk": of(has.disk_mb, used.disk_mb, ask.disk_mb),
-        "Network": of(fill.mbits.0, fill.mbits.1, ask.mbits),
-        "Devices": of(devices.ceil(), devices_used.ceil(), requested.ceil()), "DeviceFill": device_fill,
-        "Ports": fill.ports, "Cores": fill.cores, "Allocs": fill.allocs,
-    })
+    FillView {
+        cpu: of(has.cpu_mhz, used.cpu_mhz, ask.cpu_mhz),
+        memory: of(has.memory_mb, used.memory_mb, ask.memory_mb),
+        disk: of(has.disk_mb, used.disk_mb, ask.disk_mb),
+        network: of(fill.mbits.0, fill.mbits.1, ask.mbits),
+        devices: of(devices.ceil(), devices_used.ceil(), requested.ceil()),
+        device_fill,
+        ports: fill.ports.into(),
+        cores: fill.cores.into(),
+        allocs: fill.allocs.into(),
+    }
 }
 
-fn name_of(state: &Snapshot, id: NodeId) -> String {
+pub(super) fn name_of(state: &Snapshot, id: NodeId) -> String {
     state.node(id).map_or_else(|| id.to_string(), |node| node.name.to_string())
-}
-
-/// One change that would help.
-fn change(state: &Snapshot, change: &Change, may_see: MaySee<'_>) -> Value {
-    let on = |id: &NodeId| (id.to_string(), name_of(state, *id));
-    let with_node = |mut json: Value, node: &NodeId| {
-        let (id, name) = on(node);
-        (json["NodeID"], json["NodeName"]) = (id.into(), name.into());
-        json
-    };
-    let resource = |kind: &str, resource: &Resource| {
-        let mut json = json!({ "Kind": kind, "Resource": resource.as_str(), "Unit": resource.unit() });
-        if let Resource::Port(port) = resource {
-            json["Port"] = (*port).into();
-        }
-        json
-    };
-    match change {
-        Change::Lower { resource: what, task, from, to, node } => {
-            let mut json = resource("lower", what);
-            (json["Task"], json["From"], json["To"]) = ((&**task).into(), (*from).into(), (*to).into());
-            with_node(json, node)
-        }
-        Change::Free { resource: what, by, node, stopping } => {
-            let mut json = resource("free", what);
-            json["By"] = (*by).into();
-            json["Stopping"] = stopping.iter().map(|id| stopped(state, *id, may_see)).collect();
-            with_node(json, node)
-        }
-        Change::Drop { constraint, nodes } => {
-            json!({ "Kind": "drop", "Constraint": &**constraint, "Nodes": nodes })
-        }
-        Change::Device { from, to, nodes } => {
-            json!({ "Kind": "device", "Name": &**to, "InsteadOf": &**from, "Nodes": nodes })
-        }
-        Change::Provide { volume, name, node } => {
-            let what = if *volume { "volume" } else { "driver" };
-            with_node(json!({ "Kind": "provide", "What": what, "Name": &**name }), node)
-        }
-        Change::Admit { node, nodes } => with_node(json!({ "Kind": "admit", "Nodes": nodes }), node),
-        Change::Datacenter { name, nodes } => {
-            json!({ "Kind": "datacenter", "Name": &**name, "Nodes": nodes })
-        }
-        Change::Pool { name, nodes } => json!({ "Kind": "pool", "Name": &**name, "Nodes": nodes }),
-    }
-}
-
-/// An allocation whose end would help; of jobs that the caller may not see only the id.
-fn stopped(state: &Snapshot, id: model::AllocId, may_see: MaySee<'_>) -> Value {
-    let known = state.alloc(id).filter(|alloc| may_see(&alloc.job.namespace));
-    match known {
-        Some(alloc) => json!({
-            "ID": id.to_string(), "JobID": alloc.job.id, "Namespace": alloc.job.namespace,
-            "TaskGroup": &*alloc.group, "Priority": alloc.job.priority,
-        }),
-        None => json!({ "ID": id.to_string() }),
-    }
 }

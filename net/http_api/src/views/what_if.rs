@@ -2,38 +2,36 @@
 //!
 //! Limits: [`MAX_MOVES`] moves are listed, the others are counted.
 
+use api::view::{AmountView, MoveView, NamedNode, UnplacedView, UtilisationView, WhatIfView};
 use control::what_if::{Move, Unplaced, Utilisation, WhatIf};
 use model::NodeId;
-use serde_json::{Value, json};
 
 use super::devices::device_use;
 use super::explain::{MaySee, Shown, group_explained};
-use super::list;
 
 /// Moves that are listed.
 pub const MAX_MOVES: usize = 10_000;
 
 /// The answer.
 #[must_use]
-pub fn what_if(what: &WhatIf, may_see: MaySee<'_>) -> Value {
-    let seen = || what.moves.iter().filter(|one| may_see(&one.job.namespace));
-    let count = |wanted: fn(&Move) -> bool| what.moves.iter().filter(|one| wanted(one)).count();
-    let moves: Vec<Value> = seen().take(MAX_MOVES).map(|one| moved(what, one)).collect();
-    let unplaced = what.unplaced.iter().filter(|one| may_see(&one.job.namespace));
-    let unplaced: Vec<Value> = unplaced.map(|one| waiting(what, one, may_see)).collect();
+pub fn what_if(what: &WhatIf, may_see: MaySee<'_>) -> WhatIfView {
+    let seen = || what.moves.iter().filter(|step| may_see(&step.job.namespace));
+    let count = |wanted: fn(&Move) -> bool| what.moves.iter().filter(|step| wanted(step)).count() as u64;
+    let unplaced = what.unplaced.iter().filter(|group| may_see(&group.job.namespace));
     let unpromoted = what.unpromoted.iter().filter(|job| may_see(&job.namespace));
-    json!({
-        "Before": utilisation(&what.full_before),
-        "After": utilisation(&what.full_after),
-        "Moved": count(|one| one.from.is_some() && one.to.is_some() && one.from != one.to),
-        "Replaced": count(|one| one.from.is_some() && one.from == one.to),
-        "Started": count(|one| one.from.is_none()),
-        "Stopped": count(|one| one.to.is_none()),
-        "Moves": list(moves),
-        "MovesTotal": seen().count(),
-        "Unplaced": list(unplaced),
-        "AwaitsPromotion": list(unpromoted.map(|job| job.id.to_string().into()).collect()),
-    })
+    WhatIfView {
+        before: utilisation(&what.full_before),
+        after: utilisation(&what.full_after),
+        moved: count(|step| step.from.is_some() && step.to.is_some() && step.from != step.to),
+        replaced: count(|step| step.from.is_some() && step.from == step.to),
+        started: count(|step| step.from.is_none()),
+        stopped: count(|step| step.to.is_none()),
+        moves: seen().take(MAX_MOVES).map(|step| moved(what, step)).collect(),
+        moves_total: seen().count() as u64,
+        unplaced: unplaced.map(|group| waiting(what, group, may_see)).collect(),
+        awaits_promotion: unpromoted.map(|job| job.id.to_string()).collect(),
+        index: None,
+    }
 }
 
 fn name_of(what: &WhatIf, id: NodeId) -> String {
@@ -41,31 +39,43 @@ fn name_of(what: &WhatIf, id: NodeId) -> String {
     node.map_or_else(|| id.to_string(), |node| node.name.to_string())
 }
 
-fn moved(what: &WhatIf, one: &Move) -> Value {
-    let node = |id: Option<NodeId>| {
-        id.map_or(Value::Null, |id| json!({ "ID": id.to_string(), "Name": name_of(what, id) }))
-    };
-    json!({
-        "JobID": &*one.job.id, "Namespace": &*one.job.namespace, "TaskGroup": &*one.group, "Index": one.index,
-        "AllocID": one.alloc.map_or_else(String::new, |id| id.to_string()), "Preempted": one.preempted,
-        "From": node(one.from), "To": node(one.to), "Tied": one.tied,
-    })
+fn moved(what: &WhatIf, step: &Move) -> MoveView {
+    let node = |id: NodeId| NamedNode { id: id.to_string(), name: name_of(what, id) };
+    MoveView {
+        job_id: step.job.id.to_string(),
+        namespace: step.job.namespace.to_string(),
+        task_group: step.group.to_string(),
+        index: step.index.into(),
+        alloc_id: step.alloc.map_or_else(String::new, |id| id.to_string()),
+        preempted: step.preempted,
+        from: step.from.map(node),
+        to: step.to.map(node),
+        tied: step.tied,
+    }
 }
 
-fn waiting(what: &WhatIf, one: &Unplaced, may_see: MaySee<'_>) -> Value {
+fn waiting(what: &WhatIf, group: &Unplaced, may_see: MaySee<'_>) -> UnplacedView {
     let shown = Shown { node: String::new(), skip: 0, nodes: 0 };
-    let why = one.why.as_ref().map(|why| group_explained(&what.after, why, &shown, may_see));
-    json!({
-        "JobID": &*one.job.id, "Namespace": &*one.job.namespace, "TaskGroup": &*one.group,
-        "Queued": one.count, "QueuedBefore": one.before, "Why": why,
-    })
+    UnplacedView {
+        job_id: group.job.id.to_string(),
+        namespace: group.job.namespace.to_string(),
+        task_group: group.group.to_string(),
+        queued: group.count.into(),
+        queued_before: group.before.into(),
+        why: group.why.as_ref().map(|why| group_explained(&what.after, why, &shown, may_see)),
+    }
 }
 
-fn utilisation(full: &Utilisation) -> Value {
-    let of = |(has, used): (u64, u64)| json!({ "Has": has, "Used": used });
-    json!({
-        "Nodes": full.nodes, "NodesReady": full.ready, "NodesUsed": full.used, "Allocs": full.allocs,
-        "CPU": of(full.cpu_mhz), "Memory": of(full.memory_mb), "Disk": of(full.disk_mb),
-        "GPUs": device_use(full.gpus),
-    })
+fn utilisation(full: &Utilisation) -> UtilisationView {
+    let of = |(has, used)| AmountView { has, used, asked: None };
+    UtilisationView {
+        nodes: full.nodes.into(),
+        nodes_ready: full.ready.into(),
+        nodes_used: full.used.into(),
+        allocs: full.allocs,
+        cpu: of(full.cpu_mhz),
+        memory: of(full.memory_mb),
+        disk: of(full.disk_mb),
+        gpus: device_use(full.gpus),
+    }
 }

@@ -27,16 +27,15 @@ pub fn explained_nodes(state: &State, question: &Question, key: &JobKey) -> usiz
 
 /// Tells whether a group waits that no node takes now.
 pub(super) fn says_why(explained: &ExplainView) -> bool {
-    explained.groups.iter().any(|group| group.queued > 0 && group.node_id.is_empty())
+    explained.groups.iter().any(|group| group.queued.unwrap_or(0) > 0 && group.node_id.is_empty())
 }
 
 /// Renders the summary of waiting groups: the reason and the smallest changes.
 pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
     let key = &job_key(explained);
-    let waiting = explained
-        .groups
-        .iter()
-        .filter(|group| group.queued > 0 && group.node_id.is_empty() && group.dependencies.is_empty());
+    let waiting = explained.groups.iter().filter(|group| {
+        group.queued.unwrap_or(0) > 0 && group.node_id.is_empty() && group.dependencies.is_empty()
+    });
     html! {
         @for group in waiting {
             section .card.wait aria-label=(format!("Why group {} waits", group.group)) {
@@ -68,8 +67,8 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
         @for group in groups {
             section {
                 h2 {
-                    "Group " (group.group) ": " (placed(explained, group)) @if group.queued > 0 {
-                        ", " (group.queued) " waiting"
+                    "Group " (group.group) ": " (placed(explained, group)) @if let Some(queued @ 1..) = group.queued {
+                        ", " (queued) " waiting"
                     }
                 }
                 p {
@@ -98,11 +97,11 @@ fn job_key(explained: &ExplainView) -> JobKey {
 fn placed(explained: &ExplainView, group: &GroupExplainedView) -> String {
     let everywhere = matches!(explained.kind.as_str(), "system" | "sysbatch");
     let placed = if everywhere {
-        format!("{} placed", group.live)
+        format!("{} placed", group.live.unwrap_or(0))
     } else {
-        format!("{} of {} placed", group.live, group.count)
+        format!("{} of {} placed", group.live.unwrap_or(0), group.count.unwrap_or(0))
     };
-    if group.complete > 0 { format!("{placed}, {} complete", group.complete) } else { placed }
+    if let Some(complete @ 1..) = group.complete { format!("{placed}, {complete} complete") } else { placed }
 }
 
 /// The reasons with the node that came closest to each.
@@ -167,7 +166,7 @@ fn changes(reader: &Reader<'_>, key: &JobKey, group: &GroupExplainedView) -> Mar
                     a .button href={ "/ui/clients/" (encode(&change.node_id)) } { "Show" }
                 }
             } } }
-        } @else if group.node_id.is_empty() && group.metric.nodes_evaluated > 0 && group.live == 0 {
+        } @else if group.node_id.is_empty() && group.metric.nodes_evaluated > 0 && group.live.unwrap_or(0) == 0 {
             p { "No single change would make it fit." }
         }
     }

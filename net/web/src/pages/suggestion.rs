@@ -9,12 +9,12 @@ use crate::look::{encode, job_name};
 /// The address of the editor with a change applied; none for changes that the editor cannot make.
 pub(super) fn address(key: &JobKey, group: &str, change: &ChangeView) -> Option<String> {
     let (what, to) = match (change.kind.as_str(), change.resource.as_str()) {
-        ("lower", resource @ ("cpu" | "cores" | "memory" | "disk")) => (resource, change.to.to_string()),
+        ("lower", resource @ ("cpu" | "cores" | "memory" | "disk")) => (resource, change.to?.to_string()),
         ("drop", _) => ("drop", change.constraint.clone()),
         (kind @ ("datacenter" | "pool"), _) => (kind, change.name.clone()),
         _ => return None,
     };
-    let [to, group, task] = [to.as_str(), group, &change.task].map(encode);
+    let [to, group, task] = [to.as_str(), group, change.task.as_deref().unwrap_or("")].map(encode);
     Some(format!("/ui/jobs/run?from={}&try={what}&to={to}&group={group}&task={task}", job_name(key)))
 }
 

@@ -1,10 +1,11 @@
 //! Simulations: what would move and what would find no room if clients or counts changed. The question is the address.
 
+use api::request::{WhatIfAdd, WhatIfNodes, WhatIfRequest, WhatIfScale};
 use api::view::{AmountView, MoveView, NamedNode, UnplacedView, WhatIfView};
 use api::words;
 use maud::{Markup, Render, html};
 use model::{JobKey, NodeId};
-use serde_json::{Value, json};
+use serde_json::json;
 use state::State;
 
 use super::client::drain;
@@ -27,32 +28,37 @@ fn kind(question: &Question) -> &'static str {
 
 /// The body for `/v1/whatif` that the address means, with its namespace; none while the form is incomplete.
 #[must_use]
-pub fn hypothesis(question: &Question) -> Option<(Value, &str)> {
+pub fn hypothesis(question: &Question) -> Option<(WhatIfRequest, &str)> {
     let given = |name: &str| Some(question.text(name).trim()).filter(|text| !text.is_empty());
     let count = || given("count")?.parse::<i64>().ok();
     let (job, namespace) = split_namespace(question.text("job"));
-    let body = match kind(question) {
-        "add" => json!({ "Add": { "Count": count()?, "Like": given("like")? } }),
-        "scale" => json!({ "Scale": { "JobID": job, "Group": question.text("group"), "Count": count()? } }),
-        "lose" => json!({ "Lose": selector(given("lose")?) }),
-        _ => json!({ "Drain": selector(given("drain")?) }),
-    };
+    let mut body = WhatIfRequest::default();
+    match kind(question) {
+        "add" => body.add = Some(WhatIfAdd { count: count()?, like: given("like")?.to_owned() }),
+        "scale" => {
+            let group = question.text("group").to_owned();
+            body.scale = Some(WhatIfScale { job_id: job.to_owned(), group, count: Some(count()?) });
+        }
+        "lose" => body.lose = Some(selector(given("lose")?)),
+        _ => body.drain = Some(selector(given("drain")?)),
+    }
     Some((body, namespace))
 }
 
 /// Reads names of clients and `key=value` terms.
-fn selector(text: &str) -> Value {
-    let (mut selector, mut nodes) = (json!({}), Vec::new());
+fn selector(text: &str) -> WhatIfNodes {
+    let mut selector = WhatIfNodes::default();
     for term in text.split([',', ' ']).filter(|term| !term.is_empty()) {
         match term.split_once('=') {
-            None => nodes.push(term),
-            Some(("datacenter", value)) => selector["Datacenter"] = value.into(),
-            Some(("pool", value)) => selector["NodePool"] = value.into(),
-            Some(("class", value)) => selector["NodeClass"] = value.into(),
-            Some((key, value)) => selector["Meta"][key.trim_start_matches("meta.")] = value.into(),
+            None => selector.nodes.push(term.into()),
+            Some(("datacenter", value)) => selector.datacenter = value.into(),
+            Some(("pool", value)) => selector.node_pool = value.into(),
+            Some(("class", value)) => selector.node_class = value.into(),
+            Some((key, value)) => {
+                selector.meta.insert(key.trim_start_matches("meta.").into(), value.into());
+            }
         }
     }
-    selector["Nodes"] = nodes.into();
     selector
 }
 

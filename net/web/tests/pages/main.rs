@@ -398,7 +398,10 @@ fn a_what_if_address_becomes_a_question_once_it_is_complete() {
     let body = |pairs: &[(&str, &str)]| web::hypothesis(&ask(pairs)).map(|(body, _)| body);
     assert_eq!(body(&[("ask", "add"), ("count", "many"), ("like", "n1")]), None);
     let selector = serde_json::json!({ "Drain": { "Nodes": ["n1", "n2"], "NodePool": "gpu", "Meta": { "rack": "r2" } } });
-    assert_eq!(body(&[("drain", "n1, n2 pool=gpu meta.rack=r2")]), Some(selector));
+    assert_eq!(
+        body(&[("drain", "n1, n2 pool=gpu meta.rack=r2")]),
+        Some(serde_json::from_value(selector).unwrap())
+    );
 }
 
 #[test]

@@ -15,13 +15,13 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 use http::header::{CACHE_CONTROL, HeaderName, HeaderValue, X_CONTENT_TYPE_OPTIONS};
 use model::AclToken;
-use serde_json::json;
 use state::watch::WatchKey;
 use state::{Snapshot, Table};
 use tokio::time::{Instant, sleep_until, timeout};
 use web::{Account, Question};
 
 use super::Source;
+use super::answer::WebPage;
 use super::cache::{Address, Cache, Rendered, Slot};
 use super::render::{Drawn, render};
 use super::rest::Rest;
@@ -29,7 +29,7 @@ use crate::access::policy_names;
 use crate::answer::ReplyBody;
 use crate::authorize::On;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Reply};
+use crate::{ApiError, Call, Json, Reply};
 
 const MAX_WAIT: Duration = Duration::from_secs(60);
 const MAX_STREAM: Duration = Duration::from_secs(10);
@@ -56,7 +56,7 @@ pub(super) async fn follow<C: Cluster>(
     cache: Arc<Cache>,
     tables: &'static [Table],
     source: Source,
-) -> Result<Reply, ApiError> {
+) -> Result<Json<WebPage<'static>>, ApiError> {
     let slot = cache.slot(address(&call, source), call.authorized.access().map(|access| &access.permit));
     let follower = Box::new(Follower { call, slot, tables, source });
     let (asked, call) = (Instant::now(), &follower.call);
@@ -72,12 +72,12 @@ pub(super) async fn follow<C: Cluster>(
     let may_stream =
         call.query.raw.text("follow") == "true" && meta.contact.is_some_and(|one| one.known_leader);
     let mut reply = match page {
-        None => Reply::json(&json!({ "hash": have, "build": *web::BUILD }))?,
+        None => Reply::from(Json::new(&WebPage { build: &web::BUILD, hash: have, title: None, html: None })?),
         Some(page) if may_stream && page.is_busy => frames(follower, page, deadline),
         Some(page) => page.body.reply("application/json", &call.parts.headers)?,
     };
     reply.headers.extend(name.map(|name| (TOKEN_NAME, name)));
-    Ok(reply
+    Ok(Json::assume(reply)
         .with_meta(meta)
         .with_header(CACHE_CONTROL, HeaderValue::from_static("no-store"))
         .with_header(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")))

@@ -2,6 +2,7 @@
 //!
 //! Each page is a row here: what a token must allow, which tables it is made of, and the function that renders it.
 
+mod answer;
 mod cache;
 mod follow;
 mod job_index;
@@ -11,15 +12,15 @@ mod rest;
 use std::sync::Arc;
 
 pub use job_index::{SharedJobIndex, keep_job_index};
-use serde_json::json;
 use state::{State, Table};
 use web::{Missing, Page, Question, Reader};
 
+use self::answer::WebPlan;
 use super::job_plan;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route};
+use crate::{ApiError, Call, Json, Reply, Route};
 
 /// The way in which a page is built.
 #[derive(Clone, Copy)]
@@ -64,7 +65,9 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let cache = Arc::new(cache::Cache::default());
     let page = |path, capability, scope, tables: &'static [Table], source: Source| {
         let cache = Arc::clone(&cache);
-        let handler = handler(move |call| follow::follow::<C>(call, Arc::clone(&cache), tables, source));
+        let handler = handler(move |call| follow::follow::<C>(call, Arc::clone(&cache), tables, source))
+            .texts(&["have"])
+            .flags(&["follow"]);
         Route {
             method: Method::Get,
             path,
@@ -118,13 +121,14 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 }
 
 /// `PUT /v1/ui/plan/:id`: what `/v1/job/*id/plan` says, for people.
-async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn plan<C: Cluster>(call: Call<C>) -> Result<Json<WebPlan>, ApiError> {
     job_plan::plan_with(call, |answer| {
         let sources = answer.sources.as_ref().map(|(old, new)| (old.source.as_str(), new.as_str()));
         let plan: web::PlanResponse = serde_json::to_vec(&answer)
             .and_then(|json| serde_json::from_slice(&json))
             .map_err(|error| ApiError::internal(error.to_string()))?;
-        Reply::json(&json!({ "html": web::plan(&plan, sources), "index": plan.job_modify_index }))
+        Json::new(&WebPlan { html: web::plan(&plan, sources), index: plan.job_modify_index }).map(Reply::from)
     })
     .await
+    .map(Json::assume)
 }

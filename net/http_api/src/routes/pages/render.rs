@@ -1,20 +1,20 @@
 //! Rendering of a page: gathers what its function needs besides the state, and runs it with the caller's rights.
 //!
-//! Limits: pages are rendered beside the runtime, [`AT_ONCE`] at a time.
+//! Limits: pages are rendered beside the runtime, in a lane of their own.
 
 use std::time::{Duration, Instant};
 
-use serde_json::json;
 use state::{Snapshot, State};
-use tokio::sync::Semaphore;
 use web::{Missing, Page, Question, Reader, Record, Right};
 
 use super::Source;
+use super::answer::WebPage;
 use super::cache::Address;
 use crate::answer::Compressed;
 use crate::authorize::{Capability, On};
 use crate::cluster::{Cluster, ServerInfo};
 use crate::filter::Filter;
+use crate::lane::Lane;
 use crate::routes::explain;
 use crate::routes::history::may_see;
 use crate::routes::members::member;
@@ -22,9 +22,7 @@ use crate::routes::reading::job_key;
 use crate::what_if::{DraftNamespace, WhatIfQuestion};
 use crate::{ApiError, Authorized, Call, views};
 
-const AT_ONCE: usize = 2;
-
-static RUNNING: Semaphore = Semaphore::const_new(AT_ONCE);
+static RENDERINGS: Lane = Lane::new("the page could not be rendered");
 
 type Draw = Box<dyn FnOnce(&State, &Reader<'_>, &Question) -> Result<Page, Missing> + Send>;
 
@@ -47,9 +45,7 @@ pub(super) async fn render<C: Cluster>(
     let prepared = start.elapsed();
     let (backend, authorized) = (call.backend.clone(), call.authorized.clone());
     let (state, address) = (state.clone(), address.clone());
-    let permit = RUNNING.acquire().await;
-    let work = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
+    let work = move || {
         let now = backend.now();
         let jobs = matches!(source, Source::Jobs(_)).then(|| backend.job_index().for_page(&state, now));
         let start = Instant::now();
@@ -80,11 +76,12 @@ pub(super) async fn render<C: Cluster>(
             .unwrap_or_else(|what| web::missing(&state, &reader, what));
         drop(jobs);
         let hash = web::fingerprint(&(&*web::BUILD, &page.html));
-        let body = json!({ "build": *web::BUILD, "hash": hash, "title": page.title, "html": page.html });
-        let body = Compressed::new(body.to_string().as_bytes());
-        Drawn { hash, body, took: prepared + start.elapsed() }
-    });
-    work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
+        let answer =
+            WebPage { build: &web::BUILD, hash: &hash, title: Some(&page.title), html: Some(&page.html) };
+        let json = serde_json::to_vec(&answer).map_err(|error| ApiError::internal(error.to_string()))?;
+        Ok(Drawn { hash, body: Compressed::new(&json), took: prepared + start.elapsed() })
+    };
+    RENDERINGS.run(work).await?
 }
 
 /// Applies a filter to a record as the lists of the API do.
@@ -144,31 +141,29 @@ async fn prepare<C: Cluster>(
                 Ok(web::topology(state, reader, question, reasons.as_ref()))
             })
         }
-        Source::WhatIf => {
-            let answer = simulate(call, state, question).await?;
-            Box::new(move |state, reader, question| {
-                let asked = web::hypothesis(question).and_then(|(body, name)| {
-                    WhatIfQuestion::parse(&body, DraftNamespace { name, given: true }, reader.region).ok()
-                });
-                let drained = asked.map(|asked| asked.drained(state)).unwrap_or_default();
-                Ok(web::what_if(state, reader, question, answer, &drained))
-            })
-        }
+        Source::WhatIf => simulate(call, question).await?,
     })
 }
 
 /// Answers the question in the address. What is wrong with the question is shown on the page.
-async fn simulate<C: Cluster>(
-    call: &Call<C>,
-    state: &Snapshot,
-    question: &Question,
-) -> Result<Option<Result<web::WhatIfView, String>>, ApiError> {
-    let Some((body, name)) = web::hypothesis(question) else { return Ok(None) };
-    match explain::simulate(call, state.clone(), &body, DraftNamespace { name, given: true }).await {
-        Ok(answer) => Ok(Some(serde::Deserialize::deserialize(&answer).map_err(|error| error.to_string()))),
-        Err(error) if error.status() == http::StatusCode::TOO_MANY_REQUESTS => Err(error),
-        Err(error) => Ok(Some(Err(error.text().to_owned()))),
-    }
+async fn simulate<C: Cluster>(call: &Call<C>, question: &Question) -> Result<Draw, ApiError> {
+    let hypothesis = web::hypothesis(question).map(|(request, name)| {
+        WhatIfQuestion::parse(request, DraftNamespace { name, given: true }, call.backend.region())
+    });
+    let answer = match hypothesis.clone() {
+        Some(Ok(hypothesis)) => match explain::simulate(call, hypothesis, |view, _| view).await {
+            Err(error) if error.status() == http::StatusCode::TOO_MANY_REQUESTS => return Err(error),
+            answer => Some(answer),
+        },
+        Some(Err(error)) => Some(Err(error)),
+        None => None,
+    };
+
+    Ok(Box::new(move |state, reader, question| {
+        let drained = hypothesis.and_then(Result::ok).map(|hypothesis| hypothesis.drained(state));
+        let answer = answer.map(|answer| answer.map_err(|error| error.text().to_owned()));
+        Ok(web::what_if(state, reader, question, answer, &drained.unwrap_or_default()))
+    }))
 }
 
 fn server(cluster: &impl Cluster, server: ServerInfo) -> web::Server {
