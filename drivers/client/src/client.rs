@@ -360,7 +360,7 @@ impl Client {
             let task = view.context.as_ref().and_then(|context| context.task(name));
             let driver = task.and_then(|task| self.shared.drivers.get(&task.driver));
             let parsed = driver.ok_or(ControlError::NotRunning)?.parse_signal(signal);
-            parsed.map_err(|error| ControlError::Driver(error.to_string()))
+            parsed.map_err(|error| ControlError::InvalidSignal(error.to_string()))
         };
         let signals: Vec<Signal> = running.iter().map(parse).collect::<Result<_, _>>()?;
         for (name, signal) in running.into_iter().zip(signals) {

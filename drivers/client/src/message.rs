@@ -82,6 +82,9 @@ pub enum ControlError {
     /// There is no such task.
     #[error("Could not find task runner for task: {0}")]
     UnknownTask(String),
+    /// The task's driver does not know a signal.
+    #[error("{0}")]
+    InvalidSignal(String),
     /// It has ended.
     #[error("restart of an alloc that should not run")]
     Ended,

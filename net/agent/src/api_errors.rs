@@ -1,7 +1,8 @@
 //! Failures of the agent and its server, as the API answers them.
 
 use http_api::{ApiError, ErrorKind};
-use server::{KeyError, MembershipFailure, RestoreError};
+use raft::MembershipError;
+use server::{KeyError, MembershipFailure, RestoreError, SaveError};
 
 /// Refuses what an agent of this role or configuration cannot do.
 pub(crate) fn unsupported(text: &str) -> ApiError {
@@ -11,16 +12,6 @@ pub(crate) fn unsupported(text: &str) -> ApiError {
 /// Refuses what may succeed later.
 pub(crate) fn unavailable(text: impl Into<String>) -> ApiError {
     ApiError::internal(text).with_kind(ErrorKind::Unavailable)
-}
-
-pub(crate) fn membership_error(error: MembershipFailure) -> ApiError {
-    let kind = match error {
-        MembershipFailure::Unknown(..) => ErrorKind::NotFound,
-        MembershipFailure::Leads(..) | MembershipFailure::Alive(..) => ErrorKind::Conflict,
-        MembershipFailure::NoHandOver(..) | MembershipFailure::NoQuorum(..) => ErrorKind::Unavailable,
-        MembershipFailure::NotJoined(..) | MembershipFailure::Refused(..) => ErrorKind::Failed,
-    };
-    ApiError::internal(error.to_string()).with_kind(kind)
 }
 
 pub(crate) fn restore_error(error: RestoreError) -> ApiError {
@@ -53,4 +44,29 @@ pub(crate) fn key_error(error: KeyError) -> ApiError {
         | KeyError::Refused(..) => ErrorKind::Failed,
     };
     ApiError::internal(wire::with_causes(&error)).with_kind(kind)
+}
+
+pub(crate) fn save_error(error: SaveError) -> ApiError {
+    let kind = match &error {
+        SaveError::KeyElsewhere(_) => ErrorKind::Unavailable,
+        SaveError::Write(_) | SaveError::Interrupted | SaveError::KeyFile(_) | SaveError::Keyring(_) => {
+            ErrorKind::Failed
+        }
+    };
+    ApiError::internal(error.to_string()).with_kind(kind)
+}
+
+pub(crate) fn membership_error(error: MembershipFailure) -> ApiError {
+    let kind = match &error {
+        MembershipFailure::Unknown(_) => ErrorKind::NotFound,
+        MembershipFailure::Leads(_) | MembershipFailure::Alive(_) => ErrorKind::Conflict,
+        MembershipFailure::NoQuorum(_)
+        | MembershipFailure::Refused(MembershipError::NotLeader { .. } | MembershipError::Unavailable) => {
+            ErrorKind::Unavailable
+        }
+        MembershipFailure::NoHandOver(_)
+        | MembershipFailure::NotJoined(_)
+        | MembershipFailure::Refused(_) => ErrorKind::Failed,
+    };
+    ApiError::internal(error.to_string()).with_kind(kind)
 }

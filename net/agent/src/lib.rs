@@ -25,7 +25,6 @@ mod listeners;
 mod local_client;
 mod new_hosts;
 mod operations;
-mod operator_errors;
 mod region_paths;
 mod reload;
 mod renewal;

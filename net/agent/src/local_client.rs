@@ -163,7 +163,9 @@ const fn kind_of(error: &ControlError) -> ErrorKind {
     match error {
         ControlError::UnknownAlloc(_) | ControlError::UnknownTask(_) => ErrorKind::NotFound,
         ControlError::Ended | ControlError::NotEnded(_) | ControlError::NotRunning => ErrorKind::Conflict,
-        ControlError::NotForeign(_) | ControlError::TooMuchMetadata(_) => ErrorKind::Invalid,
+        ControlError::InvalidSignal(_) | ControlError::NotForeign(_) | ControlError::TooMuchMetadata(_) => {
+            ErrorKind::Invalid
+        }
         ControlError::ExecDisabled => ErrorKind::PermissionDenied,
         ControlError::ShuttingDown => ErrorKind::Unavailable,
         ControlError::Driver(_) => ErrorKind::Failed,

@@ -1,28 +1,30 @@
 //! The agent as the routes of operators see it.
 
-use std::collections::{BTreeSet};
-use std::time::{Duration};
+use std::collections::BTreeSet;
+use std::time::Duration;
 
-use bytes::{Bytes};
-use control::autopilot::{GroupHealth};
-use futures::{FutureExt};
-use futures::future::{BoxFuture};
+use bytes::Bytes;
+use control::autopilot::GroupHealth;
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Status, leaving};
-use gossip::leaving::{Listed};
-use http_api::{ApiError, Departure, Joined, Membership, Operations, ParseJobError, ParseRequest, RegionAuthority, Renewal, Rollover};
-use http_api::cluster::{Cluster as _};
-use keyring::{KeySource};
-use pki::rollover::{Step};
-use server::{MembershipFailure};
+use http_api::cluster::Cluster as _;
+use http_api::{
+    ApiError, Departure, Joined, Membership, Operations, ParseJobError, ParseRequest, RegionAuthority,
+    Renewal, Rollover,
+};
+use keyring::KeySource;
+use pki::rollover::Step;
+use server::MembershipFailure;
 use trust::redeem::{Redeemed, Redemption};
+use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
-use wire::ca::{Presented};
 
-use crate::api_errors::{membership_error, restore_error, unavailable, unsupported};
-use crate::backend::{AgentBackend};
-use crate::certificates::{rotate};
+use crate::api_errors::{membership_error, restore_error, save_error, unavailable, unsupported};
+use crate::backend::AgentBackend;
+use crate::certificates::rotate;
 use crate::new_hosts::{NO_KEY, NewHosts};
-use crate::operator_errors::{group_unchanged, not_restored, not_saved};
 
 /// The error message of an agent whose certificates are not managed by its region's authority.
 const IN_FILES: &str = "its certificates are in the files of its tls block: run 'nomadctl tls ca rotate -dir DIR' on \
@@ -73,7 +75,7 @@ impl Operations for AgentBackend {
     }
 
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {
-        async move { self.server()?.save_state(key).await.map(Bytes::from).map_err(not_saved) }.boxed()
+        async move { self.server()?.save_state(key).await.map(Bytes::from).map_err(save_error) }.boxed()
     }
 
     fn restore_state(&self, archive: Bytes, key: KeySource) -> BoxFuture<'_, Result<usize, ApiError>> {
