@@ -42,8 +42,9 @@ impl Lane {
         &'static self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, ApiError> {
-        let busy =
-            |_| ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many explanations are worked out already");
+        let busy = |_| {
+            ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many plans or explanations at once; try again")
+        };
         let turn = tokio::time::timeout(QUEUE_TIMEOUT, self.turns.acquire()).await.map_err(busy)?;
 
         // In a shared pool, a thread that waits within a short run could pick up the whole of a long one.

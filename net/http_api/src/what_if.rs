@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use api::request::{WhatIfNodes, WhatIfRequest, WhatIfRun};
 use control::what_if::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
-use model::{JobDraft, JobKey, JobLimits, NodeId, Timestamp};
+use model::{JobKey, JobLimits, NodeId, Timestamp};
 use serde_json::Value;
 use state::State;
 
@@ -107,13 +107,7 @@ fn impossible(error: WhatIfError) -> ApiError {
 
 /// The job of a question, with its defaults filled in and checked.
 fn job(run: WhatIfRun<Value>, namespace: DraftNamespace<'_>, region: &str) -> Result<model::Job, ApiError> {
-    let sent = run.job.ok_or_else(|| ApiError::bad_request("Job must be specified"))?;
-    crate::job_growth::check_free_form(&sent)?;
-    let mut draft = JobDraft::from_json(&sent).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    if draft.id.as_deref().unwrap_or("").is_empty() {
-        return Err(ApiError::bad_request("Job ID hasn't been provided"));
-    }
-
+    let mut draft = crate::routes::draft_with_id(run.job.map(Into::into).as_ref())?;
     if namespace.given || draft.namespace.as_deref().unwrap_or("").is_empty() {
         draft.namespace = Some(namespace.name.to_owned());
     }

@@ -44,17 +44,6 @@ pub struct Call<B: ?Sized> {
 }
 
 impl<B: Backend + ?Sized> Call<B> {
-    /// Adds to the body of a read what its headers say.
-    #[must_use]
-    pub fn with_read_meta(&self, mut body: serde_json::Value, index: u64) -> serde_json::Value {
-        let contact = self.backend.contact();
-        body["Index"] = index.into();
-        body["KnownLeader"] = contact.known_leader.into();
-        body["LastContact"] = contact.last_contact_ms.into();
-        body["NextToken"] = "".into();
-        body
-    }
-
     /// Completes when the caller's rights change or end. Sessions that outlive their answer end with it.
     pub fn revoked(&self) -> BoxFuture<'static, ()> {
         if self.authorized.access().is_none() {

@@ -46,7 +46,7 @@ pub use error::ApiError;
 pub use exec::{CommandInput, CommandOutput, TaskCommand};
 pub use guard::{Guard, GuardError};
 pub use heir::{DATA_NODE, DATA_PATH, HEIR, heir_proof};
-pub use page::{Order, Page, PageKey, Pager, Paging, paginate};
+pub use page::{Order, PageKey, Pager, Paging};
 pub use query::Query;
 pub use requests::counted_routes;
 pub use route::{Route, RouteTable};

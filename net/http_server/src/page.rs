@@ -6,10 +6,8 @@
 
 use std::cmp::Ordering;
 
-use serde_json::Value;
-
 use crate::filter::{EvaluateError, Filter};
-use crate::{ApiError, Filtered, Query};
+use crate::{ApiError, Query};
 
 /// The key of an entry in the order of its list.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,15 +88,6 @@ impl PageKey {
     }
 }
 
-/// One page.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Page<T> {
-    /// Its entries.
-    pub entries: Filtered<T>,
-    /// Key of the next page's first entry; empty on the last page.
-    pub next_token: String,
-}
-
 /// The order in which a list is walked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
@@ -175,28 +164,6 @@ impl<'a> Pager<'a> {
     }
 }
 
-/// Cuts the query's page out of a list whose entries are already in `order`.
-///
-/// `key` tells an entry's place and `document` the object that filters see: the full one, not the list's stub.
-pub fn paginate<T>(
-    entries: Filtered<T>,
-    query: &Query,
-    order: Order,
-    key: impl Fn(&T) -> PageKey,
-    document: impl Fn(&T) -> Value,
-) -> Result<Page<T>, ApiError> {
-    let pager = Pager::new(query, order)?;
-    let mut page = Vec::new();
-    for entry in entries.into_inner() {
-        match pager.place(&page, &entry, &key, |filter| filter.matches(&document(&entry)))? {
-            Paging::Skip => {}
-            Paging::Take => page.push(entry),
-            Paging::Next(next_token) => return Ok(Page { entries: Filtered::again(page), next_token }),
-        }
-    }
-    Ok(Page { entries: Filtered::again(page), next_token: String::new() })
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -205,15 +172,31 @@ mod tests {
 
     const JOBS: [&str; 5] = ["batch", "canary", "dns", "web", "web/dispatch-1"];
 
+    /// Returns a page and the token of the next one. Filters see each entry as its `ID`.
+    fn paginate<T: Copy + serde::Serialize>(
+        entries: &[T],
+        query: &Query,
+        order: Order,
+        key: impl Fn(&T) -> PageKey,
+    ) -> Result<(Vec<T>, String), ApiError> {
+        let (pager, mut page) = (Pager::new(query, order)?, Vec::new());
+        for entry in entries {
+            match pager.place(&page, entry, &key, |filter| filter.matches(&json!({ "ID": entry })))? {
+                Paging::Skip => {}
+                Paging::Take => page.push(*entry),
+                Paging::Next(token) => return Ok((page, token)),
+            }
+        }
+        Ok((page, String::new()))
+    }
+
     fn page(query: &str, names: &[&'static str]) -> Result<(Vec<&'static str>, String), ApiError> {
         let query = Query::parse(query).unwrap();
-        let entries = Filtered::again(names.to_vec());
         let key = |name: &&'static str| PageKey::Namespaced {
             namespace: "default".to_owned(),
             id: (*name).to_owned(),
         };
-        let page = paginate(entries, &query, Order::of(&query), key, |name| json!({"ID": name}))?;
-        Ok((page.entries.into_inner(), page.next_token))
+        paginate(names, &query, Order::of(&query), key)
     }
 
     #[test]
@@ -244,10 +227,9 @@ mod tests {
             let (mut seen, mut token) = (Vec::new(), String::new());
             for _ in 0..3 {
                 let query = Query::parse(&format!("per_page=2&next_token={token}")).unwrap();
-                let page =
-                    paginate(Filtered::again(jobs.to_vec()), &query, order, key, |_| Value::Null).unwrap();
-                seen.extend(page.entries.into_inner());
-                token = page.next_token;
+                let page;
+                (page, token) = paginate(&jobs, &query, order, key).unwrap();
+                seen.extend(page);
             }
             assert_eq!((seen.as_slice(), token.as_str()), (&jobs[..], ""));
             jobs.reverse();

@@ -12,19 +12,16 @@ use bytes::Bytes;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::StreamExt as _;
 use http::{HeaderValue, header};
-use model::{JobKey, Node, VariableKey};
-use serde_json::{Value, json};
-use state::apply::ServiceChange;
-use state::{Cause, Change, Snapshot};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use super::acl::{AclEvent, TOPICS};
-use crate::answer::{AnswerAccount, OverBudgetError, ReplyBody};
+use crate::answer::{AnswerAccount, Pace, ReplyBody};
 use crate::authorize::{Authorized, Capability, On, Scope};
 use crate::cluster::{Cluster, Events};
 use crate::query::parse_int;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::views::LockIds;
-use crate::{ApiError, Call, EVENT_STREAM, Reply, Route, views};
+use crate::views::{ACL_TOPICS, Event, LockIds};
+use crate::{ApiError, Call, EVENT_STREAM, Reply, Route};
 
 /// The interval between heartbeats of an idle stream.
 const SILENCE: Duration = Duration::from_secs(10);
@@ -42,8 +39,24 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         scope: Scope::Open,
         filter: Filter::None,
         reach: Reach::Region,
-        handler: handler(stream::<C>),
+        handler: handler(stream::<C>).texts(&["topic"]).streams::<EventLine<'_>>(),
     }]
+}
+
+/// A line of the event stream. One without fields is a heartbeat.
+#[derive(Default, Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct EventLine<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    index: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    events: Option<Vec<Event<'a>>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resume_index: Option<u64>,
 }
 
 /// A topic, and the key wanted of it; `*` stands for any.
@@ -86,9 +99,7 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let first = missed.filter(|_| index > 0).map_or(HEARTBEAT, |missed| incomplete(index, missed));
     let (authorized, namespace) = (call.authorized.clone(), call.query.namespace.clone());
     let feed = Feed {
-        authorized,
-        namespace,
-        wanted,
+        subscription: Subscription { authorized, namespace, wanted },
         entries: events,
         account: call.account,
         postponed: None,
@@ -135,7 +146,7 @@ fn incomplete(index: u64, missed: Missed) -> Bytes {
         index + 1,
         missed.last
     );
-    line(&json!({ "Warning": text }))
+    line(&EventLine { warning: Some(text), ..EventLine::default() })
 }
 
 /// The last line for a reader that was too slow. Clients that do not know it see that the stream ends.
@@ -145,17 +156,27 @@ fn too_slow(missed: Missed) -> Bytes {
         "the reader is too slow: events before index {resume} are not kept any more. Look at what you follow, then go \
          on with index={resume}"
     );
-    line(&json!({ "Error": text, "ResumeIndex": resume }))
+    line(&EventLine { error: Some(text), resume_index: Some(resume), ..EventLine::default() })
 }
 
-fn line(value: &Value) -> Bytes {
-    Bytes::from(format!("{value}\n"))
+fn line(line: &EventLine<'_>) -> Bytes {
+    let mut json = encode(line);
+    json.push(b'\n');
+    json.into()
+}
+
+/// Makes an [`EventLine`] of events that were encoded one by one.
+fn line_of(index: u64, events: &[Vec<u8>]) -> Bytes {
+    let head = format!(r#"{{"Index":{index},"Events":["#);
+    [head.as_bytes(), &events.join(&b','), b"]}\n"].concat().into()
+}
+
+fn encode(view: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(view).expect("the keys of a view are strings")
 }
 
 struct Feed {
-    authorized: Authorized,
-    namespace: String,
-    wanted: Vec<TopicFilter>,
+    subscription: Subscription,
     entries: Events,
     account: AnswerAccount,
     /// An entry that waits for memory.
@@ -185,52 +206,63 @@ impl Feed {
             let Some(next) = next else { return std::future::pending().await };
             let logged = next?;
 
-            if let Err(shortage) = self.queue_lines(&logged) {
+            let Ok(lines) = self.subscription.lines(&logged, self.account.pace()).await else {
                 self.postponed = Some(logged);
-                if self.account.reserve(shortage).await.is_err() {
-                    return Ok(HEARTBEAT);
+                return Ok(HEARTBEAT);
+            };
+            match self.account.charge(lines.iter().map(Bytes::len).sum()) {
+                Ok(charge) => self.lines.extend(lines.into_iter().map(|line| charge.attach(line))),
+                Err(shortage) => {
+                    drop(lines);
+                    self.postponed = Some(logged);
+                    if self.account.reserve(shortage).await.is_err() {
+                        return Ok(HEARTBEAT);
+                    }
                 }
             }
+            // A reader that is far behind finds each entry ready.
+            tokio::task::coop::consume_budget().await;
         }
     }
+}
 
-    /// Encodes the events of an entry, and queues them if the reader's budget allows.
-    fn queue_lines(&mut self, logged: &LoggedEvent) -> Result<(), OverBudgetError> {
-        let mut lines = VecDeque::new();
-        let index = logged.applied.index;
-        // Clients count on one evaluation a line, since Nomad stores each by itself.
-        let is_eval = |event: &Value| event["Topic"] == "Evaluation";
-        let mut events = self.events(logged);
-        while let Some(last) = events.iter().rposition(is_eval)
-            && events.iter().position(is_eval) != Some(last)
-        {
-            lines.push_front(line(&json!({ "Index": index, "Events": [events.remove(last)] })));
-        }
-        if !events.is_empty() {
-            lines.push_front(line(&json!({ "Index": index, "Events": events })));
-        }
+/// The events that one reader wants and may see.
+struct Subscription {
+    authorized: Authorized,
+    namespace: String,
+    wanted: Vec<TopicFilter>,
+}
 
-        let charge = self.account.charge(lines.iter().map(Bytes::len).sum())?;
-        self.lines.extend(lines.into_iter().map(|line| charge.attach(line)));
-        Ok(())
-    }
-
-    fn events(&self, logged: &LoggedEvent) -> Vec<Value> {
-        let shown = |event: &Event| self.is_wanted(event) && self.may_see(event);
-        let applied = &logged.applied;
+impl Subscription {
+    /// Encodes the events of an entry.
+    async fn lines(&self, logged: &LoggedEvent, mut pace: Pace<'_>) -> Result<Vec<Bytes>, ApiError> {
         let lock_ids = LockIds::for_reader(&self.authorized);
-        let events =
-            applied.changes.iter().filter_map(|change| Event::of(applied.cause, change, logged, lock_ids));
-
         // An entry may write an object several times. Readers get it once, as it was written last.
-        let mut seen = HashSet::new();
-        let is_latest = |event: &Event| {
-            seen.insert((event.topic, event.kind, event.namespace.clone(), event.key.clone()))
-        };
-        let latest = events.rev().filter(shown).filter(is_latest);
-        let mut events: Vec<Value> = latest.map(|event| event.to_json(applied.index)).collect();
-        events.reverse();
-        events
+        let (mut newest_first, mut seen) = (Vec::new(), HashSet::new());
+        for change in logged.applied.changes.iter().rev() {
+            pace.step().await?;
+            if let Some(event) = Event::of(change, logged, lock_ids)
+                && self.is_wanted(&event)
+                && self.may_see(&event)
+                && seen.insert((event.topic, event.kind, event.namespace, event.key.clone()))
+            {
+                newest_first.push((event.topic == "Evaluation", encode(&event)));
+            }
+        }
+
+        // Clients count on one evaluation a line, since Nomad stores each by itself.
+        let (mut together, mut alone, mut has_eval) = (Vec::new(), Vec::new(), false);
+        for (is_eval, json) in newest_first.into_iter().rev() {
+            if is_eval && has_eval {
+                alone.push(json)
+            } else {
+                together.push(json)
+            }
+            has_eval |= is_eval;
+        }
+        let lines =
+            std::iter::once(together.as_slice()).chain(alone.chunks(1)).filter(|events| !events.is_empty());
+        Ok(lines.map(|events| line_of(logged.applied.index, events)).collect())
     }
 
     fn is_wanted(&self, event: &Event) -> bool {
@@ -238,7 +270,9 @@ impl Feed {
             self.namespace == "*" || event.namespace.is_empty() || event.namespace == self.namespace;
         let matches = |wanted: &TopicFilter| {
             (wanted.topic == "*" || wanted.topic == event.topic)
-                && (wanted.key == "*" || wanted.key == event.key || event.filter_keys.contains(&wanted.key))
+                && (wanted.key == "*"
+                    || wanted.key == event.key
+                    || event.filter_keys.iter().flatten().any(|key| *key == wanted.key))
         };
         in_namespace && self.wanted.iter().any(matches)
     }
@@ -248,191 +282,14 @@ impl Feed {
             self.authorized.allows(Capability::NodePool("read"), On::NodePool(&event.key))
         } else if event.topic == "Node" {
             self.authorized.allows(Capability::NodeRead, On::Cluster)
-        } else if TOPICS.contains(&event.topic) {
+        } else if ACL_TOPICS.contains(&event.topic) {
             self.authorized.is_management()
         } else if event.topic == "Variable" {
-            let on = On::Variables { namespace: &event.namespace, path: &event.key };
+            let on = On::Variables { namespace: event.namespace, path: &event.key };
             self.authorized.allows(Capability::Variables("read"), on)
         } else {
             let read_job = Capability::Namespace("read-job");
-            self.authorized.allows(read_job, On::Namespace(&event.namespace))
+            self.authorized.allows(read_job, On::Namespace(event.namespace))
         }
-    }
-}
-
-/// One event of the stream.
-struct Event {
-    topic: &'static str,
-    kind: &'static str,
-    key: String,
-    namespace: String,
-    filter_keys: Vec<String>,
-    payload: Value,
-}
-
-impl Event {
-    /// The event of a change. Events of one entry are of one type, where the entry has a name for all that it did.
-    fn of(cause: Cause, change: &Change, logged: &LoggedEvent, lock_ids: LockIds) -> Option<Self> {
-        let event = Self::of_change(change, &logged.records, logged.removed.as_ref(), lock_ids)?;
-        let kind = match (cause, event.topic) {
-            (_, "Service") => event.kind,
-            (Cause::Plan, _) => "PlanResult",
-            (Cause::Reports, _) => "AllocationUpdated",
-            (Cause::Transitions, _) => "AllocationUpdateDesiredStatus",
-            (Cause::Registration, _) => "JobRegistered",
-            (Cause::Deregistration, _) => "JobDeregistered",
-            (Cause::Evaluations, _) => "EvaluationUpdated",
-            (Cause::DeploymentStatus, _) => "DeploymentStatusUpdate",
-            (Cause::Promotion, _) => "DeploymentPromotion",
-            (Cause::Health, _) => "DeploymentAllocHealth",
-            (Cause::Drain, _) => "NodeDrain",
-            (Cause::Eligibility, _) => "NodeEligibility",
-            (Cause::Other, _) => event.kind,
-        };
-        Some(Self { kind, ..event })
-    }
-
-    /// `state` has what the change made, `removed` what it removed, as it last was.
-    fn of_change(
-        change: &Change,
-        state: &Snapshot,
-        removed: Option<&Snapshot>,
-        lock_ids: LockIds,
-    ) -> Option<Self> {
-        match change {
-            Change::Job(key) => {
-                let job = state.job(key)?;
-                let kind = if job.stop { "JobDeregistered" } else { "JobRegistered" };
-                Some(Self::new("Job", kind, &key.id, &key.namespace, json!({ "Job": job.to_json() })))
-            }
-            Change::JobRemoved(key) => Some(Self::of_removed_job(key, removed)),
-            Change::Eval(id) => {
-                let eval = state.eval(*id)?;
-                let payload = json!({ "Evaluation": views::eval(eval) });
-                let event = Self::new(
-                    "Evaluation",
-                    "EvaluationUpdated",
-                    &id.to_string(),
-                    &eval.job.namespace,
-                    payload,
-                );
-                Some(event.also(&[eval.job.id.to_string(), eval.deployment.text()]))
-            }
-            Change::Alloc { alloc, .. } => {
-                let payload = json!({ "Allocation": views::Allocation::from(&**alloc).without_job() });
-                let (id, job) = (alloc.id.to_string(), &alloc.job);
-                let event = Self::new("Allocation", "AllocationUpdated", &id, &job.namespace, payload);
-                Some(event.also(&[job.id.clone(), alloc.deployment.text()]))
-            }
-            Change::Deployment(id) => {
-                let deployment = state.deployment(*id)?;
-                let payload = json!({ "Deployment": views::deployment(deployment) });
-                let namespace = &deployment.job.namespace;
-                let event =
-                    Self::new("Deployment", "DeploymentStatusUpdate", &id.to_string(), namespace, payload);
-                Some(event.also(&[deployment.job.id.to_string()]))
-            }
-            Change::Service(change) => Some(Self::of_service(change, state)),
-            Change::Node(id) => Some(Self::of_node(state.node(*id)?, state)),
-            Change::NodeRemoved(id) => {
-                let node = removed.and_then(|removed| removed.node(*id)).map(|node| views::node(node));
-                let payload = json!({ "Node": node.unwrap_or_else(|| json!({ "ID": id.to_string() })) });
-                Some(Self::new("Node", "NodeDeregistration", &id.to_string(), "", payload))
-            }
-            Change::NodePool(name) => Some(Self::of_node_pool(name, state, removed)),
-            Change::Variable(key) => Some(Self::of_variable(key, state, lock_ids)),
-            Change::Volume(id) => Some(Self::of_volume(id, state, removed)),
-            Change::CsiVolume((namespace, id)) => Some(Self::of_csi_volume(namespace, id, state, removed)),
-            Change::Acl(change) => {
-                let AclEvent { topic, kind, key, payload } =
-                    AclEvent::of(change, state, removed.map(|removed| &**removed));
-                Some(Self::new(topic, kind, &key, "", payload))
-            }
-            Change::Table(_)
-            | Change::LockRenewed(_)
-            | Change::RestartDue(_)
-            | Change::Summary(_)
-            | Change::EvalRemoved(_)
-            | Change::AllocRemoved { .. }
-            | Change::DeploymentRemoved(_)
-            | Change::Namespace(_)
-            | Change::Quota(_)
-            | Change::Config => None,
-        }
-    }
-
-    fn of_removed_job(key: &JobKey, removed: Option<&Snapshot>) -> Self {
-        let job = removed.and_then(|removed| removed.job(key)).map(|job| job.to_json());
-        let job = job.unwrap_or_else(|| json!({ "ID": &*key.id, "Namespace": &*key.namespace }));
-        let payload = json!({ "Deleted": true, "Job": job });
-        Self::new("Job", "JobDeregistered", &key.id, &key.namespace, payload)
-    }
-
-    fn of_node_pool(name: &str, state: &Snapshot, removed: Option<&Snapshot>) -> Self {
-        let known = state.node_pool(name);
-        let kind = if known.is_some() { "NodePoolUpserted" } else { "NodePoolDeleted" };
-        let pool = known.or_else(|| removed?.node_pool(name)).map(|pool| pool.shown().to_json());
-        let payload = json!({ "NodePool": pool.unwrap_or_else(|| json!({ "Name": name })) });
-        Self::new("NodePool", kind, name, "", payload)
-    }
-
-    fn of_service(change: &ServiceChange, state: &Snapshot) -> Self {
-        let kind = if change.gone { "ServiceDeregistration" } else { "ServiceRegistration" };
-        let (job, instance) = (&change.job, &change.service.instance);
-        let payload = json!({ "Service": views::service(state, change) });
-        let event = Self::new("Service", kind, &instance.id, &job.namespace, payload);
-        event.also(&[job.id.to_string(), instance.name.to_string()])
-    }
-
-    fn of_node(node: &Node, state: &Snapshot) -> Self {
-        let is_new = node.create_index == node.modify_index;
-        let kind = if is_new { "NodeRegistration" } else { "NodeStreamEvent" };
-        Self::new("Node", kind, &node.id.to_string(), "", json!({ "Node": super::nodes::whole(state, node) }))
-    }
-
-    fn of_volume(id: &str, state: &Snapshot, removed: Option<&Snapshot>) -> Self {
-        let known = state.volume(id);
-        let kind = if known.is_some() { "HostVolumeRegistered" } else { "HostVolumeDeleted" };
-        let Some(volume) = known.or_else(|| removed?.volume(id)) else {
-            return Self::new("HostVolume", kind, id, "", json!({ "Volume": { "ID": id } }));
-        };
-        Self::new("HostVolume", kind, id, &volume.namespace, json!({ "Volume": volume.to_json() }))
-    }
-
-    fn of_csi_volume(namespace: &str, id: &str, state: &Snapshot, removed: Option<&Snapshot>) -> Self {
-        let known = state.csi().volume(namespace, id);
-        let kind = if known.is_some() { "CSIVolumeRegistered" } else { "CSIVolumeDeregistered" };
-        let volume = known
-            .or_else(|| removed?.csi().volume(namespace, id))
-            .map_or_else(|| json!({ "ID": id, "Namespace": namespace }), |one| views::csi_document(one));
-        Self::new("CSIVolume", kind, id, namespace, json!({ "Volume": volume }))
-    }
-
-    fn of_variable(key: &VariableKey, state: &Snapshot, lock_ids: LockIds) -> Self {
-        let view = match state.variable(key) {
-            Some(variable) => views::variable_metadata(variable, lock_ids),
-            None => views::no_variable(key),
-        };
-        let payload = json!({ "Variable": view });
-        Self::new("Variable", "VariableUpdated", &key.path, &key.namespace, payload)
-    }
-
-    fn new(topic: &'static str, kind: &'static str, key: &str, namespace: &str, payload: Value) -> Self {
-        let (key, namespace) = (key.to_owned(), namespace.to_owned());
-        Self { topic, kind, key, namespace, filter_keys: Vec::new(), payload }
-    }
-
-    /// Adds keys by which the event is found as well; what it does not have is an empty one.
-    fn also(mut self, keys: &[String]) -> Self {
-        self.filter_keys.extend_from_slice(keys);
-        self
-    }
-
-    fn to_json(&self, index: u64) -> Value {
-        let keys = if self.filter_keys.is_empty() { Value::Null } else { json!(self.filter_keys) };
-        json!({
-            "Topic": self.topic, "Type": self.kind, "Key": self.key, "Namespace": self.namespace,
-            "FilterKeys": keys, "Index": index, "Payload": self.payload,
-        })
     }
 }

@@ -168,14 +168,6 @@ pub(super) async fn planned_groups<C: Cluster>(
     Ok(view.ok_or_else(|| ApiError::internal(ExplainError::JobNotFound.to_string()))?.groups)
 }
 
-pub(super) async fn planned<C: Cluster>(
-    call: &Call<C>,
-    state: &Snapshot,
-    job: &JobKey,
-) -> Result<serde_json::Value, ApiError> {
-    planned_groups(call, state, job).await.map(|groups| serde_json::json!(groups))
-}
-
 /// Returns the selection of nodes that a query asks for.
 fn shown<C: Cluster>(call: &Call<C>) -> Result<Shown, ApiError> {
     let raw = &call.query.raw;

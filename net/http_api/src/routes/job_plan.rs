@@ -6,20 +6,23 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::request::JobPlanRequest;
+use api::view::{GroupExplainedView, UnmetDependency};
 use control::request::{self, Operation};
 use model::diff::{JobDiff, job_diff};
 use model::{Job, JobSubmission, Timestamp};
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Value;
 
 use super::errors::refused;
 use super::job_writes::{draft_with_id, join_warnings, submitter, take_job, with_defaults};
 use super::{explain, job_region};
 use crate::authorize::{Capability, On};
 use crate::cluster::Cluster;
-use crate::views::{self, Annotations, Metric, Sent, non_empty};
+use crate::lane::Lane;
+use crate::views::{self, Annotations, Evaluation, Metric, Sent, non_empty};
 use crate::{ApiError, Call, Json, Meta, Reply};
+
+static PLANS: Lane = Lane::new("the scheduler panicked");
 
 pub(super) type PlanBody = JobPlanRequest<Sent<Job>>;
 
@@ -28,7 +31,7 @@ pub(super) type PlanBody = JobPlanRequest<Sent<Job>>;
 #[serde(rename_all = "PascalCase")]
 pub(super) struct PlanAnswer<'a> {
     annotations: Option<Annotations<'a>>,
-    created_evals: Option<Vec<Value>>,
+    created_evals: Option<Vec<Evaluation<'a>>>,
     #[schemars(with = "Option<api::view::JobDiff>")]
     diff: Option<JobDiff>,
     #[serde(rename = "FailedTGAllocs")]
@@ -38,9 +41,9 @@ pub(super) struct PlanAnswer<'a> {
     next_periodic_launch: Option<String>,
     warnings: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    explained: Option<Value>,
+    explained: Option<Vec<GroupExplainedView>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    dependencies: Vec<Value>,
+    dependencies: Vec<UnmetDependency>,
     /// The source of the stored job, if the caller may read it, and the one that came with the request.
     #[serde(skip)]
     pub(super) sources: Option<(Arc<JobSubmission>, String)>,
@@ -71,14 +74,17 @@ pub(super) async fn plan_with<C: Cluster>(
     let job = request::admit(&state, job, Operation::Plan(&submitter(&call))).map_err(refused)?;
 
     let (now, seed, index) = (call.backend.now(), call.backend.random_id(), state.index);
-    let dry_run = || request::plan_job(&state, now, job.clone(), seed).map_err(refused);
-    let report = call.account.scan(dry_run).await?;
-    let explained = if body.explain {
-        let register = || request::planned_state(&state, now, job.clone()).map_err(refused);
-        let planned = call.account.scan(register).await?;
-        Some(explain::planned(&call, &planned, &job.key()).await?)
-    } else {
-        None
+    let dry_run = {
+        let (state, job, explains) = (Arc::clone(&state), job.clone(), body.explain);
+        move || {
+            let planned = explains.then(|| request::planned_state(&state, now, job.clone())).transpose()?;
+            Ok((request::plan_job(&state, now, job, seed)?, planned))
+        }
+    };
+    let (report, planned) = PLANS.run_scheduler(dry_run).await?.map_err(refused)?;
+    let explained = match planned {
+        Some(planned) => Some(explain::planned_groups(&call, &planned, &job.key()).await?),
+        None => None,
     };
 
     let old = state.job(&job.key()).cloned();
@@ -92,7 +98,7 @@ pub(super) async fn plan_with<C: Cluster>(
         let failed = report.failed.iter().map(|(group, metric)| (&**group, Metric::from(metric)));
         encode(PlanAnswer {
             annotations: annotations.map(Annotations::from),
-            created_evals: non_empty(report.created.iter().map(views::eval)),
+            created_evals: non_empty(report.created.iter().map(Evaluation::from)),
             diff: with_diff.then(|| job_diff(old.as_deref(), Some(&*job), annotations)),
             failed_groups: non_empty(failed),
             index,
@@ -100,7 +106,7 @@ pub(super) async fn plan_with<C: Cluster>(
             next_periodic_launch: next_launch(&job, now),
             warnings: join_warnings(job.warnings()),
             explained,
-            dependencies: report.dependencies.iter().map(views::unmet_dependency).collect(),
+            dependencies: report.dependencies.iter().map(views::describe_dependency).collect(),
             sources,
         })
     };

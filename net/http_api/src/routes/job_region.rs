@@ -6,12 +6,11 @@
 
 use axum::body::Body;
 use model::JobDraft;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::views::Sent;
 use crate::{ApiError, Call, Destination, Reply};
 
 /// Answers with what the job's region says, if that is another one.
@@ -43,11 +42,4 @@ pub(super) async fn elsewhere<C: Cluster>(
     headers.remove(http::header::CONTENT_ENCODING);
     let response = call.backend.forward(Destination::Region(wanted), request).await?;
     Ok(Some(Reply::new(ReplyBody::Response(Box::new(response)))))
-}
-
-/// A document is passed on as it came, since the other region may know more of its fields.
-impl<T> Serialize for Sent<T> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.json.serialize(serializer)
-    }
 }

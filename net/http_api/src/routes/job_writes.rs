@@ -8,7 +8,6 @@ use control::request::{self, DeregisterJob, EvaluateJob, Operation, RegisterJob,
 use http::StatusCode;
 use model::{EvalId, Job, JobDraft, JobKey, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use state::{Command, Entry, Origin, codec};
 
 use super::errors::{not_applied, refused};
@@ -155,27 +154,14 @@ fn too_large(bytes: Option<usize>) -> ApiError {
 
 /// Decodes the job of a request, whatever it lacks.
 pub(super) fn any_draft(job: Option<&Sent<Job>>) -> Result<JobDraft, ApiError> {
-    decode_job(job.map(|job| &job.json))
+    let job = job.ok_or_else(|| ApiError::bad_request("Job must be specified"))?;
+    crate::job_growth::check_free_form(&job.json)?;
+    JobDraft::from_json(&job.json).map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
 /// Decodes the job of a request, which must have an ID.
 pub(crate) fn draft_with_id(job: Option<&Sent<Job>>) -> Result<JobDraft, ApiError> {
-    require_id(any_draft(job)?)
-}
-
-/// The same for an untyped body, `{"Job": …}`.
-pub(crate) fn job_draft(body: &Value) -> Result<JobDraft, ApiError> {
-    let job = body.as_object().into_iter().flatten().find(|(key, _)| key.eq_ignore_ascii_case("Job"));
-    require_id(decode_job(job.map(|(_, job)| job).filter(|job| !job.is_null()))?)
-}
-
-fn decode_job(job: Option<&Value>) -> Result<JobDraft, ApiError> {
-    let job = job.ok_or_else(|| ApiError::bad_request("Job must be specified"))?;
-    crate::job_growth::check_free_form(job)?;
-    JobDraft::from_json(job).map_err(|error| ApiError::bad_request(error.to_string()))
-}
-
-fn require_id(draft: JobDraft) -> Result<JobDraft, ApiError> {
+    let draft = any_draft(job)?;
     if draft.id.as_deref().unwrap_or("").is_empty() {
         return Err(ApiError::bad_request("Job ID hasn't been provided"));
     }

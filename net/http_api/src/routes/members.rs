@@ -117,11 +117,6 @@ pub(super) fn member_view(member: &Member, version: &str) -> view::Member {
     }
 }
 
-/// The JSON of [`member_view`].
-pub(super) fn member(member: &Member, version: &str) -> serde_json::Value {
-    serde_json::json!(member_view(member, version))
-}
-
 /// The name of a server as the list of members shows it, with the region in lower case; any other name as it is.
 pub(super) fn unspelled(name: &str, members: &[Member]) -> String {
     let plain = members.iter().find_map(|member| {

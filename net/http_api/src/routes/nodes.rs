@@ -5,20 +5,20 @@ use std::collections::BTreeMap;
 use api::request::{DrainNodeRequest, NodeEligibilityRequest};
 use control::EvalIds;
 use control::request::{self, DrainNode};
-use model::{DrainNote, Name, Nanos, Node, NodeId};
+use model::{DrainNote, Name, Nanos, NodeId};
 use state::{Command, Snapshot, Table};
 
 use super::allocations_of;
 use super::errors::{not_applied, refused};
 use super::node_list::list;
-use super::reading::{self, found, object};
+use super::reading::{self, found};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::read::{self, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::views::{NodeChanged, NodeDetails, NodeEvals, NodeEvaluated};
-use crate::{ApiError, Call, ErrorKind, Json, Meta, Read, Reply, Route, views};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, Route, views};
 
 /// Things that may be said of one drain.
 const MAX_META: usize = 64;
@@ -55,31 +55,25 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// A node with what its allocations say about it.
-pub(super) fn whole<'a>(state: &state::State, node: &'a Node) -> NodeDetails<'a> {
-    NodeDetails::with_alloc_index(state, node)
-}
-
 /// `GET /v1/node/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Json<NodeDetails<'static>>, ApiError> {
     let id: NodeId = reading::id(call.param("id"), "node")?;
     read::object(&call, &[Table::Nodes], |state| {
         let node = found(&call, state.node(id), state.indexes.of(Table::Nodes), "node not found")?;
-        at_index(node.modify_index, &whole(state, node))
+        at_index(node.modify_index, &NodeDetails::with_alloc_index(state, node))
     })
     .await
 }
 
 /// `GET /v1/node/:id/devices`: used, free and stranded devices. Nomad does not have it.
-async fn devices<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+async fn devices<C: Cluster>(call: Call<C>) -> Result<Json<Vec<api::view::DeviceGroupView>>, ApiError> {
     // Whether a device is stranded depends on the jobs of the whole cluster.
     const TABLES: &[Table] = &[Table::Nodes, Table::Allocs, Table::Jobs];
 
     let id: NodeId = reading::id(call.param("id"), "node")?;
-    object(&call, TABLES, |state| {
-        let index = state.indexes.newest(TABLES).max(1);
+    read::scanned(&call, TABLES, |state, index| {
         let node = found(&call, state.node(id), index, "node not found")?;
-        Ok(Read { index, value: views::node_devices(state, node) })
+        Json::new(&views::device_groups(state, node))
     })
     .await
 }

@@ -156,8 +156,3 @@ pub(crate) fn redacted_csi_volume(volume: &CsiVolume) -> Doc<'_, CsiVolume> {
         Some(_) | None => Doc::Borrowed(volume),
     }
 }
-
-/// The same as a tree of JSON.
-pub(crate) fn csi_document(volume: &CsiVolume) -> serde_json::Value {
-    serde_json::json!(redacted_csi_volume(volume))
-}

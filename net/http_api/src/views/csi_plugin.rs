@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{ControllerCapability, CsiNodePlugin, Name, Node, NodeCapability, NodeStatus, Timestamp};
+use model::{CsiNodePlugin, Name, Node, NodeStatus};
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 use state::State;
 
-use super::csi_instance::CsiInstanceStatus;
-use super::{AllocationStub, StubParts, strings, time};
+use super::node_csi::NodeCsiService;
+use super::{AllocationStub, StubParts};
 
 /// Plugins by id.
 pub(crate) type Plugins<'a> = BTreeMap<&'a str, Instances<'a>>;
@@ -52,8 +51,8 @@ pub(crate) struct CsiPluginStub {
 pub(crate) struct CsiPluginStatus<'a> {
     #[serde(flatten)]
     stub: CsiPluginStub,
-    nodes: BTreeMap<String, CsiInstanceStatus<'a>>,
-    controllers: BTreeMap<String, CsiInstanceStatus<'a>>,
+    nodes: BTreeMap<String, NodeCsiService<'a>>,
+    controllers: BTreeMap<String, NodeCsiService<'a>>,
     allocations: Vec<AllocationStub<'a>>,
     version: &'a str,
 }
@@ -106,9 +105,9 @@ impl<'a> CsiPluginStatus<'a> {
         may_read: impl Fn(&str) -> bool,
     ) -> Self {
         let of_node =
-            |&(node, plugin): &OnNode<'a>| (node.id.to_string(), CsiInstanceStatus::node(id, node, plugin));
+            |&(node, plugin): &OnNode<'a>| (node.id.to_string(), NodeCsiService::node(id, node, plugin));
         let of_controller =
-            |&(node, plugin): &OnNode<'a>| (node.id.to_string(), CsiInstanceStatus::controller(id, plugin));
+            |&(node, plugin): &OnNode<'a>| (node.id.to_string(), NodeCsiService::controller(id, plugin));
         let ids: BTreeSet<_> =
             instances.all().filter_map(|(_, plugin)| Some(plugin.instance.as_ref()?.alloc)).collect();
         let allocs =
@@ -147,66 +146,4 @@ pub(crate) fn csi_plugin_ids(node: &Node) -> impl Iterator<Item = &str> {
 /// Instances that were lost with their node do not count.
 fn counts(node: &Node, plugin: &CsiNodePlugin) -> bool {
     plugin.instance.is_none() || node.status != NodeStatus::Down
-}
-
-/// The node plugins of one node.
-pub(super) fn csi_of_node(node: &Node) -> Value {
-    node.csi_plugins.iter().map(|(id, plugin)| (id.to_string(), node_service(id, (node, plugin)))).collect()
-}
-
-/// The controllers of one node.
-pub(super) fn csi_controllers_of_node(node: &Node) -> Value {
-    node.csi_controllers
-        .iter()
-        .map(|(id, one)| (id.to_string(), controller_service(id, (node, one))))
-        .collect()
-}
-
-fn service(id: &str, plugin: &CsiNodePlugin) -> Value {
-    let instance = plugin.instance.as_ref();
-    let problem = instance.map_or("unhealthy", |one| &one.problem);
-    json!({
-        "AllocID": instance.map(|one| one.alloc.to_string()).unwrap_or_default(),
-        "HealthDescription": if plugin.healthy { "healthy" } else { problem },
-        "Healthy": plugin.healthy, "PluginID": id, "Provider": &*plugin.provider,
-        "ProviderVersion": &*plugin.version,
-        "RequiresControllerPlugin": instance.is_some_and(|one| one.has_controller),
-        "RequiresTopologies": !plugin.topology.is_empty(),
-        "UpdateTime": time(instance.map_or(Timestamp::NEVER, |one| one.updated_at)),
-    })
-}
-
-fn node_service(id: &str, (node, plugin): OnNode<'_>) -> Value {
-    let mut value = service(id, plugin);
-    value["NodeInfo"] = json!({
-        "AccessibleTopology": { "Segments": strings(&plugin.topology) },
-        "ID": plugin.instance.as_ref().map_or_else(|| node.id.to_string(), |one| one.node_id.clone()),
-        "MaxVolumes": plugin.max_volumes,
-        "RequiresNodeStageVolume": plugin.node_can(NodeCapability::Stage),
-        "SupportsStats": plugin.node_can(NodeCapability::Stats),
-        "SupportsExpand": plugin.node_can(NodeCapability::Expand),
-        "SupportsCondition": plugin.node_can(NodeCapability::Condition),
-    });
-    value
-}
-
-fn controller_service(id: &str, (_, plugin): OnNode<'_>) -> Value {
-    let capabilities = [
-        ("SupportsCreateDelete", ControllerCapability::CreateDelete),
-        ("SupportsAttachDetach", ControllerCapability::AttachDetach),
-        ("SupportsListVolumes", ControllerCapability::ListVolumes),
-        ("SupportsGetCapacity", ControllerCapability::GetCapacity),
-        ("SupportsCreateDeleteSnapshot", ControllerCapability::CreateDeleteSnapshot),
-        ("SupportsListSnapshots", ControllerCapability::ListSnapshots),
-        ("SupportsClone", ControllerCapability::Clone),
-        ("SupportsReadOnlyAttach", ControllerCapability::ReadOnlyAttach),
-        ("SupportsExpand", ControllerCapability::Expand),
-        ("SupportsListVolumesAttachedNodes", ControllerCapability::ListVolumesAttachedNodes),
-        ("SupportsCondition", ControllerCapability::Condition),
-        ("SupportsGet", ControllerCapability::Get),
-    ];
-    let mut value = service(id, plugin);
-    value["ControllerInfo"] =
-        capabilities.into_iter().map(|(key, one)| (key, plugin.controller_can(one))).collect();
-    value
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use api::view::{DeviceGroupView, DeviceInstanceView, DeviceUseView};
 use model::{Name, Node, NodeDevice, Share};
 use scheduler::{DeviceSurvey, DeviceUse};
-use serde_json::{Value, json};
 use state::State;
 
 /// Renders the use of some devices. `Stranded` is a part of `Free`.
@@ -16,10 +15,6 @@ pub(super) fn device_use(usage: DeviceUse) -> DeviceUseView {
         free: usage.free.as_f64(),
         stranded: usage.stranded.as_f64(),
     }
-}
-
-pub(crate) fn node_devices(state: &State, node: &Node) -> Value {
-    json!(device_groups(state, node))
 }
 
 /// Renders each device group of a node with its instances. It counts the allocations of all namespaces and names none.

@@ -17,7 +17,7 @@ pub(crate) enum Doc<'a, T> {
 }
 
 /// A document in a request. Its handler decodes it, since routes word its errors differently.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Sent<T> {
     pub(crate) json: Value,
@@ -31,6 +31,12 @@ struct FieldValue<'a>(&'a dyn AnyField);
 impl<T> Doc<'_, T> {
     pub(crate) fn owned(document: T) -> Self {
         Self::Owned(Box::new(document))
+    }
+}
+
+impl<T> From<Value> for Sent<T> {
+    fn from(json: Value) -> Self {
+        Self { json, document: PhantomData }
     }
 }
 

@@ -1,6 +1,4 @@
-//! The API's JSON of the hot records, made when somebody asks. One noun a file.
-//!
-//! Documents (jobs, namespaces, node pools) write themselves; these are views of what the state keeps compact.
+//! The JSON of records in answers, as structs that borrow from them. One noun a file.
 
 pub(crate) mod acl;
 mod alloc;
@@ -10,13 +8,14 @@ mod alloc_stub;
 mod annotations;
 mod cluster;
 mod csi;
-mod csi_instance;
 mod csi_plugin;
 mod csi_storage;
 mod deployment;
 mod devices;
 mod document;
 mod eval;
+mod event;
+mod event_payload;
 mod explain;
 mod explain_change;
 mod explain_metric;
@@ -41,7 +40,6 @@ mod scaling_policy;
 mod service;
 mod task_event;
 mod task_state;
-mod untyped;
 mod usage;
 mod variable;
 mod volume;
@@ -53,13 +51,14 @@ pub(crate) use alloc_stub::{AllocationStatus, AllocationStub, StubParts};
 pub(crate) use annotations::Annotations;
 pub(crate) use cluster::{HashedNamespace, HashedNodePool, hash};
 pub use cluster::{namespace, node_pool};
-pub(crate) use csi::{CsiVolumeStatus, CsiVolumeStub, CsiVolumesStored, csi_document, redacted_csi_volume};
+pub(crate) use csi::{CsiVolumeStatus, CsiVolumeStub, CsiVolumesStored, redacted_csi_volume};
 pub(crate) use csi_plugin::{CsiPluginHealth, CsiPluginStatus, CsiPluginStub, csi_plugin_ids, csi_plugins};
 pub(crate) use csi_storage::{CsiExternalVolumePage, CsiSnapshotPage, CsiSnapshotStatus, CsiSnapshotsTaken};
 pub(crate) use deployment::DeploymentDetails;
-pub(crate) use devices::node_devices;
+pub(crate) use devices::device_groups;
 pub(crate) use document::{Doc, Sent};
 pub(crate) use eval::Evaluation;
+pub(crate) use event::{ACL_TOPICS, Event};
 pub use explain::{MaySee, Shown, group_explained};
 pub(crate) use field::{Id, Lazy, Text, Time, is_default, non_empty};
 pub use job::job_status;
@@ -77,45 +76,9 @@ pub(crate) use root_key::{JsonWebKeySet, OidcDiscovery, root_key_view};
 pub(crate) use scaling_policy::{ScalingPolicy, ScalingPolicyStub};
 pub(crate) use service::{CheckedService, RegisteredService, service};
 pub use task_event::event_words;
-pub(crate) use untyped::{deployment, eval, node, unmet_dependency};
 pub(crate) use usage::{TasksUsage, UsageSeriesView, task_usages, used_view};
-pub use variable::{LockIds, no_variable, root_key, variable_metadata};
+pub use variable::LockIds;
 pub(crate) use variable::{VariableDetails, VariableMetadata};
 pub(crate) use volume::{HostVolumeStatus, HostVolumeStored, VolumeRemoved, VolumeStub};
 pub use what_if::{MAX_MOVES, what_if};
 pub use whole::whole;
-
-use std::collections::BTreeMap;
-
-use model::{Name, Timestamp};
-use serde_json::{Map, Value};
-
-/// A time as the API writes it: RFC 3339, null for never.
-pub(crate) fn time(at: Timestamp) -> Value {
-    if at.is_never() { Value::Null } else { Value::String(at.to_string()) }
-}
-
-/// A map of strings, empty or not.
-fn strings(map: &BTreeMap<Name, Name>) -> Value {
-    map.iter().map(|(key, value)| (key.to_string(), Value::from(&**value))).collect::<Map<_, _>>().into()
-}
-
-/// A list; null when it is empty.
-pub(crate) fn list(values: Vec<Value>) -> Value {
-    if values.is_empty() { Value::Null } else { Value::Array(values) }
-}
-
-/// Adds `key` unless its value says nothing: null, empty text, zero, false.
-fn put_unless_empty(object: &mut Map<String, Value>, key: &str, value: Value) {
-    let empty = match &value {
-        Value::Null => true,
-        Value::Bool(flag) => !flag,
-        Value::Number(number) => number.as_f64() == Some(0.0),
-        Value::String(text) => text.is_empty(),
-        Value::Array(items) => items.is_empty(),
-        Value::Object(entries) => entries.is_empty(),
-    };
-    if !empty {
-        object.insert(key.to_owned(), value);
-    }
-}

@@ -1,12 +1,11 @@
 //! Variables, as the API shows them.
 
 use model::document::GoMap;
-use model::{Nanos, RootKey, Variable, VariableKey};
+use model::{Nanos, Variable, VariableKey};
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::{Id, Text, root_key_view};
+use super::{Id, Text};
 use crate::authorize::Authorized;
 
 /// Whether a view includes the ID of a lock, with which any writer could release it.
@@ -91,22 +90,4 @@ impl<'a> VariableMetadata<'a> {
     pub(crate) const fn with_items(self, items: Option<&'a GoMap>) -> VariableDetails<'a> {
         VariableDetails { metadata: self, items }
     }
-}
-
-/// Renders a variable without its items.
-#[must_use]
-pub fn variable_metadata(variable: &Variable, lock_ids: LockIds) -> Value {
-    json!(VariableMetadata::new(variable, lock_ids))
-}
-
-/// Renders a variable that is not there.
-#[must_use]
-pub fn no_variable(key: &VariableKey) -> Value {
-    json!(VariableMetadata::absent(key))
-}
-
-/// Renders the metadata of a root key.
-#[must_use]
-pub fn root_key(key: &RootKey) -> Value {
-    json!(root_key_view(key))
 }

@@ -2,10 +2,13 @@
 //!
 //! Limits: secrets of tokens and items of variables are not shown.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::State;
 
-use super::{Allocation, LockIds, deployment, eval, namespace, node, node_pool, root_key, variable_metadata};
+use super::{
+    Allocation, DeploymentDetails, Evaluation, LockIds, NodeDetails, VariableMetadata, namespace, node_pool,
+    root_key_view,
+};
 use crate::filter::Filter;
 
 /// Every record by the name of its kind; with a filter only those that it fits. A kind without records is left out.
@@ -32,15 +35,21 @@ pub fn whole(state: &State, filter: Option<&Filter>) -> Value {
         token
     };
     add("ACLTokens", state.acl_tokens().map(|one| token(one)).collect());
-    add("Allocs", state.allocs().map(|alloc| serde_json::json!(Allocation::from(&**alloc))).collect());
-    add("Deployments", state.deployments().map(|one| deployment(one)).collect());
-    add("Evals", state.evals().map(|one| eval(one)).collect());
+    add("Allocs", state.allocs().map(|alloc| json!(Allocation::from(&**alloc))).collect());
+    add(
+        "Deployments",
+        state.deployments().map(|deployment| json!(DeploymentDetails::from(&**deployment))).collect(),
+    );
+    add("Evals", state.evals().map(|eval| json!(Evaluation::from(&**eval))).collect());
     add("HostVolumes", state.volumes().map(|one| one.to_json()).collect());
     add("Jobs", state.jobs().map(|one| one.to_json()).collect());
     add("Namespaces", state.namespaces().map(|one| namespace(one)).collect());
     add("NodePools", state.node_pools().map(|one| node_pool(one)).collect());
-    add("Nodes", state.nodes().map(|one| node(one)).collect());
-    add("RootKeys", state.root_keys().map(|one| root_key(one)).collect());
-    add("Variables", state.variables().map(|variable| variable_metadata(variable, LockIds::Shown)).collect());
+    add("Nodes", state.nodes().map(|node| json!(NodeDetails::from(&**node))).collect());
+    add("RootKeys", state.root_keys().map(|key| json!(root_key_view(key))).collect());
+    add(
+        "Variables",
+        state.variables().map(|variable| json!(VariableMetadata::new(variable, LockIds::Shown))).collect(),
+    );
     Value::Object(kinds)
 }

@@ -131,7 +131,7 @@ fn routes() -> RouteTable<Agent> {
             "/v1/job/*id",
             Reach::Region,
             handler(|call: Call<Agent>| async move {
-                Err(ApiError::not_found("job not found").with_meta(call.read_meta(7)))
+                Err::<Reply, _>(ApiError::not_found("job not found").with_meta(call.read_meta(7)))
             }),
         ),
         route(

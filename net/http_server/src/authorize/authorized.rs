@@ -127,12 +127,12 @@ impl<T> Filtered<T> {
         Filtered(self.0.into_iter().map(view).collect())
     }
 
-    /// Takes the entries out, for paging.
+    /// Takes the entries out, to encode them.
     pub(crate) fn into_inner(self) -> Vec<T> {
         self.0
     }
 
-    /// Puts entries back that came out of [`Filtered::into_inner`].
+    #[cfg(test)]
     pub(crate) fn again(items: Vec<T>) -> Filtered<T> {
         Filtered(items)
     }

@@ -10,7 +10,7 @@ use crate::{ApiError, Call, Json, Reply};
 /// The future that a handler returns.
 pub type HandlerFuture = Pin<Box<dyn Future<Output = Result<Reply, ApiError>> + Send>>;
 
-type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
+pub(super) type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
 /// A handler of any type.
 pub struct Handler<B: ?Sized> {

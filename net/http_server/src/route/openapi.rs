@@ -4,10 +4,11 @@
 
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
+use schemars::transform::{ReplaceBoolSchemas, Transform as _};
 use serde_json::{Map, Value, json};
 use wire::http::{ERROR_KIND, ErrorKind};
 
-use super::handler::Content;
+use super::handler::{Content, SchemaFn};
 use super::{Method, Reach, Route, RouteTable};
 use crate::authorize::Scope;
 
@@ -26,7 +27,8 @@ impl<B: ?Sized> RouteTable<B> {
     #[must_use]
     pub fn openapi(&self) -> Value {
         let settings = SchemaSettings::draft2020_12()
-            .with(|settings| settings.definitions_path = "/components/schemas".into());
+            .with(|settings| settings.definitions_path = "/components/schemas".into())
+            .with_transform(objects_only());
         let mut schemas = Schemas {
             requests: settings.clone().for_deserialize().into_generator(),
             answers: settings.for_serialize().into_generator(),
@@ -107,6 +109,13 @@ impl Schemas {
     }
 }
 
+/// Some generators of clients refuse `true` as a schema.
+fn objects_only() -> ReplaceBoolSchemas {
+    let mut transform = ReplaceBoolSchemas::default();
+    transform.skip_additional_properties = true;
+    transform
+}
+
 fn parameter_name(segment: &str) -> Option<&str> {
     segment.strip_prefix([':', '*'])
 }
@@ -128,10 +137,15 @@ fn parameters<B: ?Sized>(route: &Route<B>) -> Value {
 }
 
 fn content(content: Content, generator: &mut SchemaGenerator) -> Value {
+    let mut generate = |schema: SchemaFn| {
+        let mut schema = schema(generator);
+        objects_only().transform(&mut schema);
+        schema
+    };
     match content {
-        Content::Json(schema) => json!({ "application/json": { "schema": schema(generator) } }),
+        Content::Json(schema) => json!({ "application/json": { "schema": generate(schema) } }),
         // OpenAPI 3.1 has no way to describe the items of a stream.
-        Content::JsonStream(schema) => json!({ "application/json": { "x-itemSchema": schema(generator) } }),
+        Content::JsonStream(schema) => json!({ "application/json": { "x-itemSchema": generate(schema) } }),
         Content::Other(media_type) if media_type.starts_with("text/") => {
             json!({ media_type: { "schema": { "type": "string" } } })
         }

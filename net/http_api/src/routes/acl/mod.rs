@@ -7,7 +7,6 @@ mod auth_methods;
 mod binding_rules;
 mod bootstrap;
 mod document;
-mod event;
 mod forward_region;
 mod introduction;
 mod login;
@@ -15,8 +14,6 @@ mod policies;
 mod roles;
 mod self_token;
 mod tokens;
-
-pub(super) use event::{AclEvent, TOPICS};
 
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

@@ -17,7 +17,7 @@ use crate::filter::Filter;
 use crate::lane::Lane;
 use crate::routes::explain;
 use crate::routes::history::may_see;
-use crate::routes::members::member;
+use crate::routes::members::member_view;
 use crate::routes::reading::job_key;
 use crate::what_if::{DraftNamespace, WhatIfQuestion};
 use crate::{ApiError, Authorized, Call, views};
@@ -88,7 +88,7 @@ pub(super) async fn render<C: Cluster>(
 fn matches(filter: &Filter, record: Record<'_>) -> Result<bool, crate::filter::EvaluateError> {
     match record {
         Record::Job(job) => filter.matches(&views::Doc::Borrowed(job)),
-        Record::Node(node) => filter.matches(&views::node(node)),
+        Record::Node(node) => filter.matches(&views::NodeDetails::from(node)),
         Record::Alloc(alloc) => views::Allocation::from(alloc).matches(filter),
     }
 }
@@ -171,8 +171,7 @@ fn server(cluster: &impl Cluster, server: ServerInfo) -> web::Server {
     let members = cluster.members();
     let found =
         members.iter().find(|one| *one.profile.name == *name && *one.profile.region == *cluster.region());
-    let tags = found.map(|one| member(one, cluster.agent().version)["Tags"].take());
-    let tags = tags.and_then(|tags| serde_json::from_value(tags).ok()).unwrap_or_default();
+    let tags = found.map(|member| member_view(member, cluster.agent().version).tags).unwrap_or_default();
     // A leader is alive, however busy it is.
     web::Server { name, tags, address, http_address, leader, voter, alive: alive || leader }
 }
