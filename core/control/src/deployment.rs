@@ -28,6 +28,8 @@ use crate::token::EvalIds;
 const PAUSE_FOR_EACH: Nanos = Nanos(50_000);
 /// The allocations of a deployment that is too small to need a pause.
 const SMALL: u32 = 1_000;
+/// The wait for further verdicts once everything is placed. Only the last one is likely to give the scheduler something to do.
+const WAIT_FOR_REST: Nanos = Nanos::from_secs(1);
 
 /// The progress of a deployment that has been acted on.
 #[derive(Debug, Clone, Copy, Default)]
@@ -36,6 +38,8 @@ struct DeploymentProgress {
     healthy: u32,
     /// The end of the pause after its last evaluation.
     paused_until: Option<Timestamp>,
+    /// The end of [`WAIT_FOR_REST`].
+    waits_until: Option<Timestamp>,
     /// Its entry among the deadlines.
     deadline: Option<Timestamp>,
 }
@@ -203,13 +207,20 @@ impl DeploymentWatcher {
             seen.healthy = healthy;
             return None;
         }
-        if let Some(end) = seen.paused_until.filter(|end| now < *end) {
+
+        let groups = || deployment.groups.values();
+        let awaits_rest = groups()
+            .all(|group| group.desired_canaries == 0 && group.placed == group.desired_total)
+            && groups().any(|group| group.healthy < group.desired_total);
+        seen.waits_until = awaits_rest.then(|| seen.waits_until.unwrap_or(now + WAIT_FOR_REST));
+        if let Some(end) = seen.paused_until.max(seen.waits_until).filter(|end| now < *end) {
             let next = seen.deadline.map_or(end, |deadline| deadline.min(end));
             self.look_again_at(deployment.id, Some(next));
             return None;
         }
         let size: u32 = deployment.groups.values().map(|group| group.desired_total).sum();
         seen.healthy = healthy;
+        seen.waits_until = None;
         seen.paused_until = (size > SMALL).then(|| now + Nanos(PAUSE_FOR_EACH.0 * i64::from(size)));
         let eval = follow_up(state, now, deployment.id, ids.next_id())?;
         Some(Command::UpsertEvals(vec![*eval]))
