@@ -50,6 +50,14 @@ pub(crate) struct Row {
     pub(crate) class: u32,
 }
 
+/// The properties that all nodes of a kind have, so that only the first one's record is read.
+#[derive(Clone, Copy)]
+struct Traits {
+    kind: u32,
+    class: u32,
+    has_devices: bool,
+}
+
 /// The candidate nodes.
 #[derive(Debug, Default)]
 pub(crate) struct CandidateSet {
@@ -128,7 +136,7 @@ impl CandidateSet {
             by_slot: vec![Slot { mixed: 0, row: NO_ROW, class: 0 }; slots],
             ..Self::default()
         };
-        let mut known: BTreeMap<(u64, u64), Option<u32>> = BTreeMap::new();
+        let mut known: BTreeMap<(u64, u64), Option<Traits>> = BTreeMap::new();
         let mut offers: BTreeMap<u64, u32> = BTreeMap::new();
         let mut distinct: Vec<(&Node, u32)> = Vec::new();
         let mut computed_classes: BTreeMap<u64, u32> = BTreeMap::new();
@@ -137,22 +145,22 @@ impl CandidateSet {
         // All three are in the order of ids and hold the same nodes.
         let places = columns.in_order().zip(columns.slots());
         for (node, (read, slot)) in snapshot.nodes().zip(places).filter(|(_, (read, _))| read.ready) {
-            let kind = *known.entry((read.class, read.offer)).or_insert_with(|| {
+            let traits = *known.entry((read.class, read.offer)).or_insert_with(|| {
                 in_scope(job, node).then(|| {
                     let (first, kind) = (index(candidate_set.nodes.len()), index(candidate_set.kinds.len()));
                     let same_offer =
                         *offers.entry(read.offer).or_insert_with(|| first_alike(&mut distinct, node, kind));
                     let same_class = *computed_classes.entry(read.class).or_insert(kind);
                     candidate_set.kinds.push(Kind { first, class: read.class, same_class, same_offer });
-                    kind
+                    let class = *classes.entry(node.class.clone()).or_insert_with(|| {
+                        candidate_set.classes.push(node.class.clone());
+                        index(candidate_set.classes.len() - 1)
+                    });
+                    Traits { kind, class, has_devices: !node.resources.devices.is_empty() }
                 })
             });
-            let Some(kind) = kind else { continue };
-            let class = *classes.entry(node.class.clone()).or_insert_with(|| {
-                candidate_set.classes.push(node.class.clone());
-                index(candidate_set.classes.len() - 1)
-            });
-            candidate_set.push(node, &read, slot, kind, class);
+            let Some(traits) = traits else { continue };
+            candidate_set.push(node, &read, slot, traits);
             if let Some(devices) = columns.free_devices(slot) {
                 device_models.add(node, devices);
             }
@@ -174,7 +182,13 @@ impl CandidateSet {
         candidate_set
     }
 
-    fn push(&mut self, node: &Arc<Node>, read: &NodeRow, slot: u32, kind: u32, class: u32) {
+    fn push(
+        &mut self,
+        node: &Arc<Node>,
+        read: &NodeRow,
+        slot: u32,
+        Traits { kind, class, has_devices }: Traits,
+    ) {
         let mixed = splitmix(folded(read.id.0));
         self.by_slot[slot as usize] = Slot { mixed, row: index(self.nodes.len()), class };
         self.rows.push(Row {
@@ -183,7 +197,7 @@ impl CandidateSet {
             mixed,
             slot,
             max_allocs: read.max_allocs,
-            has_devices: !node.resources.devices.is_empty(),
+            has_devices,
             class,
         });
         self.nodes.push(Arc::clone(node));
