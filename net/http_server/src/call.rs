@@ -133,13 +133,13 @@ impl<B: ?Sized> Call<B> {
     }
 
     /// Reads the body as JSON; an empty one is refused.
-    pub async fn take_json(&mut self) -> Result<serde_json::Value, ApiError> {
+    pub(crate) async fn take_json(&mut self) -> Result<serde_json::Value, ApiError> {
         let bytes = self.take_body().await?;
         self.decode_json(&bytes).await
     }
 
     /// Reads the body as JSON; `None` when it is empty.
-    pub async fn take_optional_json(&mut self) -> Result<Option<serde_json::Value>, ApiError> {
+    async fn take_optional_json(&mut self) -> Result<Option<serde_json::Value>, ApiError> {
         let bytes = self.take_body().await?;
         if bytes.is_empty() { Ok(None) } else { self.decode_json(&bytes).await.map(Some) }
     }

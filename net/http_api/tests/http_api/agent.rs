@@ -72,7 +72,8 @@ async fn who(mut call: Call<Agent>) -> Result<Reply, ApiError> {
     });
     let internal = call.parts.headers.keys().filter(|name| name.as_str().starts_with("x-nomadctl")).count();
     let body = String::from_utf8(call.take_body().await?.to_vec()).unwrap();
-    Reply::json(&format!("{via}{} internal={internal} body={body}", forwarded.unwrap_or_default()))
+    http_api::Json::new(&format!("{via}{} internal={internal} body={body}", forwarded.unwrap_or_default()))
+        .map(Reply::from)
 }
 
 /// Makes the API of an agent that leads, or that passes everything on to a leader.

@@ -103,13 +103,13 @@ impl Reply {
     }
 
     /// A JSON object or scalar.
-    pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Reply, ApiError> {
+    pub(crate) fn json<T: Serialize + ?Sized>(value: &T) -> Result<Reply, ApiError> {
         let json = serde_json::to_vec(value).map_err(cannot_encode)?;
         Ok(Reply::new(ReplyBody::Json(json)))
     }
 
     /// A JSON list of entries that the caller may see.
-    pub fn list<T: Serialize>(entries: &Filtered<T>) -> Result<Reply, ApiError> {
+    pub(crate) fn list<T: Serialize>(entries: &Filtered<T>) -> Result<Reply, ApiError> {
         let mut reply = Reply::json(entries.as_slice())?;
         reply.filtered = true;
         Ok(reply)
