@@ -1,7 +1,8 @@
 //! Decides what the state forgets: terminal evaluations, allocations, deployments, jobs and nodes after a while.
 //!
 //! A pass goes through the jobs in slices, so that the leader serves heartbeats and other writes get into the log in between.
-//! Limits: a step looks at about [`SLICE`] records, or one job, and deletes about [`BATCH`]; one pass every [`GcOptions::interval`].
+//! Limits: a step looks at about [`SLICE`] records, or one job, and deletes about [`BATCH`], or one finished batch job;
+//! one pass every [`GcOptions::interval`].
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -22,18 +23,20 @@ pub const SLICE: usize = 2_048;
 #[derive(Debug)]
 pub struct Sweep {
     options: GcOptions,
+    /// The time of the first step, at which ages are measured: what ends later is not this pass's to delete.
+    began: Option<Timestamp>,
     /// The last job that was looked at.
     last: Option<JobKey>,
     has_seen_all: bool,
-    /// Commands that have yet to be proposed, each with the number of records that it deletes.
-    queued: VecDeque<(usize, Command)>,
+    /// Runs of commands that have yet to be proposed, each with the number of records that it deletes.
+    queued: VecDeque<(usize, Vec<Command>)>,
 }
 
 impl Sweep {
     /// Begins a pass that forgets what is older than `options` allow.
     #[must_use]
     pub const fn new(options: GcOptions) -> Self {
-        Self { options, last: None, has_seen_all: false, queued: VecDeque::new() }
+        Self { options, began: None, last: None, has_seen_all: false, queued: VecDeque::new() }
     }
 
     /// Whether no step is left.
@@ -45,15 +48,16 @@ impl Sweep {
     /// Returns the commands to commit before the next step, if there are any.
     pub fn step(&mut self, state: &State, now: Timestamp) -> Vec<Command> {
         if self.queued.is_empty() && !self.has_seen_all {
-            self.look_at_slice(state, now);
+            let began = *self.began.get_or_insert(now);
+            self.look_at_slice(state, began);
         }
 
         let (mut commands, mut deleted) = (Vec::new(), 0);
         while deleted < BATCH
-            && let Some((count, command)) = self.queued.pop_front()
+            && let Some((count, run)) = self.queued.pop_front()
         {
             deleted += count;
-            commands.push(command);
+            commands.extend(run);
         }
         commands
     }
@@ -69,15 +73,35 @@ impl Sweep {
         }
         self.has_seen_all = records < SLICE;
 
-        let mut batch = garbage_of(state, now, &self.options, &keys);
+        let (stopped, finished): (BTreeSet<_>, BTreeSet<_>) = dead_jobs(state, now, &self.options, &keys)
+            .partition(|key| state.job(key).is_some_and(|job| job.stopped()));
+        keys.retain(|key| !finished.contains(key));
+        let mut batch = garbage_of(state, now, &self.options, &keys, stopped);
         if self.has_seen_all {
             batch.nodes = old_nodes(state, now, &self.options);
         }
-        self.queued = split(&batch);
+        self.queue_finished_jobs(state, finished);
+        self.queued.extend(split(&batch).into_iter().map(|(count, command)| (count, vec![command])));
 
         let since = now - self.options.acl_tokens;
         if self.has_seen_all && state.has_expired_acl_tokens(since) {
-            self.queued.push_back((1, Command::Acl(AclCommand::CollectTokens { since })));
+            self.queued.push_back((1, vec![Command::Acl(AclCommand::CollectTokens { since })]));
+        }
+    }
+
+    /// Each goes within one step: evaluated without some of its allocations, it would run them again.
+    fn queue_finished_jobs(&mut self, state: &State, mut jobs: BTreeSet<JobKey>) {
+        let mut batch = GcBatch::default();
+        while let Some(key) = jobs.pop_first() {
+            batch.allocs.extend(state.allocs_of_job(&key).map(|alloc| alloc.id));
+            batch.evals.extend(state.evals_of_job(&key).map(|eval| eval.id));
+            batch.jobs.push(key);
+
+            let count = batch.allocs.len() + batch.evals.len() + batch.jobs.len();
+            if count >= BATCH || jobs.is_empty() {
+                let run = split(&std::mem::take(&mut batch)).into_iter().map(|(_, command)| command);
+                self.queued.push_back((count, run.collect()));
+            }
         }
     }
 }
@@ -89,15 +113,29 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
     std::iter::from_fn(|| (!sweep.is_done()).then(|| sweep.step(state, now))).flatten().collect()
 }
 
-/// Returns what may be forgotten of some jobs.
-fn garbage_of(state: &State, now: Timestamp, options: &GcOptions, keys: &[&JobKey]) -> GcBatch {
+/// Returns those of some jobs that may be forgotten.
+fn dead_jobs(
+    state: &State,
+    now: Timestamp,
+    options: &GcOptions,
+    keys: &[&JobKey],
+) -> impl Iterator<Item = JobKey> {
+    let mut data = Retention::new(state);
+    let mut is_over = move |key: &JobKey| is_dead(state, key, now, options) && !data.keeps_job(key);
+    // A job that a remaining one names in `depends_on` stays: the next version or child will ask for its result.
+    keys.iter().copied().filter(move |key| is_over(key) && state.dependents(key).all(&mut is_over)).cloned()
+}
+
+/// Returns what may be forgotten of the jobs of `keys`, of which `jobs` go whole.
+fn garbage_of(
+    state: &State,
+    now: Timestamp,
+    options: &GcOptions,
+    keys: &[&JobKey],
+    jobs: BTreeSet<JobKey>,
+) -> GcBatch {
     let mut batch = GcBatch::default();
     let mut data = Retention::new(state);
-    let mut is_over = |key: &JobKey| is_dead(state, key, now, options) && !data.keeps_job(key);
-    // A job that a remaining one names in `depends_on` stays: the next version or child will ask for its result.
-    let jobs = keys.iter().filter(|key| is_over(key) && state.dependents(key).all(&mut is_over));
-    let jobs: BTreeSet<JobKey> = jobs.map(|key| JobKey::clone(key)).collect();
-
     let mut evals = BTreeSet::new();
     let mut allocs = BTreeSet::new();
     let all_evals = keys.iter().flat_map(|key| state.evals_of_job(key));
@@ -217,9 +255,9 @@ fn awaits_room(state: &State, alloc: &Alloc) -> bool {
 }
 
 /// The state keeps whatever an allocation refers to, so allocations come first and jobs last.
-fn split(batch: &GcBatch) -> VecDeque<(usize, Command)> {
-    let mut commands = VecDeque::new();
-    let mut push = |count: usize, batch: GcBatch| commands.push_back((count, Command::Gc(batch)));
+fn split(batch: &GcBatch) -> Vec<(usize, Command)> {
+    let mut commands = Vec::new();
+    let mut push = |count: usize, batch: GcBatch| commands.push((count, Command::Gc(batch)));
     for allocs in batch.allocs.chunks(BATCH) {
         push(allocs.len(), GcBatch { allocs: allocs.to_vec(), ..GcBatch::default() });
     }
@@ -248,6 +286,19 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+
+    #[test]
+    fn a_finished_batch_job_is_never_left_with_a_part_of_its_allocations() {
+        let (node, now) = (testkit::node(1), Timestamp(1 << 61));
+        let job = Arc::new(model::Job { status: "dead".to_owned(), ..testkit::batch_job("sums") });
+        let done = (0..1_000)
+            .map(|number| testkit::finished(testkit::alloc(&job, number, &node), false, Timestamp(1)));
+        let mut state = state::Builder::new().node(node.clone()).job(Arc::clone(&job)).allocs(done).build();
+        for command in Sweep::new(GcOptions::force()).step(&state, now) {
+            let _applied = state.apply(state.index + 1, &state::Entry::new(now, command));
+        }
+        assert_eq!((state.job_count(), state.alloc_count()), (0, 0));
+    }
 
     #[test]
     fn a_large_state_is_collected_whole_in_small_steps() {

@@ -216,7 +216,10 @@ impl Running {
             }
             Action::WakeAt(at) => {
                 let wait = Duration::from_nanos(at.since(now).0.max(0).unsigned_abs());
-                self.wake_at = Some(Instant::now() + wait);
+                // The machine asks for what is due after every event. Moving the timer each time would keep it from firing.
+                let is_due = at <= now + Nanos(1);
+                let set = self.wake_at.filter(|set| is_due && *set <= Instant::now());
+                self.wake_at = set.or(Some(Instant::now() + wait));
             }
         }
     }
