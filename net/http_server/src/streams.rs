@@ -3,8 +3,6 @@
 //! Limits: other answers that go on, such as a file or a log, are cut off, since half of them must not look whole. A reader that
 //! takes nothing is waited for only as long as the agent says.
 
-use std::future::Future as _;
-use std::task::Poll;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -14,6 +12,8 @@ use tokio::sync::watch;
 
 /// The path of the stream of events.
 pub const EVENT_STREAM: &str = "/v1/event/stream";
+/// The silence after which a stream has sent all that it has. It also pauses while it encodes.
+const QUIET: Duration = Duration::from_millis(100);
 
 /// The answers that end with the agent.
 #[derive(Debug, Default)]
@@ -25,16 +25,20 @@ pub(crate) struct Streams {
 impl Streams {
     /// Has the body of an answer end when the agent stops.
     pub(crate) fn ends(&self, response: Response) -> Response {
-        let mut stops = self.stops.subscribe();
-        let mut told = Box::pin(async move {
-            // Nobody who could tell is left, which is an end, too.
-            let _ = stops.wait_for(|stops| *stops).await;
-        });
         response.map(|body| {
-            let mut pieces = body.into_data_stream();
-            let rest = futures::stream::poll_fn(move |context| match pieces.poll_next_unpin(context) {
-                Poll::Pending => told.as_mut().poll(context).map(|()| None),
-                ready => ready,
+            let start = (body.into_data_stream(), self.stops.subscribe());
+            let rest = futures::stream::unfold(start, |(mut pieces, mut stops)| async move {
+                let drained = async {
+                    // Nobody who could tell is left, which is an end, too.
+                    let _ = stops.wait_for(|stops| *stops).await;
+                    tokio::time::sleep(QUIET).await;
+                };
+                let piece = tokio::select! {
+                    biased;
+                    piece = pieces.next() => piece?,
+                    () = drained => return None,
+                };
+                Some((piece, (pieces, stops)))
             });
             Body::from_stream(rest.fuse())
         })

@@ -60,7 +60,7 @@ impl<'a, C: Cluster> BlockingQuery<'a, C> {
         F: Future<Output = Result<Read<Reply>, ApiError>>,
     {
         let _turn = match &self.asker {
-            Some(asker) if asker.find(self.arrival).is_none() => Some(asker.turn().await),
+            Some(asker) if asker.find(self.arrival).is_none() => asker.turn().await,
             _ => None,
         };
         self.answer(Box::pin(read())).await

@@ -122,13 +122,18 @@ impl<C: Cluster, L: List> Listing<'_, C, L> {
     ) -> Result<Read<Reply>, ApiError> {
         let (list, state) = (Arc::clone(&self.list), Arc::clone(&query.state));
         let candidates = || self.list.records(&query.state, self.seek);
+        let mut pace = self.call.account.pace();
+        // One change wakes any number of queries.
+        if self.call.query.index > 0 {
+            pace.pause().await;
+        }
         let candidates = if list.needs_scan(self.seek) {
+            pace.admit().await?;
             self.call.account.scan(candidates).await?
         } else {
             candidates()?
         };
 
-        let mut pace = self.call.account.pace();
         let mut examined = 0;
         let candidates = Box::new(candidates.inspect(|_| examined += 1));
         let chosen = self.choose(&state, candidates, &mut pace).await;

@@ -221,7 +221,7 @@ impl Feed {
                 }
             }
             // A reader that is far behind finds each entry ready.
-            tokio::task::coop::consume_budget().await;
+            tokio::task::yield_now().await;
         }
     }
 }

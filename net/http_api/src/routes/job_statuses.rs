@@ -181,7 +181,9 @@ async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<JobOverview<
 
     read::page(&call, wanted).await.map_err(|error| match error.status() {
         // Clients know a refused filter of this list by 500.
-        StatusCode::BAD_REQUEST => ApiError::internal(error.text()).with_kind(ErrorKind::Invalid),
+        StatusCode::BAD_REQUEST if !call.query.bad_index => {
+            ApiError::internal(error.text()).with_kind(ErrorKind::Invalid)
+        }
         _ => error,
     })
 }

@@ -42,5 +42,5 @@ pub(super) async fn metrics<C: Cluster>(call: Call<C>) -> Result<Json<MetricsSum
         }
         Json::new(&report.summary(call.backend.now()))
     };
-    call.account.scan(encode).await
+    call.account.urgent_scan(encode).await
 }

@@ -131,7 +131,7 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if state.namespace(name).is_none() {
         return Err(ApiError::internal("namespace not found").with_kind(ErrorKind::NotFound));
     }
-    let uses = call.account.scan(|| Ok(uses(&state, name, call.backend.region()))).await?;
+    let uses = call.account.urgent_scan(|| Ok(uses(&state, name, call.backend.region()))).await?;
     if !uses.is_empty() {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }

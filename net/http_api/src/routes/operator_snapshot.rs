@@ -61,7 +61,7 @@ async fn save<C: Cluster>(mut call: Call<C>, saving: Arc<Mutex<()>>) -> Result<R
     let writing = tokio::spawn(async move { (backend.save_state(key).await, turn) });
     let (archive, _turn) = writing.await.map_err(|error| ApiError::internal(error.to_string()))?;
     let archive = archive?;
-    let digest = call.account.scan(|| digest_of(&archive)).await?;
+    let digest = call.account.urgent_scan(|| digest_of(&archive)).await?;
 
     // An archive costs too much to be made twice, so it waits for its memory. The turn keeps others from piling up.
     let charge = match call.account.charge(archive.len()) {

@@ -104,7 +104,7 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Stored, A
         orphan @ Some((node, _)) => Ok((Arc::clone(node), orphan)),
         None => Ok((place_volume(&state, &volume).map_err(|error| not_placed(&error))?, None)),
     };
-    let (node, orphan) = call.account.scan(place).await?;
+    let (node, orphan) = call.account.urgent_scan(place).await?;
     state.check_volume_quota(&volume).map_err(|error| not_applied(&error))?;
     let known = state.volume(&volume.id);
     if let Some((_, orphan)) = orphan {

@@ -25,6 +25,7 @@ pub(super) struct Processor {
     /// Bounds the memory of unfinished work.
     sliced_requests: FairPool,
     scans: FairPool,
+    urgent_scans: FairPool,
 }
 
 /// The slices of one piece of work. Drop it before waiting for anything else.
@@ -42,6 +43,7 @@ impl Default for Processor {
         Self {
             cores: FairPool::new(cores, cores),
             sliced_requests: FairPool::new(SLICED_REQUESTS, SLICED_REQUESTS * FULL_SHARES),
+            urgent_scans: FairPool::new(SCANS, SCANS * FULL_SHARES),
             scans: FairPool::new(SCANS, SCANS * FULL_SHARES),
         }
     }
@@ -56,7 +58,20 @@ impl AnswerAccount {
 
     /// Runs work that grows with the state and cannot pause, while another thread takes over this one's tasks.
     pub async fn scan<T>(&self, work: impl FnOnce() -> Result<T, ApiError>) -> Result<T, ApiError> {
-        let _turn = self.queue_for(&self.budget.processor.scans).await?;
+        self.scan_in(&self.budget.processor.scans, work).await
+    }
+
+    /// The same for writes and monitoring, which wait for no reader.
+    pub async fn urgent_scan<T>(&self, work: impl FnOnce() -> Result<T, ApiError>) -> Result<T, ApiError> {
+        self.scan_in(&self.budget.processor.urgent_scans, work).await
+    }
+
+    async fn scan_in<T>(
+        &self,
+        pool: &FairPool,
+        work: impl FnOnce() -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
+        let _turn = self.queue_for(pool).await?;
         if Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread {
             tokio::task::block_in_place(work)
         } else {
@@ -75,18 +90,28 @@ impl AnswerAccount {
 impl Pace<'_> {
     /// Waits for the next slice if this one is used up. Call it before each small step.
     pub async fn step(&mut self) -> Result<(), ApiError> {
-        if self.slice_began.elapsed() < SLICE {
-            return Ok(());
+        if self.slice_began.elapsed() >= SLICE {
+            self.admit().await?;
+            self.pause().await;
         }
+        Ok(())
+    }
 
+    /// Waits until the work may hold more memory than one slice fills.
+    pub async fn admit(&mut self) -> Result<(), ApiError> {
         self.core = None;
         if self.admission.is_none() {
             self.admission =
                 Some(self.account.queue_for(&self.account.budget.processor.sliced_requests).await?);
         }
+        Ok(())
+    }
+
+    /// Waits for the next slice, whatever is left of this one.
+    pub async fn pause(&mut self) {
+        self.core = None;
         self.core = Some(self.account.next_slice().await);
         self.slice_began = Instant::now();
-        Ok(())
     }
 
     pub(super) fn account(&self) -> AnswerAccount {

@@ -8,6 +8,7 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderValue, header};
@@ -99,9 +100,11 @@ impl Asker {
         (same_rights && answer.state >= since).then_some(answer)
     }
 
-    /// Waits until none of the others is making an answer, and keeps them from beginning one.
-    pub async fn turn(&self) -> OwnedMutexGuard<()> {
-        Arc::clone(&self.slot.turn).lock_owned().await
+    /// Waits until none of the others is making an answer, and keeps them from beginning one. The wait is short, since
+    /// not every answer can be shared.
+    pub async fn turn(&self) -> Option<OwnedMutexGuard<()>> {
+        const TURN_TIMEOUT: Duration = Duration::from_secs(1);
+        tokio::time::timeout(TURN_TIMEOUT, Arc::clone(&self.slot.turn).lock_owned()).await.ok()
     }
 
     /// Offers a reply that was made of the state of index `state` to the others.
