@@ -38,6 +38,10 @@ impl<'a, C: Cluster> BlockingQuery<'a, C> {
         Ok(Self { call, wait, asker: call.asker(), format, arrival: state.index, state })
     }
 
+    pub(super) fn was_woken(&self) -> bool {
+        self.state.index != self.arrival
+    }
+
     /// Whether something of this index is to be the answer.
     pub(super) fn ends_at(&self, index: u64) -> bool {
         self.wait.ends_at(&self.state, index)

@@ -124,7 +124,7 @@ impl<C: Cluster, L: List> Listing<'_, C, L> {
         let candidates = || self.list.records(&query.state, self.seek);
         let mut pace = self.call.account.pace();
         // One change wakes any number of queries.
-        if self.call.query.index > 0 {
+        if query.was_woken() {
             pace.pause().await;
         }
         let candidates = if list.needs_scan(self.seek) {

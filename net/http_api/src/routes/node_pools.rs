@@ -8,7 +8,7 @@ use state::{Command, State, Table};
 use super::errors::not_applied;
 use super::job_list::Jobs;
 use super::node_list::Nodes;
-use super::reading::{found, read_durations, uuid_prefix};
+use super::reading::{found, read_durations};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
@@ -143,17 +143,14 @@ fn pool_name<C: Cluster>(call: &Call<C>) -> Result<String, ApiError> {
 }
 
 /// `GET /v1/node/pool/:name/nodes`
-async fn pool_nodes<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<NodeListEntry<'static>>>, ApiError> {
+async fn pool_nodes<C: Cluster>(call: Call<C>) -> Result<Json<Vec<NodeListEntry<'static>>>, ApiError> {
     let name = pool_name(&call)?;
-    call.query.prefix = uuid_prefix(&call.query.prefix, "node")?;
     read::page(&call, Nodes::new(&call.query, (name != "all").then_some(name))?).await
 }
 
 /// `GET /v1/node/pool/:name/jobs`
-async fn pool_jobs<C: Cluster>(mut call: Call<C>) -> Result<Json<Vec<JobListEntry<'static>>>, ApiError> {
+async fn pool_jobs<C: Cluster>(call: Call<C>) -> Result<Json<Vec<JobListEntry<'static>>>, ApiError> {
     let name = pool_name(&call)?;
-    // This list takes no prefix.
-    call.query.prefix.clear();
     read::page(&call, Jobs::new(&call.query, Some(name))?).await
 }
 

@@ -6,15 +6,19 @@
 //! Limits: one token has [`SLICED_REQUESTS`] requests between slices, and [`SCANS`] scans.
 
 use std::num::NonZero;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::sync::oneshot;
 
 use super::budget::{AnswerAccount, FULL_SHARES};
 use crate::ApiError;
 use crate::fair_pool::{FairPool, Grant};
 
 const SLICE: Duration = Duration::from_millis(1);
+/// The time after which a core goes to the next request in any case.
+const MAX_LEASE: Duration = Duration::from_millis(500);
 const SLICED_REQUESTS: usize = 32;
 const SCANS: usize = 2;
 
@@ -34,7 +38,13 @@ pub struct Pace<'a> {
     account: &'a AnswerAccount,
     slice_began: Instant,
     admission: Option<Grant>,
-    core: Option<Grant>,
+    core: Option<Lease>,
+}
+
+/// The use of a core, until this is dropped.
+#[derive(Debug)]
+pub(super) struct Lease {
+    _end: Option<oneshot::Sender<()>>,
 }
 
 impl Default for Processor {
@@ -79,11 +89,24 @@ impl AnswerAccount {
         }
     }
 
-    /// Waits for a core, and then for all other tasks and sockets that are ready.
-    pub(super) async fn next_slice(&self) -> Grant {
-        let core = self.budget.processor.cores.acquire(&self.owner, 1).await;
-        tokio::task::yield_now().await;
-        core
+    /// Waits for a core, and then for all other tasks and sockets that are ready. A task of its own holds the core, so that a
+    /// request which is not being polled cannot keep it from the others.
+    pub(super) async fn next_slice(&self) -> Lease {
+        let (budget, owner) = (Arc::clone(&self.budget), self.owner.clone());
+        let (mut grant, granted) = oneshot::channel();
+        tokio::spawn(async move {
+            let _core = tokio::select! {
+                core = budget.processor.cores.acquire(&owner, 1) => core,
+                () = grant.closed() => return,
+            };
+            tokio::task::yield_now().await;
+
+            let (end, ended) = oneshot::channel();
+            if grant.send(end).is_ok() {
+                let _ = tokio::time::timeout(MAX_LEASE, ended).await;
+            }
+        });
+        Lease { _end: granted.await.ok() }
     }
 }
 
@@ -121,7 +144,7 @@ impl Pace<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, mpsc};
+    use std::sync::mpsc;
 
     use super::super::AnswerBudget;
     use super::*;

@@ -41,11 +41,3 @@ async fn pools_have_an_algorithm_and_a_score_of_their_own() {
     let refused = put(json!({ "SchedulerAlgorithm": "best" })).await;
     assert_eq!(refused.status, 400, "{}", refused.text);
 }
-
-#[tokio::test]
-async fn a_pool_checks_the_prefix_of_its_nodes_and_takes_none_for_its_jobs() {
-    let world = World::populated().await;
-    assert!(world.get("/v1/node/pool/default/nodes?prefix=zz").await.text.contains("Invalid UUID"));
-    let jobs = world.get("/v1/node/pool/default/jobs").await.json();
-    assert_eq!(world.get("/v1/node/pool/default/jobs?prefix=zz").await.json(), jobs);
-}
