@@ -199,19 +199,19 @@ async fn answers_carry_the_headers_that_clients_read() {
                 200 vary=Accept-Encoding content-type=application/json x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-nexttoken=default.c
                 [{"ID":"a","Html":"<&>"},{"ID":"b","Html":"<&>"}]
             GET /v1/job/a%2Fb
-                404 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0
+                404 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-error-kind=not_found
                 job not found
             PUT /v1/jobs | > {"Job": {"ID": "x"}}
                 200 vary=Accept-Encoding content-type=application/json x-nomad-index=8
                 {"ID":"x"}
             POST /v1/jobs
-                400 vary=Accept-Encoding content-type=text/plain; charset=utf-8
+                400 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=invalid
                 Request body is empty
             GET /v1/nothing
-                404 vary=Accept-Encoding
-                
+                404 vary=Accept-Encoding x-nomad-error-kind=not_found
+    
             DELETE /v1/jobs
-                405 vary=Accept-Encoding content-type=text/plain; charset=utf-8
+                405 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=invalid
                 Invalid method
             GET /
                 307 vary=Accept-Encoding content-type=text/html; charset=utf-8 location=/ui/
@@ -229,7 +229,7 @@ async fn answers_carry_the_headers_that_clients_read() {
 
 
             GET /v1/jobs?wait=abc
-                400 vary=Accept-Encoding content-type=text/plain; charset=utf-8
+                400 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=invalid
                 Invalid wait time
         "#]],
     )
@@ -303,10 +303,10 @@ async fn a_token_decides_what_is_seen() {
                 200 vary=Accept-Encoding content-type=application/json x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-nexttoken=default.c
                 [{"ID":"b","Html":"<&>"}]
             GET /v1/jobs | x-nomad-token: reader
-                403 vary=Accept-Encoding content-type=text/plain; charset=utf-8
+                403 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=permission_denied
                 Permission denied
             PUT /v1/jobs | origin: http://evil.example
-                403 vary=Accept-Encoding content-type=text/plain; charset=utf-8
+                403 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=permission_denied
                 cross-site request from http://evil.example refused: it carries no valid token
         "#]],
     )

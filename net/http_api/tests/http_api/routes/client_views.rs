@@ -14,6 +14,8 @@ use super::openapi::{DOCUMENT, TABLE, answer_schema, operations_of};
 const SENT_BY_OTHERS: &[&str] = &[
     // The struct also reads the ports of a network, whose address is the network's.
     "AddressPort.HostIP",
+    // The struct also reads the roles of a token.
+    "AclLink.ID",
 ];
 
 /// Compares each struct that the server does not share with the routes that fill it whole.
