@@ -2,9 +2,9 @@
 //!
 //! Limits: a route that takes both PUT and POST is listed under PUT. The web interface's own routes are left out.
 
-use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
-use schemars::transform::{ReplaceBoolSchemas, Transform as _};
+use schemars::transform::{RecursiveTransform, ReplaceBoolSchemas, Transform as _};
+use schemars::{Schema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 use wire::http::{ERROR_KIND, ErrorKind};
 
@@ -28,7 +28,7 @@ impl<B: ?Sized> RouteTable<B> {
     pub fn openapi(&self) -> Value {
         let settings = SchemaSettings::draft2020_12()
             .with(|settings| settings.definitions_path = "/components/schemas".into())
-            .with_transform(objects_only());
+            .with_transform(simplify);
         let mut schemas = Schemas {
             requests: settings.clone().for_deserialize().into_generator(),
             answers: settings.for_serialize().into_generator(),
@@ -109,11 +109,12 @@ impl Schemas {
     }
 }
 
-/// Some generators of clients refuse `true` as a schema.
-fn objects_only() -> ReplaceBoolSchemas {
-    let mut transform = ReplaceBoolSchemas::default();
-    transform.skip_additional_properties = true;
-    transform
+/// Takes out what some generators of clients refuse: `true` as a schema, and defaults, which are all zero here.
+fn simplify(schema: &mut Schema) {
+    let mut objects_only = ReplaceBoolSchemas::default();
+    objects_only.skip_additional_properties = true;
+    objects_only.transform(schema);
+    RecursiveTransform(|schema: &mut Schema| drop(schema.remove("default"))).transform(schema);
 }
 
 fn parameter_name(segment: &str) -> Option<&str> {
@@ -139,7 +140,7 @@ fn parameters<B: ?Sized>(route: &Route<B>) -> Value {
 fn content(content: Content, generator: &mut SchemaGenerator) -> Value {
     let mut generate = |schema: SchemaFn| {
         let mut schema = schema(generator);
-        objects_only().transform(&mut schema);
+        simplify(&mut schema);
         schema
     };
     match content {
