@@ -135,7 +135,9 @@ impl Log<'_> {
                     };
                     self.copy(ui, stream, &mut cursor, on_progress).await
                 }
-                Err(error @ ApiError::Status { .. }) if mode == ReadMode::Follow && !has_connected => {
+                Err(error @ ApiError::Status { .. })
+                    if mode == ReadMode::Follow && !has_connected && outage_start.is_none() =>
+                {
                     return Err(error);
                 }
                 Err(error) => Err(error),
