@@ -179,6 +179,7 @@ data_dir = "{dir}/data"
 bind_addr = "127.0.0.1"
 ports {{ http = {} rpc = {} }}
 server {{ enabled = true {settings} }}
+telemetry {{ prometheus_metrics = true }}
 limits {{
   http_max_conns_per_client = 0
   rpc_max_conns_per_client = 0
