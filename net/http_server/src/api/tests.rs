@@ -209,7 +209,7 @@ async fn answers_carry_the_headers_that_clients_read() {
                 Request body is empty
             GET /v1/nothing
                 404 vary=Accept-Encoding x-nomad-error-kind=not_found
-    
+                
             DELETE /v1/jobs
                 405 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=invalid
                 Invalid method
