@@ -102,6 +102,9 @@ impl SelectionIndex {
 /// The index of some tables. It is not 0, so that clients can wait, but for evaluations and allocations: clients expect
 /// 0 before the first of those.
 pub(super) fn index_of(state: &State, tables: &[Table]) -> u64 {
-    let least = u64::from(!matches!(tables, [Table::Evals | Table::Allocs] | [Table::Allocs, Table::Jobs]));
+    let least = u64::from(!matches!(
+        tables,
+        [Table::Evals | Table::Allocs] | [Table::Allocs, Table::Jobs | Table::Evals]
+    ));
     state.indexes.newest(tables).max(least)
 }

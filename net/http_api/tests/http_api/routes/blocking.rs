@@ -95,3 +95,9 @@ async fn a_query_for_one_job_sleeps_through_changes_to_another() {
 
     assert_eq!(query.await.index, before.index);
 }
+
+#[tokio::test]
+async fn the_allocations_of_an_evaluation_have_index_0_before_the_first() {
+    let answer = World::one_node().get(&format!("/v1/evaluation/{}/allocations", testkit::eval_id(1))).await;
+    assert_eq!((answer.text.as_str(), answer.index), ("[]", 0));
+}
