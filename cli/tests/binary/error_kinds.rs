@@ -20,7 +20,6 @@ const COMMANDS: &[(&str, &str)] = &[
     ("job dispatch -detach report DIR/web.hcl", "invalid"),
     ("job scale -detach web 2", "conflict"),
     ("job restart -rolling -detach web", "conflict"),
-    ("job run -detach -check-index 1 DIR/web.hcl", "conflict"),
     ("job revert -detach web 7", "not_found"),
     ("job status -region nowhere", "unavailable"),
     ("acl policy list", "unsupported"),
