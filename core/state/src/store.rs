@@ -154,17 +154,6 @@ impl State {
         };
         let mut namespaces = OrdMap::new();
         namespaces.insert(Name::from("default"), Arc::new(namespace));
-        let mut node_pools = OrdMap::new();
-        for (name, description) in
-            [("all", "Node pool with all nodes in the cluster."), ("default", "Default node pool.")]
-        {
-            let pool = NodePool {
-                name: name.to_owned(),
-                description: description.to_owned(),
-                ..NodePool::default()
-            };
-            node_pools.insert(Name::from(name), Arc::new(pool));
-        }
         Self {
             index: 0,
             base: 0,
@@ -179,7 +168,7 @@ impl State {
             tracked_versions: JobLimits::DEFAULT_TRACKED_VERSIONS,
             acl: AclTables::default(),
             namespaces,
-            node_pools,
+            node_pools: built_in_pools(),
             quotas: OrdMap::new(),
             quota_uses: OrdMap::new(),
             namespace_uses: OrdMap::new(),
@@ -217,4 +206,16 @@ impl State {
             texts: Texts::default(),
         }
     }
+}
+
+fn built_in_pools() -> OrdMap<Name, Arc<NodePool>> {
+    let mut node_pools = OrdMap::new();
+    for (name, description) in
+        [("all", "Node pool with all nodes in the cluster."), ("default", "Default node pool.")]
+    {
+        let pool =
+            NodePool { name: name.to_owned(), description: description.to_owned(), ..NodePool::default() };
+        node_pools.insert(Name::from(name), Arc::new(pool));
+    }
+    node_pools
 }

@@ -35,6 +35,10 @@ const NOT_INVITING: &str = "a join token takes a management token of ACLs; witho
 /// The endpoints of new hosts.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let route = Route::<C>::of_cluster;
+    let open = |method, path, handler| Route {
+        scope: Scope::Open,
+        ..route(method, path, &[], Reach::Agent, handler)
+    };
     vec![
         route(
             Method::Get,
@@ -57,54 +61,19 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Reach::Leader,
             handler(roll_over::<C>).takes::<RolloverRequest>(),
         ),
-        Route {
-            // Only servers are heard.
-            scope: Scope::Open,
-            ..route(
-                Method::Write,
-                "/v1/tls/membership",
-                &[],
-                Reach::Agent,
-                handler(membership::<C>).consumes(BETWEEN_AGENTS),
-            )
-        },
-        Route {
-            // The certificate of the connection is the permission.
-            scope: Scope::Open,
-            ..route(
-                Method::Write,
-                "/v1/tls/renewal",
-                &[],
-                Reach::Agent,
-                handler(renewal::<C>).consumes(BETWEEN_AGENTS).produces(PEM),
-            )
-        },
-        Route {
-            scope: Scope::Open,
-            ..route(Method::Get, "/v1/tls/token", &[], Reach::Agent, handler(place::<C>))
-        },
-        Route {
-            // A token of ACLs is not the only way.
-            scope: Scope::Open,
-            ..route(
-                Method::Write,
-                "/v1/tls/token",
-                &[],
-                Reach::Agent,
-                handler(token::<C>).takes::<JoinTokenRequest>(),
-            )
-        },
-        Route {
-            // The token is the permission.
-            scope: Scope::Open,
-            ..route(
-                Method::Write,
-                "/v1/tls/certificate",
-                &[],
-                Reach::Agent,
-                handler(certificate::<C>).takes::<HostCertificateRequest>(),
-            )
-        },
+        // Only servers are heard.
+        open(Method::Write, "/v1/tls/membership", handler(membership::<C>).consumes(BETWEEN_AGENTS)),
+        // The certificate of the connection is the permission.
+        open(Method::Write, "/v1/tls/renewal", handler(renewal::<C>).consumes(BETWEEN_AGENTS).produces(PEM)),
+        open(Method::Get, "/v1/tls/token", handler(place::<C>)),
+        // A token of ACLs is not the only way.
+        open(Method::Write, "/v1/tls/token", handler(token::<C>).takes::<JoinTokenRequest>()),
+        // The token is the permission.
+        open(
+            Method::Write,
+            "/v1/tls/certificate",
+            handler(certificate::<C>).takes::<HostCertificateRequest>(),
+        ),
     ]
 }
 

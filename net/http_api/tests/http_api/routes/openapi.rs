@@ -116,7 +116,8 @@ fn no_two_types_have_the_same_name() {
 }
 
 #[test]
-#[should_panic(expected = "does not fit its schema")]
 fn an_answer_of_another_shape_is_noticed() {
-    Contract::get().assert_describes("GET", "/v1/allocations", r#"[{"ID": 1}]"#);
+    let Contract { schemas, by_operation } = Contract::get();
+    let fits = |answer: Value| schemas.validate(&answer, by_operation["get_allocations"]).is_ok();
+    assert_eq!([json!([]), json!([{ "ID": 1 }])].map(fits), [true, false]);
 }
