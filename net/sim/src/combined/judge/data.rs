@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Alloc, AllocId, Job, Nanos, NodeId, Placement, Timestamp};
+use model::{Alloc, AllocId, ClientStatus, Job, Nanos, NodeId, Placement, Timestamp};
 use state::{Change, Command, State};
 
 use super::{Scene, Verdict, is_lost, plain_search};
@@ -229,13 +229,19 @@ impl Ledger {
 fn can_promise(state: &State, alloc: &Alloc, kind: Kind, migrates: bool) -> bool {
     match kind {
         // The move that leaves the disk behind may be decided already.
-        Kind::Disk => migrates || !alloc.transition().should_migrate(),
+        Kind::Disk => !is_reconnecting(alloc) && (migrates || !alloc.transition().should_migrate()),
         // A purge ends the job's claims.
         Kind::StickyVolume => {
             state.job(&alloc.job_key()).is_some_and(|job| job.create_index == alloc.job.create_index)
         }
         Kind::CsiVolume => true,
     }
+}
+
+/// Whether an allocation was unknown, and the scheduler has yet to keep it or give it up.
+fn is_reconnecting(alloc: &Alloc) -> bool {
+    let last = alloc.rare.as_ref().and_then(|rare| rare.states.last());
+    last.is_some_and(|state| state.status == ClientStatus::Unknown)
 }
 
 /// Whether the job's newest version still has an allocation's instance.
