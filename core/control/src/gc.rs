@@ -195,21 +195,17 @@ fn is_last_of_living_job(state: &State, deployment: &Deployment) -> bool {
 /// Whether a job is dead, and none of its evaluations and allocations is needed or young.
 fn is_dead(state: &State, key: &JobKey, now: Timestamp, options: &GcOptions) -> bool {
     let old = |time: Timestamp| now.since(time) >= options.jobs;
-    state
-        .job(key)
-        .filter(|job| job.status == "dead")
+    let Some(job) = state.job(key) else { return false };
+    job.status == "dead"
         // Only batch work ends by itself: a service without an instance waits for its owner, a system job for nodes.
-        .filter(|job| job.stopped() || (job.kind().is_batch() && !job.is_parent()))
-        .filter(|job| old(Timestamp(job.submit_time.unwrap_or(0))))
-        .and(Some(key))
+        && (job.stopped() || (job.kind().is_batch() && !job.is_parent()))
+        && old(Timestamp(job.submit_time.unwrap_or(0)))
         // A tagged version is kept, and its job with it.
-        .filter(|key| state.job_versions(key).all(|version| version.version_tag.is_none()))
-        .filter(|key| state.job_children(key).next().is_none())
-        .filter(|key| state.evals_of_job(key).all(|eval| eval.status.is_terminal() && old(eval.modify_time)))
+        && state.job_versions(key).all(|version| version.version_tag.is_none())
+        && state.job_children(key).next().is_none()
+        && state.evals_of_job(key).all(|eval| eval.status.is_terminal() && old(eval.modify_time))
         // One that its client still holds would stay, and the job with it, without what it has done.
-        .is_some_and(|key| {
-            state.allocs_of_job(key).all(|alloc| state.is_released(alloc) && old(alloc.modify_time))
-        })
+        && state.allocs_of_job(key).all(|alloc| state.is_released(alloc) && old(alloc.modify_time))
 }
 
 /// A terminal, old evaluation whose ended allocations may be forgotten.
