@@ -1,9 +1,11 @@
 //! One query from its arrival to its answer. Of those that ask the same and are woken together, only the first reads and encodes.
 
+use std::hash::{DefaultHasher, Hasher as _};
+
 use state::watch::WatchKey;
 use state::{Snapshot, State, Table};
 
-use crate::answer::{Asker, ResponseFormat};
+use crate::answer::{Asker, ReplyBody, ResponseFormat};
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, Read, Reply, Wait};
 
@@ -96,6 +98,15 @@ impl SelectionIndex {
     pub(super) fn observe(&mut self, index: u64, hash: u64) -> u64 {
         let is_unchanged = self.previous_hash.replace(hash) == Some(hash);
         if is_unchanged { index.min(self.seen) } else { index }
+    }
+
+    /// The same for a selection that is encoded already.
+    pub(super) fn observe_reply(&mut self, index: u64, reply: Reply) -> Read<Reply> {
+        let mut hasher = DefaultHasher::new();
+        if let ReplyBody::Json(json) = &reply.body {
+            hasher.write(json);
+        }
+        Read { index: self.observe(index, hasher.finish()), value: reply }
     }
 }
 

@@ -1,15 +1,12 @@
 //! Reads whose answer is encoded in one piece.
 
-use std::hash::{DefaultHasher, Hasher as _};
-
 use serde::Serialize;
 use state::watch::WatchKey;
 use state::{Snapshot, Table};
 
 use super::blocking_query::{BlockingQuery, SelectionIndex, index_of};
-use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Json, Read, Reply};
+use crate::{ApiError, Call, Json, Read};
 
 /// Encodes the view of something that last changed at `index`.
 pub(crate) fn at_index<T: Serialize>(index: u64, view: &T) -> Result<Read<Json<T>>, ApiError> {
@@ -41,15 +38,8 @@ pub(crate) async fn derived<C: Cluster, T>(
 ) -> Result<Json<T>, ApiError> {
     let mut selection = SelectionIndex::new(call.query.index);
     object(call, tables, |state| {
-        let reply = Reply::from(read(state)?);
-        let mut hasher = DefaultHasher::new();
-        if let ReplyBody::Json(json) = &reply.body {
-            hasher.write(json);
-        }
-        Ok(Read {
-            index: selection.observe(index_of(state, tables), hasher.finish()),
-            value: Json::assume(reply),
-        })
+        let Read { index, value } = selection.observe_reply(index_of(state, tables), read(state)?.into());
+        Ok(Read { index, value: Json::assume(value) })
     })
     .await
 }

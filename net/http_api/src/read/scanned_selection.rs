@@ -1,13 +1,10 @@
 //! Reads that search whole tables for some records, and sleep through changes to the others.
 
-use std::hash::{DefaultHasher, Hasher as _};
-
 use state::{Snapshot, Table};
 
 use super::blocking_query::{BlockingQuery, SelectionIndex, index_of};
-use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Json, Read, Reply};
+use crate::{ApiError, Call, Json};
 
 /// Answers with what `read` selects from whole `tables`, once that changes.
 pub(crate) async fn scanned_selection<C: Cluster, T>(
@@ -18,17 +15,8 @@ pub(crate) async fn scanned_selection<C: Cluster, T>(
     let mut query = BlockingQuery::new(call, tables)?;
     let mut selection = SelectionIndex::new(call.query.index);
     loop {
-        let select = || {
-            let reply = Reply::from(read(&query.state)?);
-            let mut hasher = DefaultHasher::new();
-            if let ReplyBody::Json(json) = &reply.body {
-                hasher.write(json);
-            }
-            Ok(Read {
-                index: selection.observe(index_of(&query.state, tables), hasher.finish()),
-                value: reply,
-            })
-        };
+        let select =
+            || Ok(selection.observe_reply(index_of(&query.state, tables), read(&query.state)?.into()));
         if let Some(answer) = query.answer_slowly(move || call.account.scan(select)).await {
             return answer.map(Json::assume);
         }
