@@ -48,7 +48,7 @@ impl<'a> Followups<'a> {
             eval.id != self.eval.id && eval.status == EvalStatus::Pending && eval.wait_until > now
         };
         if self.created.iter().any(is_poll)
-            || state.evals_of_job(&self.eval.job).any(|eval| is_poll(eval) && is_ahead(eval))
+            || state.open_evals_of_job(&self.eval.job).any(|eval| is_poll(eval) && is_ahead(eval))
         {
             return;
         }

@@ -26,12 +26,18 @@ impl<'a> Availability<'a> {
         count: usize,
         allocs: impl Iterator<Item = &'a Arc<Alloc>>,
     ) -> Self {
-        let mut group = Self::default();
-        for alloc in allocs.filter(|alloc| is_instance(state, alloc)) {
-            group.set(alloc, Condition::of(state, now, alloc));
+        let instances: BTreeMap<_, _> = allocs
+            .filter(|alloc| is_instance(state, alloc))
+            .map(|alloc| (alloc.id, (&**alloc, Condition::of(state, now, alloc))))
+            .collect();
+
+        let conditions = || instances.values().map(|(_, condition)| *condition);
+        Self {
+            wanted: count.max(instances.len()),
+            serving: conditions().filter(|condition| condition.is_serving()).count(),
+            available: conditions().filter(|condition| *condition == Condition::Available).count(),
+            instances,
         }
-        group.wanted = count.max(group.instances.len());
-        group
     }
 
     /// Counts every group of a job that has allocations.

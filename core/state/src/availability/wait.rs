@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use model::{Alloc, Deployment, DeploymentStatus, Nanos, Timestamp};
+use model::{Alloc, Deployment, DeploymentStatus, EvalTrigger, Nanos, Timestamp};
 
 use super::{Availability, Condition};
 use crate::State;
@@ -62,6 +62,8 @@ impl State {
             return None;
         }
         idle.peek()?;
+        // The scheduler polls while it waits. Otherwise the next step is on its way, and the job need not be counted.
+        self.open_evals_of_job(&deployment.job).find(|eval| eval.trigger == EvalTrigger::RollingUpdate)?;
 
         let groups = Availability::of_job(self, self.now, self.job(&deployment.job)?);
         idle.filter_map(|(name, _)| groups.get(name)?.wait()).find(|wait| match wait {
