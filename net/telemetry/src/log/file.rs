@@ -4,7 +4,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -65,6 +65,7 @@ impl LogFile {
     /// # Errors
     /// It cannot be written.
     pub fn write(&mut self, line: &str) -> io::Result<()> {
+        self.follow_rename();
         let too_long = self.settings.max_bytes > 0 && self.bytes >= self.settings.max_bytes;
         let too_old = !self.settings.max_age.is_zero() && self.since.elapsed() >= self.settings.max_age;
         if too_long || too_old {
@@ -78,6 +79,16 @@ impl LogFile {
             self.file.set_len(self.bytes)?;
         }
         written
+    }
+
+    /// Opens the path again if the file was moved away, as logrotate does. If that fails, the old file still takes the lines.
+    fn follow_rename(&mut self) {
+        let identity = |file: io::Result<fs::Metadata>| file.ok().map(|file| (file.dev(), file.ino()));
+        if identity(fs::metadata(&self.path)) != identity(self.file.metadata())
+            && let Ok(reopened) = Self::open(self.settings.clone())
+        {
+            *self = reopened;
+        }
     }
 
     fn rotate(&mut self) -> io::Result<()> {
@@ -127,6 +138,25 @@ fn append(path: &Path, mode: u32) -> io::Result<File> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_that_was_renamed_is_begun_anew() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, rotated) = (dir.path().join("agent.log"), dir.path().join("agent.log.1"));
+        let settings = FileSettings {
+            path: path.clone(),
+            max_bytes: 0,
+            max_age: Duration::ZERO,
+            max_files: 0,
+            mode: 0o600,
+        };
+        let mut log = LogFile::open(settings).unwrap();
+        log.write("before").unwrap();
+
+        fs::rename(&path, &rotated).unwrap();
+        log.write("after").unwrap();
+        assert_eq!([rotated, path].map(|path| fs::read_to_string(path).unwrap()), ["before\n", "after\n"]);
+    }
 
     #[test]
     fn a_long_file_is_followed_by_a_new_one_and_the_oldest_go() {
