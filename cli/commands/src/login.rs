@@ -37,9 +37,10 @@ pub(crate) struct LoginArgs {
     #[arg(long, value_name = "token")]
     login_token: Option<String>,
 
-    /// Local address that the browser is redirected to, for methods of type OIDC
-    #[arg(long, value_name = "addr", default_value = "127.0.0.1:4649")]
-    oidc_callback_addr: String,
+    /// Local address that the browser is redirected to, for methods of type OIDC. Default: 127.0.0.1:4649 or
+    /// localhost:4649, whichever the method allows
+    #[arg(long, value_name = "addr")]
+    oidc_callback_addr: Option<String>,
 }
 
 impl LoginArgs {
@@ -84,15 +85,20 @@ impl LoginArgs {
         client: &Client,
         method: &str,
     ) -> Result<Reply<AclTokenView>, CommandError> {
-        let address = &self.oidc_callback_addr;
+        let address = self.oidc_callback_addr.as_deref().unwrap_or("127.0.0.1:4649");
         let listener = TcpListener::bind(address)
             .await
             .map_err(|error| CommandError::failed(format!("Error listening on {address}: {error}")))?;
-        let redirect = format!("http://{address}/oidc/callback");
+        let mut redirect = format!("http://{address}/oidc/callback");
         let nonce = uuid::Uuid::new_v4().to_string();
-        let asked = client.acl().oidc_url(method, &redirect, &nonce).await;
+        let mut reply = client.acl().oidc_url(method, &redirect, &nonce).await;
+        // Methods that were made for Nomad allow only this name, and their settings cannot be read before the login.
+        if reply.is_err() && self.oidc_callback_addr.is_none() {
+            "http://localhost:4649/oidc/callback".clone_into(&mut redirect);
+            reply = client.acl().oidc_url(method, &redirect, &nonce).await.or(reply);
+        }
         let url =
-            asked.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
+            reply.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
         context.ui.warn(&format!("Open this address in a browser to log in:\n\n    {}\n", url.value));
         let late = |_| CommandError::failed("Error: nobody logged in within five minutes");
         let outcome = tokio::time::timeout(LOGIN_TIMEOUT, callback(&listener)).await.map_err(late)?;

@@ -81,3 +81,16 @@ fn signing_in_to_the_web_interface_without_a_token_says_what_is_missing() {
     assert_eq!(ran.code, 1);
     assert!(ran.err.contains("-token or NOMAD_TOKEN"), "{}", ran.err);
 }
+
+#[test]
+fn a_login_tries_both_names_of_the_callback() {
+    let agent = Agent::start(&[
+        ("GET /v1/acl/auth-methods", 200, r#"[{"Name":"sso","Type":"OIDC","Default":true}]"#),
+        ("PUT /v1/acl/oidc/auth-url", 400, "unauthorized redirect_uri"),
+    ]);
+    assert_eq!(run(&["login", "-address", &agent.address]).code, 1);
+
+    let requests = agent.asked().concat();
+    assert!(requests.contains("http://127.0.0.1:4649/oidc/callback"), "{requests}");
+    assert!(requests.contains("http://localhost:4649/oidc/callback"), "{requests}");
+}
