@@ -10,6 +10,8 @@
 
 mod blob;
 mod cipher;
+mod clock;
+mod condition;
 mod duration;
 mod hardware;
 mod id;
@@ -19,6 +21,8 @@ mod time;
 
 pub use blob::Blob;
 pub use cipher::{PublicKey, Sealed};
+pub use clock::{CLOCK_SKEW, DateTrust, JumpDetector, Now, Uptime};
+pub use condition::{AgentCondition, ConditionKind};
 pub use duration::DurationError;
 pub use hardware::{AssignedDevice, Core, DeviceInstance, NodeDevice, TypedValue};
 pub use id::{

@@ -96,7 +96,7 @@ impl fmt::Display for Decimal {
     }
 }
 
-/// A point in time: nanoseconds since the Unix epoch. Zero means never.
+/// A date: nanoseconds since the Unix epoch, by some host's system clock. Zero means never. Waits use [`crate::Uptime`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Timestamp(pub i64);
@@ -119,6 +119,12 @@ impl Timestamp {
         }
         let read: jiff::Timestamp = text.parse().ok()?;
         i64::try_from(read.as_nanosecond()).ok().map(Self)
+    }
+
+    /// The span between this and `other`, whichever is later.
+    #[must_use]
+    pub const fn distance(self, other: Self) -> Nanos {
+        Nanos(self.since(other).0.saturating_abs())
     }
 
     /// The span from `earlier` to this; negative when it is later.
