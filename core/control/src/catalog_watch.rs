@@ -14,6 +14,9 @@ pub const TABLES: [Table; 6] =
 /// The part of the registry that a client follows, as it was last sent.
 #[derive(Debug)]
 pub struct CatalogWatch {
+    node: NodeId,
+    /// The wanted namespaces in which the node has had no business so far.
+    withheld: Vec<Name>,
     /// The isolation and the intentions of each namespace; `None` before the first changes.
     rules: BTreeMap<Name, Option<(bool, Vec<Intention>)>>,
     /// The index of the tables that the rules were read from.
@@ -24,37 +27,48 @@ pub struct CatalogWatch {
 impl CatalogWatch {
     /// Follows those of the `wanted` namespaces that the node's allocations are in, or that their upstreams name.
     #[must_use]
-    pub fn new(state: &State, node: NodeId, wanted: &[Name]) -> Self {
-        let mut used = BTreeSet::new();
-        for alloc in state.allocs_on_node(node) {
-            used.insert(alloc.job.namespace.as_str());
-            used.extend(
-                alloc.job.group(&alloc.group).into_iter().flat_map(|group| group.upstream_namespaces()),
-            );
-        }
-
-        let permitted = wanted.iter().filter(|name| used.contains(&***name));
-        Self {
-            rules: permitted.map(|name| (Name::clone(name), None)).collect(),
-            rules_index: None,
-            mark: None,
-        }
+    pub fn new(node: NodeId, wanted: &[Name]) -> Self {
+        Self { node, withheld: wanted.to_vec(), rules: BTreeMap::new(), rules_index: None, mark: None }
     }
 
-    /// Returns the changes since the last call, and everything at the first.
+    /// Whether a change of the node's allocations may add a namespace.
+    #[must_use]
+    pub const fn withholds_any(&self) -> bool {
+        !self.withheld.is_empty()
+    }
+
+    /// Returns the changes since the last call, and everything of a namespace that is new.
     pub fn next(&mut self, state: &State) -> Vec<CatalogChange> {
+        let has_grown = self.withholds_any() && self.admit_namespaces(state);
         let mut changes = self.changed_rules(state);
 
-        let changed = match self.mark.replace(state.mark_registry()) {
-            Some(mark) => state.services_changed_since(&mark),
-            None => self.all_services(state),
-        };
+        let mark = self.mark.replace(state.mark_registry());
+        let mut changed = mark.map(|mark| state.services_changed_since(&mark)).unwrap_or_default();
+        if has_grown {
+            changed.extend(self.all_services(state));
+        }
         let followed = changed.into_iter().filter(|(namespace, _)| self.rules.contains_key(namespace));
         changes.extend(followed.map(|(namespace, alloc)| {
             let entries = state.alloc(alloc).map(|alloc| entries(state, alloc)).unwrap_or_default();
             CatalogChange::Services { namespace, alloc, entries }
         }));
         changes
+    }
+
+    /// Begins to follow the withheld namespaces that the node uses by now, as after a restore. Returns whether there are any.
+    fn admit_namespaces(&mut self, state: &State) -> bool {
+        let mut used = BTreeSet::new();
+        for alloc in state.allocs_on_node(self.node) {
+            used.insert(alloc.job.namespace.as_str());
+            used.extend(alloc.task_group().into_iter().flat_map(|group| group.upstream_namespaces()));
+        }
+
+        let before = self.rules.len();
+        for name in self.withheld.extract_if(.., |name| used.contains(&**name)) {
+            self.rules.insert(name, None);
+            self.rules_index = None;
+        }
+        self.rules.len() > before
     }
 
     fn all_services(&self, state: &State) -> BTreeSet<(Name, AllocId)> {

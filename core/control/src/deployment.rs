@@ -16,7 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    Alloc, AllocId, AllocTransition, ClientStatus, Deployment, DeploymentGroup, DeploymentId,
+    Alloc, AllocId, AllocTransition, ClientStatus, DateTrust, Deployment, DeploymentGroup, DeploymentId,
     DeploymentStatus, DesiredStatus, EvalTrigger, Nanos, Timestamp,
 };
 use state::{Command, State};
@@ -58,12 +58,13 @@ pub struct DeploymentWatcher {
     listening_since: Timestamp,
     /// The longest wait from then on for reports that clients could not deliver before.
     grace: Nanos,
+    trust: DateTrust,
 }
 
 impl DeploymentWatcher {
     /// Returns the watcher of a new leader, which gives clients `grace` to report their progress.
     #[must_use]
-    pub const fn new(now: Timestamp, grace: Nanos) -> Self {
+    pub const fn new(now: Timestamp, grace: Nanos, trust: DateTrust) -> Self {
         Self {
             seen: BTreeMap::new(),
             deadlines: BTreeSet::new(),
@@ -72,6 +73,7 @@ impl DeploymentWatcher {
             confirmed_until: now,
             listening_since: now,
             grace,
+            trust,
         }
     }
 
@@ -167,7 +169,10 @@ impl DeploymentWatcher {
             .filter(|group| !group.require_progress_by.is_never())
             .map(|group| {
                 let end_of_grace = self.listening_since + self.grace.min(group.progress_deadline);
-                group.require_progress_by.max(end_of_grace)
+                group
+                    .require_progress_by
+                    .max(end_of_grace)
+                    .max(self.trust.earliest_end(group.progress_deadline))
             })
             .min()
     }

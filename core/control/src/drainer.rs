@@ -16,12 +16,13 @@
 //!
 //! Limits: one entry per draining node; [`BATCH`] transitions in one command.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::link::DiskNeed;
 use model::{
-    Alloc, AllocTransition, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind, Name, Nanos, Node,
-    NodeEvent, NodeId, NodeStatus, Timestamp,
+    Alloc, AllocTransition, DateTrust, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind, Name,
+    Nanos, Node, NodeEvent, NodeId, NodeStatus, Timestamp,
 };
 use state::availability::{Condition, Wait};
 use state::storage::Retention;
@@ -44,12 +45,32 @@ const SLOW_FETCH: Nanos = Nanos::from_secs(10);
 #[derive(Debug, Default)]
 pub struct Drainer {
     draining: BTreeMap<NodeId, Timestamp>,
+    trust: DateTrust,
 }
 
 impl Drainer {
+    /// A drainer that lets no jump of the date cut a deadline short.
+    #[must_use]
+    pub const fn new(trust: DateTrust) -> Self {
+        Self { draining: BTreeMap::new(), trust }
+    }
+
+    /// Returns a node with the deadline that is in force.
+    fn with_trusted_deadline<'a>(&self, node: &'a Node) -> Cow<'a, Node> {
+        let mut trusted = Cow::Borrowed(node);
+        if let Some(drain) = node.drain.as_ref().filter(|drain| drain.deadline > Nanos::ZERO) {
+            let earliest = self.trust.earliest_end(drain.deadline);
+            if drain.force_deadline < earliest {
+                trusted.to_mut().drain.iter_mut().for_each(|drain| drain.force_deadline = earliest);
+            }
+        }
+        trusted
+    }
+
     /// A node changed: watches it while it drains.
     pub fn note(&mut self, id: NodeId, node: Option<&Node>) {
-        match node.and_then(|node| node.drain.as_ref()) {
+        let node = node.map(|node| self.with_trusted_deadline(node));
+        match node.as_ref().and_then(|node| node.drain.as_ref()) {
             Some(drain) => {
                 self.draining.insert(id, forced_at(drain));
             }
@@ -81,6 +102,7 @@ impl Drainer {
         let mut waits = BTreeMap::new();
         let mut retention = Retention::new(state);
         for node in nodes() {
+            let node = &*self.with_trusted_deadline(node);
             if plan_node(state, now, node, &mut moves) {
                 continue;
             }

@@ -7,8 +7,8 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use model::{
-    Alloc, ClientStatus, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeId, NodeStatus,
-    StopReason, Timestamp,
+    Alloc, ClientStatus, DateTrust, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeId,
+    NodeStatus, StopReason, Timestamp,
 };
 use state::apply::{AclCommand, GcBatch};
 use state::storage::Retention;
@@ -106,6 +106,20 @@ impl Sweep {
     }
 }
 
+/// Returns `options` with an endless retention for whatever may only look old because the date has jumped.
+pub(crate) fn trusted_options(options: GcOptions, now: Timestamp, trust: DateTrust) -> GcOptions {
+    let trusted = |retention| if trust.earliest_end(retention) <= now { retention } else { Nanos(i64::MAX) };
+    GcOptions {
+        interval: options.interval,
+        evals: trusted(options.evals),
+        batch_evals: trusted(options.batch_evals),
+        jobs: trusted(options.jobs),
+        deployments: trusted(options.deployments),
+        nodes: trusted(options.nodes),
+        acl_tokens: trusted(options.acl_tokens),
+    }
+}
+
 /// The commands of a whole pass over one state; empty when there is nothing to forget.
 #[must_use]
 pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Command> {
@@ -199,7 +213,8 @@ fn is_dead(state: &State, key: &JobKey, now: Timestamp, options: &GcOptions) -> 
     job.status == "dead"
         // Only batch work ends by itself: a service without an instance waits for its owner, a system job for nodes.
         && (job.stopped() || (job.kind().is_batch() && !job.is_parent()))
-        && old(Timestamp(job.submit_time.unwrap_or(0)))
+        // A date after the state's own is from before the clock was rewound.
+        && job.submit_time.map(Timestamp).is_none_or(|date| old(date) || date > state.now.max(now))
         // A tagged version is kept, and its job with it.
         && state.job_versions(key).all(|version| version.version_tag.is_none())
         && state.job_children(key).next().is_none()

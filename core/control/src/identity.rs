@@ -65,6 +65,15 @@ pub struct Signer<'a> {
     pub id: u128,
 }
 
+/// Returns the longest time for which an identity of an allocation is valid; those that never expire count as zero.
+pub(crate) fn longest_ttl(alloc: &Alloc) -> Nanos {
+    let Some(group) = alloc.task_group() else { return Nanos::ZERO };
+    let of_tasks = group.tasks.iter().flat_map(|task| task.identity.iter().chain(&task.identities));
+    let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
+    let identities = of_tasks.chain(services.flat_map(|service| &service.identity));
+    identities.map(|identity| identity.ttl).max().unwrap_or_default()
+}
+
 /// The claims of one identity of an allocation.
 ///
 /// # Errors
@@ -85,7 +94,7 @@ pub fn claims(
     let expires = if identity.ttl > Nanos::ZERO { signer.now + identity.ttl } else { Timestamp::NEVER };
     let (id, since) = if expires.is_never() {
         let parts = subject.bytes().map(u128::from).chain([alloc.id.0]);
-        (AllocId::derive(&parts.collect::<Vec<_>>()), alloc.create_time)
+        (AllocId::derive(&parts.collect::<Vec<_>>()), alloc.create_time.min(signer.now))
     } else {
         (AllocId(signer.id), signer.now)
     };

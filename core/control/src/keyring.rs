@@ -12,10 +12,12 @@
 
 use std::collections::BTreeSet;
 
-use model::{RootKey, RootKeyId, RootKeyLifetimes, RootKeyState, Timestamp, VariableKey};
+use model::{DateTrust, Nanos, RootKey, RootKeyId, RootKeyLifetimes, RootKeyState, Timestamp, VariableKey};
 use state::State;
 use state::apply::KeyringCommand;
 use state::tables::CsiKey;
+
+use crate::identity::longest_ttl;
 
 /// Variables that are sealed anew at a time.
 pub const RESEAL_BATCH: usize = 8;
@@ -33,6 +35,8 @@ pub struct Holdings {
     pub leads: bool,
     /// The lifetimes of root keys.
     pub lifetimes: RootKeyLifetimes,
+    /// The trust in its date.
+    pub trust: DateTrust,
 }
 
 /// One thing to do.
@@ -42,6 +46,8 @@ pub enum KeyringTask {
     Fetch(RootKeyId),
     /// Make a new active key.
     Make,
+    /// Make a key that is published now and becomes active then, so that verifiers which cache keys know it in time.
+    Prepublish(Timestamp),
     /// Have the servers agree on this.
     Propose(KeyringCommand),
     /// Seal these variables with the active key.
@@ -59,21 +65,14 @@ pub fn duties(state: &State, now: Timestamp, server: &Holdings) -> Vec<KeyringTa
     if !server.leads {
         return tasks;
     }
-    let RootKeyLifetimes { rotate_after, forget_after } = server.lifetimes;
-    let usable =
-        |key: &RootKey| !server.lost.contains(&key.id) && now.since(active_since(key)) < rotate_after;
-    let is_old =
-        |key: &RootKey| now.since(active_since(key)).0 > rotate_after.0.saturating_add(forget_after.0);
-    if !state.active_root_key().is_some_and(|key| usable(key)) {
-        tasks.push(KeyringTask::Make);
-    }
+    tasks.extend(rotation(state, now, server));
     for key in state.root_keys() {
         match key.state {
             RootKeyState::Prepublished if key.publish_time <= now => {
                 tasks.push(KeyringTask::Propose(KeyringCommand::Activate(key.id)));
             }
             RootKeyState::Rekeying => tasks.push(reseal(state, key, server)),
-            RootKeyState::Inactive if is_old(key) && !state.needs_root_key(key.id) => {
+            RootKeyState::Inactive if is_obsolete(state, now, key, server) => {
                 tasks.push(KeyringTask::Propose(KeyringCommand::Remove { id: key.id, force: false }));
             }
             RootKeyState::Prepublished | RootKeyState::Inactive | RootKeyState::Active => {}
@@ -87,6 +86,45 @@ pub fn duties(state: &State, now: Timestamp, server: &Holdings) -> Vec<KeyringTa
 pub fn next_deadline(state: &State) -> Option<Timestamp> {
     let waiting = state.root_keys().filter(|key| key.state == RootKeyState::Prepublished);
     waiting.map(|key| key.publish_time).min()
+}
+
+/// Returns the next step towards a successor of the active key, if one is due.
+fn rotation(state: &State, now: Timestamp, server: &Holdings) -> Option<KeyringTask> {
+    // A key from after the state's own date was made before the clock was rewound, and would not be replaced for long.
+    let is_sound = |key: &RootKey| !server.lost.contains(&key.id) && key.create_time <= state.now;
+    let Some(active) = state.active_root_key().filter(|key| is_sound(key)) else {
+        return Some(KeyringTask::Make);
+    };
+
+    let lifetime = server.lifetimes.rotate_after;
+    let end = active_since(active) + lifetime;
+    let is_successor = |key: &RootKey| key.state == RootKeyState::Prepublished && key.publish_time <= end;
+    if state.root_keys().any(|key| is_successor(key)) {
+        None
+    } else if end <= now {
+        Some(KeyringTask::Make)
+    } else {
+        (end.since(now) <= Nanos(lifetime.0 / 2)).then_some(KeyringTask::Prepublish(end))
+    }
+}
+
+/// Whether an inactive key is old, and nothing that it has sealed or signed is still in use.
+fn is_obsolete(state: &State, now: Timestamp, key: &RootKey, server: &Holdings) -> bool {
+    let RootKeyLifetimes { rotate_after, forget_after } = server.lifetimes;
+    let old_at =
+        (active_since(key) + rotate_after + forget_after).max(server.trust.earliest_end(forget_after));
+    if now <= old_at || state.needs_root_key(key.id) {
+        return false;
+    }
+
+    // Until it was replaced, it signed the expiring identities of all allocations.
+    let later = state.root_keys().filter(|other| other.active_index > key.active_index);
+    let Some(successor) = later.min_by_key(|other| other.active_index) else { return true };
+    let holders = state
+        .allocs()
+        .filter(|alloc| !alloc.client_terminal() && alloc.create_index < successor.active_index);
+    let ttl = holders.map(|alloc| longest_ttl(alloc)).max().unwrap_or_default();
+    ttl == Nanos::ZERO || active_since(successor) + ttl + forget_after < now
 }
 
 fn active_since(key: &RootKey) -> Timestamp {

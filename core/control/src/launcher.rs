@@ -71,7 +71,8 @@ impl Launcher {
         let Some(schedule) = schedule else { return self.forget(key) };
         let open = known.is_some_and(|known| known.wait == Wait::Proposal);
         self.forget(key);
-        let submitted = Timestamp(job.submit_time.unwrap_or(0));
+        // A later date is from before the clock was rewound.
+        let submitted = job.submit_time.map(Timestamp).filter(|date| *date <= state.now).unwrap_or_default();
         let tracked = Tracked {
             job_modify_index: job.job_modify_index,
             schedule,
@@ -160,7 +161,8 @@ fn launch_of(
     let key = job.key();
     let exclusive = job.periodic.as_ref().is_some_and(|periodic| periodic.prohibit_overlap);
     let children = state.job_summary(&key).map(|summary| summary.children);
-    if exclusive && children.is_some_and(|children| children.pending + children.running > 0) {
+    let overlaps = exclusive && children.is_some_and(|children| children.pending + children.running > 0);
+    if overlaps || state.job_record(&key).is_some_and(|record| record.launched_early.contains(&slot)) {
         return Command::SkipLaunch { key, slot };
     }
     match child_of(state, now, job, slot, next_id(), RegisteredBy::Launch { slot }) {

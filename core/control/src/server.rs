@@ -13,7 +13,7 @@
 
 use std::sync::Arc;
 
-use model::{GcOptions, JobLimits, Name, Nanos, NodeId, PlanResult, Timestamp};
+use model::{GcOptions, JobLimits, JumpDetector, Name, Nanos, NodeId, Now, PlanResult, Timestamp, Uptime};
 use state::{Applied, Entry, FEATURE_LEVEL, Snapshot};
 
 use crate::eval_broker::{BrokerOptions, Delivery, TokenError};
@@ -252,7 +252,7 @@ pub enum Action {
         result: Result<(), CallError>,
     },
     /// Send [`Event::Tick`] at this time; it replaces the time asked for before.
-    WakeAt(Timestamp),
+    WakeAt(Uptime),
 }
 
 /// A leader's current workload, for metrics and `operator debug`.
@@ -280,6 +280,7 @@ pub struct Server {
     options: ServerOptions,
     term: TermMachine,
     leader: Option<Box<Leader>>,
+    jumps: JumpDetector,
     wake_at: Option<Timestamp>,
 }
 
@@ -287,7 +288,13 @@ impl Server {
     /// A server that follows.
     #[must_use]
     pub fn new(options: ServerOptions) -> Self {
-        Self { options, term: TermMachine::default(), leader: None, wake_at: None }
+        Self {
+            options,
+            term: TermMachine::default(),
+            leader: None,
+            jumps: JumpDetector::default(),
+            wake_at: None,
+        }
     }
 
     /// Whether it leads.
@@ -304,13 +311,14 @@ impl Server {
 
     /// Takes one event and says what to do.
     #[must_use]
-    pub fn handle(&mut self, now: Timestamp, event: Event) -> Vec<Action> {
+    pub fn handle(&mut self, now: Now, event: Event) -> Vec<Action> {
         if matches!(event, Event::Tick) {
             // The shell's timer is spent, even if it fired early by this clock.
             self.wake_at = None;
         }
 
         let mut actions = Vec::new();
+        self.follow_clock(now, &event, &mut actions);
         match event {
             Event::Watched { term, leading } => {
                 self.follow(now, TermEvent::Watched { term, leading }, None, &mut actions);
@@ -323,7 +331,7 @@ impl Server {
                 self.options.known = level;
                 if let Some(leader) = &mut self.leader {
                     leader.known = level;
-                    leader.publish_tracked_versions(now, &mut actions);
+                    leader.publish_tracked_versions(now.date, &mut actions);
                 }
             }
             Event::Replaced(start) => self.follow(now, TermEvent::Replaced, Some(start), &mut actions),
@@ -335,7 +343,7 @@ impl Server {
             | Event::Leaving { .. }
             | Event::ForceGc
             | Event::Tick) => match &mut self.leader {
-                Some(leader) => leader.handle(now, event, &mut actions),
+                Some(leader) => leader.handle(now.date, event, &mut actions),
                 None => refuse(event, &mut actions),
             },
         }
@@ -344,8 +352,39 @@ impl Server {
         actions
     }
 
+    /// Starts the leader's machines anew when the host's date or the region's has jumped, so that no wait spans a jump.
+    fn follow_clock(&mut self, now: Now, event: &Event, actions: &mut Vec<Action>) {
+        let has_jumped = self.jumps.observe(now);
+        let Some(leader) = &self.leader else { return };
+
+        let start = if let Event::Applied { snapshot, .. } = event
+            && snapshot.index > leader.snapshot.index
+            && snapshot.now < leader.snapshot.now
+        {
+            Start { snapshot: Arc::clone(snapshot), ..leader.successor() }
+        } else if has_jumped {
+            leader.successor()
+        } else {
+            return;
+        };
+        self.end(actions);
+        self.begin(now, start, actions);
+    }
+
+    fn begin(&mut self, now: Now, start: Start, actions: &mut Vec<Action>) {
+        // Either nothing has happened for long, or this clock is ahead of the last leader's.
+        let last_entry = start.snapshot.now;
+        if !last_entry.is_never() && now.date.since(last_entry) > JumpDetector::PROBATION {
+            self.jumps.suspect(now);
+        }
+
+        let mut leader = Box::new(Leader::new(now.date, self.jumps.trust(), &self.options, start));
+        leader.restore(now.date, actions);
+        self.leader = Some(leader);
+    }
+
     /// Lets the machines begin and end as the term demands; only events that come with a state let them begin.
-    fn follow(&mut self, now: Timestamp, event: TermEvent, start: Option<Start>, actions: &mut Vec<Action>) {
+    fn follow(&mut self, now: Now, event: TermEvent, start: Option<Start>, actions: &mut Vec<Action>) {
         let mut start = start;
         for action in self.term.handle(event) {
             match action {
@@ -353,9 +392,7 @@ impl Server {
                 TermAction::Begin { term } => {
                     self.end(actions);
                     let Some(start) = start.take() else { continue };
-                    let mut leader = Box::new(Leader::new(now, &self.options, start));
-                    leader.restore(now, actions);
-                    self.leader = Some(leader);
+                    self.begin(now, start, actions);
                     actions.push(Action::Leads { term, leads: true });
                 }
                 TermAction::End { term } => {
@@ -373,12 +410,12 @@ impl Server {
         self.wake_at = None;
     }
 
-    fn wake(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+    fn wake(&mut self, now: Now, actions: &mut Vec<Action>) {
         let Some(leader) = &self.leader else { return };
-        let next = leader.next_deadline(now).max(now + Nanos(1));
+        let next = leader.next_deadline(now.date).max(now.date + Nanos(1));
         if self.wake_at != Some(next) {
             self.wake_at = Some(next);
-            actions.push(Action::WakeAt(next));
+            actions.push(Action::WakeAt(now.uptime + next.since(now.date)));
         }
     }
 }

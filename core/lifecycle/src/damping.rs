@@ -3,7 +3,7 @@
 //! Each change is an entry of the log. One outage costs two and is not held back. A check that keeps flapping costs at
 //! most two in [`LONGEST_HOLD`], and none while it never passes for that long.
 
-use model::{Nanos, ServiceHealth, Timestamp};
+use model::{Nanos, ServiceHealth, Uptime};
 
 /// The time for which a check has to be better after its second failure. It doubles with each further one.
 const FIRST_HOLD: Nanos = Nanos::from_secs(10);
@@ -17,7 +17,7 @@ pub(crate) struct DampedHealth {
     /// The changes for the worse since it was last calm.
     failures: u32,
     /// The time of the last result that was as bad as the reported one, unless that is passing.
-    last_bad: Timestamp,
+    last_bad: Uptime,
 }
 
 impl DampedHealth {
@@ -25,7 +25,7 @@ impl DampedHealth {
         self.reported
     }
 
-    pub(crate) fn note(&mut self, now: Timestamp, result: ServiceHealth) {
+    pub(crate) fn note(&mut self, now: Uptime, result: ServiceHealth) {
         let reported = *self.reported.get_or_insert(result);
         if result < reported {
             if now >= self.last_bad + self.hold() {
@@ -62,7 +62,7 @@ mod tests {
         let mut health = DampedHealth::default();
         let changes = (0..seconds).filter(|second| {
             let before = health.reported();
-            let now = Timestamp(1) + Nanos::from_secs(*second);
+            let now = Uptime(1) + Nanos::from_secs(*second);
             health.note(now, if passes(*second) { Passing } else { Critical });
             health.reported() != before
         });

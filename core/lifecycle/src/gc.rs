@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::link::{AllocPush, DiskNeed};
-use model::{AllocId, ClientGcOptions, Nanos, Timestamp};
+use model::{AllocId, ClientGcOptions, Nanos, Uptime};
 
 /// The sticky disks that the servers want kept.
 #[derive(Debug, Clone, Default)]
@@ -45,7 +45,7 @@ pub struct Ended {
     /// The allocation.
     pub id: AllocId,
     /// The time at which it ended.
-    pub at: Timestamp,
+    pub at: Uptime,
 }
 
 /// The usage of the disk that holds the allocations.
@@ -60,7 +60,7 @@ pub struct DiskUse {
 /// The allocations whose directories go now, oldest first. `live` counts those that have not ended.
 #[must_use]
 pub fn collect(
-    now: Timestamp,
+    now: Uptime,
     options: &ClientGcOptions,
     usage: DiskUse,
     live: usize,

@@ -11,7 +11,7 @@
 //! The decision is made once. An allocation that is stopped before counts as unhealthy. Unless the group says `health_check = "task_states"`, it settles only while the checks
 //! of its services pass.
 
-use model::{Migrate, Nanos, Timestamp, Update};
+use model::{Migrate, Nanos, Now, Timestamp, Update, Uptime};
 
 /// The facts that an allocation's health depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,8 +74,8 @@ impl From<&Migrate> for HealthRules {
 #[derive(Debug, Clone)]
 pub struct HealthMachine {
     rules: HealthRules,
-    deadline: Timestamp,
-    since: Option<Timestamp>,
+    deadline: Uptime,
+    since: Option<Uptime>,
     restarts: u32,
     decided: Option<(bool, Timestamp)>,
     /// An earlier agent may have decided.
@@ -85,7 +85,7 @@ pub struct HealthMachine {
 impl HealthMachine {
     /// Watches an allocation that starts now, by the rules of its group.
     #[must_use]
-    pub fn new(now: Timestamp, rules: HealthRules) -> Self {
+    pub fn new(now: Uptime, rules: HealthRules) -> Self {
         Self {
             rules,
             deadline: now + rules.deadline,
@@ -104,7 +104,7 @@ impl HealthMachine {
     }
 
     /// The allocation begins now: it waited for another one before.
-    pub fn begin(&mut self, now: Timestamp) {
+    pub fn begin(&mut self, now: Uptime) {
         self.deadline = now + self.rules.deadline;
     }
 
@@ -122,7 +122,7 @@ impl HealthMachine {
 
     /// Returns the time of its next check.
     #[must_use]
-    pub fn wake_at(&self) -> Option<Timestamp> {
+    pub fn wake_at(&self) -> Option<Uptime> {
         if self.rules.manual || self.decided.is_some() {
             return None;
         }
@@ -137,12 +137,12 @@ impl HealthMachine {
     }
 
     /// Looks at the allocation as it is now; returns why, when it has just been found unhealthy.
-    pub fn look(&mut self, now: Timestamp, input: HealthInput) -> Option<Unhealthy> {
+    pub fn look(&mut self, now: Now, input: HealthInput) -> Option<Unhealthy> {
         if self.rules.manual || self.decided.is_some() {
             return None;
         }
         if input.any_failed {
-            self.decided = Some((false, now));
+            self.decided = Some((false, now.date));
             return Some(Unhealthy::TaskFailed);
         }
         if input.restarts != self.restarts {
@@ -150,13 +150,13 @@ impl HealthMachine {
             self.since = None;
         }
         let settled = input.all_running && (input.checks_pass || !self.rules.with_checks);
-        self.since = if settled { Some(self.since.unwrap_or(now)) } else { None };
-        if self.since.is_some_and(|since| now.since(since) >= self.rules.min_healthy) {
-            self.decided = Some((true, now));
+        self.since = if settled { Some(self.since.unwrap_or(now.uptime)) } else { None };
+        if self.since.is_some_and(|since| now.uptime.since(since) >= self.rules.min_healthy) {
+            self.decided = Some((true, now.date));
             return None;
         }
-        if now >= self.deadline {
-            self.decided = Some((false, now));
+        if now.uptime >= self.deadline {
+            self.decided = Some((false, now.date));
             return Some(Unhealthy::Deadline);
         }
         None

@@ -4,7 +4,7 @@
 //! offered while its allocation runs, a task's while the task does; both are withdrawn before anything is stopped.
 //! [`CheckTrack`] counts what the checks find.
 
-use model::{Name, Nanos, ServiceHealth, ServiceInstance, Timestamp};
+use model::{Name, Nanos, ServiceHealth, ServiceInstance, Uptime};
 
 use crate::damping::DampedHealth;
 
@@ -82,8 +82,8 @@ impl CheckTrack {
     /// Notes a result; says whether that is one failure too many. `started` is when the newest task started.
     pub(crate) fn note(
         &mut self,
-        now: Timestamp,
-        started: Timestamp,
+        now: Uptime,
+        started: Option<Uptime>,
         rules: Option<&CheckRestartRules>,
         outcome: CheckOutcome,
     ) -> bool {
@@ -104,7 +104,7 @@ impl CheckTrack {
             self.failures = 0;
             return false;
         };
-        if now < started + rules.grace {
+        if started.is_some_and(|started| now < started + rules.grace) {
             return false;
         }
         self.failures += 1;

@@ -14,7 +14,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Name, RunState, TaskEventKind, TaskState, TaskStates, Timestamp};
+use model::{Name, Now, RunState, TaskEventKind, TaskState, TaskStates};
 
 use crate::restart::RestartWindow;
 use crate::task::{Action, TaskMachine, TaskRules};
@@ -58,29 +58,29 @@ pub struct RecordedTask {
 /// Makes the machine of a recorded task, and what to do with it first.
 #[must_use]
 pub fn reattach(
-    now: Timestamp,
+    now: Now,
     rules: TaskRules,
     recorded: RecordedTask,
     found: TaskRecovery,
 ) -> (TaskMachine, Vec<Action>) {
     let RecordedTask { state: recorded, restarts } = recorded;
     if recorded.state == RunState::Dead {
-        return (TaskMachine::restored(rules, recorded, restarts), vec![Action::Destroy]);
+        return (TaskMachine::restored(now, rules, recorded, restarts), vec![Action::Destroy]);
     }
     let was_running = recorded.state == RunState::Running;
     let with = |state: RunState| {
         let mut recorded = recorded.clone();
         recorded.state = state;
-        TaskMachine::restored(rules.clone(), recorded, restarts)
+        TaskMachine::restored(now, rules.clone(), recorded, restarts)
     };
     match found {
         TaskRecovery::Recovered => {
             let mut recorded = recorded;
             recorded.state = RunState::Running;
             if recorded.started_at.is_never() {
-                recorded.started_at = now;
+                recorded.started_at = now.date;
             }
-            let mut machine = TaskMachine::restored(rules, recorded, restarts);
+            let mut machine = TaskMachine::restored(now, rules, recorded, restarts);
             // The earlier agent ended between the start and its record.
             if !was_running {
                 machine.record(now, TaskEventKind::Started);
@@ -119,7 +119,7 @@ pub(crate) fn failed_preparation(tasks: &[TaskMachine]) -> Option<Name> {
     tasks.iter().map(reason).collect::<Option<Vec<_>>>()?.pop()
 }
 
-fn lost(now: Timestamp, mut machine: TaskMachine, message: Name) -> (TaskMachine, Vec<Action>) {
+fn lost(now: Now, mut machine: TaskMachine, message: Name) -> (TaskMachine, Vec<Action>) {
     machine.record(now, TaskEventKind::RestoreFailure { message });
     (machine, vec![Action::Destroy])
 }

@@ -5,7 +5,7 @@
 //! Limits: a task is restarted at most `attempts` times in a window; up to a quarter is added to `delay`, so
 //! that tasks that failed together do not start together.
 
-use model::{Name, Nanos, Restart, Timestamp, splitmix};
+use model::{Name, Nanos, Now, Restart, Timestamp, splitmix};
 
 /// The way a task ended, which decides whether it restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,26 +56,26 @@ pub struct RestartTracker {
     runs_to_end: bool,
     seed: u64,
     count: i64,
-    window: Timestamp,
+    window: Option<Now>,
 }
 
 impl RestartTracker {
     /// A tracker that has seen nothing. The jitter follows from `seed`.
     #[must_use]
     pub const fn new(policy: Restart, runs_to_end: bool, seed: u64) -> Self {
-        Self { policy, runs_to_end, seed, count: 0, window: Timestamp::NEVER }
+        Self { policy, runs_to_end, seed, count: 0, window: None }
     }
 
     /// The restarts that still count; none if there were none.
     #[must_use]
     pub fn window(&self) -> Option<RestartWindow> {
-        (!self.window.is_never()).then_some(RestartWindow { count: self.count, since: self.window })
+        self.window.map(|start| RestartWindow { count: self.count, since: start.date })
     }
 
     /// Goes on with what an earlier agent counted.
-    pub const fn resume(&mut self, window: RestartWindow) {
+    pub fn resume(&mut self, now: Now, window: RestartWindow) {
         self.count = window.count;
-        self.window = window.since;
+        self.window = Some(Now { date: window.since, uptime: now.uptime_at(window.since) });
     }
 
     /// Goes on with another policy.
@@ -85,7 +85,7 @@ impl RestartTracker {
     }
 
     /// Judges a task that ended now.
-    pub fn judge(&mut self, now: Timestamp, ended: Ended) -> Verdict {
+    pub fn judge(&mut self, now: Now, ended: Ended) -> Verdict {
         match ended {
             Ended::Success if self.runs_to_end => return Verdict::Done,
             Ended::Unrecoverable => return Verdict::Fail { reason: Name::from("Error was unrecoverable") },
@@ -94,10 +94,10 @@ impl RestartTracker {
         if self.policy.attempts <= 0 && self.policy.mode != "delay" {
             return Verdict::Fail { reason: Name::from("Policy allows no restarts") };
         }
-        if self.window.is_never() || now.since(self.window) > self.policy.interval {
-            self.window = now;
+        if self.window.take_if(|start| now.uptime.since(start.uptime) > self.policy.interval).is_some() {
             self.count = 0;
         }
+        let start = self.window.get_or_insert(now).uptime;
         self.count += 1;
         if self.count <= self.policy.attempts {
             let delay = self.jitter(self.policy.delay);
@@ -111,7 +111,7 @@ impl RestartTracker {
             return Verdict::Fail { reason };
         }
         let reason = Name::from("Exceeded allowed attempts, applying a delay");
-        let rest = (self.window + self.policy.interval).since(now);
+        let rest = (start + self.policy.interval).since(now.uptime);
         Verdict::Restart { delay: rest.max(self.policy.delay), reason }
     }
 

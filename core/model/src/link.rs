@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// The newest version of this protocol that this release knows: 1 is 0.1.0, 2 is 0.2.0, 3 is 0.3.0.
-pub const LINK_VERSION: u16 = 3;
+pub const LINK_VERSION: u16 = 4;
 /// The oldest version that is still spoken.
 pub const OLDEST_LINK_VERSION: u16 = 1;
 /// The version since which clients join the pieces of a push.
@@ -100,6 +100,8 @@ pub enum ClientMessage {
         /// The proxy's public key, as a `SubjectPublicKeyInfo` in DER.
         public_key: Blob,
     },
+    /// Asks for the server's date.
+    Date,
 }
 
 impl ClientMessage {
@@ -118,6 +120,7 @@ impl ClientMessage {
             | Self::Identities { .. } => 1,
             Self::ClaimVolume { .. } | Self::HasLeader => 2,
             Self::WatchCatalog(_) | Self::MeshCertificates { .. } => 3,
+            Self::Date => 4,
         }
     }
 }
@@ -183,6 +186,8 @@ pub enum ServerMessage {
     Catalog(CatalogPush),
     /// A certificate for each service that a proxy speaks for.
     MeshCertificates(Vec<MeshCertificate>),
+    /// The server's date.
+    Date(Timestamp),
 }
 
 impl ServerMessage {
@@ -200,6 +205,7 @@ impl ServerMessage {
             | Self::Goodbye => 1,
             Self::Claim(_) | Self::NoLeader(_) | Self::LeaderAgain | Self::SlowDown => 2,
             Self::Catalog(_) | Self::MeshCertificates(_) => 3,
+            Self::Date(_) => 4,
         }
     }
 }

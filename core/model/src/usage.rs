@@ -112,7 +112,8 @@ impl UsageSummary {
         let readings: u32 = points().map(|point| point.readings).sum();
         let mean = |of: fn(&UsagePoint) -> u32| {
             let sum: f64 = measured().map(|point| f64::from(of(point)) * f64::from(point.readings)).sum();
-            sum / f64::from(readings.max(1))
+            // The sum of nothing is minus zero.
+            sum.abs() / f64::from(readings.max(1))
         };
         let mut loads: Vec<u32> = measured().map(|point| point.cpu).collect();
         loads.sort_unstable();
@@ -189,6 +190,11 @@ mod tests {
         };
         let points = loads.iter().map(point).collect();
         UsageSummary::of(&UsageSeries { memory_limit_mb: 256, points, ..UsageSeries::default() })
+    }
+
+    #[test]
+    fn the_mean_of_no_readings_has_no_sign() {
+        assert_eq!(series(&[], 0.0, 0).cpu_mean.to_string(), "0");
     }
 
     #[test]

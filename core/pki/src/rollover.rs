@@ -67,11 +67,11 @@ pub enum Lack {
 }
 
 impl Holding {
-    /// Whether two thirds of its life are over.
+    /// Whether two thirds of its life are over, or it has not begun because a wrong clock has dated it.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
         let life = self.ends.since(self.begins).0;
-        now.since(self.begins).0 >= life - life / 3
+        now < self.begins || now.since(self.begins).0 >= life - life / 3
     }
 }
 

@@ -30,7 +30,7 @@ pub struct State {
     /// Index at which a saved state became this one; 0 when none did. Whatever a client read before is older, even
     /// where single records have lower indexes.
     pub restored: u64,
-    /// Time of the newest entry; never goes back.
+    /// The latest date of any entry since the clock was last rewound.
     pub now: Timestamp,
     /// Name of the last group of plans that was committed; 0 before the first.
     pub last_plans: u64,

@@ -54,7 +54,7 @@ fn filled(path: &Path, retention: Retention) -> (HistoryStore, u64) {
         }]);
 
         if index.is_multiple_of(1_000) {
-            store.maintain(time);
+            store.maintain(time, model::DateTrust::default());
             let files = std::fs::read_dir(path).unwrap();
             largest = largest.max(files.map(|file| file.unwrap().metadata().unwrap().len()).sum());
         }

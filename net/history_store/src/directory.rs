@@ -6,7 +6,7 @@ use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use history::{Record, fold_repeats};
-use model::{Nanos, Timestamp};
+use model::{DateTrust, Nanos, Timestamp};
 
 use crate::segment::{Segment, Span};
 use crate::{Retention, frame};
@@ -164,15 +164,18 @@ impl Directory {
     }
 
     /// Deletes what is too old or too much.
-    pub(crate) fn expire(&mut self, now: Timestamp) -> io::Result<()> {
-        if self.open.bytes > 0 && now.since(self.opened) > Nanos(self.retention.max_age.0 / SEGMENTS_PER_AGE)
+    pub(crate) fn expire(&mut self, now: Timestamp, trust: DateTrust) -> io::Result<()> {
+        if self.open.bytes > 0
+            && now.distance(self.opened) > Nanos(self.retention.max_age.0 / SEGMENTS_PER_AGE)
         {
             self.seal()?;
         }
 
-        let is_old =
-            |segment: &&Segment| segment.bytes > 0 && now.since(segment.last_time) > self.retention.max_age;
-        if let Some(newest) = self.sealed.iter().rfind(is_old) {
+        // Segments that a wrong clock has dated ahead go with their neighbours, and one that it has dated back takes none along.
+        let max_age = self.retention.max_age;
+        let dated = self.sealed.iter().filter(|segment| segment.bytes > 0 && segment.last_time <= now);
+        let newest_old = dated.take_while(|segment| now.since(segment.last_time) > max_age).last();
+        if let Some(newest) = newest_old.filter(|_| trust.earliest_end(max_age) <= now) {
             self.forget_through(newest.span.through)?;
         }
         self.make_room(0)

@@ -6,10 +6,9 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use history::{Record, Scan, Source};
-use model::{Blob, Nanos, Timestamp};
+use model::{Blob, DateTrust, Nanos, Timestamp};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
@@ -71,15 +70,15 @@ pub struct HistoryStore {
     queue: Mutex<Queue>,
     /// None until it could be opened.
     directory: Mutex<Option<Directory>>,
-    is_failing: AtomicBool,
+    failure: Mutex<Option<String>>,
 }
 
 impl HistoryStore {
     /// A history in a directory, which is opened or made at its first use.
     #[must_use]
     pub fn new(path: &Path, retention: Retention) -> Self {
-        let (queue, directory, is_failing) = Default::default();
-        Self { path: path.to_owned(), retention, queue, directory, is_failing }
+        let (queue, directory, failure) = Default::default();
+        Self { path: path.to_owned(), retention, queue, directory, failure }
     }
 
     /// Queues the records of one entry.
@@ -107,10 +106,21 @@ impl HistoryStore {
     }
 
     /// Writes what is queued, and deletes what is too old at `now`.
-    pub fn maintain(&self, now: Timestamp) {
-        if let Some(Err(error)) = self.flushed().as_mut().map(|directory| directory.expire(now)) {
+    pub fn maintain(&self, now: Timestamp, trust: DateTrust) {
+        if let Some(Err(error)) = self.flushed().as_mut().map(|directory| directory.expire(now, trust)) {
             self.report(&Err(error));
         }
+    }
+
+    /// Writes what is queued.
+    pub fn flush(&self) {
+        drop(self.flushed());
+    }
+
+    /// Returns why the last write failed, if it did.
+    #[must_use]
+    pub fn failure(&self) -> Option<String> {
+        self.failure.lock().clone()
     }
 
     /// Returns the spans of the log whose records it lacks, the newest first.
@@ -175,7 +185,9 @@ impl HistoryStore {
 
     /// Logs the first of a run of failures.
     fn report(&self, outcome: &io::Result<()>) {
-        let was_failing = self.is_failing.swap(outcome.is_err(), Ordering::Relaxed);
+        let was_failing =
+            std::mem::replace(&mut *self.failure.lock(), outcome.as_ref().err().map(ToString::to_string))
+                .is_some();
         if let (Err(error), false) = (outcome, was_failing) {
             tracing::warn!(%error, directory = %self.path.display(), "cannot write the history; the server goes on without");
         }
@@ -193,15 +205,15 @@ impl Source for HistoryStore {
         let (open, sealed) = (File::open(directory.open_path()), directory.sealed.clone());
         drop(guard);
 
-        let too_new = sealed.iter().position(|segment| segment.last_time > scan.until + FOLDED);
-        let wanted =
-            sealed[..too_new.map_or(sealed.len(), |first| first + 1)].iter().rev().filter(|segment| {
-                segment.bytes > 0 && segment.last_time >= scan.since && segment.span.after < scan.before.0
-            });
+        let too_new =
+            sealed.iter().rev().take_while(|segment| segment.last_time > scan.until + FOLDED).count();
+        let wanted = sealed[..sealed.len() - too_new.saturating_sub(1)].iter().rev().filter(|segment| {
+            segment.bytes > 0 && segment.last_time >= scan.since && segment.span.after < scan.before.0
+        });
         let older = wanted.map(|segment| File::open(self.path.join(segment.sealed_name())));
 
         let mut bytes = Vec::new();
-        for mut file in too_new.is_none().then_some(open).into_iter().chain(older).flatten() {
+        for mut file in std::iter::once(open).chain(older).flatten() {
             bytes.clear();
             // What was read before an error is worth as much as ever.
             let _ = file.read_to_end(&mut bytes);

@@ -25,7 +25,7 @@ fn record(index: u64, action: Action, message: String) -> Record {
 fn write(store: &HistoryStore, indexes: impl Iterator<Item = u64>) {
     for index in indexes {
         store.record(vec![record(index, Action::JobRun, format!("updated to version {index}"))]);
-        store.maintain(time(index));
+        store.maintain(time(index), model::DateTrust::default());
     }
 }
 
@@ -61,7 +61,7 @@ fn the_oldest_records_go_for_size_and_for_age() {
     let kept = indexes(&store);
     assert!(kept.len() > 200 && kept == Vec::from_iter(kept[0]..=3_000), "{kept:?}");
 
-    store.maintain(time(3_001) + SMALL.max_age);
+    store.maintain(time(3_001) + SMALL.max_age, model::DateTrust::default());
     assert!(indexes(&store).is_empty() && store.holes().is_empty());
 }
 
@@ -126,7 +126,7 @@ fn a_crash_loop_is_one_row_and_pushes_nothing_out() {
     write(&store, 1..=1);
     for index in 2..=3_001 {
         store.record(vec![record(index, Action::TaskFailed, "exited with code 3".to_owned())]);
-        store.maintain(time(index));
+        store.maintain(time(index), model::DateTrust::default());
     }
 
     let rows = read(&store);
@@ -137,4 +137,18 @@ fn a_crash_loop_is_one_row_and_pushes_nothing_out() {
 #[test]
 fn stored_records_keep_their_names() {
     testkit::Names::default().of::<Record>().check("history");
+}
+
+#[test]
+fn a_jump_of_the_date_deletes_nothing_until_it_has_lasted() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = HistoryStore::new(dir.path(), SMALL);
+    write(&store, 1..=150);
+    let (mut jumps, later) = (model::JumpDetector::default(), time(151) + SMALL.max_age);
+    jumps.suspect(model::Now::steady(later));
+
+    store.maintain(later, jumps.trust());
+    assert_eq!(indexes(&store).len(), 150);
+    store.maintain(later + model::JumpDetector::PROBATION, jumps.trust());
+    assert!(indexes(&store).is_empty());
 }

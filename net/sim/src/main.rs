@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use sim::combined::{self, Coverage};
+use sim::combined::{self, Clocks, Coverage};
 use sim::hunt::{find, run_all};
 use sim::{ControlPlane, Options, Plant, Report, run_with};
 
@@ -24,8 +24,9 @@ const HUNT: RangeInclusive<u64> = 1..=200;
 
 const USAGE: &str = "usage: sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
        sim --plants all [--threads N]
-       sim --world combined [--seed N | --seeds A..B] [--threads N]
-  --world NAME    consensus (default), or combined: features and operations without Raft; traces a single seed
+       sim --world combined|clocks [--seed N | --seeds A..B] [--threads N]
+  --world NAME    consensus (default), or combined: features and operations without Raft; traces a single seed.
+                  clocks is combined with wrong dates and reboots
   --seed N        run this seed (default 1)
   --seeds A..B    run the seeds from A to B, both included
   --for DURATION  virtual time under fire, such as 30s, 1m or 10m (default 1m)
@@ -44,7 +45,7 @@ fn main() -> Result<ExitCode> {
     };
     let good = match plan.mode {
         Mode::Consensus => simulate(&plan)?,
-        Mode::Combined => combine(&plan)?,
+        Mode::Combined(clocks) => combine(&plan, clocks)?,
         Mode::Hunt => hunt(plan.threads)?,
     };
     Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -73,7 +74,8 @@ fn simulate(plan: &Plan) -> Result<bool> {
 }
 
 /// Runs the seeds of the plan in the combined world, and lists the pairs that none has reached; says whether all passed.
-fn combine(plan: &Plan) -> Result<bool> {
+fn combine(plan: &Plan, clocks: Clocks) -> Result<bool> {
+    let world = if clocks == Clocks::Wrong { "clocks" } else { "combined" };
     let is_traced = plan.seeds.start() == plan.seeds.end();
     let (mut coverage, mut failed, mut written) = (Coverage::default(), 0, Ok(()));
     let tell = |outcome: combined::Outcome| {
@@ -82,13 +84,13 @@ fn combine(plan: &Plan) -> Result<bool> {
         if let Some(violation) = outcome.violation {
             failed += 1;
             text += &format!(
-                "seed {seed} FAILED {violation}\n  repeat with: cargo xtask sim --world combined --seed {seed}\n"
+                "seed {seed} FAILED {violation}\n  repeat with: cargo xtask sim --world {world} --seed {seed}\n"
             );
         }
         written = write!(std::io::stdout(), "{text}");
         written.is_ok()
     };
-    run_all(plan.seeds.clone(), plan.threads, |seed| combined::run(seed, is_traced), tell);
+    run_all(plan.seeds.clone(), plan.threads, |seed| combined::run(seed, clocks, is_traced), tell);
     written?;
 
     let (mut out, unreached) = (std::io::stdout(), coverage.unreached());
@@ -145,7 +147,7 @@ fn line(report: &Report) -> String {
 
 enum Mode {
     Consensus,
-    Combined,
+    Combined(Clocks),
     /// Looks for all planted bugs.
     Hunt,
 }
@@ -177,7 +179,8 @@ impl Plan {
                 "--plant" => plan.plant = plant(value)?,
                 "--plants" if value == "all" => plan.mode = Mode::Hunt,
                 "--world" if value == "consensus" => plan.mode = Mode::Consensus,
-                "--world" if value == "combined" => plan.mode = Mode::Combined,
+                "--world" if value == "combined" => plan.mode = Mode::Combined(Clocks::Right),
+                "--world" if value == "clocks" => plan.mode = Mode::Combined(Clocks::Wrong),
                 "--world" => bail!("no world is called {value:?}"),
                 "--threads" => {
                     plan.threads =

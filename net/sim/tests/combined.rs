@@ -1,12 +1,12 @@
 //! The world in which features meet.
 
-use sim::combined::{Coverage, run};
+use sim::combined::{Clocks, Coverage, run};
 
 #[test]
 fn the_first_seeds_keep_every_promise_and_reach_every_pair() {
     let mut coverage = Coverage::default();
     for seed in 1..=300 {
-        let outcome = run(seed, false);
+        let outcome = run(seed, Clocks::Right, false);
         assert_eq!(outcome.violation, None, "repeat with: cargo xtask sim --world combined --seed {seed}");
         coverage.extend(&outcome.coverage);
     }
@@ -15,22 +15,30 @@ fn the_first_seeds_keep_every_promise_and_reach_every_pair() {
 
 #[test]
 fn a_seed_always_takes_the_same_course() {
-    assert_eq!(run(7, true), run(7, true));
+    assert_eq!(run(7, Clocks::Right, true), run(7, Clocks::Right, true));
 }
 
 /// The canary is older than the allocation that it replaces, and is drained while no node has room.
 #[test]
 fn a_promoted_canary_keeps_its_disk_while_it_waits_for_room() {
-    assert_eq!(run(20_984, false).violation, None);
+    assert_eq!(run(20_984, Clocks::Right, false).violation, None);
 }
 
 /// The report is committed between the scheduler's decision and its plan.
 #[test]
 fn work_that_succeeds_as_its_node_is_given_up_does_not_run_again() {
-    assert_eq!(run(30_819, false).violation, None);
+    assert_eq!(run(30_819, Clocks::Right, false).violation, None);
 }
 
 #[test]
 fn a_purge_during_a_restore_leaves_the_restored_job_its_volumes() {
-    assert_eq!(run(30_882, false).violation, None);
+    assert_eq!(run(30_882, Clocks::Right, false).violation, None);
+}
+
+#[test]
+fn the_first_seeds_with_wrong_clocks_keep_every_promise() {
+    for seed in 1..=60 {
+        let violation = run(seed, Clocks::Wrong, false).violation;
+        assert_eq!(violation, None, "repeat with: cargo xtask sim --world clocks --seed {seed}");
+    }
 }

@@ -233,6 +233,7 @@ impl Leader {
             opened.insert(id);
         }
         self.drainer.note(id, Some(&node));
+        self.replace_stranded(now, &node, actions);
         match (node.status, self.heartbeats.pulse(id)) {
             // Nobody here made it ready: it registered again.
             (NodeStatus::Ready | NodeStatus::Init, Some(Pulse::Silent(_) | Pulse::GraceOver(_)))

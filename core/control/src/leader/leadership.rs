@@ -3,9 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use model::{DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus, Timestamp};
+use model::{
+    DateTrust, DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus, Timestamp,
+};
 use state::{Command, Snapshot, Table};
 
+use super::clock::Rewind;
 use super::ended_services::services_with_complete_allocs;
 use super::majority::Majority;
 use super::proposals::{Proposals, Purpose};
@@ -41,7 +44,7 @@ pub(super) struct Waiter {
 /// Everything that only the leader has.
 #[derive(Debug)]
 pub(crate) struct Leader {
-    pub(super) snapshot: Snapshot,
+    pub(crate) snapshot: Snapshot,
     /// The last index included in the state with which this leader began.
     pub(super) since: u64,
     /// Newest index known to be committed, which the snapshot may not have reached.
@@ -65,6 +68,8 @@ pub(crate) struct Leader {
     pub(super) restarter: Restarter,
     pub(super) launcher: Launcher,
     pub(super) locks: Locks,
+    pub(super) trust: DateTrust,
+    pub(super) rewind: Rewind,
     pub(super) gc: GcOptions,
     tracked_versions: usize,
     pub(super) next_gc: Timestamp,
@@ -90,7 +95,7 @@ pub(crate) struct Leader {
 
 impl Leader {
     /// The machines of a new leader, empty.
-    pub(crate) fn new(now: Timestamp, options: &ServerOptions, start: Start) -> Self {
+    pub(crate) fn new(now: Timestamp, trust: DateTrust, options: &ServerOptions, start: Start) -> Self {
         let Start { snapshot, seed } = start;
         let [low, high] = halves(seed);
         Self {
@@ -110,11 +115,13 @@ impl Leader {
             applier: PlanApplier::default(),
             majority: Majority::new(now, options.majority_timeout),
             heartbeats: Heartbeats::new(options.heartbeat),
-            watcher: DeploymentWatcher::new(now, options.heartbeat.failover),
-            drainer: Drainer::default(),
+            watcher: DeploymentWatcher::new(now, options.heartbeat.failover, trust),
+            drainer: Drainer::new(trust),
             restarter: Restarter::default(),
             launcher: Launcher::new(Name::clone(&options.local_zone)),
             locks: Locks::default(),
+            trust,
+            rewind: Rewind::NotNeeded,
             gc: options.gc,
             tracked_versions: options.tracked_versions,
             next_gc: Timestamp::NEVER,
@@ -144,6 +151,7 @@ impl Leader {
             self.insist(now, Command::InitCluster { id, holds: true }, actions);
         }
         self.publish_tracked_versions(now, actions);
+        self.check_date(now, actions);
         self.pause_or_resume_broker();
         // What made room before this term is not known: wake what was planned on an older state than that.
         let room_index = if snapshot.config.queue().holds {
@@ -175,6 +183,7 @@ impl Leader {
                 NodeStatus::Down => {}
             }
             self.drainer.note(node.id, Some(node));
+            self.replace_stranded(now, node, actions);
         }
         // What came back shortly before this term may not have been noticed by anybody.
         let open: Vec<NodeId> = snapshot.nodes().filter(|node| node.is_ready()).map(|node| node.id).collect();
@@ -203,6 +212,11 @@ impl Leader {
         if self.snapshot.tracked_versions != self.tracked_versions && self.all_know(&command) {
             self.insist(now, command, actions);
         }
+    }
+
+    /// Returns the start of machines that take over from these in the same term.
+    pub(crate) fn successor(&self) -> Start {
+        Start { snapshot: Arc::clone(&self.snapshot), seed: model::EvalId::derive(&[self.seed, 0xc10c]).0 }
     }
 
     /// Answers everybody who waits.
@@ -248,6 +262,7 @@ impl Leader {
             }
             Event::Tick => self.run_timers(now, actions),
         }
+        self.check_date(now, actions);
         self.check_dependencies(now, actions);
         self.wake_queue(now);
         self.serve_waiters(now, actions);
@@ -293,6 +308,7 @@ impl Leader {
             self.dependencies.next_deadline(now),
             self.retries.next_deadline(),
             self.update_pause.deadline(),
+            self.rewind.deadline(),
             Some(self.next_gc),
             (self.sweep.is_some() && self.garbage_open == 0).then_some(now),
         ]

@@ -61,7 +61,7 @@ impl Majority {
             let first_check = Some(self.confirmed_at + CHECK_INTERVAL).filter(|at| now < *at);
             return first_check.into_iter().chain(deadline).min();
         };
-        // The clock may have been set back since.
+        // The clock may have been set back by too little to count as a jump.
         if now < checked_at {
             return Some(now);
         }

@@ -2,6 +2,7 @@
 //! clients, purged jobs, and timers.
 
 mod changes;
+mod clock;
 mod ended_services;
 mod evals;
 mod leadership;
@@ -11,6 +12,7 @@ mod plans;
 mod proposals;
 mod purged;
 mod retries;
+mod stranded;
 mod system_jobs;
 mod timers;
 mod update_pause;

@@ -7,6 +7,7 @@ use model::{DeploymentId, JobKey, NodeId, Timestamp};
 use state::{Command, Entry};
 
 use super::Leader;
+use super::clock::Rewind;
 use crate::plan_queue::CallId;
 use crate::server::{Action, CallError, Proposal, ProposalOutcome};
 
@@ -29,6 +30,8 @@ pub(super) enum Purpose {
     Updates(Vec<CallId>),
     /// Forgets what is terminal. The next pass does what is lost.
     Garbage,
+    /// Sets the region's date back.
+    Rewind,
     /// This command, kept to be proposed again when it is lost.
     Command(Box<Command>),
 }
@@ -116,6 +119,7 @@ impl Leader {
                 | Purpose::Dependencies
                 | Purpose::Disruption
                 | Purpose::Launch(_)
+                | Purpose::Rewind
                 | Purpose::Command(_)),
             ) => self.settle_or_wait(now, id, index, purpose, actions),
             Some(Purpose::Garbage) => self.garbage_open -= 1,
@@ -160,6 +164,7 @@ impl Leader {
                 | Purpose::Disruption
                 | Purpose::Launch(_)
                 | Purpose::Updates(_)
+                | Purpose::Rewind
                 | Purpose::Garbage) => self.settle(now, purpose, actions),
             }
         }
@@ -193,6 +198,7 @@ impl Leader {
                 self.deployments_open.remove(&deployment);
                 self.look_at_deployment(now, deployment, actions);
             }
+            Purpose::Rewind => self.rewind = Rewind::NotNeeded,
             Purpose::Dependencies => self.dependencies.settle(),
             Purpose::Disruption => {
                 self.disruptions_open -= 1;

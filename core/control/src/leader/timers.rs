@@ -6,7 +6,7 @@ use model::{Nanos, NodeStatus, Timestamp};
 
 use super::Leader;
 use super::proposals::Purpose;
-use crate::gc::Sweep;
+use crate::gc::{Sweep, trusted_options};
 use crate::heartbeat::Pulse;
 use crate::request::may_come_back;
 use crate::server::Action;
@@ -55,7 +55,7 @@ impl Leader {
         }
         if self.next_gc <= now {
             self.next_gc = now + self.gc.interval;
-            self.sweep.get_or_insert_with(|| Sweep::new(self.gc));
+            self.sweep.get_or_insert_with(|| Sweep::new(trusted_options(self.gc, now, self.trust)));
         }
         self.collect_garbage(now, actions);
     }

@@ -6,13 +6,16 @@ use std::sync::Arc;
 use model::link::MAX_UPDATES;
 use model::{
     Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalTrigger, Job,
-    JobKind, NodeId, Timestamp,
+    JobKind, Nanos, NodeId, TaskStates, Timestamp,
 };
 use state::{Command, State};
 
 use super::RequestError;
 use super::job::eval_of;
 use crate::token::EvalIds;
+
+/// The time that a report may take. A date that is further off comes from a wrong clock, or from a client that was away.
+const REPORT_DELAY: Nanos = Nanos::from_secs(2);
 
 /// An allocation to stop and to place anew.
 #[derive(Debug, Clone, Copy)]
@@ -75,7 +78,10 @@ pub(crate) fn merge_updates(
     for (node, mut update) in updates {
         let Some(alloc) = state.alloc(update.id).filter(|alloc| alloc.node == node) else { continue };
         // A client repeats its verdict in every report; one that an operator gave since then stands.
-        update.healthy = update.healthy.filter(|(_, time)| !is_judged_after(alloc, *time));
+        update.healthy = update.healthy.filter(|(_, time)| !is_judged_after(alloc, *time, now));
+        if update.status == ClientStatus::Failed {
+            date_failure(alloc, now, &mut update);
+        }
         // What follows another report of the same allocation may take that one back.
         if reported.insert(alloc.id) && is_known(state, alloc, &update) {
             reported.remove(&alloc.id);
@@ -92,9 +98,29 @@ pub(crate) fn merge_updates(
     Command::UpdateAllocs { updates: kept, evals }
 }
 
-/// Whether the health of an allocation was decided later than `time`.
-fn is_judged_after(alloc: &Alloc, time: Timestamp) -> bool {
-    alloc.health.is_some_and(|health| health.healthy.is_some() && health.time > time)
+/// Whether the health of an allocation was decided later than `time`. A client whose clock is ahead gains nothing by that.
+fn is_judged_after(alloc: &Alloc, time: Timestamp, now: Timestamp) -> bool {
+    let is_future = |date: Timestamp| date.since(now) > REPORT_DELAY;
+    let judged = alloc.health.filter(|health| health.healthy.is_some()).map(|health| health.time);
+    judged.is_some_and(|judged| judged > time || (is_future(time) && !is_future(judged)))
+}
+
+/// Dates the end of a failed allocation by the servers' clock, on which its reschedule delay is measured.
+fn date_failure(alloc: &Alloc, now: Timestamp, update: &mut AllocUpdate) {
+    let end = |tasks: &TaskStates| {
+        tasks.values().map(|task| task.finished_at).max().filter(|date| !date.is_never())
+    };
+    let Some(reported) = end(&update.tasks) else { return };
+    let known = end(&alloc.tasks).filter(|_| alloc.client == ClientStatus::Failed).unwrap_or(now);
+    if reported.distance(known) <= REPORT_DELAY {
+        return;
+    }
+
+    for task in
+        Arc::make_mut(&mut update.tasks).values_mut().filter(|task| task.finished_at >= reported.min(known))
+    {
+        task.finished_at = known;
+    }
 }
 
 /// Whether a report changes nothing: a client that comes back tells everything once more.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, NodeId, NodeStatus, RunState,
+    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, NodeId, NodeStatus, Now, RunState,
     TaskStates, Timestamp,
 };
 use scheduler::{Options, schedule};
@@ -129,7 +129,7 @@ impl<'a> Simulation<'a> {
     fn carry_out(&mut self, step: Step) {
         match step {
             Step::Server(event) => {
-                for action in self.server.handle(self.now, event) {
+                for action in self.server.handle(Now::steady(self.now), event) {
                     self.act(action);
                 }
             }
@@ -173,7 +173,7 @@ impl<'a> Simulation<'a> {
                 self.steps.push_back(Step::Worker(WorkerEvent::Answered(result)));
             }
             Action::Answer { .. } => {}
-            Action::WakeAt(at) => self.wake_at = Some(at),
+            Action::WakeAt(at) => self.wake_at = Some(Now::steady(self.now).date_at(at)),
         }
     }
 

@@ -8,7 +8,7 @@ use control::{
     Action, CallId, Event, LeaderCall, Proposal, ProposalOutcome, Server, ServerOptions, Start, Worker,
     WorkerAction, WorkerEvent,
 };
-use model::{Alloc, JobKey, JobKind, Nanos, Timestamp, splitmix};
+use model::{Alloc, JobKey, JobKind, Nanos, Now, Timestamp, splitmix};
 use scheduler::{Options, schedule};
 use state::{Change, Command, Entry, Snapshot, State, codec};
 
@@ -82,6 +82,8 @@ pub(crate) struct Cluster {
     held: Vec<Proposal>,
     steps: VecDeque<Step>,
     wake_at: Option<Timestamp>,
+    /// The sum of the jumps of its date.
+    jumped: Nanos,
     term: u64,
     next_call: u64,
 }
@@ -111,6 +113,7 @@ impl Cluster {
     pub(crate) fn on(state: State, workers: usize, options: ServerOptions) -> Self {
         let mut cluster = Self {
             server: Server::new(options),
+            jumped: Nanos::ZERO,
             state: Arc::new(state),
             now: Timestamp(1_000_000_000_000_000_000),
             answers: BTreeMap::new(),
@@ -169,6 +172,16 @@ impl Cluster {
         let (_, applied) = self.apply(&Entry::new(self.now, command));
         self.steps.push_back(applied);
         self.run();
+    }
+
+    /// Sets the date, while no time passes.
+    pub(crate) fn jump(&mut self, by: Nanos) {
+        (self.now, self.jumped) = (self.now + by, Nanos(self.jumped.0 + by.0));
+        self.send(Event::Tick);
+    }
+
+    fn clocks(&self) -> Now {
+        Now { date: self.now, ..Now::steady(self.now - self.jumped) }
     }
 
     /// Lets time pass, stopping whenever the server asks for it.
@@ -248,7 +261,7 @@ impl Cluster {
                     return;
                 }
                 Some(Step::Server(event)) => {
-                    for action in self.server.handle(self.now, event) {
+                    for action in self.server.handle(self.clocks(), event) {
                         self.act(action);
                     }
                 }
@@ -315,7 +328,7 @@ impl Cluster {
             Action::Answer { call, result } => {
                 self.answers.insert(call.0, result.is_ok());
             }
-            Action::WakeAt(at) => self.wake_at = Some(at),
+            Action::WakeAt(at) => self.wake_at = Some(self.clocks().date_at(at)),
         }
     }
 

@@ -46,7 +46,7 @@ fn a_server_fetches_what_it_lacks_and_a_leader_replaces_what_is_lost_or_old() {
     let lifetimes = RootKeyLifetimes { rotate_after: Nanos::from_mins(5), ..RootKeyLifetimes::default() };
     let server = |held: &[u128], lost: &[u128], leads| {
         let keys = |ids: &[u128]| ids.iter().map(|id| RootKeyId(*id)).collect::<BTreeSet<_>>();
-        Holdings { held: keys(held), lost: keys(lost), asks_again: false, leads, lifetimes }
+        Holdings { held: keys(held), lost: keys(lost), leads, lifetimes, ..Holdings::default() }
     };
     assert_eq!(duties(&state, at(1), &server(&[], &[], false)), []);
     assert_eq!(duties(&state, at(1), &server(&[], &[], true)), [KeyringTask::Make]);

@@ -64,8 +64,8 @@ fn random_change(allocs: &[Alloc], random: u64) -> Command {
 #[test]
 fn changes_add_up_to_what_a_new_stream_gets() {
     let (mut state, allocs) = state();
-    let watch = |state: &State| CatalogWatch::new(state, node_id(0), &["default".into(), "bank".into()]);
-    let (mut running, mut followed, mut most) = (watch(&state), Catalog::default(), 0);
+    let watch = || CatalogWatch::new(node_id(0), &["default".into(), "bank".into()]);
+    let (mut running, mut followed, mut most) = (watch(), Catalog::default(), 0);
 
     for round in 0..500 {
         for step in 0..round % 4 {
@@ -75,7 +75,7 @@ fn changes_add_up_to_what_a_new_stream_gets() {
         assert_eq!(running.next(&state), []);
 
         let mut whole = Catalog::default();
-        watch(&state).next(&state).into_iter().for_each(|change| whole.apply(change));
+        watch().next(&state).into_iter().for_each(|change| whole.apply(change));
         assert_eq!(followed, whole, "round {round}");
         assert_eq!(Vec::from_iter(whole.namespaces.keys().map(|name| &**name)), ["default"]);
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{AllocUpdate, Job, Name, NetworkStatus, Timestamp};
+use model::{AllocUpdate, Job, Name, NetworkStatus, Uptime};
 
 use crate::offer::{CheckOutcome, Offer};
 use crate::task;
@@ -68,6 +68,8 @@ pub enum Event {
     Disconnected(bool),
     /// The servers have forgotten it: it is to be stopped and removed.
     Forget,
+    /// Its tasks have to end for now, through no fault of their own.
+    Pause(super::Pause),
     /// Time has passed: the moment of the last [`Action::WakeAt`] is there.
     Tick,
 }
@@ -94,5 +96,5 @@ pub enum Action {
     /// Delete its directory and forget it; the last action there is.
     Remove,
     /// Send [`Event::Tick`] at this time; it replaces the time asked for before.
-    WakeAt(Timestamp),
+    WakeAt(Uptime),
 }

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    AllocId, AllocUpdate, ClientStatus, Job, Name, NetworkStatus, RunState, TaskEvent, TaskEventKind,
-    TaskState, TaskStates, Timestamp,
+    AllocId, AllocUpdate, ClientStatus, Job, Name, NetworkStatus, Now, RunState, TaskEvent, TaskEventKind,
+    TaskState, TaskStates, Uptime,
 };
 
 use super::rolling::Turn;
 use super::stopping::{Hold, stop};
-use super::{Action, AllocRules, Event};
+use super::{Action, AllocRules, Event, Pause};
 use crate::Phase;
 use crate::health::{HealthInput, HealthMachine, Unhealthy};
 use crate::hook_order::may_start;
@@ -42,20 +42,21 @@ pub struct AllocMachine {
     /// It is stopped because its group has run for as long as it may.
     pub(super) expired: bool,
     pub(super) hold: Hold,
+    pub(super) pause: Option<Pause>,
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
-    disconnected_at: Option<Timestamp>,
+    disconnected_at: Option<Uptime>,
     /// The checks that run, and what they found.
     pub(super) checks: BTreeMap<Name, CheckTrack>,
     reported: Option<AllocUpdate>,
-    wake_at: Option<Timestamp>,
+    wake_at: Option<Uptime>,
 }
 
 impl AllocMachine {
     /// An allocation that was just assigned, and what to do first.
     #[must_use]
-    pub fn new(now: Timestamp, rules: AllocRules) -> (Self, Vec<Action>) {
+    pub fn new(now: Now, rules: AllocRules) -> (Self, Vec<Action>) {
         let tasks = rules.tasks().into_iter().map(|task| TaskMachine::new(now, task)).collect();
         let health = rules.health(now);
         let mut machine = Self::with_tasks(rules, Stage::Preparing, tasks, health);
@@ -69,7 +70,7 @@ impl AllocMachine {
     /// each task that had a handle; tasks that are not in it had none.
     #[must_use]
     pub fn restore(
-        now: Timestamp,
+        now: Now,
         rules: AllocRules,
         mut recorded: Recorded,
         mut found: BTreeMap<Name, TaskRecovery>,
@@ -117,6 +118,7 @@ impl AllocMachine {
             stop: None,
             expired: false,
             hold: Hold::NotYet,
+            pause: None,
             withdrawn: false,
             forgotten: false,
             disconnected_at: None,
@@ -159,7 +161,7 @@ impl AllocMachine {
 
     /// Takes one event and says what to do.
     #[must_use]
-    pub fn handle(&mut self, now: Timestamp, event: Event) -> Vec<Action> {
+    pub fn handle(&mut self, now: Now, event: Event) -> Vec<Action> {
         let mut actions = Vec::new();
         if self.stage == Stage::Removed {
             return actions;
@@ -169,7 +171,7 @@ impl AllocMachine {
                 if self.stage == Stage::Preparing {
                     self.stage = Stage::Running;
                     self.network = network;
-                    self.health.iter_mut().for_each(|health| health.begin(now));
+                    self.health.iter_mut().for_each(|health| health.begin(now.uptime));
                 }
             }
             Event::PrepareFailed { message } => {
@@ -196,18 +198,19 @@ impl AllocMachine {
                 }
             }
             Event::Disconnected(lost) => {
-                self.disconnected_at = lost.then(|| self.disconnected_at.unwrap_or(now));
+                self.disconnected_at = lost.then(|| self.disconnected_at.unwrap_or(now.uptime));
             }
             Event::Forget => {
                 self.forgotten = true;
                 self.stop = Some(true);
             }
+            Event::Pause(pause) => self.pause = self.pause.max(Some(pause)),
             Event::Tick => {
                 self.wake_at = None;
                 let due: Vec<Name> = self
                     .tasks
                     .iter()
-                    .filter(|task| task.wake_at().is_some_and(|at| at <= now))
+                    .filter(|task| task.wake_at().is_some_and(|at| at <= now.uptime))
                     .map(|task| task.rules().name.clone())
                     .collect();
                 for task in due {
@@ -219,19 +222,13 @@ impl AllocMachine {
         actions
     }
 
-    pub(super) fn tell_task(
-        &mut self,
-        now: Timestamp,
-        name: &Name,
-        event: task::Event,
-        actions: &mut Vec<Action>,
-    ) {
+    pub(super) fn tell_task(&mut self, now: Now, name: &Name, event: task::Event, actions: &mut Vec<Action>) {
         let Some(task) = self.tasks.iter_mut().find(|task| task.rules().name == *name) else { return };
         let follow = task.handle(now, event);
         actions.extend(follow.into_iter().map(|action| Action::Task { task: name.clone(), action }));
     }
 
-    fn prepare_failed(&mut self, now: Timestamp, message: Name, actions: &mut Vec<Action>) {
+    fn prepare_failed(&mut self, now: Now, message: Name, actions: &mut Vec<Action>) {
         self.failure = Some(message.clone());
         let names: Vec<Name> = self.tasks.iter().map(|task| task.rules().name.clone()).collect();
         for name in names {
@@ -241,7 +238,7 @@ impl AllocMachine {
         }
     }
 
-    fn update(&mut self, now: Timestamp, job: Arc<Job>, in_deployment: bool, offers: Vec<Offer>) {
+    fn update(&mut self, now: Now, job: Arc<Job>, in_deployment: bool, offers: Vec<Offer>) {
         let renewed = self.rules.job.version != job.version || self.rules.in_deployment != in_deployment;
         self.rules.job = job;
         self.rules.in_deployment = in_deployment;
@@ -258,7 +255,7 @@ impl AllocMachine {
 
     pub(super) fn restart(
         &mut self,
-        now: Timestamp,
+        now: Now,
         task: Option<&Name>,
         revive: bool,
         reason: &Name,
@@ -276,8 +273,8 @@ impl AllocMachine {
     }
 
     /// Brings the allocation as far as it can go now, and says so.
-    fn advance(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
-        if self.stop_after().is_some_and(|at| at <= now) {
+    fn advance(&mut self, now: Now, actions: &mut Vec<Action>) {
+        if self.stop_after().is_some_and(|at| at <= now.uptime) {
             self.stop = Some(self.stop.unwrap_or(false));
         }
         self.expire(now);
@@ -285,7 +282,10 @@ impl AllocMachine {
             self.stop_tasks(now, actions);
         }
         if self.stage == Stage::Running {
-            self.start_tasks(now, actions);
+            match self.pause {
+                Some(pause) => self.pause_tasks(now, pause, actions),
+                None => self.start_tasks(now, actions),
+            }
         }
         // What is being prepared can only be undone when it is done.
         if self.stage == Stage::Running && self.tasks.iter().all(TaskMachine::is_dead) {
@@ -305,9 +305,9 @@ impl AllocMachine {
     }
 
     /// Stops it once its group has run for as long as it may.
-    fn expire(&mut self, now: Timestamp) {
+    fn expire(&mut self, now: Now) {
         let over = self.stop.is_some() || self.tasks.iter().all(TaskMachine::is_dead);
-        if !over && self.rules.runs_until().is_some_and(|until| until <= now) {
+        if !over && self.rules.runs_until().is_some_and(|until| until <= now.uptime) {
             self.expired = true;
             self.stop = Some(false);
         }
@@ -319,7 +319,7 @@ impl AllocMachine {
         self.tasks.iter().any(|task| task.state().events.iter().any(ended))
     }
 
-    fn start_tasks(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+    fn start_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
         let stopping = self.stop_cause().is_some();
         let ready: Vec<Name> = self
             .tasks
@@ -336,9 +336,9 @@ impl AllocMachine {
         }
     }
 
-    fn decide_health(&mut self, now: Timestamp) {
+    fn decide_health(&mut self, now: Now) {
         if self.stop.is_some() {
-            self.health.iter_mut().for_each(|health| health.give_up(now));
+            self.health.iter_mut().for_each(|health| health.give_up(now.date));
             return;
         }
         // What is still being prepared may wait for the one that it replaces.
@@ -373,7 +373,7 @@ impl AllocMachine {
     }
 
     /// The end of what the job tolerates without servers.
-    fn stop_after(&self) -> Option<Timestamp> {
+    fn stop_after(&self) -> Option<Uptime> {
         let allowed = self.rules.task_group()?.disconnect.as_ref()?.stop_on_client_after?;
         Some(self.disconnected_at? + allowed)
     }

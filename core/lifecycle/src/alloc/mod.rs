@@ -17,10 +17,12 @@
 mod event;
 mod machine;
 mod offering;
+mod pausing;
 mod rolling;
 mod rules;
 mod stopping;
 
 pub use event::{Action, Event};
 pub use machine::AllocMachine;
+pub use pausing::Pause;
 pub use rules::AllocRules;

@@ -1,6 +1,6 @@
 //! Services that are offered now, the checks that run, and the meaning of their results.
 
-use model::{CheckReport, Name, RunState, ServiceInstance, Timestamp};
+use model::{CheckReport, Name, Now, RunState, ServiceInstance};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
@@ -69,23 +69,17 @@ impl AllocMachine {
     }
 
     /// Notes the result of a check, and restarts tasks when it failed too often.
-    pub(super) fn checked(
-        &mut self,
-        now: Timestamp,
-        id: &Name,
-        outcome: CheckOutcome,
-        actions: &mut Vec<Action>,
-    ) {
+    pub(super) fn checked(&mut self, now: Now, id: &Name, outcome: CheckOutcome, actions: &mut Vec<Action>) {
         let all = self.rules.offers.iter().flat_map(|offer| &offer.checks);
         let Some(CheckRules { name, restart, .. }) = all.into_iter().find(|check| check.id == *id).cloned()
         else {
             return;
         };
         let tasks = restart.as_ref().map(|rules| rules.tasks.clone()).unwrap_or_default();
-        let started = tasks.iter().filter_map(|name| Some(self.task(name)?.state().started_at)).max();
+        let started = tasks.iter().filter_map(|name| self.task(name)?.last_start()).max();
         // A result that comes after the check was ended.
         let Some(track) = self.checks.get_mut(id) else { return };
-        if track.note(now, started.unwrap_or(Timestamp::NEVER), restart.as_ref(), outcome) {
+        if track.note(now.uptime, started, restart.as_ref(), outcome) {
             let reason = Name::from(format!("healthcheck: check {:?} unhealthy", &*name));
             for task in tasks {
                 self.tell_task(now, &task, task::Event::Unhealthy { reason: reason.clone() }, actions);

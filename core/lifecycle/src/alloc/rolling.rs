@@ -3,7 +3,7 @@
 //! An agent that takes over during a turn begins it again. It cannot know how far the last one got: the old process may still run,
 //! or its exit may have been taken for a crash.
 
-use model::{AllocRestart, Name, RunState, Timestamp};
+use model::{AllocRestart, Name, Now, RunState};
 
 use super::Action;
 use super::machine::AllocMachine;
@@ -24,7 +24,7 @@ impl Turn {
 }
 
 impl AllocMachine {
-    pub(super) fn take_turn(&mut self, now: Timestamp, request: u64, actions: &mut Vec<Action>) {
+    pub(super) fn take_turn(&mut self, now: Now, request: u64, actions: &mut Vec<Action>) {
         if let Some(turn) = self.turn.as_ref().filter(|turn| turn.request == request) {
             // Servers that were restored from a snapshot no longer know the verdict.
             let last = self.reported().filter(|_| turn.health.decided().is_some());
@@ -34,13 +34,13 @@ impl AllocMachine {
 
         let running = self.tasks.iter().filter(|task| task.state().state == RunState::Running);
         let tasks = running.map(|task| (task.rules().name.clone(), task.state().restarts)).collect();
-        let health = HealthMachine::new(now, self.rules.health_after_restart());
+        let health = HealthMachine::new(now.uptime, self.rules.health_after_restart());
         self.turn = Some(Box::new(Turn { request, tasks, health }));
         self.restart(now, None, false, &Name::from("Rolling restart of the job"), actions);
     }
 
     /// Old processes that are still shutting down do not count as running.
-    pub(super) fn judge_turn(&mut self, now: Timestamp, input: HealthInput) {
+    pub(super) fn judge_turn(&mut self, now: Now, input: HealthInput) {
         let Some(turn) = &self.turn else { return };
         let all_restarted = turn.tasks.iter().all(|(name, before)| {
             self.task(name).is_none_or(|task| task.is_dead() || task.state().restarts > *before)

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{AllocId, Job, JobKind, Name, Nanos, TaskGroup, Timestamp};
+use model::{AllocId, Job, JobKind, Name, Nanos, Now, TaskGroup, Uptime};
 
 use crate::health::{HealthMachine, HealthRules};
 use crate::offer::Offer;
@@ -21,8 +21,8 @@ pub struct AllocRules {
     pub in_deployment: bool,
     /// The services of the group and of its tasks, as this client offers them.
     pub offers: Vec<Offer>,
-    /// The time at which the servers created it.
-    pub created: Timestamp,
+    /// The time at which this client received it.
+    pub received: Uptime,
     /// Longest kill timeout that the client allows.
     pub max_kill_timeout: Nanos,
 }
@@ -33,9 +33,8 @@ impl AllocRules {
     }
 
     /// Until when it may run.
-    pub(super) fn runs_until(&self) -> Option<Timestamp> {
-        let limit = self.task_group()?.max_run_duration?;
-        (!self.created.is_never()).then(|| self.created + limit)
+    pub(super) fn runs_until(&self) -> Option<Uptime> {
+        Some(self.received + self.task_group()?.max_run_duration?)
     }
 
     pub(super) fn tasks(&self) -> Vec<TaskRules> {
@@ -50,14 +49,14 @@ impl AllocRules {
     }
 
     /// Watches whether it becomes healthy, if somebody waits for that: its deployment, or a drain that it moved for.
-    pub(super) fn health(&self, now: Timestamp) -> Option<HealthMachine> {
+    pub(super) fn health(&self, now: Now) -> Option<HealthMachine> {
         let group = self.task_group()?;
         let rules = if self.in_deployment {
             group.update.as_ref().map(HealthRules::from)
         } else {
             group.migrate.as_ref().filter(|_| self.job.kind() == JobKind::Service).map(HealthRules::from)
         };
-        Some(HealthMachine::new(now, rules?))
+        Some(HealthMachine::new(now.uptime, rules?))
     }
 
     /// The rules of its deployments, unless a person decides there; then those of a move.

@@ -5,7 +5,7 @@
 //! ```
 //! Only tasks that run are worth the delay; the others are stopped at once. A hurried stop leaves it out.
 
-use model::{Name, Nanos, RunState, TaskEventKind, Timestamp};
+use model::{Name, Nanos, Now, RunState, TaskEventKind, Uptime};
 
 use super::Action;
 use super::machine::AllocMachine;
@@ -18,14 +18,14 @@ pub(super) enum Hold {
     /// Nothing is to stop.
     NotYet,
     /// Running tasks go on until then.
-    Until(Timestamp),
+    Until(Uptime),
     /// Tasks are stopped.
     Over,
 }
 
 impl AllocMachine {
     /// Stops what must not go on: those of the lowest rank first, the others once these are dead.
-    pub(super) fn stop_tasks(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+    pub(super) fn stop_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
         let Some(cause) = self.stop_cause() else {
             // A task that was revived takes the cause away.
             self.hold = Hold::NotYet;
@@ -52,10 +52,10 @@ impl AllocMachine {
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.
-    fn holds(&mut self, now: Timestamp) -> bool {
+    fn holds(&mut self, now: Now) -> bool {
         if self.hold == Hold::NotYet {
             let delay = self.rules.task_group().and_then(|group| group.shutdown_delay).unwrap_or(Nanos::ZERO);
-            self.hold = Hold::Until(now + delay);
+            self.hold = Hold::Until(now.uptime + delay);
             if delay > Nanos::ZERO && self.stop != Some(true) {
                 for task in self.tasks.iter_mut().filter(|task| is_running(task)) {
                     task.record(now, TaskEventKind::WaitingShutdownDelay { delay });
@@ -63,7 +63,9 @@ impl AllocMachine {
             }
         }
         let hurried = self.stop == Some(true);
-        if hurried || !self.tasks.iter().any(is_running) || matches!(self.hold, Hold::Until(at) if at <= now)
+        if hurried
+            || !self.tasks.iter().any(is_running)
+            || matches!(self.hold, Hold::Until(at) if at <= now.uptime)
         {
             self.hold = Hold::Over;
         }
@@ -96,7 +98,7 @@ pub(super) fn stop(cause: StopCause, no_shutdown_delay: bool) -> task::Event {
     task::Event::Stop { cause, no_shutdown_delay }
 }
 
-fn rank_of(task: &TaskMachine) -> u8 {
+pub(super) fn rank_of(task: &TaskMachine) -> u8 {
     task.rules().phase.stop_rank(task.rules().leader)
 }
 

@@ -70,6 +70,11 @@ pub enum Event {
     },
     /// It ended.
     Exited(Exit),
+    /// Its host has ended it or kept it from starting, as a restart of the container engine does.
+    Interrupted {
+        /// The cause, for the task's events.
+        reason: Name,
+    },
     /// [`Action::Kill`] is done: none of its processes is left.
     Killed,
     /// [`Action::Kill`] failed, so it may still run.

@@ -1,6 +1,8 @@
 //! The machine of one task; its states are drawn in the parent module.
 
-use model::{Name, Nanos, RunState, TaskEvent, TaskEventKind, TaskState, Timestamp};
+mod restarts;
+
+use model::{Name, Nanos, Now, RunState, TaskEvent, TaskEventKind, TaskState, Uptime};
 
 use super::stop::Stop;
 use super::{Action, Event, Exit, Step, StopCause, TaskRules};
@@ -17,11 +19,11 @@ enum Stage {
     Running,
     /// The shutdown delay before a stop or a restart.
     Delaying {
-        until: Timestamp,
+        until: Uptime,
     },
     Stopping(Stop),
     BackingOff {
-        until: Timestamp,
+        until: Uptime,
     },
     Dead,
 }
@@ -45,12 +47,15 @@ pub struct TaskMachine {
     withdrawn: bool,
     /// Its artifacts are there.
     fetched: bool,
+    /// Instead of starting again it goes back to waiting.
+    paused: bool,
+    started: Option<Uptime>,
 }
 
 impl TaskMachine {
     /// A task that was just received.
     #[must_use]
-    pub fn new(now: Timestamp, rules: TaskRules) -> Self {
+    pub fn new(now: Now, rules: TaskRules) -> Self {
         let mut machine = Self::with_state(rules, TaskState::pending());
         machine.record(now, TaskEventKind::Received);
         machine
@@ -75,15 +80,24 @@ impl TaskMachine {
             doomed: false,
             withdrawn: false,
             fetched,
+            paused: false,
+            started: None,
         }
     }
 
     /// A task whose state an earlier agent recorded, and that is what `state` says: see [`crate::reattach`].
     #[must_use]
-    pub(crate) fn restored(rules: TaskRules, state: TaskState, restarts: Option<RestartWindow>) -> Self {
+    pub(crate) fn restored(
+        now: Now,
+        rules: TaskRules,
+        state: TaskState,
+        restarts: Option<RestartWindow>,
+    ) -> Self {
         let mut machine = Self::with_state(rules, state);
+        let started_at = machine.state.started_at;
+        machine.started = (!started_at.is_never()).then(|| now.uptime_at(started_at));
         if let Some(restarts) = restarts {
-            machine.tracker.resume(restarts);
+            machine.tracker.resume(now, restarts);
         }
         machine
     }
@@ -104,6 +118,11 @@ impl TaskMachine {
     #[must_use]
     pub const fn state(&self) -> &TaskState {
         &self.state
+    }
+
+    /// The time of its last start.
+    pub(crate) const fn last_start(&self) -> Option<Uptime> {
+        self.started
     }
 
     /// Its rules.
@@ -143,7 +162,7 @@ impl TaskMachine {
 
     /// Returns the time at which it needs [`Event::Tick`].
     #[must_use]
-    pub const fn wake_at(&self) -> Option<Timestamp> {
+    pub const fn wake_at(&self) -> Option<Uptime> {
         match self.stage {
             Stage::Delaying { until } | Stage::BackingOff { until } => Some(until),
             Stage::Stopping(ref stop) => stop.wake_at(),
@@ -153,7 +172,7 @@ impl TaskMachine {
 
     /// Takes one event and says what to do.
     #[must_use]
-    pub fn handle(&mut self, now: Timestamp, event: Event) -> Vec<Action> {
+    pub fn handle(&mut self, now: Now, event: Event) -> Vec<Action> {
         match event {
             Event::Note(kind) => {
                 self.record(now, kind);
@@ -183,6 +202,7 @@ impl TaskMachine {
                 self.ended(now, Ended::StartFailed)
             }
             Event::Exited(exit) => self.exited(now, exit),
+            Event::Interrupted { reason } => self.interrupted(now, reason),
             Event::Killed => self.killed(now),
             Event::StopFailed { message } => self.stop_failed(now, &message, Stop::signal_failed),
             Event::KillFailed { message } => self.stop_failed(now, &message, Stop::pause),
@@ -199,10 +219,11 @@ impl TaskMachine {
         }
     }
 
-    fn start(&mut self, now: Timestamp) -> Vec<Action> {
+    fn start(&mut self, now: Now) -> Vec<Action> {
         if self.stage != Stage::Waiting || self.stopping {
             return Vec::new();
         }
+        self.paused = false;
         // One that ran under an earlier agent has its directory.
         if self.state.started_at.is_never() {
             self.record(now, TaskEventKind::Setup { message: Name::from("Building Task Directory") });
@@ -210,14 +231,18 @@ impl TaskMachine {
         self.prepare(now, None)
     }
 
-    fn prepared(&mut self, now: Timestamp) -> Vec<Action> {
+    fn prepared(&mut self, now: Now) -> Vec<Action> {
         let Stage::Preparing(step) = self.stage else { return Vec::new() };
         self.fetched |= step == Step::Artifacts;
         if self.stopping { self.die(now, false) } else { self.prepare(now, Some(step)) }
     }
 
     /// Goes on with the step after `done`; after the last one the task is started.
-    fn prepare(&mut self, now: Timestamp, done: Option<Step>) -> Vec<Action> {
+    fn prepare(&mut self, now: Now, done: Option<Step>) -> Vec<Action> {
+        if self.paused {
+            self.stage = Stage::Waiting;
+            return Vec::new();
+        }
         let open = |step: &Step| Some(*step) > done && !(self.fetched && *step == Step::Artifacts);
         let Some(step) = self.rules.steps.iter().copied().find(open) else {
             self.stage = Stage::Starting;
@@ -230,20 +255,21 @@ impl TaskMachine {
         vec![Action::Prepare(step)]
     }
 
-    fn started(&mut self, now: Timestamp) -> Vec<Action> {
+    fn started(&mut self, now: Now) -> Vec<Action> {
         if self.stage != Stage::Starting {
             return Vec::new();
         }
         self.stage = Stage::Running;
         self.state.state = RunState::Running;
-        self.state.started_at = now;
+        self.state.started_at = now.date;
+        self.started = Some(now.uptime);
         self.withdrawn = self.restarting;
         self.record(now, TaskEventKind::Started);
         // A stop or a restart that came while the driver was busy.
         if self.stopping || self.restarting { self.send_stop(now) } else { Vec::new() }
     }
 
-    fn exited(&mut self, now: Timestamp, exit: Exit) -> Vec<Action> {
+    fn exited(&mut self, now: Now, exit: Exit) -> Vec<Action> {
         if !matches!(self.stage, Stage::Running | Stage::Delaying { .. } | Stage::Stopping(_)) {
             return Vec::new();
         }
@@ -269,7 +295,7 @@ impl TaskMachine {
     }
 
     /// The task does not run: starts it again, or not.
-    fn ended(&mut self, now: Timestamp, ended: Ended) -> Vec<Action> {
+    fn ended(&mut self, now: Now, ended: Ended) -> Vec<Action> {
         if self.doomed {
             return self.die(now, true);
         }
@@ -289,24 +315,24 @@ impl TaskMachine {
         }
     }
 
-    fn back_off(&mut self, now: Timestamp, delay: Nanos, reason: Name) -> Vec<Action> {
+    fn back_off(&mut self, now: Now, delay: Nanos, reason: Name) -> Vec<Action> {
         self.record(now, TaskEventKind::Restarting { reason, start_delay: delay });
         self.state.state = RunState::Pending;
         self.state.restarts = self.state.restarts.saturating_add(1);
-        self.state.last_restart = now;
-        self.stage = Stage::BackingOff { until: now + delay };
+        self.state.last_restart = now.date;
+        self.stage = Stage::BackingOff { until: now.uptime + delay };
         vec![Action::Destroy]
     }
 
-    fn die(&mut self, now: Timestamp, failed: bool) -> Vec<Action> {
+    fn die(&mut self, now: Now, failed: bool) -> Vec<Action> {
         self.stage = Stage::Dead;
         self.state.state = RunState::Dead;
         self.state.failed = failed;
-        self.state.finished_at = now;
+        self.state.finished_at = now.date;
         vec![Action::Destroy]
     }
 
-    fn stop(&mut self, now: Timestamp, cause: StopCause, no_shutdown_delay: bool) -> Vec<Action> {
+    fn stop(&mut self, now: Now, cause: StopCause, no_shutdown_delay: bool) -> Vec<Action> {
         if self.stage == Stage::Dead || (self.stopping && !no_shutdown_delay) {
             return Vec::new();
         }
@@ -325,7 +351,7 @@ impl TaskMachine {
             Stage::Running if self.rules.shutdown_delay > Nanos::ZERO && !no_shutdown_delay => {
                 let delay = self.rules.shutdown_delay;
                 self.record(now, TaskEventKind::WaitingShutdownDelay { delay });
-                self.stage = Stage::Delaying { until: now + delay };
+                self.stage = Stage::Delaying { until: now.uptime + delay };
                 Vec::new()
             }
             Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
@@ -336,7 +362,7 @@ impl TaskMachine {
         }
     }
 
-    fn record_cause(&mut self, now: Timestamp, cause: StopCause) {
+    fn record_cause(&mut self, now: Now, cause: StopCause) {
         let kind = match cause {
             StopCause::Requested | StopCause::TimeOver => return,
             StopCause::SiblingFailed(task) => TaskEventKind::SiblingFailed { task },
@@ -350,45 +376,39 @@ impl TaskMachine {
         self.record(now, kind);
     }
 
-    fn record_kill(&mut self, now: Timestamp, reason: Name) {
+    fn record_kill(&mut self, now: Now, reason: Name) {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
     /// Takes it out of service, and signals it after `delay`.
-    fn withdraw(&mut self, now: Timestamp, delay: Nanos) -> Vec<Action> {
+    fn withdraw(&mut self, now: Now, delay: Nanos) -> Vec<Action> {
         self.withdrawn = true;
-        let until = now + delay;
-        if until <= now {
+        let until = now.uptime + delay;
+        if until <= now.uptime {
             return self.send_stop(now);
         }
 
         if self.rules.shutdown_delay > Nanos::ZERO {
-            self.record(now, TaskEventKind::WaitingShutdownDelay { delay: until.since(now) });
+            self.record(now, TaskEventKind::WaitingShutdownDelay { delay: until.since(now.uptime) });
         }
         self.stage = Stage::Delaying { until };
         Vec::new()
     }
 
-    /// Continues a restart that an earlier agent did not finish.
-    pub(crate) fn resume_restart(&mut self, now: Timestamp) -> Vec<Action> {
-        self.restarting = true;
-        self.withdraw(now, self.rules.restart_delay())
-    }
-
-    fn send_stop(&mut self, now: Timestamp) -> Vec<Action> {
-        let (stop, action) = Stop::begin(now, &self.rules);
+    fn send_stop(&mut self, now: Now) -> Vec<Action> {
+        let (stop, action) = Stop::begin(now.uptime, &self.rules);
         self.stage = Stage::Stopping(stop);
         vec![action]
     }
 
     fn stop_failed(
         &mut self,
-        now: Timestamp,
+        now: Now,
         message: &str,
-        go_on: fn(&mut Stop, Timestamp) -> Option<Action>,
+        go_on: fn(&mut Stop, Uptime) -> Option<Action>,
     ) -> Vec<Action> {
         let Stage::Stopping(stop) = &mut self.stage else { return Vec::new() };
-        let next = go_on(stop, now);
+        let next = go_on(stop, now.uptime);
         if !std::mem::replace(&mut stop.has_failed, true) {
             let message = Name::from(format!("Cannot stop the task, retrying until it is gone: {message}"));
             self.record(now, TaskEventKind::Driver { message });
@@ -396,7 +416,7 @@ impl TaskMachine {
         Vec::from_iter(next)
     }
 
-    fn killed(&mut self, now: Timestamp) -> Vec<Action> {
+    fn killed(&mut self, now: Now) -> Vec<Action> {
         if !matches!(self.stage, Stage::Stopping(_)) {
             return Vec::new();
         }
@@ -408,47 +428,7 @@ impl TaskMachine {
         self.ended(now, Ended::Failure)
     }
 
-    fn restart(&mut self, now: Timestamp, revive: bool, reason: Name, delay: Nanos) -> Vec<Action> {
-        if self.stage == Stage::Dead && revive && !self.stopping {
-            self.record(now, TaskEventKind::RestartSignal { reason });
-            self.state.failed = false;
-            return self.back_off(now, Nanos::ZERO, Name::from(""));
-        }
-        if self.stopping || matches!(self.stage, Stage::Dead | Stage::Waiting | Stage::Preparing(_)) {
-            return Vec::new();
-        }
-        self.record(now, TaskEventKind::RestartSignal { reason });
-        match self.stage {
-            Stage::Running => {
-                self.restarting = true;
-                self.withdraw(now, delay)
-            }
-            Stage::BackingOff { .. } => {
-                self.stage = Stage::BackingOff { until: now };
-                self.tick(now)
-            }
-            Stage::Starting => {
-                self.restarting = true;
-                Vec::new()
-            }
-            Stage::Delaying { .. }
-            | Stage::Stopping(_)
-            | Stage::Waiting
-            | Stage::Preparing(_)
-            | Stage::Dead => Vec::new(),
-        }
-    }
-
-    fn restart_unhealthy(&mut self, now: Timestamp, reason: Name) -> Vec<Action> {
-        if !self.is_serving() {
-            return Vec::new();
-        }
-        self.record(now, TaskEventKind::RestartSignal { reason });
-        self.unhealthy = true;
-        self.withdraw(now, self.rules.restart_delay())
-    }
-
-    fn fail(&mut self, now: Timestamp, reason: Name) -> Vec<Action> {
+    fn fail(&mut self, now: Now, reason: Name) -> Vec<Action> {
         if !self.is_serving() {
             return Vec::new();
         }
@@ -457,11 +437,11 @@ impl TaskMachine {
         self.withdraw(now, self.rules.restart_delay())
     }
 
-    fn tick(&mut self, now: Timestamp) -> Vec<Action> {
+    fn tick(&mut self, now: Now) -> Vec<Action> {
         match self.stage {
-            Stage::Delaying { until } if until <= now => self.send_stop(now),
-            Stage::BackingOff { until } if until <= now => self.prepare(now, None),
-            Stage::Stopping(ref mut stop) => Vec::from_iter(stop.tick(now, &self.rules)),
+            Stage::Delaying { until } if until <= now.uptime => self.send_stop(now),
+            Stage::BackingOff { until } if until <= now.uptime => self.prepare(now, None),
+            Stage::Stopping(ref mut stop) => Vec::from_iter(stop.tick(now.uptime, &self.rules)),
             Stage::Waiting
             | Stage::Preparing(_)
             | Stage::Starting
@@ -472,10 +452,10 @@ impl TaskMachine {
         }
     }
 
-    pub(crate) fn record(&mut self, now: Timestamp, kind: TaskEventKind) {
+    pub(crate) fn record(&mut self, now: Now, kind: TaskEventKind) {
         // Only the last few events are kept, so a long download would otherwise push out all others.
         self.state.events.retain(|event| !is_progress(&event.kind));
-        self.state.push_event(TaskEvent { time: now, kind });
+        self.state.push_event(TaskEvent { time: now.date, kind });
     }
 }
 

@@ -9,7 +9,7 @@
 //! Every round begins with the signal, so a task whose driver was unreachable still gets its kill timeout. Limits: one round
 //! per [`RETRY_PAUSE`], until the task is gone.
 
-use model::{Nanos, Timestamp};
+use model::{Nanos, Uptime};
 
 use super::{Action, TaskRules};
 
@@ -20,7 +20,7 @@ const RETRY_PAUSE: Nanos = Nanos::from_secs(2);
 /// A stop in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Stop {
-    overdue_at: Timestamp,
+    overdue_at: Uptime,
     attempt: Attempt,
     /// Whether [`Action::Kill`] has been tried.
     pub(super) forced: bool,
@@ -30,13 +30,13 @@ pub(super) struct Stop {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Attempt {
-    Signalled { until: Timestamp },
+    Signalled { until: Uptime },
     Killing,
-    Paused { until: Timestamp },
+    Paused { until: Uptime },
 }
 
 impl Stop {
-    pub(super) fn begin(now: Timestamp, rules: &TaskRules) -> (Self, Action) {
+    pub(super) fn begin(now: Uptime, rules: &TaskRules) -> (Self, Action) {
         let (until, action) = signal(now, rules);
         (
             Self {
@@ -49,14 +49,14 @@ impl Stop {
         )
     }
 
-    pub(super) const fn wake_at(&self) -> Option<Timestamp> {
+    pub(super) const fn wake_at(&self) -> Option<Uptime> {
         match self.attempt {
             Attempt::Signalled { until } | Attempt::Paused { until } => Some(until),
             Attempt::Killing => None,
         }
     }
 
-    pub(super) fn tick(&mut self, now: Timestamp, rules: &TaskRules) -> Option<Action> {
+    pub(super) fn tick(&mut self, now: Uptime, rules: &TaskRules) -> Option<Action> {
         match self.attempt {
             Attempt::Signalled { until } if until <= now => Some(self.kill()),
             Attempt::Paused { until } if until <= now => {
@@ -68,7 +68,7 @@ impl Stop {
         }
     }
 
-    pub(super) fn signal_failed(&mut self, now: Timestamp) -> Option<Action> {
+    pub(super) fn signal_failed(&mut self, now: Uptime) -> Option<Action> {
         match self.attempt {
             Attempt::Signalled { .. } if self.overdue_at <= now => Some(self.kill()),
             Attempt::Signalled { .. } => self.pause(now),
@@ -77,7 +77,7 @@ impl Stop {
         }
     }
 
-    pub(super) fn pause(&mut self, now: Timestamp) -> Option<Action> {
+    pub(super) fn pause(&mut self, now: Uptime) -> Option<Action> {
         self.attempt = Attempt::Paused { until: now + RETRY_PAUSE };
         None
     }
@@ -90,7 +90,7 @@ impl Stop {
 }
 
 /// Returns the time by which a task that is signalled now must be gone, and the action that signals it.
-fn signal(now: Timestamp, rules: &TaskRules) -> (Timestamp, Action) {
+fn signal(now: Uptime, rules: &TaskRules) -> (Uptime, Action) {
     let timeout = rules.kill_timeout;
     (now + timeout + STOP_MARGIN, Action::Stop { signal: rules.kill_signal.clone(), timeout })
 }

@@ -3,7 +3,7 @@
 use lifecycle::alloc::{Action, Event};
 use lifecycle::offer::{CheckOutcome, CheckRules};
 use lifecycle::{AllocMachine, task};
-use model::{Name, Nanos, ServiceHealth, Timestamp};
+use model::{Name, Nanos, Now, ServiceHealth, Timestamp};
 
 use crate::offers::{offer, up};
 use crate::script::{rules_with, task, with_tasks};
@@ -14,13 +14,14 @@ const START: Timestamp = Timestamp(1);
 fn running() -> AllocMachine {
     let check = CheckRules { initial: Some(ServiceHealth::Pending), ..up(None) };
     let job = with_tasks(testkit::job("web"), vec![task("web")]);
-    let (mut machine, _) = AllocMachine::new(START, rules_with(&job, vec![offer(None, "web", vec![check])]));
+    let (mut machine, _) =
+        AllocMachine::new(Now::steady(START), rules_with(&job, vec![offer(None, "web", vec![check])]));
 
     let of_task = |event| Event::Task { task: Name::from("web"), event };
     for event in
         [Event::Prepared { network: None }, of_task(task::Event::Prepared), of_task(task::Event::Started)]
     {
-        drop(machine.handle(START, event));
+        drop(machine.handle(Now::steady(START), event));
     }
     machine
 }
@@ -32,8 +33,10 @@ fn health(machine: &AllocMachine) -> Option<ServiceHealth> {
 /// Gives the machine one result, and returns whether it reports.
 fn reports(machine: &mut AllocMachine, second: i64, passes: bool) -> bool {
     let outcome = if passes { CheckOutcome::Passed } else { CheckOutcome::Failed };
-    let actions =
-        machine.handle(START + Nanos::from_secs(second), Event::Checked { check: Name::from("up"), outcome });
+    let actions = machine.handle(
+        Now::steady(START + Nanos::from_secs(second)),
+        Event::Checked { check: Name::from("up"), outcome },
+    );
     actions.iter().any(|action| matches!(action, Action::Report(_)))
 }
 

@@ -2,10 +2,10 @@
 
 use lifecycle::gc::{DiskUse, Ended, NeededDisks, collect};
 use model::link::{AllocPush, DiskNeed};
-use model::{ClientGcOptions, Nanos, Timestamp};
+use model::{ClientGcOptions, Nanos, Uptime};
 use testkit::alloc_id;
 
-const NOW: Timestamp = Timestamp(1_000_000_000_000_000_000);
+const NOW: Uptime = Uptime(1_000_000_000_000_000_000);
 const EMPTY: DiskUse = DiskUse { disk_percent: 10, inode_percent: 10 };
 
 /// So many, the last of them the oldest, a minute apart.

@@ -5,6 +5,7 @@ mod check_results;
 mod disk;
 mod events;
 mod garbage;
+mod interruptions;
 mod offers;
 mod poststart;
 mod reattach;

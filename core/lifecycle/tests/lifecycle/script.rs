@@ -8,13 +8,15 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use expect_test::Expect;
-use lifecycle::alloc::{Action, AllocMachine, AllocRules, Event};
+use lifecycle::alloc::{Action, AllocMachine, AllocRules, Event, Pause};
 use lifecycle::offer::{CheckOutcome, Offer};
 use lifecycle::reattach::{Recorded, TaskRecovery};
 use lifecycle::task::{self, Exit};
-use model::{AllocUpdate, Job, Lifecycle, Name, Nanos, Task, TaskEventKind, TaskStates, Timestamp};
+use model::{
+    AllocUpdate, Job, Lifecycle, Name, Nanos, Now, Task, TaskEventKind, TaskStates, Timestamp, Uptime,
+};
 
-const BEGIN: Timestamp = Timestamp(1_000_000_000_000_000_000);
+const BEGIN: Now = Now::steady(Timestamp(1_000_000_000_000_000_000));
 
 /// A main task.
 pub(crate) fn task(name: &str) -> Task {
@@ -44,7 +46,7 @@ pub(crate) fn rules_with(job: &Arc<Job>, offers: Vec<Offer>) -> AllocRules {
         job: Arc::clone(job),
         group: Name::from(job.task_groups[0].name.as_str()),
         in_deployment: true,
-        created: BEGIN,
+        received: BEGIN.uptime,
         max_kill_timeout: Nanos::from_secs(30),
     }
 }
@@ -131,8 +133,8 @@ fn taken_over(job: &Arc<Job>, script: &str) -> Run {
 
 struct Run {
     machine: AllocMachine,
-    now: Timestamp,
-    wake_at: Option<Timestamp>,
+    now: Now,
+    wake_at: Option<Uptime>,
     shown: String,
     out: String,
 }
@@ -157,7 +159,11 @@ impl Run {
     fn advance(&mut self, script: &str) {
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let (time, words) = line.split_once(' ').expect("time, then words");
-            self.pass_time(BEGIN + parse_span(time));
+            self.pass_time(BEGIN.uptime + parse_span(time));
+            if let Some(span) = words.strip_prefix("date jumps ") {
+                self.now.date = self.now.date + span.parse::<Nanos>().expect("a duration");
+                continue;
+            }
             let event = parse_event(words);
             let actions = self.machine.handle(self.now, event);
             self.show(words, &actions);
@@ -165,15 +171,19 @@ impl Run {
     }
 
     /// Ticks whenever the machine asks for it, at most a hundred times.
-    fn pass_time(&mut self, until: Timestamp) {
+    fn pass_time(&mut self, until: Uptime) {
         for _ in 0..100 {
             let Some(at) = self.wake_at.filter(|at| *at < until) else { break };
             self.wake_at = None;
-            self.now = self.now.max(at);
+            self.go_to(self.now.uptime.max(at));
             let actions = self.machine.handle(self.now, Event::Tick);
             self.show("(tick)", &actions);
         }
-        self.now = until;
+        self.go_to(until);
+    }
+
+    fn go_to(&mut self, uptime: Uptime) {
+        self.now = Now { date: self.now.date_at(uptime), uptime };
     }
 
     fn show(&mut self, cause: &str, actions: &[Action]) {
@@ -198,7 +208,7 @@ impl Run {
         if lines.is_empty() && cause == "(tick)" {
             return;
         }
-        let time = Nanos(self.now.since(BEGIN).0 / 100_000_000 * 100_000_000);
+        let time = Nanos(self.now.uptime.since(BEGIN.uptime).0 / 100_000_000 * 100_000_000);
         writeln!(self.out, "{time} {cause}").expect("write to a string");
         for line in lines {
             writeln!(self.out, "    {line}").expect("write to a string");
@@ -257,6 +267,8 @@ fn parse_event(words: &str) -> Event {
         "prepare failed" => return Event::PrepareFailed { message: Name::from("no room for the directory") },
         "stop" => return Event::Stop { no_shutdown_delay: false },
         "stop now" => return Event::Stop { no_shutdown_delay: true },
+        "shutdown" => return Event::Pause(Pause::HostShutdown),
+        "network lost" => return Event::Pause(Pause::NetworkLost),
         "forget" => return Event::Forget,
         "restart" => return Event::Restart { task: None, revive: false, reason: Name::from("asked for") },
         "turn" => return Event::RollingRestart { request: 1 },
@@ -273,6 +285,7 @@ fn parse_event(words: &str) -> Event {
         "fails" => return checked(CheckOutcome::Failed),
         "template changed" => task::Event::InputsChanged { reason: Name::from("template") },
         "prepared" => task::Event::Prepared,
+        "interrupted" => task::Event::Interrupted { reason: Name::from("engine") },
         "started" => task::Event::Started,
         "start failed" => {
             task::Event::StartFailed { message: Name::from("no such image"), recoverable: true }

@@ -138,6 +138,13 @@ impl Job {
         JobKey::new(self.namespace.as_str(), format!("{}{PERIODIC_INFIX}{second}", self.id))
     }
 
+    /// The slot of the child with this ID.
+    #[must_use]
+    pub fn periodic_slot(&self, child: &str) -> Option<Timestamp> {
+        let second = child.strip_prefix(&self.id)?.strip_prefix(PERIODIC_INFIX)?.parse().ok()?;
+        Some(Timestamp(crate::Nanos::from_secs(second).0))
+    }
+
     /// The child that is launched at `slot`.
     #[must_use]
     pub fn periodic_child(&self, slot: Timestamp) -> Self {

@@ -96,6 +96,9 @@ pub struct Node {
     pub left_empty: bool,
     /// The record of its last drain, which may still be in progress.
     pub last_drain: Option<Box<LastDrain>>,
+    /// The lasting failures that its client reports.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub conditions: Vec<crate::AgentCondition>,
     /// The last ten events, oldest first.
     pub events: Vec<NodeEvent>,
     /// Nodes of one class are alike for constraints on non-unique attributes. Zero until stored.
@@ -140,6 +143,7 @@ impl Node {
             drain: None,
             left_empty: false,
             last_drain: None,
+            conditions: Vec::new(),
             events: Vec::new(),
             computed_class: 0,
             create_index: 0,

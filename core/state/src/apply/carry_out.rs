@@ -119,6 +119,7 @@ impl Txn<'_> {
             Command::Gc(batch) => self.collect_garbage(batch),
             Command::SkipLaunch { key, slot } => self.skip_launch(key, *slot),
             Command::ReconcileSummaries => self.reconcile_summaries(),
+            Command::RewindClock { to, launch_from } => self.rewind_clock(*to, *launch_from),
             Command::SetTrackedVersions(count) => self.state.tracked_versions = *count,
             Command::ResolveDependencies(resolutions) => {
                 resolutions.iter().for_each(|resolution| self.resolve_dependencies(resolution));

@@ -345,6 +345,13 @@ pub enum Command {
     AdoptJob(Box<JobAdoption>),
     /// Sets the number of recent versions kept of each job. A job is pruned when it gets its next version.
     SetTrackedVersions(usize),
+    /// Sets the region's date back, after entries that were dated in the future.
+    RewindClock {
+        /// The present.
+        to: Timestamp,
+        /// Periodic jobs go on with their first slot after this.
+        launch_from: Timestamp,
+    },
     /// Releases or fails groups that wait for dependencies.
     ResolveDependencies(Vec<DependencyResolution>),
     /// Changes which services may call which.

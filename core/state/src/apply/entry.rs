@@ -8,7 +8,7 @@ use super::Command;
 /// One entry of the log: a command and the leader's time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The leader's clock. `apply` never lets time go back.
+    /// The leader's clock. Only [`Command::RewindClock`] lets the state's date go back.
     pub now: Timestamp,
     /// The change to apply.
     pub command: Command,

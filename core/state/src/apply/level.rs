@@ -50,7 +50,8 @@ impl Command {
             | Self::ResolveDependencies(_)
             | Self::Intention(_)
             | Self::Restart(RestartCommand::Begin { .. } | RestartCommand::Cancel(_)) => 2,
-            Self::Restart(RestartCommand::BeginPaced { .. } | RestartCommand::Step { .. }) => 3,
+            Self::Restart(RestartCommand::BeginPaced { .. } | RestartCommand::Step { .. })
+            | Self::RewindClock { .. } => 3,
             Self::UpsertNamespace(namespace) if namespace.isolate_network => 2,
             Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
             Self::InitCluster { .. }

@@ -27,6 +27,7 @@ mod quotas;
 mod register_job;
 mod reply;
 mod restore;
+mod rewind_clock;
 mod rolling_restart;
 mod root_keys;
 mod rosters;

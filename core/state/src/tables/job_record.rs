@@ -20,6 +20,9 @@ pub const KEPT_SCALING_EVENTS: usize = 20;
 pub struct JobRecord {
     /// The last slot of its schedule that was launched, or skipped because the launch before was not over.
     pub last_launch: Timestamp,
+    /// Slots that were launched before their time, while a clock was wrong. Sorted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub launched_early: Vec<Timestamp>,
     /// Scaling events by group, newest first.
     pub scaling: BTreeMap<Name, Vec<ScalingEvent>>,
     /// Index that last added a scaling event.

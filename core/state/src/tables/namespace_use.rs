@@ -23,7 +23,7 @@ pub struct NamespaceUse {
     /// The average of `current` up to `changed`.
     average: Weighed<f64>,
     /// The time at which `current` last changed.
-    changed: Timestamp,
+    pub(crate) changed: Timestamp,
 }
 
 impl NamespaceUse {

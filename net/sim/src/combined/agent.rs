@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lifecycle::alloc::{Action, AllocRules, Event};
+use lifecycle::alloc::{Action, AllocRules, Event, Pause};
 use lifecycle::disk::Location;
 use lifecycle::gc::{DiskUse, Ended, NeededDisks};
 use lifecycle::offer::{CheckOutcome, CheckRules, Offer};
@@ -13,8 +13,8 @@ use lifecycle::reconcile::{Local, Step, reconcile};
 use lifecycle::{AllocMachine, task};
 use model::link::{AllocPush, Assignment};
 use model::{
-    AllocId, AllocUpdate, ClientGcOptions, CsiClaim, Job, Name, Nanos, NodeId, ServiceHealth,
-    ServiceInstance, Timestamp,
+    AllocId, AllocUpdate, ClientGcOptions, CsiClaim, Job, Name, Nanos, NodeId, Now, ServiceHealth,
+    ServiceInstance, Timestamp, Uptime,
 };
 use state::State;
 
@@ -26,7 +26,9 @@ use crate::Random;
 
 /// Everything outside of an agent that it works with during one second.
 pub(super) struct Surroundings<'a> {
+    /// The true date, by which processes run.
     pub(super) now: Timestamp,
+    pub(super) clocks: Now,
     pub(super) node: NodeId,
     /// None while it cannot reach the servers.
     pub(super) state: Option<&'a State>,
@@ -50,19 +52,20 @@ pub(super) struct Agent {
 
 struct Runner {
     machine: AllocMachine,
+    received: Uptime,
     assignment: Assignment,
     job: Arc<Job>,
     /// Actions that have not been carried out.
     todo: Vec<Action>,
     stop: Option<bool>,
-    wake_at: Option<Timestamp>,
+    wake_at: Option<Uptime>,
     checks: Vec<Name>,
     /// Set while it is being prepared.
     handover: Option<Handover>,
     /// The tasks that wait for their volumes.
     mounting: Vec<Name>,
     /// Set from its end until its directory is deleted.
-    ended_at: Option<Timestamp>,
+    ended_at: Option<Uptime>,
     keeps_disk: bool,
 }
 
@@ -73,22 +76,23 @@ impl Agent {
     }
 
     /// Becomes the next agent of its host, which knows only what this one has recorded.
-    pub(super) fn restart(&mut self, now: Timestamp, processes: &Processes, rebooted: bool) {
+    pub(super) fn restart(&mut self, now: Now, processes: &Processes, rebooted: bool) {
         for (id, old) in std::mem::take(self).runners {
             let tasks = old.machine.reported().map(|update| (*update.tasks).clone()).unwrap_or_default();
             let recorded = Recorded { tasks, restarts: old.machine.restart_windows(), rebooted };
             let own = processes.keys().filter(|(alloc, _)| *alloc == id);
             let found = own.map(|(_, task)| (task.clone(), TaskRecovery::Recovered)).collect();
-            let restored = AllocMachine::restore(now, rules(&old.assignment, &old.job), recorded, found);
+            let restored =
+                AllocMachine::restore(now, rules(old.received, &old.assignment, &old.job), recorded, found);
 
-            let mut runner = Runner::new(old.assignment, old.job, restored);
+            let mut runner = Runner::new(old.received, old.assignment, old.job, restored);
             old.stop.into_iter().for_each(|hurry| runner.stop(now, hurry));
             runner.take_turn(now);
             self.runners.insert(id, runner);
         }
     }
 
-    pub(super) fn push(&mut self, now: Timestamp, push: &AllocPush) {
+    pub(super) fn push(&mut self, now: Now, push: &AllocPush) {
         let needed = self.disks.clone();
         self.disks.follow(push);
         let job_of = |assignment: &Assignment| Arc::clone(&push.jobs[assignment.job as usize]);
@@ -96,8 +100,8 @@ impl Agent {
             match step {
                 Step::Add(assignment) => {
                     let job = job_of(assignment);
-                    let begun = AllocMachine::new(now, rules(assignment, &job));
-                    let runner = Runner::new(assignment.clone(), job, begun);
+                    let begun = AllocMachine::new(now, rules(now.uptime, assignment, &job));
+                    let runner = Runner::new(now.uptime, assignment.clone(), job, begun);
                     self.runners.entry(assignment.id).or_insert(runner).take_turn(now);
                 }
                 Step::Update(new) => self.with(new.id, |runner| runner.update(now, new, job_of(new))),
@@ -120,6 +124,10 @@ impl Agent {
         }
     }
 
+    pub(super) fn pause_all(&mut self, now: Now, pause: Pause) {
+        self.runners.values_mut().for_each(|runner| runner.tell(now, Event::Pause(pause)));
+    }
+
     /// Works for one second.
     pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
         let busy =
@@ -135,7 +143,7 @@ impl Agent {
     }
 
     /// Deletes the directories of ended allocations that are beyond the limits.
-    pub(super) fn collect_garbage(&mut self, now: Timestamp, options: &ClientGcOptions) -> Vec<AllocId> {
+    pub(super) fn collect_garbage(&mut self, now: Now, options: &ClientGcOptions) -> Vec<AllocId> {
         let is_needed = |id: AllocId, runner: &Runner| {
             self.disks.contains(id, runner.job.task_groups[0].sticky_disk().is_some())
         };
@@ -144,7 +152,7 @@ impl Agent {
             unneeded.filter_map(|(id, runner)| Some(Ended { id: *id, at: runner.ended_at? })).collect();
 
         let usage = DiskUse { disk_percent: 50, inode_percent: 50 };
-        let deleted = lifecycle::gc::collect(now, options, usage, self.live().count(), &ended);
+        let deleted = lifecycle::gc::collect(now.uptime, options, usage, self.live().count(), &ended);
         deleted.iter().for_each(|id| self.with(*id, |runner| runner.ended_at = None));
         deleted
     }
@@ -182,7 +190,7 @@ impl Agent {
             Progress::Failed => Event::PrepareFailed { message: "cannot move the disk".into() },
         };
         runner.handover = None;
-        runner.tell(around.now, event);
+        runner.tell(around.clocks, event);
     }
 
     /// Returns whether the allocation is still there afterwards.
@@ -194,7 +202,7 @@ impl Agent {
                 Action::Task { task, action } => runner.operate(around, task, &action),
                 Action::RunChecks(checks) => runner.checks = checks,
                 Action::Report(update) => drop(self.reports.insert(id, *update)),
-                Action::Cleanup => runner.ended_at = Some(around.now),
+                Action::Cleanup => runner.ended_at = Some(around.clocks.uptime),
                 Action::WakeAt(at) => runner.wake_at = Some(at),
                 Action::Remove if runner.keeps_disk => return false,
                 Action::Remove => {
@@ -208,10 +216,16 @@ impl Agent {
 }
 
 impl Runner {
-    fn new(assignment: Assignment, job: Arc<Job>, (machine, todo): (AllocMachine, Vec<Action>)) -> Self {
+    fn new(
+        received: Uptime,
+        assignment: Assignment,
+        job: Arc<Job>,
+        (machine, todo): (AllocMachine, Vec<Action>),
+    ) -> Self {
         let (checks, mounting) = (Vec::new(), Vec::new());
         Self {
             machine,
+            received,
             assignment,
             job,
             todo,
@@ -236,26 +250,26 @@ impl Runner {
         }
     }
 
-    fn tell(&mut self, now: Timestamp, event: Event) {
+    fn tell(&mut self, now: Now, event: Event) {
         self.todo.extend(self.machine.handle(now, event));
     }
 
-    fn stop(&mut self, now: Timestamp, no_shutdown_delay: bool) {
+    fn stop(&mut self, now: Now, no_shutdown_delay: bool) {
         self.stop = Some(no_shutdown_delay);
         self.tell(now, Event::Stop { no_shutdown_delay });
     }
 
-    fn update(&mut self, now: Timestamp, new: &Assignment, job: Arc<Job>) {
+    fn update(&mut self, now: Now, new: &Assignment, job: Arc<Job>) {
         let own = &mut self.assignment;
         (own.alloc_modify_index, own.deployment, own.restart) =
             (new.alloc_modify_index, new.deployment, new.restart);
-        let AllocRules { in_deployment, offers, .. } = rules(new, &job);
+        let AllocRules { in_deployment, offers, .. } = rules(self.received, new, &job);
         self.job = Arc::clone(&job);
         self.tell(now, Event::Update { job, in_deployment, offers });
         self.take_turn(now);
     }
 
-    fn take_turn(&mut self, now: Timestamp) {
+    fn take_turn(&mut self, now: Now) {
         if let Some(request) = self.assignment.restart {
             self.tell(now, Event::RollingRestart { request });
         }
@@ -263,11 +277,12 @@ impl Runner {
 
     /// Tells the machine of exits, mounts, checks and the time.
     fn watch(&mut self, around: &mut Surroundings<'_>) {
-        let (now, id) = (around.now, self.assignment.id);
-        let has_exited =
-            |key: &(AllocId, Name), process: &mut Process| key.0 == id && process.exit_code(now).is_some();
+        let (now, id) = (around.clocks, self.assignment.id);
+        let has_exited = |key: &(AllocId, Name), process: &mut Process| {
+            key.0 == id && process.exit_code(around.now).is_some()
+        };
         for ((_, task), process) in around.processes.extract_if(.., has_exited) {
-            let code = process.exit_code(now).unwrap_or_default();
+            let code = process.exit_code(around.now).unwrap_or_default();
             let exit = task::Exit { code, signal: 0, oom_killed: false, error: "".into() };
             self.tell(now, Event::Task { task, event: task::Event::Exited(exit) });
         }
@@ -283,7 +298,7 @@ impl Runner {
             let outcome = if answers { CheckOutcome::Passed } else { CheckOutcome::Failed };
             self.tell(now, Event::Checked { check, outcome });
         }
-        if self.wake_at.take_if(|at| *at <= now).is_some() {
+        if self.wake_at.take_if(|at| *at <= now.uptime).is_some() {
             self.tell(now, Event::Tick);
         }
     }
@@ -326,7 +341,7 @@ impl Runner {
             }
             task::Action::Destroy => return drop(around.processes.remove(&key)),
         };
-        self.tell(now, Event::Task { task, event });
+        self.tell(around.clocks, Event::Task { task, event });
     }
 }
 
@@ -335,7 +350,7 @@ fn instance<'a>(assignment: &'a Assignment, job: &'a Job) -> Instance<'a> {
 }
 
 /// Every main task offers a service with one check.
-fn rules(assignment: &Assignment, job: &Arc<Job>) -> AllocRules {
+fn rules(received: Uptime, assignment: &Assignment, job: &Arc<Job>) -> AllocRules {
     let name = Name::from(assignment.id.to_string());
     let initial = Some(ServiceHealth::Pending);
     let check = CheckRules { id: name.clone(), name: "alive".into(), counts: true, restart: None, initial };
@@ -346,7 +361,7 @@ fn rules(assignment: &Assignment, job: &Arc<Job>) -> AllocRules {
         group: assignment.group.clone(),
         in_deployment: assignment.deployment.is_some(),
         offers: vec![Offer { task: Some(MAIN.into()), instance: Some(instance), checks: vec![check] }],
-        created: assignment.created,
+        received,
         max_kill_timeout: Nanos::from_secs(30),
     }
 }

@@ -7,6 +7,7 @@ use model::{Nanos, Timestamp};
 use state::State;
 
 use super::Event;
+use super::clock::Clock;
 use super::host::{Absence, Status};
 use super::world::{Hit, World};
 
@@ -54,7 +55,9 @@ impl World {
     /// Hosts that are away come back by themselves.
     pub(super) fn end_faults(&mut self) {
         self.bad_settings.clear();
+        self.servers.clock = Clock::default();
         for host in &mut self.hosts {
+            host.clock = Clock::default();
             host.fails_handover = false;
             host.processes.values_mut().for_each(|process| process.hangs = false);
         }

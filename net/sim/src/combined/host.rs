@@ -5,6 +5,7 @@ use control::{EvalIds, Event, request};
 use model::{AllocId, Nanos, Node, Timestamp};
 
 use super::agent::Agent;
+use super::clock::Clock;
 use super::job_file::MAIN;
 use super::processes::{Process, Processes};
 use super::servers::Servers;
@@ -33,6 +34,9 @@ pub(super) enum Absence {
 pub(super) struct Host {
     pub(super) node: Node,
     pub(super) status: Status,
+    pub(super) clock: Clock,
+    /// Whether its tasks are being ended for a reboot.
+    pub(super) reboots: bool,
     pub(super) agent: Agent,
     pub(super) processes: Processes,
     pub(super) fails_handover: bool,
@@ -45,6 +49,8 @@ impl Host {
         Self {
             node,
             status: Status::Up,
+            clock: Clock::default(),
+            reboots: false,
             agent: Agent::default(),
             processes: Processes::new(),
             fails_handover: false,
@@ -82,18 +88,19 @@ impl Host {
             }
             self.status = Status::Up;
             if absence != Absence::Partition {
-                self.agent.restart(now, &self.processes, absence != Absence::AgentRestart);
+                self.agent.restart(self.clock.read(now), &self.processes, absence != Absence::AgentRestart);
             }
         }
 
         let is_new = self.link.is_none() || servers.state.node(self.node.id).is_none();
         if is_new && !request::is_registered(&servers.state, &self.node) {
-            let registration = request::register_node(&servers.state, now, ids, self.node.clone());
+            let registration =
+                request::register_node(&servers.state, servers.clock.read(now).date, ids, self.node.clone());
             servers.propose(registration.expect("a node keeps its secret"));
         }
         let (watch, dirty) = self.link.get_or_insert_with(|| (AllocWatch::default(), Dirty::Anything));
         if let Some(push) = watch.next(&servers.state, self.node.id, &dirty.take()) {
-            self.agent.push(now, &push);
+            self.agent.push(self.clock.read(now), &push);
         }
     }
 
@@ -101,6 +108,14 @@ impl Host {
     pub(super) fn talk(&mut self, now: Timestamp, servers: &mut Servers) {
         if self.is_reachable() && !self.agent.reports.is_empty() {
             servers.report(self.node.id, std::mem::take(&mut self.agent.reports).into_values().collect());
+        }
+
+        if self.reboots {
+            self.agent.pause_all(self.clock.read(now), lifecycle::alloc::Pause::HostShutdown);
+            if self.processes.is_empty() {
+                self.reboots = false;
+                self.go_away(Absence::PowerCut, now + OFF_FOR);
+            }
         }
 
         let Status::Leaving(deadline) = self.status else { return };

@@ -110,9 +110,7 @@ impl JobFile {
     }
 
     pub(super) fn parse(&self) -> Job {
-        jobspec::parse_text(self.text(), String::new(), 0)
-            .expect("generated files can be parsed")
-            .into_job("global")
+        parse(&self.text())
     }
 
     fn add_policies(&mut self, random: &mut Random) {
@@ -197,6 +195,12 @@ impl JobFile {
             Feature::Holds | Feature::Quota | Feature::Canaries | Feature::Batch => {}
         }
     }
+}
+
+pub(super) fn parse(text: &str) -> Job {
+    jobspec::parse_text(text.to_owned(), String::new(), 0)
+        .expect("generated files can be parsed")
+        .into_job("global")
 }
 
 /// Whether the main task of a job's version crashes at every start.

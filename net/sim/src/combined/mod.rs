@@ -7,9 +7,10 @@
 //! ```
 //!
 //! The judge's invariants are written from the manual. They look at processes and data, and never ask the code under test who owns a
-//! disk or what is available. Limits: time passes in whole seconds, all clocks agree, and each job has one group.
+//! disk or what is available. Limits: time passes in whole seconds, and each job has one group.
 
 mod agent;
+mod clock;
 mod coverage;
 mod faults;
 mod handover;
@@ -24,5 +25,6 @@ mod storage;
 mod trace;
 mod world;
 
+pub use clock::Clocks;
 pub use coverage::{Coverage, Event, Feature};
 pub use world::{Outcome, run};

@@ -33,7 +33,7 @@ impl World {
             eval: self.ids.next_id(),
         };
         let command =
-            request::register_job(state, self.now, request).expect("an admitted job can be registered");
+            request::register_job(state, self.date(), request).expect("an admitted job can be registered");
         self.servers.propose(command);
         Hit::Job(Arc::new(parsed))
     }
@@ -57,7 +57,7 @@ impl World {
             enforce_prior_version: None,
             eval: self.ids.next_id(),
         };
-        self.ask(job, request::revert_job(state, self.now, &submitter(), &request))
+        self.ask(job, request::revert_job(state, self.date(), &submitter(), &request))
     }
 
     /// Scales a job, or edits its count where that is refused.
@@ -77,7 +77,7 @@ impl World {
             management: true,
             eval: self.ids.next_id(),
         };
-        self.ask(job, request::scale_job(state, self.now, request)).or_else(|| Some(self.submit(position)))
+        self.ask(job, request::scale_job(state, self.date(), request)).or_else(|| Some(self.submit(position)))
     }
 
     pub(super) fn promote(&mut self, state: &State) -> Option<Hit> {
@@ -85,7 +85,8 @@ impl World {
             .deployments()
             .filter(|deployment| deployment.status.is_active() && deployment.requires_promotion());
         let deployment = self.random.choose(waiting)?;
-        let command = request::promote_deployment(state, self.now, deployment.id, None, self.ids.next_id());
+        let command =
+            request::promote_deployment(state, self.date(), deployment.id, None, self.ids.next_id());
         self.ask(state.job(&deployment.job)?, command)
     }
 
@@ -100,7 +101,7 @@ impl World {
         let alloc = self.random.choose(state.allocs().filter(|alloc| !alloc.is_terminal()))?;
         let request =
             StopAlloc { id: alloc.id, no_shutdown_delay: false, reschedule: false, eval: self.ids.next_id() };
-        self.ask(&alloc.job, request::stop_alloc(state, self.now, request))
+        self.ask(&alloc.job, request::stop_alloc(state, self.date(), request))
     }
 
     pub(super) fn stop(&mut self, state: &State, purge: bool) -> Option<Hit> {
@@ -175,7 +176,7 @@ impl World {
             (self.hosts[host].node.id, matches!(self.hosts[host].status, Status::Leaving(_)));
         let request =
             DrainNode { id, spec, mark_eligible: spec.is_none(), by_itself, note: DrainNote::default() };
-        self.servers.propose(request::drain_node(state, self.now, &mut self.ids, &request).ok()?);
+        self.servers.propose(request::drain_node(state, self.date(), &mut self.ids, &request).ok()?);
         Some(Hit::Host(host))
     }
 
@@ -195,7 +196,7 @@ impl World {
             eval_priority: None,
             eval: self.ids.next_id(),
         };
-        self.ask(job, request::deregister_job(state, self.now, request))
+        self.ask(job, request::deregister_job(state, self.date(), request))
     }
 
     fn ask(&mut self, job: &Arc<Job>, command: Result<Command, RequestError>) -> Option<Hit> {

@@ -12,11 +12,12 @@ use control::{
     Worker, WorkerAction, WorkerEvent,
 };
 use model::{
-    AllocUpdate, CsiPublication, Eval, JobKind, Nanos, NodeId, Outcome, PublicationPhase, Timestamp,
+    AllocUpdate, CsiPublication, Eval, JobKind, Nanos, NodeId, Outcome, PublicationPhase, Timestamp, Uptime,
 };
 use state::apply::CsiCommand;
 use state::{Applied, Command, Entry, Snapshot, State};
 
+use super::clock::Clock;
 use super::judge::Verdict;
 use crate::Random;
 
@@ -28,6 +29,8 @@ const MAX_STEPS: u64 = 5_000;
 
 /// An entry that was committed.
 pub(super) struct Commit {
+    /// The true date.
+    pub(super) at: Timestamp,
     pub(super) before: Snapshot,
     pub(super) after: Snapshot,
     pub(super) command: Command,
@@ -36,6 +39,8 @@ pub(super) struct Commit {
 
 /// A run of the scheduler.
 pub(super) struct Decision {
+    /// By the leader's clock.
+    pub(super) date: Timestamp,
     pub(super) state: Snapshot,
     pub(super) eval: Arc<Eval>,
     pub(super) outcome: Outcome,
@@ -48,9 +53,11 @@ pub(super) struct Servers {
     pub(super) decisions: Vec<Decision>,
     /// Set when a report may not have been stored, so that clients have to connect anew.
     pub(super) dropped_reports: bool,
+    /// The leader's.
+    pub(super) clock: Clock,
     server: Server,
     term: u64,
-    wake_at: Option<Timestamp>,
+    wake_at: Option<Uptime>,
     events: VecDeque<Event>,
     /// Entries that are not committed yet; the leader's own have a number.
     log: VecDeque<(Option<u64>, Command)>,
@@ -70,6 +77,7 @@ impl Servers {
             decisions: Vec::new(),
             dropped_reports: false,
             server: Server::new(ServerOptions { heartbeat, ..ServerOptions::default() }),
+            clock: Clock::default(),
             term: 0,
             wake_at: None,
             events: VecDeque::new(),
@@ -107,7 +115,7 @@ impl Servers {
 
     /// Works for one second. Now and then that does not suffice, but never twice in a row.
     pub(super) fn run(&mut self, now: Timestamp, random: &mut Random) -> Verdict {
-        if self.wake_at.take_if(|at| *at <= now).is_some() {
+        if self.wake_at.take_if(|at| *at <= self.clock.read(now).uptime).is_some() {
             self.send(Event::Tick);
         }
         if !self.lags {
@@ -129,11 +137,12 @@ impl Servers {
             return false;
         };
 
+        let clocks = self.clock.read(now);
         if let Some((worker, events)) = self.workers.get_mut(party) {
-            let actions = events.pop_front().map(|event| worker.handle(now, event));
-            actions.into_iter().flatten().for_each(|action| self.work(now, party, action));
+            let actions = events.pop_front().map(|event| worker.handle(clocks.date, event));
+            actions.into_iter().flatten().for_each(|action| self.work(clocks.date, party, action));
         } else if party == WORKERS {
-            let actions = self.events.pop_front().map(|event| self.server.handle(now, event));
+            let actions = self.events.pop_front().map(|event| self.server.handle(clocks, event));
             actions.into_iter().flatten().for_each(|action| self.act(now, action));
         } else {
             self.commit_next(now);
@@ -143,7 +152,7 @@ impl Servers {
 
     fn commit_next(&mut self, now: Timestamp) {
         let Some((proposal, command)) = self.log.pop_front() else { return };
-        let (before, entry) = (Arc::clone(&self.state), Entry::new(now, command));
+        let (before, entry) = (Arc::clone(&self.state), Entry::new(self.clock.read(now).date, command));
         let applied = Arc::new(Arc::make_mut(&mut self.state).apply(before.index - before.base + 1, &entry));
 
         let after = Arc::clone(&self.state);
@@ -155,7 +164,7 @@ impl Servers {
         if let Some(id) = proposal {
             self.send(Event::Proposed { id, outcome: ProposalOutcome::of(Some(&applied), &after) });
         }
-        self.commits.push(Commit { before, after, command: entry.command, applied });
+        self.commits.push(Commit { at: now, before, after, command: entry.command, applied });
     }
 
     fn start(&self) -> Start {
@@ -215,6 +224,7 @@ impl Servers {
         match scheduler::schedule(&self.state, &eval, &scheduler::Options { now, ..Default::default() }) {
             Ok(outcome) => {
                 self.decisions.push(Decision {
+                    date: now,
                     state: Arc::clone(&self.state),
                     eval,
                     outcome: outcome.clone(),

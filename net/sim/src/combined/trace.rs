@@ -27,9 +27,9 @@ impl Trace {
         for change in &commit.applied.changes {
             let [before, after] = [&commit.before, &commit.after].map(|state| describe(state, change));
             match (before, after) {
-                (Some(gone), None) => self.note(commit.after.now, format_args!("  removed {gone}")),
+                (Some(gone), None) => self.note(commit.at, format_args!("  removed {gone}")),
                 (before, Some(after)) if before.as_ref() != Some(&after) => {
-                    self.note(commit.after.now, format_args!("  {after}"))
+                    self.note(commit.at, format_args!("  {after}"))
                 }
                 _ => {}
             }

@@ -10,8 +10,10 @@ use model::{ClientGcOptions, Job, Nanos, Timestamp};
 use state::{News, Snapshot};
 
 use super::agent::Surroundings;
-use super::host::{Absence, Host};
+use super::clock::{Clock, Clocks};
+use super::host::{Absence, Host, Status};
 use super::job_file::JobFile;
+use super::judge::timers::{RECOVERY, Timers};
 use super::judge::{Judge, Scene, Verdict};
 use super::servers::Servers;
 use super::storage::{Place, Storage};
@@ -40,9 +42,9 @@ pub struct Outcome {
 
 /// Runs one seed. The same seed has the same outcome.
 #[must_use]
-pub fn run(seed: u64, is_traced: bool) -> Outcome {
+pub fn run(seed: u64, clocks: Clocks, is_traced: bool) -> Outcome {
     panics::watch();
-    let mut world = World::new(seed, Trace(is_traced.then(String::new)));
+    let mut world = World::new(seed, clocks, Trace(is_traced.then(String::new)));
     let verdict =
         catch_unwind(AssertUnwindSafe(|| world.play())).unwrap_or_else(|_| Err(panics::take().concat()));
     let violation = verdict.err().map(|text| format!("after {}: {text}", world.now.since(BEGIN)));
@@ -65,10 +67,12 @@ pub(super) struct World {
     features: BTreeSet<Feature>,
     storage: Storage,
     judge: Judge,
+    /// Only with wrong clocks.
+    timers: Option<Timers>,
 }
 
 impl World {
-    fn new(seed: u64, trace: Trace) -> Self {
+    fn new(seed: u64, clocks: Clocks, trace: Trace) -> Self {
         let mut random = Random::new(seed);
         let features = Feature::ALL.iter().copied().filter(|_| random.chance(1, 2)).collect();
         let files: Vec<_> =
@@ -83,6 +87,7 @@ impl World {
             coverage: Coverage::default(),
             storage: Storage::new(),
             judge: Judge::default(),
+            timers: (clocks == Clocks::Wrong).then(Timers::new),
             random,
             files,
             trace,
@@ -114,6 +119,9 @@ impl World {
             {
                 self.bring(event);
             }
+            if self.timers.is_some() {
+                self.disturb_machines();
+            }
             if self.random.chance(1, 60) {
                 self.backup = Some(Arc::clone(&self.servers.state));
             }
@@ -122,9 +130,41 @@ impl World {
         self.heal()
     }
 
+    /// Returns the date by the leader's clock.
+    pub(super) fn date(&self) -> Timestamp {
+        self.servers.clock.read(self.now).date
+    }
+
+    /// Now and then sets a date, reboots a host, or takes its networks away.
+    fn disturb_machines(&mut self) {
+        let Self { now, random, servers, hosts, trace, .. } = self;
+        if random.chance(1, if servers.clock.error == Nanos::ZERO { 80 } else { 40 }) {
+            servers.clock = Clock::draw(random);
+            trace.note(*now, format_args!("Clock of the leader is off by {}", servers.clock.error));
+        }
+
+        for host in hosts.iter_mut().filter(|host| host.status == Status::Up) {
+            if random.chance(1, 200) {
+                host.clock = Clock::draw(random);
+                trace.note(*now, format_args!("Clock {} is off by {}", host.node.name, host.clock.error));
+            } else if random.chance(1, 2_000) {
+                host.reboots = true;
+                trace.note(*now, format_args!("Reboot {}", host.node.name));
+            } else if random.chance(1, 2_000) {
+                host.agent.pause_all(host.clock.read(*now), lifecycle::alloc::Pause::NetworkLost);
+                trace.note(*now, format_args!("NetworkLost {}", host.node.name));
+            }
+        }
+    }
+
     fn heal(&mut self) -> Verdict {
         self.trace.note(self.now, format_args!("faults end"));
         self.end_faults();
+        if self.timers.is_some() {
+            self.pass(RECOVERY.to_duration().as_secs())?;
+            self.timers.iter().try_for_each(|timers| timers.check_recovered(self.now))?;
+        }
+
         let mut verdict = Ok(());
         for _ in 0..HEALING {
             self.attend();
@@ -138,11 +178,14 @@ impl World {
         verdict
     }
 
-    fn pass(&mut self, seconds: u32) -> Verdict {
+    fn pass(&mut self, seconds: u64) -> Verdict {
         for _ in 0..seconds {
             self.now = self.now + Nanos::from_secs(1);
             self.run_servers()?;
             self.run_hosts();
+            if let Some(timers) = &mut self.timers {
+                timers.each_second(self.now, self.servers.clock, &mut self.random)?;
+            }
             let scene = Scene { now: self.now, state: &self.servers.state, hosts: &self.hosts };
             self.judge.each_second(&scene, &mut self.storage)?;
         }
@@ -154,7 +197,7 @@ impl World {
         let commits = std::mem::take(&mut self.servers.commits);
         commits.iter().for_each(|commit| self.trace.commit(commit));
         for decision in std::mem::take(&mut self.servers.decisions) {
-            self.judge.decision(self.now, &decision)?;
+            self.judge.decision(&decision)?;
         }
         commits.iter().try_for_each(|commit| self.judge.commit(commit, &self.hosts))?;
 
@@ -184,9 +227,10 @@ impl World {
 
         for host in hosts.iter_mut().filter(|host| host.has_agent()) {
             let state = host.is_reachable().then_some(&*servers.state);
-            let Host { node, agent, processes, fails_handover, .. } = host;
+            let Host { node, agent, processes, fails_handover, clock, .. } = host;
             agent.run(&mut Surroundings {
                 now: *now,
+                clocks: clock.read(*now),
                 node: node.id,
                 state,
                 peers: &peers,
@@ -205,7 +249,7 @@ impl World {
 
     pub(super) fn collect_directories(&mut self, options: &ClientGcOptions) {
         for host in self.hosts.iter_mut().filter(|host| host.has_agent()) {
-            for id in host.agent.collect_garbage(self.now, options) {
+            for id in host.agent.collect_garbage(host.clock.read(self.now), options) {
                 if self.storage.remove(&Place::Disk(host.node.id, id)).is_some() {
                     self.trace.note(
                         self.now,

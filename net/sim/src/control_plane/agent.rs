@@ -11,7 +11,7 @@ use lifecycle::alloc::{Action, AllocRules, Event};
 use lifecycle::reconcile::{Local, Step, reconcile};
 use lifecycle::task::{self, Exit};
 use model::link::{AllocPush, Assignment};
-use model::{AllocId, AllocUpdate, Job, Name, Nanos, NodeId, Timestamp};
+use model::{AllocId, AllocUpdate, Job, Name, Nanos, NodeId, Now, Timestamp};
 
 use super::machine::ControlPlane;
 use super::processes::{Process, Processes};
@@ -120,7 +120,8 @@ impl Agent {
         let Record { assignment, job, .. } = record;
         let has_process = self.processes(|processes| processes.get(self.node, assignment.id).is_some());
         let (recorded, found) = record.recorded(has_process, rebooted);
-        let (machine, actions) = AllocMachine::restore(self.now(), rules(assignment, job), recorded, found);
+        let (machine, actions) =
+            AllocMachine::restore(Now::steady(self.now()), rules(assignment, job), recorded, found);
         let stop = assignment.desired.is_terminal().then_some(assignment.no_shutdown_delay);
         // Its index is learnt again, so that nothing that changed meanwhile is missed.
         let runner = Runner { modify_index: 0, stop, ..Runner::new(machine, assignment, job) };
@@ -272,9 +273,9 @@ impl Agent {
         let (machine, actions) = if runs {
             records.change(id, |record| record.started = true);
             let (recorded, found) = Record::new(assignment, job).recorded(true, false);
-            AllocMachine::restore(now, rules(assignment, job), recorded, found)
+            AllocMachine::restore(Now::steady(now), rules(assignment, job), recorded, found)
         } else {
-            AllocMachine::new(now, rules(assignment, job))
+            AllocMachine::new(Now::steady(now), rules(assignment, job))
         };
         self.runners.insert(id, Runner::new(machine, assignment, job));
         self.act(records, id, actions);
@@ -286,7 +287,7 @@ impl Agent {
         }
         let now = self.now();
         let Some(runner) = self.runners.get_mut(&id) else { return };
-        let actions = runner.machine.handle(now, event);
+        let actions = runner.machine.handle(Now::steady(now), event);
         self.act(records, id, actions);
     }
 
@@ -301,7 +302,7 @@ impl Agent {
             let event = self.carry_out(records, id, action);
             let now = self.now();
             if let Some((event, runner)) = event.zip(self.runners.get_mut(&id)) {
-                waiting.extend(runner.machine.handle(now, event));
+                waiting.extend(runner.machine.handle(Now::steady(now), event));
             }
         }
     }
@@ -335,6 +336,7 @@ impl Agent {
                 None
             }
             Action::WakeAt(at) => {
+                let at = Now::steady(self.now()).date_at(at);
                 self.runners.get_mut(&id)?.wake = Some(at);
                 None
             }
@@ -396,7 +398,7 @@ fn rules(assignment: &Assignment, job: &Arc<Job>) -> AllocRules {
         group: Name::clone(&assignment.group),
         in_deployment: assignment.deployment.is_some(),
         offers: Vec::new(),
-        created: assignment.created,
+        received: Now::steady(assignment.created).uptime,
         max_kill_timeout: MAX_KILL_TIMEOUT,
     }
 }

@@ -13,7 +13,7 @@ use control::{
 };
 use futures::StreamExt;
 use futures::channel::oneshot;
-use model::{Nanos, Outcome, PlanResult, Timestamp};
+use model::{Nanos, Now, Outcome, PlanResult, Timestamp};
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use raft::{Barrier, Encoded, Leadership, ProposeError, Sequencer};
@@ -23,7 +23,7 @@ use state::{Applied, Change, Command, Entry, News, codec};
 use super::call::{Ask, LeaderAnswer};
 use super::crowd::is_queued;
 use super::machine::ControlPlane;
-use super::start::{clock, seed};
+use super::start::{calendar, clock, seed};
 use crate::Plant;
 use crate::invariants::grace_kept::GraceKept;
 use crate::observed::command_hash;
@@ -140,13 +140,13 @@ impl Shell {
     }
 
     fn handle(&mut self, event: Event) {
-        let now = self.now();
+        let now = Now { date: self.now(), ..Now::steady(calendar(&self.boot.site.stage)) };
         for action in self.machine.handle(now, event) {
             self.act(now, action);
         }
     }
 
-    fn act(&mut self, now: Timestamp, action: Action) {
+    fn act(&mut self, now: Now, action: Action) {
         match action {
             Action::Propose(run) => self.propose(run),
             Action::CatchUp { term, pause } => {
@@ -169,7 +169,7 @@ impl Shell {
             Action::WakeAt(at) => {
                 self.wake += 1;
                 let (number, boot) = (self.wake, self.boot.clone());
-                let wait = at.since(now).to_duration();
+                let wait = at.since(now.uptime).to_duration();
                 drop(SimRuntime::spawn(async move {
                     SimRuntime::sleep(wait).await;
                     boot.machine.subject().tell(Input::Wake(number));

@@ -136,7 +136,7 @@ impl Ledger {
 
     /// Drops the promises that an entry ends.
     pub(super) fn follow(&mut self, commit: &Commit) {
-        let Commit { before, after, command, applied } = commit;
+        let Commit { before, after, command, applied, .. } = commit;
         if before.restored != after.restored {
             let is_orphaned = |last: &&Write| {
                 matches!(last.place, Place::Disk(..))
@@ -146,13 +146,13 @@ impl Ledger {
             self.orphaned =
                 self.promised.values().filter(is_orphaned).map(|last| last.place.clone()).collect();
             self.promised.retain(|owner, _| owner.kind == Kind::CsiVolume);
-            self.unsettled.extend(after.jobs().map(|job| (job.id.clone(), after.now + REACTION)));
+            self.unsettled.extend(after.jobs().map(|job| (job.id.clone(), commit.at + REACTION)));
         }
         if let Command::PromoteDeployment { id, .. } = command
             && let Some(deployment) = after.deployment(*id).filter(|_| applied.reply.is_ok())
         {
             for canary in before.allocs_of_deployment(*id).filter(|alloc| alloc.is_canary()) {
-                self.release(after.now, &deployment.job.id, |owner| {
+                self.release(commit.at, &deployment.job.id, |owner| {
                     owner.kind == Kind::Disk && owner.index == canary.index
                 });
             }
@@ -161,7 +161,7 @@ impl Ledger {
         for change in &applied.changes {
             match change {
                 Change::JobRemoved(key) if matches!(command, Command::DeregisterJob { .. }) => {
-                    self.release(after.now, &key.id, |owner| owner.kind != Kind::CsiVolume);
+                    self.release(commit.at, &key.id, |owner| owner.kind != Kind::CsiVolume);
                 }
                 Change::Job(key) => {
                     let Some((old, new)) = before.job(key).zip(after.job(key)) else { continue };
@@ -170,7 +170,7 @@ impl Ledger {
                         || (new.kind().is_batch() && (old.version != new.version || new.status == "dead"));
                     let count = if is_over { 0 } else { new.task_groups[0].count };
                     if count < old.task_groups[0].count {
-                        self.release(after.now, &key.id, |owner| {
+                        self.release(commit.at, &key.id, |owner| {
                             owner.kind == Kind::Disk && i64::from(owner.index) >= count
                         });
                     }

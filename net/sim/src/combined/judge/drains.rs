@@ -15,7 +15,7 @@ pub(super) fn check(commit: &Commit, hosts: &[Host]) -> Verdict {
         return Ok(());
     }
 
-    let running = hosts.iter().filter(|host| host.node.id == id).flat_map(|host| host.running(now));
+    let running = hosts.iter().filter(|host| host.node.id == id).flat_map(|host| host.running(commit.at));
     let mut left = running.filter_map(|(alloc, _)| state.alloc(alloc));
     match left.find(|alloc| !alloc.job.kind().is_system() && !alloc.client_terminal()) {
         Some(alloc) => Err(format!("drain ends early: {} still runs on {}", alloc.name(), alloc.node_name)),

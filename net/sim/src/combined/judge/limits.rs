@@ -72,7 +72,7 @@ impl Limits {
     }
 
     pub(super) fn check(&mut self, commit: &Commit) -> Verdict {
-        let (state, now) = (&commit.after, commit.after.now);
+        let (state, now) = (&commit.after, commit.at);
         // After a restore, the servers know nothing until the clients have reported.
         if self.recent.iter().any(|(_, recent)| recent.restored != state.restored) {
             self.up.clear();
@@ -102,7 +102,7 @@ impl Limits {
                 let node = state.node(one.node).filter(|node| node.status == NodeStatus::Ready);
                 one.id != alloc.id
                     && !one.is_terminal()
-                    && node.is_some_and(|node| now.since(node.status_updated_at) <= LAG)
+                    && node.is_some_and(|node| state.now.since(node.status_updated_at) <= LAG)
             };
             let up = commit
                 .before

@@ -6,6 +6,7 @@ mod limits;
 mod plain_search;
 mod progress;
 mod shortcuts;
+pub(super) mod timers;
 mod writers;
 
 use model::{NodeId, NodeStatus, Timestamp};
@@ -34,10 +35,10 @@ pub(super) struct Judge {
 }
 
 impl Judge {
-    pub(super) fn decision(&mut self, now: Timestamp, decision: &Decision) -> Verdict {
+    pub(super) fn decision(&mut self, decision: &Decision) -> Verdict {
         self.data.note_moves(decision);
         self.finished.check(decision)?;
-        shortcuts::check(now, decision)
+        shortcuts::check(decision)
     }
 
     pub(super) fn commit(&mut self, commit: &Commit, hosts: &[Host]) -> Verdict {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Job, Timestamp};
+use model::Job;
 use scheduler::{NodeVerdict, Options, explain, schedule};
 use state::State;
 
@@ -13,8 +13,8 @@ use crate::combined::servers::Decision;
 /// One of so many decisions is repeated without caches.
 const SAMPLE: u64 = 8;
 
-pub(super) fn check(now: Timestamp, decision: &Decision) -> Verdict {
-    let Decision { state, eval, outcome } = decision;
+pub(super) fn check(decision: &Decision) -> Verdict {
+    let Decision { state, eval, outcome, date } = decision;
     let has_searched = !outcome.plan.placements.is_empty() || !outcome.eval.failed.is_empty();
     let Some(job) = state.job(&eval.job).filter(|_| has_searched) else { return Ok(()) };
     check_each_node(decision, job)?;
@@ -25,7 +25,7 @@ pub(super) fn check(now: Timestamp, decision: &Decision) -> Verdict {
     let mut bytes = Vec::new();
     state.write_snapshot(&mut bytes).map_err(|error| error.to_string())?;
     let cold = Arc::new(State::read_snapshot(&mut bytes.as_slice()).map_err(|error| error.to_string())?);
-    if schedule(&cold, eval, &Options { now, ..Options::default() })
+    if schedule(&cold, eval, &Options { now: *date, ..Options::default() })
         .is_ok_and(|again| again.plan == outcome.plan)
     {
         Ok(())

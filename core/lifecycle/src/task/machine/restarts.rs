@@ -1,0 +1,85 @@
+//! Restarts that the task has not caused by exiting: on request, after failed checks, and because of its host.
+
+use model::{Name, Nanos, Now, TaskEventKind};
+
+use super::{Stage, TaskMachine};
+use crate::restart::Ended;
+use crate::task::Action;
+
+/// Keeps a host that interrupts every start from doing so at full speed.
+const PAUSE_AFTER_INTERRUPTION: Nanos = Nanos::from_secs(1);
+
+impl TaskMachine {
+    pub(super) fn restart(&mut self, now: Now, revive: bool, reason: Name, delay: Nanos) -> Vec<Action> {
+        if self.stage == Stage::Dead && revive && !self.stopping {
+            self.record(now, TaskEventKind::RestartSignal { reason });
+            self.state.failed = false;
+            return self.back_off(now, Nanos::ZERO, Name::from(""));
+        }
+        if self.stopping || matches!(self.stage, Stage::Dead | Stage::Waiting | Stage::Preparing(_)) {
+            return Vec::new();
+        }
+        self.record(now, TaskEventKind::RestartSignal { reason });
+        match self.stage {
+            Stage::Running => {
+                self.restarting = true;
+                self.withdraw(now, delay)
+            }
+            Stage::BackingOff { .. } => {
+                self.stage = Stage::BackingOff { until: now.uptime };
+                self.tick(now)
+            }
+            Stage::Starting => {
+                self.restarting = true;
+                Vec::new()
+            }
+            Stage::Delaying { .. }
+            | Stage::Stopping(_)
+            | Stage::Waiting
+            | Stage::Preparing(_)
+            | Stage::Dead => Vec::new(),
+        }
+    }
+
+    pub(super) fn restart_unhealthy(&mut self, now: Now, reason: Name) -> Vec<Action> {
+        if !self.is_serving() {
+            return Vec::new();
+        }
+        self.record(now, TaskEventKind::RestartSignal { reason });
+        self.unhealthy = true;
+        self.withdraw(now, self.rules.restart_delay())
+    }
+
+    /// Continues a restart that an earlier agent did not finish.
+    pub(crate) fn resume_restart(&mut self, now: Now) -> Vec<Action> {
+        self.restarting = true;
+        self.withdraw(now, self.rules.restart_delay())
+    }
+
+    /// Its host has ended it, so it is neither done nor failed, and uses up no attempt.
+    pub(super) fn interrupted(&mut self, now: Now, reason: Name) -> Vec<Action> {
+        if !self.has_process() {
+            return Vec::new();
+        }
+        if self.stopping || self.doomed {
+            self.record(now, TaskEventKind::Killed { error: reason });
+            return self.ended(now, Ended::Failure);
+        }
+
+        (self.restarting, self.unhealthy) = (false, false);
+        self.back_off(now, PAUSE_AFTER_INTERRUPTION, reason)
+    }
+
+    /// Keeps it from starting until its allocation says so again.
+    pub(crate) fn hold_back(&mut self) {
+        self.paused = true;
+        if matches!(self.stage, Stage::BackingOff { .. }) {
+            self.stage = Stage::Waiting;
+        }
+    }
+
+    /// Whether it runs, or its driver is starting it.
+    const fn has_process(&self) -> bool {
+        matches!(self.stage, Stage::Starting | Stage::Running | Stage::Delaying { .. } | Stage::Stopping(_))
+    }
+}
