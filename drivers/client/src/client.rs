@@ -403,6 +403,17 @@ impl Client {
         Ok(())
     }
 
+    /// Ends all tasks because the host shuts down. They count as interrupted.
+    pub async fn halt(&self) {
+        crate::host::halt(&self.shared, &self.inbox).await;
+    }
+
+    /// Returns the registry of its lasting failures.
+    #[must_use]
+    pub fn conditions(&self) -> &conditions::Conditions {
+        &self.shared.conditions
+    }
+
     /// Ends the client. Takes until the tasks have ended when it leaves, at most their kill timeouts and some seconds.
     pub async fn shutdown(&self, mode: ShutdownMode) {
         let Some(mut loops) = self.loops.lock().take() else {

@@ -49,17 +49,17 @@ pub(crate) fn remove_container(shared: &Shared, task: &TaskId) {
 pub(crate) async fn run(shared: Arc<Shared>) {
     let (mut catalog, mut networks) =
         (shared.catalog.subscribe(BTreeSet::new()), shared.networks.changes.subscribe());
-    let (mut was_needed, mut has_failed) = (false, false);
+    let mut was_needed = false;
     loop {
         let namespaces = namespaces(&shared);
         let is_needed = !namespaces.is_empty();
         catalog.set_namespaces(namespaces);
         if is_needed || was_needed {
             let outcome = publish(&shared).await;
-            if let Some(error) = outcome.as_ref().err().filter(|_| !has_failed) {
-                tracing::error!(%error, "the DNS server for tasks cannot be kept up to date");
-            }
-            has_failed = outcome.is_err();
+            let failure = outcome
+                .err()
+                .map(|error| format!("the DNS server for tasks cannot be kept up to date: {error}"));
+            shared.conditions.report(model::ConditionKind::Dns, "", failure.filter(|_| is_needed));
         }
         was_needed = is_needed;
 

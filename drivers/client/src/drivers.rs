@@ -125,6 +125,14 @@ impl Drivers {
         found
     }
 
+    /// Returns when the daemon behind a driver has stopped or started.
+    pub(crate) async fn daemon_changed(&self) {
+        let drivers = self.all();
+        let never: driver::BoxFuture<'_, ()> = Box::pin(std::future::pending());
+        futures::future::select_all(drivers.iter().map(|driver| driver.daemon_changed()).chain([never]))
+            .await;
+    }
+
     /// Returns the state of external drivers, and of plugins that provide nothing.
     pub(crate) async fn fingerprint_plugins(&self) -> BTreeMap<Name, DriverInfo> {
         let now = clock::now();

@@ -35,9 +35,11 @@ pub(crate) enum Message {
         task: Name,
         /// The number of the run.
         run: u32,
-        /// Its exit status.
-        exit: task::Exit,
+        /// Its exit or interruption.
+        exit: task::Event,
     },
+    /// The node has another address.
+    AddressChanged,
     /// The servers were found or lost.
     Connected(bool),
     /// Somebody wants tasks restarted.

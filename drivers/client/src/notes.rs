@@ -38,7 +38,11 @@ impl Notes {
 
     /// Tells what happens to the task.
     pub(crate) async fn tell(&self, event: Event) {
-        let event = alloc::Event::Task { task: Name::clone(&self.task), event };
+        self.tell_alloc(alloc::Event::Task { task: Name::clone(&self.task), event }).await;
+    }
+
+    /// Tells the machine of the task's allocation.
+    pub(crate) async fn tell_alloc(&self, event: alloc::Event) {
         // The engine is gone only when the client is.
         let _ = self.sender.send(Message::Alloc { id: self.alloc, event }).await;
     }

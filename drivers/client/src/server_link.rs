@@ -41,6 +41,11 @@ pub trait ServerLink: Send + Sync + 'static {
         Box::pin(async { Err(LinkError::Unavailable("this link drains nothing".to_owned())) })
     }
 
+    /// Asks for the server's date.
+    fn date(&self) -> BoxFuture<'_, Option<model::Timestamp>> {
+        Box::pin(async { None })
+    }
+
     /// Asks for what the templates of an allocation read; may take some seconds to be newer than what is known.
     fn look_up(&self, look_up: LookUp) -> BoxFuture<'_, Result<Findings, LinkError>>;
 

@@ -7,17 +7,18 @@
 //!     └── waiting (50 ms to 5 s, 1 to 16 s when they are busy, 30 s when refused) ◀┘
 //! ```
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::NodeId;
+use model::{CLOCK_SKEW, ConditionKind, JumpDetector, NodeId};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::message::Message;
 use crate::outage::Outage;
 use crate::shared::Shared;
-use crate::{LinkError, Registered, Registration, ServerLink, catalog};
+use crate::{LinkError, Registered, Registration, ServerLink, catalog, clock};
 
 const FIRST_WAIT: Duration = Duration::from_millis(50);
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -27,6 +28,8 @@ const LONGEST_BUSY_WAIT: Duration = Duration::from_secs(16);
 const REFUSED_WAIT: Duration = Duration::from_secs(30);
 /// The shortest time between two pings, whatever a server asks for.
 const QUICKEST_PING: Duration = Duration::from_millis(10);
+/// The time between two comparisons of clocks that agree.
+const COMPARE_EVERY: Duration = Duration::from_mins(1);
 
 /// Talks to the servers for ever.
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
@@ -36,6 +39,9 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         let began = Instant::now();
         let outcome = register(&shared).await;
         let is_refused = matches!(outcome, Err(LinkError::Refused(_)));
+        if !shared.is_simulated() {
+            shared.conditions.report(ConditionKind::Servers, "", outcome.as_ref().err());
+        }
         let wait = match outcome {
             Ok(registered) => {
                 shared.contact.was_heard();
@@ -133,6 +139,7 @@ async fn serve(
         error = ping(shared, registered) => error,
         error = receive(link, engine, on_push) => error,
         error = renew(shared) => error,
+        never = follow_date(shared), if !shared.is_simulated() => match never {},
         never = catalog::follow(shared) => match never {},
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
@@ -150,6 +157,22 @@ async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
             Err(error) => return error,
         }
         shared.contact.was_heard();
+    }
+}
+
+/// Asks for the servers' date now and then; more often after a jump of this host's, and while the two differ.
+async fn follow_date(shared: &Shared) -> Infallible {
+    let (mut jumps, mut due) = (JumpDetector::default(), Instant::now());
+    let mut differed = false;
+    loop {
+        let differs = shared.server_date.now().distance(clock::now()) > CLOCK_SKEW;
+        if jumps.observe(clock::both()) || differs || differed || due <= Instant::now() {
+            let date = shared.link.date().await;
+            shared.server_date.learn(date);
+            differed = shared.conditions.compare_clocks("its server", date.unwrap_or_default());
+            due = Instant::now() + COMPARE_EVERY;
+        }
+        tokio::time::sleep(clock::LOOK_EVERY).await;
     }
 }
 

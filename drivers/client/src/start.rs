@@ -9,6 +9,7 @@ use driver::BoxFuture;
 use files::{DirLock, LockError};
 use futures::FutureExt as _;
 use model::{Name, Node};
+use sandbox::cgroup::{GroupName, Hierarchies};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
@@ -27,8 +28,8 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::{
-    Config, ServerLink, credentials, csi, dns, external, gc, network, node, permissions, remains, session,
-    usage, volumes,
+    Config, ServerLink, ShutdownMode, credentials, csi, dns, external, gc, host, network, node, permissions,
+    remains, session, usage, volumes,
 };
 
 /// An error from starting a client.
@@ -76,11 +77,32 @@ impl Client {
     /// # Errors
     /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
     pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(start(config, link))
+        Box::pin(start(config, link, Purpose::Serve))
+    }
+
+    /// Does what [`Client::halt`] does, for the tasks of an agent that is not running.
+    ///
+    /// # Errors
+    /// As for [`Client::start`].
+    pub async fn halt_detached(config: Config) -> Result<(), StartError> {
+        if open(&config)?.db.read().iter().all(|alloc| alloc.handles.is_empty()) {
+            return Ok(());
+        }
+
+        let client = Box::pin(start(config, Arc::new(host::NoServers), Purpose::Halt)).await?;
+        client.halt().await;
+        client.shutdown(ShutdownMode::Detach { back_in: std::time::Duration::ZERO }).await;
+        Ok(())
     }
 }
 
-async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Serve,
+    Halt,
+}
+
+async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> Result<Client, StartError> {
     let mut drivers = Drivers::new(&config);
     // Without rules, traffic around a proxy could not be dropped.
     let has_bridge = config.sim.is_none() && network::can_bridge();
@@ -134,19 +156,15 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     tasks.spawn(shared.db.clone().run().boxed());
     engine.restore(restored);
-    spawn_loops(&mut tasks, engine, messages, &shared, &inbox);
+    tasks.spawn(engine.run(messages).boxed());
+    if purpose == Purpose::Serve {
+        spawn_loops(&mut tasks, &shared, &inbox);
+    }
     Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))
 }
 
-/// Spawns the engine and the loops beside it.
-fn spawn_loops(
-    tasks: &mut JoinSet<()>,
-    engine: Engine,
-    messages: mpsc::Receiver<Message>,
-    shared: &Arc<Shared>,
-    inbox: &mpsc::Sender<Message>,
-) {
-    tasks.spawn(engine.run(messages).boxed());
+/// Spawns the loops beside the engine.
+fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Sender<Message>) {
     tasks.spawn(session::run(Arc::clone(shared), inbox.clone()).boxed());
     if !shared.is_simulated() {
         tasks.spawn(node::refresh::run(Arc::clone(shared)).boxed());
@@ -154,11 +172,11 @@ fn spawn_loops(
         tasks.spawn(csi::run(Arc::clone(shared)).boxed());
         tasks.spawn(remove_postponed(Arc::clone(shared)).boxed());
         tasks.spawn(remains::run(Arc::clone(shared)).boxed());
-        let owned = Arc::clone(shared);
-        tasks.spawn(async move { volumes::restore(&owned.volumes, &owned.node).await }.boxed());
+        tasks.spawn(keep_volumes(Arc::clone(shared)).boxed());
         tasks.spawn(node::devices::run(Arc::clone(shared)).boxed());
         tasks.spawn(external::record_events(Arc::clone(shared), inbox.clone()).boxed());
-        tasks.spawn(network::run(Arc::clone(shared)).boxed());
+        tasks.spawn(host::run(Arc::clone(shared), inbox.clone()).boxed());
+        tasks.spawn(node::refresh::announce_conditions(Arc::clone(shared)).boxed());
         tasks.spawn(network::keep_guards(Arc::clone(shared)).boxed());
         tasks.spawn(dns::run(Arc::clone(shared)).boxed());
         tasks.spawn(usage::run(Arc::clone(shared)).boxed());
@@ -168,18 +186,38 @@ fn spawn_loops(
     }
 }
 
+async fn keep_volumes(shared: Arc<Shared>) {
+    let is_in_use = |name: &str| {
+        shared.allocs.running().iter().any(|(context, _)| {
+            let mut requests = context.task_group().into_iter().flat_map(|group| group.volumes.values());
+            requests.any(|request| *request.source_of(context.index) == *name)
+        })
+    };
+    volumes::restore(&shared.volumes, &shared.node, &shared.conditions, is_in_use).await;
+}
+
 async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened, Node), StartError> {
     if let Some(parent) = &config.cgroup_parent {
-        sandbox::cgroup::GroupName::new(parent).map_err(StartError::CgroupParent)?;
+        let parent = GroupName::new(parent).map_err(StartError::CgroupParent)?;
+        if parent.delegating_slice().is_some() {
+            Hierarchies::detect().and_then(|host| host.vacate(&parent)).map_err(StartError::CgroupParent)?;
+        }
     }
     let owned = config.clone();
-    let (opened, found) = tokio::task::spawn_blocking(move || {
+    let (opened, mut found) = tokio::task::spawn_blocking(move || {
         let opened = open(&owned)?;
         let found = fingerprint::collect(&node::host::options(&owned))?;
         Ok::<_, StartError>((opened, found))
     })
     .await??;
+    match opened.db.address() {
+        Some(address) => node::host::prefer(&mut found.interfaces, address),
+        None if opened.identity.fresh => {}
+        // Versions that recorded no address took the lowest.
+        None => found.interfaces.iter_mut().for_each(|interface| interface.addresses.sort()),
+    }
     let node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
+    node::host::address(&node).into_iter().for_each(|address| opened.db.put_address(address));
     for warning in node::host::excess_reservations(&node) {
         tracing::warn!("{warning}");
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use driver::{StartError, TaskConfig, TaskId};
+use sandbox::cgroup::GroupName;
 use serde_json::{Value, json};
 use text::matches_wildcard;
 
@@ -70,7 +71,7 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
     });
     limits::set(&mut host, settings, config, task)?;
     limits::allow(&mut host, settings, config, task, connection)?;
-    let (exposed, networking_config) = network::set(&mut host, config, task)?;
+    let (exposed, networking_config) = network::set(&mut host, settings, config, task)?;
     let unchecked = config.block("healthchecks").and_then(|checks| checks.bool("disable")) == Some(true);
     let env: Vec<String> = task.env.iter().map(|(key, value)| format!("{key}={value}")).collect();
     // In the allocation's namespace, the name comes from the container that holds it.
@@ -91,12 +92,18 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
         "ExposedPorts": exposed,
         "Labels": labels(parts),
         "StopSignal": task.kill_signal.map(|signal| signal.to_string()),
+        "StopTimeout": whole_seconds(task.kill_timeout),
         "HostConfig": host,
         "NetworkingConfig": networking_config,
         "MacAddress": config.filled("mac_address").filter(|_| !connection.finds_address_of_network()),
     });
     remove_nulls(&mut body);
     Ok(body)
+}
+
+/// Rounds a timeout up, so that nobody gets less time than promised.
+pub(crate) fn whole_seconds(timeout: std::time::Duration) -> u64 {
+    timeout.as_secs() + u64::from(timeout.subsec_nanos() > 0)
 }
 
 /// Leaves what is not given to the daemon.
@@ -133,6 +140,10 @@ pub(crate) fn cgroup_parent(task: &TaskConfig, connection: &Connection) -> Optio
 /// Returns the slice of containers that systemd makes: one beside that of other tasks, where systemd would take controllers
 /// away that none of its own units asks for. None where the parent is no slice, which is all that systemd takes.
 pub(crate) fn own_slice(parent: &str) -> Option<String> {
+    // There the other tasks are in a unit of their own, and all share the slice's CPU by their weights.
+    if let Some(slice) = GroupName::new(parent).ok().as_ref().and_then(GroupName::delegating_slice) {
+        return Some(slice.to_owned());
+    }
     let name = parent.strip_suffix(".slice").filter(|name| !name.contains('/'))?;
     Some(format!("{name}_containers.slice"))
 }

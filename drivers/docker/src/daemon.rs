@@ -67,6 +67,8 @@ pub(crate) struct Info {
     pub(crate) os_type: Option<String>,
     /// Whether systemd makes the control groups, which then have to be slices.
     pub(crate) uses_systemd: bool,
+    /// Whether containers outlive it.
+    pub(crate) live_restore: bool,
     /// The names of its runtimes, in order.
     pub(crate) runtimes: Vec<String>,
 }
@@ -87,6 +89,7 @@ impl Info {
             server_version: text(&found["ServerVersion"]),
             os_type: text(&found["OSType"]),
             uses_systemd: found["CgroupDriver"] == "systemd",
+            live_restore: found["LiveRestoreEnabled"] == true,
             runtimes,
         })
     }
@@ -187,6 +190,18 @@ impl Connection {
     /// Starts a container; one that runs is fine.
     pub(crate) async fn start(&self, container: &str) -> Result<(), Error> {
         self.api.order("POST", &format!("/containers/{container}/start")).await
+    }
+
+    /// Confines a running container to some cores.
+    pub(crate) async fn set_cores(&self, container: &str, cores: &str) -> Result<(), Error> {
+        let call = match &self.libpod {
+            // Users are not given that controller.
+            Some(libpod) if libpod.rootless => return Ok(()),
+            Some(_) => Libpod::update_call(container).json(&serde_json::json!({ "cpu": { "cpus": cores } })),
+            None => Call::new("POST", &format!("/containers/{container}/update"))
+                .json(&serde_json::json!({ "CpusetCpus": cores })),
+        };
+        self.api.bytes(call).await.map(drop)
     }
 
     /// Returns the id of a local image.

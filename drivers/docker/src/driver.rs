@@ -8,8 +8,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, StartError,
-    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, Resources,
+    SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 
 use crate::address::Address;
@@ -17,10 +17,10 @@ use crate::config::Config;
 use crate::daemon::{Connection, Daemon};
 use crate::fingerprint::fingerprint;
 use crate::leftovers::Reaper;
-use crate::pause;
 use crate::record::Records;
 use crate::settings::DockerSettings;
 use crate::tasks::Tasks;
+use crate::{events, pause};
 
 const NAME: &str = "docker";
 
@@ -131,6 +131,27 @@ impl Driver for Docker {
 
     fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
         Box::pin(self.tasks.network(id))
+    }
+
+    fn pid<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<i32>> {
+        Box::pin(self.tasks.pid(id))
+    }
+
+    fn keep_limits<'a>(
+        &'a self,
+        id: &'a TaskId,
+        _: Resources,
+        shared: &'a SharedCores,
+    ) -> BoxFuture<'a, Result<(), TaskError>> {
+        Box::pin(self.tasks.keep_cores(id, shared))
+    }
+
+    fn is_reachable(&self) -> BoxFuture<'_, bool> {
+        Box::pin(events::answers(&self.daemon))
+    }
+
+    fn daemon_changed(&self) -> BoxFuture<'_, ()> {
+        Box::pin(events::stopped_or_started(&self.daemon))
     }
 
     fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {

@@ -10,6 +10,8 @@ use crate::answer::text;
 /// does not tell the two apart.
 const SIGNALS: i64 = 128;
 const LAST_SIGNAL: i64 = 31;
+/// The code after SIGKILL.
+pub(crate) const KILLED: i64 = SIGNALS + 9;
 
 /// The state of a container.
 #[derive(Debug, Default)]

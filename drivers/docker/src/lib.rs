@@ -19,6 +19,7 @@ mod container;
 mod daemon;
 mod driver;
 mod etc_files;
+mod events;
 mod exec;
 mod exit;
 mod fingerprint;

@@ -11,16 +11,28 @@ use driver::ExitResult;
 use executor::Collector;
 use tokio::sync::watch;
 
+use crate::api::Error;
 use crate::daemon::{Daemon, is_missing};
-use crate::exit::{exit_result, now_ns};
+use crate::events::{Cause, cause_of_end};
+use crate::exit::{KILLED, exit_result, now_ns};
 use crate::logs::Copier;
 
 const AGAIN: Duration = Duration::from_secs(1);
+
+/// The end of a container.
+#[derive(Clone, Debug)]
+pub(crate) enum End {
+    Exited(ExitResult),
+    /// The daemon has ended it as it stopped.
+    Interrupted,
+}
 
 /// A container that is monitored until it ends.
 pub(crate) struct MonitoredContainer {
     /// Its id.
     pub(crate) container: String,
+    /// Whether its daemon had `live-restore` at its start.
+    pub(crate) live_restore: bool,
     /// Whether this driver sent it a signal.
     pub(crate) signalled: Arc<AtomicBool>,
     /// The collector of its output, if it has one.
@@ -32,7 +44,7 @@ pub(crate) async fn run(
     daemon: Arc<Daemon>,
     monitored: MonitoredContainer,
     output: Option<Copier>,
-    end: watch::Sender<Option<ExitResult>>,
+    end: watch::Sender<Option<End>>,
 ) {
     let (ended, has_ended) = watch::channel(false);
     let wait = async {
@@ -58,7 +70,7 @@ pub(crate) async fn finish_logs(collector: Option<Collector>) {
     }
 }
 
-async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> ExitResult {
+async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> End {
     loop {
         if let Some(exit) = look(daemon, monitored).await {
             return exit;
@@ -77,15 +89,25 @@ async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> ExitResult {
 }
 
 /// Returns how a container ended; `None` while it runs, and while nobody can tell.
-async fn look(daemon: &Daemon, monitored: &MonitoredContainer) -> Option<ExitResult> {
+async fn look(daemon: &Daemon, monitored: &MonitoredContainer) -> Option<End> {
     let connection = daemon.connect().await.ok()?;
-    match connection.state(&monitored.container).await {
-        Ok(state) => state
-            .has_ended()
-            .then(|| exit_result(&state, monitored.signalled.load(Ordering::Relaxed), now_ns())),
+    let mut state = match connection.state(&monitored.container).await {
+        Ok(state) if state.has_ended() => state,
         Err(error) if is_missing(&error) => {
-            Some(ExitResult::unknown("somebody removed the container", now_ns()))
+            return Some(End::Exited(ExitResult::unknown("somebody removed the container", now_ns())));
         }
-        Err(_) => None,
+        Ok(_) | Err(_) => return None,
+    };
+
+    // Podman's containers do not depend on its service.
+    if connection.libpod.is_none() && !state.oom_killed {
+        match cause_of_end(&connection, &monitored.container, monitored.live_restore).await {
+            Ok(Cause::DaemonStopped) => return Some(End::Interrupted),
+            // The daemon may learn of it only after the exit.
+            Ok(Cause::OutOfMemory) => state.oom_killed = state.exit_code == KILLED,
+            Ok(Cause::Unknown) | Err(Error::Refused { .. }) => {}
+            Err(_) => return None,
+        }
     }
+    Some(End::Exited(exit_result(&state, monitored.signalled.load(Ordering::Relaxed), now_ns())))
 }

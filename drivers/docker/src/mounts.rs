@@ -18,6 +18,11 @@ use crate::settings::DockerSettings;
 pub(crate) const DISABLED: &str = "volumes are not enabled on this node";
 const PROPAGATIONS: [&str; 6] = ["private", "rprivate", "shared", "rshared", "slave", "rslave"];
 
+/// Returns the end of a bind that gives it the client's SELinux label.
+pub(crate) fn label_suffix(settings: &DockerSettings) -> String {
+    settings.selinux_label.as_deref().map(|label| format!(":{label}")).unwrap_or_default()
+}
+
 /// Returns the task's directories and what `volumes` says, in the daemon's short form.
 ///
 /// # Errors
@@ -28,7 +33,7 @@ pub(crate) fn binds(
     task: &TaskConfig,
 ) -> Result<Vec<String>, StartError> {
     let dirs = &task.dirs;
-    let label = settings.selinux_label.as_deref().map(|label| format!(":{label}")).unwrap_or_default();
+    let label = label_suffix(settings);
     let own = [(&dirs.shared, "/alloc"), (&dirs.local, "/local"), (&dirs.secrets, "/secrets")];
     // A container that mounts the task's directory can replace what is in it.
     if let Some((_, target)) = own.iter().find(|(source, _)| source.is_symlink() || dirs.task.is_symlink()) {

@@ -7,7 +7,8 @@ use serde_json::{Map, Value, json};
 
 use crate::config::Config;
 use crate::container::{ADVERTISE_LABEL, IPV6_LABEL};
-use crate::{etc_files, pause};
+use crate::settings::DockerSettings;
+use crate::{etc_files, mounts, pause};
 
 /// Networks that every daemon has: containers get no address or name of their choice there.
 const BUILT_IN: [&str; 4] = ["", "default", "bridge", "none"];
@@ -23,6 +24,7 @@ type Ports = Map<String, Value>;
 /// [`StartError::Fatal`] for a port that the group does not have, and for an address that the network cannot give.
 pub(crate) fn set(
     host: &mut Value,
+    settings: &DockerSettings,
     config: &Config,
     task: &TaskConfig,
 ) -> Result<(Value, Option<Value>), StartError> {
@@ -36,7 +38,11 @@ pub(crate) fn set(
     if let Some(network) = joined
         && let Some(binds) = host["Binds"].as_array_mut()
     {
-        binds.extend(etc_files::binds(config, task, network)?.into_iter().map(Value::String));
+        binds.extend(
+            etc_files::binds(config, task, network)?
+                .iter()
+                .map(|bind| format!("{bind}{}", mounts::label_suffix(settings)).into()),
+        );
     }
     if !joined.is_some_and(etc_files::replaces_hosts) {
         host["ExtraHosts"] = config.list("extra_hosts").into();

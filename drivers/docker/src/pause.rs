@@ -111,6 +111,9 @@ pub(crate) fn record(endpoint: &str, alloc: &str) -> Record {
         logs: None,
         collector: None,
         mounted_files: Vec::new(),
+        boot: None,
+        live_restore: false,
+        shares_cores: false,
         positions: crate::position::Positions::default(),
     }
 }

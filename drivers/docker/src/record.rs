@@ -40,6 +40,15 @@ pub(crate) struct Record {
     /// The files of its allocation that are mounted into it one by one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) mounted_files: Vec<PathBuf>,
+    /// The boot of the host in which it was started; none for a remote daemon.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) boot: Option<String>,
+    /// Whether it was started without a list of cores.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) shares_cores: bool,
+    /// Whether its daemon had `live-restore` at its start.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) live_restore: bool,
 }
 
 /// The log files of a task.

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{
-    DriverNetwork, ExecRequest, ExecSession, ExitResult, PullObserver, RecoverError, StartError, StopRequest,
-    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    DriverNetwork, ExecRequest, ExecSession, ExitResult, PullObserver, RecoverError, SharedCores, StartError,
+    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use parking_lot::Mutex;
@@ -27,7 +27,7 @@ use crate::image::Images;
 use crate::image_gc::ImageGc;
 use crate::launch::{Blueprint, Launch};
 use crate::logs::Copier;
-use crate::monitor::MonitoredContainer;
+use crate::monitor::{End, MonitoredContainer};
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
 use crate::{monitor, named_volumes, network, stats};
@@ -71,7 +71,9 @@ struct TrackedContainer {
     record: Record,
     /// Whether it was sent a signal.
     signalled: Arc<AtomicBool>,
-    end: watch::Receiver<Option<ExitResult>>,
+    end: watch::Receiver<Option<End>>,
+    /// The shared cores that it was last brought in line with.
+    cores: Mutex<SharedCores>,
     /// Ends with this.
     _monitor: JoinSet<()>,
 }
@@ -173,6 +175,11 @@ impl Tasks {
         let newest = self.records.get(&handle.id).filter(|record| record.container == first.container);
         let record = newest.unwrap_or(first);
         let lost = |reason: &str| RecoverError::Lost { id: handle.id.clone(), reason: reason.to_owned() };
+        // Its exit code may be the answer to the shutdown's signal.
+        if record.boot.as_ref().zip(sandbox::pidfd::boot_id().ok()).is_some_and(|(then, now)| *then != now) {
+            return Err(lost("the host was rebooted"));
+        }
+
         let mut has_ended = false;
         if let Ok(connection) = self.daemon.connect().await {
             match connection.state(&record.container).await {
@@ -207,7 +214,11 @@ impl Tasks {
     pub(crate) async fn wait(&self, id: &TaskId) -> Result<ExitResult, TaskError> {
         let mut end = self.get(id)?.end.clone();
         let ended = end.wait_for(Option::is_some).await.map(|end| end.clone());
-        ended.ok().flatten().ok_or_else(|| TaskError::NotFound(id.clone()))
+        match ended.ok().flatten() {
+            Some(End::Exited(exit)) => Ok(exit),
+            Some(End::Interrupted) => Err(TaskError::Interrupted("the Docker daemon was restarted")),
+            None => Err(TaskError::NotFound(id.clone())),
+        }
     }
 
     /// Has the daemon ask a task to stop, and kill it after the timeout.
@@ -265,6 +276,32 @@ impl Tasks {
         network::of_container(&connection.inspect(&task.record.container).await.ok()?)
     }
 
+    /// Returns the main process of a container that runs on this host.
+    pub(crate) async fn pid(&self, id: &TaskId) -> Option<i32> {
+        let task = self.running(id).ok()?;
+        let found = self.connection(id).await.ok()?.inspect(&task.record.container).await.ok()?;
+        let pid = i32::try_from(found["State"]["Pid"].as_i64()?).ok()?;
+        exec::own_process(pid, &task.record.container).map(|_| pid)
+    }
+
+    /// Keeps a container off the cores that other tasks have reserved. Its other limits are the daemon's to keep.
+    pub(crate) async fn keep_cores(&self, id: &TaskId, shared: &SharedCores) -> Result<(), TaskError> {
+        let task = self.running(id)?;
+        if !task.record.shares_cores || !self.daemon.is_local() || *task.cores.lock() == *shared {
+            return Ok(());
+        }
+
+        let (connection, container) = (self.connection(id).await?, &task.record.container);
+        let found = connection.inspect(container).await.map_err(|error| self.said(id, &error))?;
+        let is_confined = matches!(*task.cores.lock(), SharedCores::Rest(_))
+            || found["HostConfig"]["CpusetCpus"].as_str().is_some_and(|cores| !cores.is_empty());
+        if let Some(cores) = shared.to_set(is_confined) {
+            connection.set_cores(container, cores).await.map_err(|error| self.said(id, &error))?;
+        }
+        task.cores.lock().clone_from(shared);
+        Ok(())
+    }
+
     /// Returns what a task uses.
     pub(crate) async fn stats(&self, id: &TaskId) -> Result<TaskStats, TaskError> {
         let task = self.running(id)?;
@@ -315,15 +352,23 @@ impl Tasks {
         let signalled = Arc::new(AtomicBool::new(false));
         let monitored = MonitoredContainer {
             container: record.container.clone(),
+            live_restore: record.live_restore,
             signalled: Arc::clone(&signalled),
             collector: record.collector.clone(),
         };
         let mut monitor = JoinSet::new();
         monitor.spawn(monitor::run(Arc::clone(&self.daemon), monitored, output, end_sender));
         let id = record.task.clone();
-        self.tracked
-            .lock()
-            .insert(id, Arc::new(TrackedContainer { record, signalled, end, _monitor: monitor }));
+        self.tracked.lock().insert(
+            id,
+            Arc::new(TrackedContainer {
+                record,
+                signalled,
+                end,
+                cores: Mutex::new(SharedCores::Unknown),
+                _monitor: monitor,
+            }),
+        );
     }
 
     fn get(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
@@ -391,8 +436,7 @@ async fn stop(connection: Connection, record: Record, request: StopRequest) -> R
     if timeout.is_zero() {
         return kill(&connection, &record.container, Signal::KILL).await;
     }
-    // Whole seconds, rounded up: nobody gets less time than promised.
-    let seconds = timeout.as_secs() + u64::from(timeout.subsec_nanos() > 0);
+    let seconds = container::whole_seconds(timeout);
     let other = signal.filter(|signal| Some(signal.number()) != record.stop_signal);
     let mut path = format!("/containers/{}/stop?t={seconds}", record.container);
     match other {

@@ -320,6 +320,7 @@ fn a_code_above_128_is_a_signal() {
 fn systemd_makes_containers_beside_the_other_tasks() {
     assert_eq!(own_slice("nomad.slice").as_deref(), Some("nomad_containers.slice"));
     assert_eq!(own_slice("nomad"), None);
+    assert_eq!(own_slice("nomad.slice/nomad-tasks.service").as_deref(), Some("nomad.slice"));
     assert_eq!(own_slice("dev/nomad.slice"), None);
 }
 

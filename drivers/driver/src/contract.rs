@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::TaskStats;
 use crate::config::ConfigErrors;
 use crate::signal::{Signal, UnknownSignal};
 use crate::{
     ConfigMap, ExecRequest, ExecSession, ExitResult, Fingerprint, RecoverError, StartError, TaskConfig,
     TaskError, TaskHandle, TaskId,
 };
+use crate::{Resources, SharedCores, TaskStats};
 
 /// A boxed future: the trait is used as `dyn Driver`.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -201,6 +201,31 @@ pub trait Driver: Send + Sync {
     fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
         let _ = id;
         Box::pin(async { None })
+    }
+
+    /// Returns the host's ID of a running task's main process, if the driver knows it.
+    fn pid<'a>(&'a self, _id: &'a TaskId) -> BoxFuture<'a, Option<i32>> {
+        Box::pin(async { None })
+    }
+
+    /// Gives a running task its limits again if it has lost them, and keeps it on `shared` unless it has cores of its own.
+    fn keep_limits<'a>(
+        &'a self,
+        _id: &'a TaskId,
+        _resources: Resources,
+        _shared: &'a SharedCores,
+    ) -> BoxFuture<'a, Result<(), TaskError>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Whether the daemon behind the driver answers. While it does not, starts wait instead of failing.
+    fn is_reachable(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async { true })
+    }
+
+    /// Returns when that daemon has stopped or started.
+    fn daemon_changed(&self) -> BoxFuture<'_, ()> {
+        Box::pin(std::future::pending())
     }
 
     /// Returns the files of the host that are mounted into a task one by one. Such a mount does not follow a rename, so the

@@ -50,6 +50,9 @@ pub enum TaskError {
     /// It has ended.
     #[error("task {0} is not running")]
     NotRunning(TaskId),
+    /// Its host has ended it, so its exit code says nothing about its work.
+    #[error("Interrupted: {0}")]
+    Interrupted(&'static str),
     /// The driver cannot do it.
     #[error("task {id}: {reason}")]
     Failed {

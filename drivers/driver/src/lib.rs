@@ -32,6 +32,6 @@ pub use fingerprint::{Fingerprint, Health};
 pub use handle::{HandleError, TaskHandle};
 pub use stats::{CpuStats, MAX_PROCESSES, MemoryStats, ProcessStats, TaskStats};
 pub use task::{
-    ConfigMap, Device, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskId, TaskNetwork,
-    TaskPort,
+    ConfigMap, Device, LogConfig, Mount, Propagation, Resources, SharedCores, TaskConfig, TaskDirs, TaskId,
+    TaskNetwork, TaskPort,
 };

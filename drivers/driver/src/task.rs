@@ -166,6 +166,29 @@ pub struct Resources {
     pub has_devices: bool,
 }
 
+/// The cores for tasks that have none of their own, in the kernel's notation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SharedCores {
+    /// The host cannot confine tasks to cores.
+    Unknown,
+    /// No task has reserved any.
+    All(String),
+    /// Those that no task has reserved.
+    Rest(String),
+}
+
+impl SharedCores {
+    /// Returns the cores to set for a task. One that never was confined need not be given all.
+    #[must_use]
+    pub fn to_set(&self, is_confined: bool) -> Option<&str> {
+        match self {
+            Self::Unknown => None,
+            Self::All(cores) => is_confined.then_some(cores),
+            Self::Rest(cores) => Some(cores),
+        }
+    }
+}
+
 /// Directories of a task. They exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskDirs {

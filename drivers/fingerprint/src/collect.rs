@@ -109,7 +109,7 @@ pub fn collect(options: &Options) -> Result<Fingerprint, FingerprintError> {
         cpu_total_mhz: options.cpu_total_mhz.unwrap_or_else(|| cpu.total_mhz()),
         memory_mb: memory_bytes >> 20,
         disk_mb: options.disk_total_mb.unwrap_or(storage.total_bytes >> 20),
-        interfaces: interfaces(options)?,
+        interfaces: interfaces(options).inspect(|found| warn_of_loopback(options, found))?,
         cpu,
         storage,
     };
@@ -119,16 +119,25 @@ pub fn collect(options: &Options) -> Result<Fingerprint, FingerprintError> {
     Ok(fingerprint)
 }
 
-fn interfaces(options: &Options) -> Result<Vec<Interface>, FingerprintError> {
-    let wanted = InterfaceSettings { device: options.interface.as_deref(), agent: options.agent_address };
-    let mut interfaces =
-        network::read_interfaces(&options.sources, wanted).map_err(FingerprintError::Network)?;
-    if wanted.device.is_none() && interfaces.iter().any(|interface| interface.default && interface.loopback) {
+fn warn_of_loopback(options: &Options, interfaces: &[Interface]) {
+    if options.interface.is_none()
+        && interfaces.iter().any(|interface| interface.default && interface.loopback)
+    {
         tracing::warn!(
             "services on this node get the address of the loopback, which no other host reaches: there is no default route; \
              name an interface with client.network_interface"
         );
     }
+}
+
+/// Reads the host's interfaces, and chooses the default one.
+///
+/// # Errors
+/// They cannot be listed, or the one that `options` name has no address.
+pub fn interfaces(options: &Options) -> Result<Vec<Interface>, FingerprintError> {
+    let wanted = InterfaceSettings { device: options.interface.as_deref(), agent: options.agent_address };
+    let mut interfaces =
+        network::read_interfaces(&options.sources, wanted).map_err(FingerprintError::Network)?;
     if let (Some(device), false) = (wanted.device, interfaces.iter().any(|interface| interface.default)) {
         let up: Vec<&str> =
             interfaces.iter().filter(|i| !i.addresses.is_empty()).map(|i| i.device.as_str()).collect();

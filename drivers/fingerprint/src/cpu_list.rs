@@ -5,7 +5,8 @@
 const HIGHEST: u32 = 65_535;
 
 /// Returns the cores of a list in ascending order; what does not parse is left out.
-pub(crate) fn parse(text: &str) -> Vec<u32> {
+#[must_use]
+pub fn parse(text: &str) -> Vec<u32> {
     let mut cores: Vec<u32> = text
         .trim()
         .split(',')
@@ -21,7 +22,8 @@ pub(crate) fn parse(text: &str) -> Vec<u32> {
 }
 
 /// Writes cores, in ascending order, as a list.
-pub(crate) fn format(cores: &[u32]) -> String {
+#[must_use]
+pub fn format(cores: &[u32]) -> String {
     let mut ranges: Vec<(u32, u32)> = Vec::new();
     for &core in cores {
         match ranges.last_mut() {

@@ -40,7 +40,7 @@ pub struct Interface {
     pub loopback: bool,
     /// Whether tasks are reached by it unless they ask for another.
     pub default: bool,
-    /// Addresses without link-local ones; IPv4 first.
+    /// Addresses without link-local ones; IPv4 first, and otherwise in the kernel's order.
     pub addresses: Vec<Address>,
 }
 
@@ -96,8 +96,8 @@ pub(crate) fn read_interfaces(
     }
     let mut interfaces: Vec<Interface> = found.into_values().collect();
     for interface in &mut interfaces {
-        // IPv4 sorts before IPv6.
-        interface.addresses.sort();
+        // The kernel lists the primary address before floating ones.
+        interface.addresses.sort_by_key(|address| address.ip.is_ipv6());
         interface.addresses.dedup();
     }
     let route = read(&sources.proc, "net/route").and_then(|table| default_device(&table));
@@ -105,6 +105,16 @@ pub(crate) fn read_interfaces(
     let is_bridge = |device: &str| sources.sys.join("class/net").join(device).join("bridge").exists();
     choose_default(&mut interfaces, wanted, route.as_deref(), is_bridge);
     Ok(interfaces)
+}
+
+/// Whether a device leads only to this host's containers or virtual machines, going by the names that their engines give.
+#[must_use]
+pub fn is_container_bridge(device: &str) -> bool {
+    let is_of_docker_network = device.strip_prefix("br-").is_some_and(|id| id.len() == 12);
+    is_of_docker_network
+        || ["docker", "nomad", "podman", "cni", "virbr", "lxcbr", "lxdbr"]
+            .iter()
+            .any(|name| device.starts_with(name))
 }
 
 fn named(sources: &Sources, device: &str, loopback: bool) -> Interface {
@@ -132,10 +142,17 @@ fn choose_default(
     let by_name =
         |name: &str| position(&|interface| interface.device == name && !interface.addresses.is_empty());
     let by_address = |ip: IpAddr| {
-        position(&|interface| !interface.loopback && interface.addresses.iter().any(|one| one.ip == ip))
+        position(&|interface| {
+            !interface.loopback
+                && !is_container_bridge(&interface.device)
+                && interface.addresses.iter().any(|one| one.ip == ip)
+        })
     };
     let leads_out = |interface: &Interface| {
-        !interface.loopback && !interface.addresses.is_empty() && !is_bridge(&interface.device)
+        !interface.loopback
+            && !interface.addresses.is_empty()
+            && !is_bridge(&interface.device)
+            && !is_container_bridge(&interface.device)
     };
     let only_one = || {
         let first = position(&leads_out)?;

@@ -187,4 +187,7 @@ pub struct Credentials {
     pub issuer: String,
     /// The time at which the agent is to renew them, in Unix seconds.
     pub renew_at: i64,
+    /// The start of the certificates' validity, in seconds since the epoch.
+    #[serde(default)]
+    pub not_before: i64,
 }

@@ -7,6 +7,8 @@ pub mod acl;
 pub mod beneath;
 pub mod cgroup;
 pub mod descendants;
+#[cfg(feature = "tokio")]
+pub mod host_events;
 pub mod isolate;
 pub mod landlock;
 pub mod mount_table;

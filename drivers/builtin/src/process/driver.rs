@@ -7,7 +7,8 @@ use driver::config::ConfigErrors;
 use driver::signal::Signal;
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint, KeepAlloc,
-    Leftovers, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Leftovers, RecoverError, Resources, SharedCores, StartError, StopRequest, TaskConfig, TaskError,
+    TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 
@@ -21,6 +22,11 @@ pub(crate) trait ProcessKind: Send + Sync {
 
     fn default_user(&self) -> Option<&'static str> {
         None
+    }
+
+    /// Whether a task's cgroup limits its memory.
+    fn limits_memory(&self) -> bool {
+        true
     }
 
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint>;
@@ -135,6 +141,30 @@ impl<K: ProcessKind> Driver for ProcessDriver<K> {
         request: ExecRequest,
     ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
         self.kind.exec(&self.tasks, id, request)
+    }
+
+    fn pid<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<i32>> {
+        Box::pin(async { Some(self.tasks.ask(id, |executor| executor.task()).await.ok()??.pid) })
+    }
+
+    fn keep_limits<'a>(
+        &'a self,
+        id: &'a TaskId,
+        mut resources: Resources,
+        shared: &'a SharedCores,
+    ) -> BoxFuture<'a, Result<(), TaskError>> {
+        if !self.kind.limits_memory() {
+            (resources.memory_mb, resources.memory_max_mb) = (0, None);
+        }
+        let shared = shared.clone();
+        let repair = self.tasks.ask(id, move |executor| {
+            executor.cgroup().map_or(Ok(()), |group| super::cgroup::repair(group.name(), &resources, &shared))
+        });
+        Box::pin(async {
+            repair
+                .await?
+                .map_err(|error| TaskError::Failed { id: id.clone(), reason: text::with_causes(&error) })
+        })
     }
 
     fn stats<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<TaskStats, TaskError>> {

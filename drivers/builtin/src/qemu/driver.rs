@@ -65,6 +65,10 @@ impl ProcessKind for QemuKind {
         Capabilities { send_signals: false, exec: false, fs_isolation: FsIsolation::None }
     }
 
+    fn limits_memory(&self) -> bool {
+        false
+    }
+
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(fingerprint(NAME))
     }

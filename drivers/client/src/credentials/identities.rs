@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::FsIsolation;
-use model::{Identity, IdentityName, Name, Secret, Task};
+use model::{ConditionKind, Identity, IdentityName, Name, Secret, Task};
 
+use crate::LinkError;
 use crate::alloc_dir::{Outside, inside};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
@@ -14,7 +15,6 @@ use crate::shared::Shared;
 use crate::shared::credentials::{DEFAULT, wanted};
 use crate::state_db::IssuedIdentity;
 use crate::task::{AllocContext, Rights, write_file};
-use crate::{LinkError, clock};
 
 /// Time between two calls when no server answers.
 const RETRY: Duration = Duration::from_secs(1);
@@ -84,15 +84,28 @@ pub(super) async fn sign(
 ) -> Result<Vec<IssuedIdentity>, CredentialError> {
     let name =
         |name: &&str| IdentityName { task: task.into(), service: Name::from(""), identity: (*name).into() };
+    let reporter = shared.conditions.reporter(ConditionKind::Credentials, format!("{}/signing", context.id));
     loop {
         match shared.link.identities(context.id, names.iter().map(name).collect()).await {
             Ok(signed) => {
-                let since = clock::now();
+                // They say exactly what the servers' date is, even if it has just jumped.
+                let issued = |signed: &model::SignedIdentity| {
+                    let identity = wanted(context.task(task)?)
+                        .find(|identity| *identity.name == *signed.name.identity)?;
+                    (!signed.expires.is_never()).then(|| signed.expires - identity.ttl)
+                };
+                if let Some(date) = signed.iter().find_map(issued) {
+                    shared.server_date.learn(Some(date));
+                }
+                let since = shared.server_date.now();
                 return Ok(signed.into_iter().map(|signed| IssuedIdentity { signed, since }).collect());
             }
             Err(LinkError::Refused(reason)) => return Err(CredentialError::Refused(reason)),
             Err(LinkError::Unavailable(reason) | LinkError::Busy(reason)) => {
-                tracing::debug!(alloc = %context.id, task, reason, "no server signs identities now");
+                reporter.failed(format!(
+                    "no server signs the identities of allocation {}: {reason}",
+                    context.id.short()
+                ));
             }
         }
         tokio::time::sleep(RETRY).await;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lifecycle::task::Event;
-use model::{Identity, Name, Nanos, Task, TaskEventKind, Timestamp};
+use model::{CLOCK_SKEW, ConditionKind, Identity, Name, Nanos, Task, TaskEventKind, Timestamp};
 use text::with_causes;
 
 use super::identities::renew;
@@ -36,13 +36,23 @@ pub(crate) async fn follow(shared: Arc<Shared>, context: Arc<AllocContext>, note
         tracing::warn!(alloc = %context.id, task = notes.task(), %error, "the task has no API of its own");
     }
     let Some(task) = context.task(notes.task()) else { return };
-    while let Some((at, identity)) = next(&context, task) {
-        tokio::time::sleep(clock::until(at).max(SHORTEST)).await;
+    let reporter = shared.conditions.reporter(ConditionKind::Credentials, format!("{}/identity", context.id));
+    tokio::time::sleep(SHORTEST).await;
+    while let Some((left, identity)) = next(&context, task, shared.server_date.now()) {
+        if left > Nanos::ZERO {
+            tokio::time::sleep(left.to_duration().min(clock::LOOK_EVERY)).await;
+            continue;
+        }
         match renew(&shared, &context, task, &[identity.name.as_str()]).await {
-            Ok(()) => change(&shared, &context, &notes, identity).await,
+            Ok(()) => {
+                reporter.succeeded();
+                tokio::join!(change(&shared, &context, &notes, identity), tokio::time::sleep(SHORTEST));
+            }
             Err(error) => {
                 let message =
                     format!("identity {:?} was not renewed: {}", identity.name, with_causes(&error));
+                reporter
+                    .failed(format!("an identity of allocation {} cannot be renewed", context.id.short()));
                 notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
                 tokio::time::sleep(RETRY).await;
             }
@@ -50,14 +60,17 @@ pub(crate) async fn follow(shared: Arc<Shared>, context: Arc<AllocContext>, note
     }
 }
 
-/// The identity that is to be renewed next, and when: after two thirds of its time, at once if it is lost.
-fn next<'a>(context: &AllocContext, task: &'a Task) -> Option<(Timestamp, &'a Identity)> {
+/// The identity that is to be renewed next, and the time until then: two thirds of its life, or none if it is lost or not valid yet.
+fn next<'a>(context: &AllocContext, task: &'a Task, now: Timestamp) -> Option<(Nanos, &'a Identity)> {
     let due = |identity: &'a Identity| {
-        let held = context.credentials.identity(&task.name, &identity.name);
+        let held = context
+            .credentials
+            .identity(&task.name, &identity.name)
+            .filter(|held| held.since <= now + CLOCK_SKEW);
         let at = held.map_or(Timestamp::NEVER, |held| held.since + Nanos(identity.ttl.0 / 3 * 2));
-        (at, identity)
+        (at.since(now), identity)
     };
-    expiring(task).map(due).min_by_key(|(at, _)| *at)
+    expiring(task).map(due).min_by_key(|(left, _)| *left)
 }
 
 /// Does what the job wants after a renewal.

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use conditions::{ConditionKind, Conditions};
 use integrations::{Backoff, Lease, RemoteError, VaultServer, chance};
 use model::{CONSUL_IDENTITY, Task};
 use serde_json::Value;
@@ -77,7 +78,7 @@ async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Note
     let mut next_check = Instant::now();
     loop {
         next_check = next_check.max(Instant::now() + GRACE);
-        renew(server, &access, &mut next_check).await;
+        renew(&shared.conditions, server, &access, &mut next_check).await;
         let mut told = String::new();
         let token = loop {
             let problem = match login.vault(block).await {
@@ -100,8 +101,9 @@ async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Note
 }
 
 /// Renews the token until it has to be replaced.
-async fn renew(server: &VaultServer, access: &Access, next_check: &mut Instant) {
+async fn renew(conditions: &Conditions, server: &VaultServer, access: &Access, next_check: &mut Instant) {
     let mut backoff = Backoff::default();
+    let reporter = conditions.reporter(ConditionKind::Credentials, "vault-tokens");
     while let Some(VaultToken { token, namespace, lease }) = access.vault_token() {
         let denied = async {
             sleep_until(*next_check).await;
@@ -117,9 +119,11 @@ async fn renew(server: &VaultServer, access: &Access, next_check: &mut Instant) 
         let lease = match vault.renew_self(increment).await {
             Ok(response) => {
                 backoff.reset();
+                reporter.succeeded();
                 lease.renewed(now, &response["auth"], chance())
             }
             Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => {
+                reporter.failed(format!("the Vault tokens of tasks cannot be renewed: {outage}"));
                 lease.postponed(clock::now(), backoff.failed(&outage))
             }
             // A task that restarts meanwhile must not start with it.

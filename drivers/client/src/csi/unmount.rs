@@ -69,6 +69,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
 /// Retries until the volume is unmounted, and returns its target.
 async fn release_eventually(shared: Arc<Shared>, record: MountRecord) -> String {
     let (started, mut failures) = (Instant::now(), 0_u32);
+    let reporter = shared.conditions.reporter(model::ConditionKind::Volume, record.alloc.to_string());
     while let Err(mut error) = release(&shared, &record).await {
         if started.elapsed() >= PATIENCE {
             match force(&shared, &record).await {
@@ -79,9 +80,10 @@ async fn release_eventually(shared: Arc<Shared>, record: MountRecord) -> String 
                 Err(own) => error = own,
             }
         }
-        if failures.is_power_of_two() {
-            tracing::warn!(volume = %record.volume.1, alloc = %record.alloc, %error, "cannot unmount a CSI volume yet");
-        }
+        reporter.failed(format!(
+            "cannot unmount a CSI volume of allocation {} yet: {error}",
+            record.alloc.short()
+        ));
         shared.csi_mounts.records.send_modify(|records| {
             records.entry(record.target.clone()).and_modify(|record| record.error = Some(error));
         });

@@ -6,7 +6,7 @@ use driver::BoxFuture;
 use futures::FutureExt as _;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::task;
-use model::{AllocId, Name, RunState, Timestamp};
+use model::{AllocId, Name, RunState, Uptime};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
@@ -32,8 +32,11 @@ impl Engine {
         if let Event::Task { task, event } = &mut event {
             redact(&runner.context.credentials, task, event);
         }
+        if matches!(event, Event::Stop { .. } | Event::Forget) {
+            self.shared.allocs.show_stopping(id);
+        }
         let was_over = runner.machine.is_over();
-        let actions = runner.machine.handle(clock::now(), event);
+        let actions = runner.machine.handle(clock::both(), event);
         self.act(id, actions);
         if !was_over {
             self.notice_end(id);
@@ -292,7 +295,7 @@ impl Engine {
         }));
     }
 
-    fn wake_at(&mut self, id: AllocId, at: Timestamp) {
+    fn wake_at(&mut self, id: AllocId, at: Uptime) {
         let Some(runner) = self.runners.get_mut(&id) else { return };
         if let Some(before) = runner.wake.replace(at) {
             self.wakes.remove(&(before, id));
@@ -332,7 +335,7 @@ impl Engine {
     /// Lets those go on that waited for an allocation which has just ended.
     fn notice_end(&mut self, id: AllocId) {
         match self.runners.get_mut(&id) {
-            Some(runner) if runner.machine.is_over() => runner.ended_at = Some(clock::now()),
+            Some(runner) if runner.machine.is_over() => runner.ended_at = Some(clock::uptime()),
             Some(_) => return,
             None => {}
         }

@@ -36,7 +36,7 @@ impl Engine {
         let live = self.runners.values().filter(|runner| !runner.machine.is_over()).count();
         let usage = gc::disk_use(&self.shared.config.alloc_dir)
             .unwrap_or(DiskUse { disk_percent: 0, inode_percent: 0 });
-        for id in collect(clock::now(), &options, usage, live, &ended) {
+        for id in collect(clock::uptime(), &options, usage, live, &ended) {
             self.remove_files(id, async {});
         }
     }

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{Driver, ExitResult, StopRequest, TaskId};
-use lifecycle::alloc::Event;
+use driver::{Driver, ExitResult, StopRequest, TaskError, TaskId};
+use lifecycle::alloc::{Event, Pause};
 use lifecycle::task::{self, Exit, Step};
-use model::{AssignedPort, Name, Nanos, TaskEventKind, TaskGroup};
+use model::{AllocId, AssignedPort, Name, Nanos, TaskEventKind, TaskGroup};
 use text::with_causes;
 use tokio::sync::oneshot;
 
@@ -22,6 +22,9 @@ use crate::{csi, devices, dns, downloads, network, permissions, proxies, service
 
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The longest wait for a driver's daemon, as during its upgrade or at boot.
+const DAEMON_TIMEOUT: Duration = Duration::from_mins(5);
+const DAEMON_POLL: Duration = Duration::from_millis(500);
 
 /// Makes the directory of an allocation, with the data of the one that it replaces where its group wants that.
 pub(super) async fn prepare_alloc(
@@ -59,6 +62,11 @@ pub(super) async fn prepare_alloc(
                 tracing::warn!(alloc = %context.id, "{message}");
                 return failed(message);
             }
+            if network::is_isolated(&context) {
+                for driver in group.tasks.iter().filter_map(|task| shared.drivers.get(&task.driver)) {
+                    await_daemon(shared, context.id, &*driver).await;
+                }
+            }
             // On the heap, so that allocations which wait for their directories stay small.
             match Box::pin(network::prepare(shared, &context)).await {
                 Ok(network) => Event::Prepared { network },
@@ -68,6 +76,17 @@ pub(super) async fn prepare_alloc(
         Some(Err(error)) => failed(with_causes(&error)),
         None => failed("the client is shutting down".to_owned()),
     }
+}
+
+/// Waits until a driver's daemon answers, or the allocation is to stop.
+async fn await_daemon(shared: &Shared, alloc: AllocId, driver: &dyn Driver) {
+    let answered = async {
+        while shared.allocs.get(alloc).is_some_and(|view| !view.is_stopping) && !driver.is_reachable().await {
+            tokio::time::sleep(DAEMON_POLL).await;
+        }
+    };
+    // What needs the daemon then fails with the reason.
+    let _ = tokio::time::timeout(DAEMON_TIMEOUT, answered).await;
 }
 
 /// Returns the ports of an allocation, except for those that its group lets others use too.
@@ -109,6 +128,18 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     };
     if network::is_lost(shared, context) {
         return failed("the allocation's network was lost with the client's state".to_owned(), false);
+    }
+    if !driver.is_reachable().await {
+        notes
+            .note(TaskEventKind::Driver {
+                message: format!("Waiting for the daemon of driver {wanted}").into(),
+            })
+            .await;
+        await_daemon(shared, context.id, &*driver).await;
+    }
+    if network::has_vanished(shared, context.id) {
+        notes.tell_alloc(Event::Pause(Pause::NetworkLost)).await;
+        return task::Event::Interrupted { reason: Pause::NetworkLost.reason() };
     }
     let network = shared.networks.of(context.id);
     let config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref()) {
@@ -174,14 +205,20 @@ pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task:
 }
 
 /// Waits for the end of a task.
-pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> Exit {
-    let result = driver.wait(id).await.unwrap_or_else(|error| ExitResult::unknown(with_causes(&error), 0));
-    Exit {
+pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> task::Event {
+    let result = match driver.wait(id).await {
+        Ok(result) => result,
+        Err(error @ TaskError::Interrupted(_)) => {
+            return task::Event::Interrupted { reason: error.to_string().into() };
+        }
+        Err(error) => ExitResult::unknown(with_causes(&error), 0),
+    };
+    task::Event::Exited(Exit {
         code: result.exit_code,
         signal: result.signal,
         oom_killed: result.oom_killed,
         error: Name::from(result.err.unwrap_or_default()),
-    }
+    })
 }
 
 /// Asks a task to stop. Only a failure is an event: the exit comes from the task's watcher.

@@ -190,8 +190,9 @@ impl Engine {
                 record_service_environment(&self.shared, &context, &task.name);
             }
         }
-        let prepared = prepare(&self.shared, context, assignment, job);
-        let now = clock::now();
+        let now = clock::both();
+        self.shared.db.put_arrival(id, now);
+        let prepared = prepare(&self.shared, context, assignment, job, now.uptime);
         if found.is_empty() {
             let (machine, actions) = AllocMachine::new(now, prepared.rules.clone());
             self.insert(assignment, prepared, machine);
@@ -289,6 +290,7 @@ pub(super) fn prepare(
     context: AllocContext,
     assignment: &Assignment,
     job: Arc<Job>,
+    received: model::Uptime,
 ) -> Prepared {
     let Offered { offers, specs, of_consul } = offers(shared, &context, is_canary(assignment));
     let rules = AllocRules {
@@ -297,7 +299,7 @@ pub(super) fn prepare(
         group: Name::clone(&assignment.group),
         in_deployment: assignment.deployment.is_some(),
         offers,
-        created: assignment.created,
+        received,
         max_kill_timeout: Nanos::from(shared.config.max_kill_timeout),
     };
     Prepared { context, rules, specs, of_consul }

@@ -31,6 +31,7 @@ fn texts(event: &mut Event) -> Vec<&mut Name> {
         | Event::Started
         | Event::Killed
         | Event::Stop { .. }
+        | Event::Interrupted { .. }
         | Event::Tick => Vec::new(),
     }
 }

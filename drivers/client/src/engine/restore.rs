@@ -8,7 +8,8 @@ use futures::FutureExt as _;
 use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
-use model::{AllocId, Name};
+use model::link::Assignment;
+use model::{AllocId, Name, Now, Uptime};
 use text::with_causes;
 
 use super::operate::{learn_address, wait};
@@ -71,6 +72,20 @@ pub(super) async fn recover_task(shared: &Shared, handle: &TaskHandle) -> TaskRe
         Err(RecoverError::Lost { reason, .. }) => lost(reason),
         Err(error @ RecoverError::Handle(_)) => lost(with_causes(&error)),
     }
+}
+
+/// Returns when an earlier agent received an allocation. After a reboot only dates can tell.
+fn arrival(shared: &Shared, assignment: &Assignment) -> Uptime {
+    let now = clock::both();
+    let date = match shared.db.arrival(assignment.id) {
+        Some(arrival) if !shared.rebooted => return arrival.uptime,
+        Some(arrival) => arrival.date,
+        None if assignment.created.is_never() => now.date,
+        None => assignment.created,
+    };
+    let uptime = now.uptime_at(date);
+    shared.db.put_arrival(assignment.id, Now { date, uptime });
+    uptime
 }
 
 /// The tasks that a driver holds again.
@@ -155,17 +170,18 @@ impl Engine {
         for task in &running {
             record_service_environment(&self.shared, &context, task);
         }
-        let prepared = prepare(&self.shared, context, &assignment, Arc::clone(&job));
+        let prepared =
+            prepare(&self.shared, context, &assignment, Arc::clone(&job), arrival(&self.shared, &assignment));
         // A soft reboot, or the restart of a container that holds the agent, keeps the boot id.
         let rebooted =
             self.shared.rebooted || (running.is_empty() && network::has_vanished(&self.shared, id));
         let known = reattach::Recorded { tasks, restarts, rebooted };
         let rules = prepared.rules.clone();
-        let (machine, actions) = AllocMachine::restore(clock::now(), rules, known, found);
+        let (machine, actions) = AllocMachine::restore(clock::both(), rules, known, found);
         let over = machine.is_over();
         self.insert(&assignment, prepared, machine);
         if let Some(runner) = self.runners.get_mut(&id) {
-            runner.ended_at = (over && has_dir).then(clock::now);
+            runner.ended_at = (over && has_dir).then(clock::uptime);
             // Its index is learnt again, so that nothing that changed meanwhile is missed.
             runner.modify_index = 0;
             runner.foreign = !cluster.is_empty() && cluster != self.cluster;

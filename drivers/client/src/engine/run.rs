@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::FutureExt as _;
 use lifecycle::alloc::{Action, Event};
-use model::{AllocId, Name, Timestamp};
+use model::{AllocId, Name, Uptime};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
@@ -18,8 +17,6 @@ use crate::shared::Shared;
 
 /// Messages that may wait; whoever sends more waits.
 pub(crate) const INBOX: usize = 1_024;
-/// Longest sleep, so that a clock that is set back holds nothing up for longer.
-const LONGEST_SLEEP: Duration = Duration::from_secs(60);
 
 /// Owns every allocation of the node.
 pub(crate) struct Engine {
@@ -33,7 +30,7 @@ pub(crate) struct Engine {
     /// The operations that run beside the loop; all of them end with the engine.
     pub(super) operations: JoinSet<()>,
     pub(super) sender: mpsc::Sender<Message>,
-    pub(super) wakes: BTreeSet<(Timestamp, AllocId)>,
+    pub(super) wakes: BTreeSet<(Uptime, AllocId)>,
     /// False only while no allocation is stopping, so that a new one need not look at all others.
     pub(super) may_be_stopping: bool,
     pub(super) connected: bool,
@@ -103,6 +100,7 @@ impl Engine {
                     self.complete_offers(id, &task);
                     self.log(id, &task, "started");
                     self.watch(id, &task, true);
+                    self.shared.tasks_changed.notify_one();
                 }
                 self.tell(id, Event::Task { task, event });
             }
@@ -111,6 +109,9 @@ impl Engine {
                 if slot.is_some_and(|slot| slot.run == run) {
                     self.exited(id, task, exit);
                 }
+            }
+            Message::AddressChanged => {
+                Vec::from_iter(self.runners.keys().copied()).into_iter().for_each(|id| self.renew_offers(id))
             }
             Message::Connected(connected) => {
                 if self.connected != connected {
@@ -146,12 +147,15 @@ impl Engine {
     }
 
     /// Counts and logs the end of a task, and tells its machine.
-    pub(super) fn exited(&mut self, id: AllocId, task: Name, exit: lifecycle::task::Exit) {
-        if exit.oom_killed {
-            self.shared.allocs.count_oom_kill(id, &task);
+    pub(super) fn exited(&mut self, id: AllocId, task: Name, end: lifecycle::task::Event) {
+        if let lifecycle::task::Event::Exited(exit) = &end {
+            if exit.oom_killed {
+                self.shared.allocs.count_oom_kill(id, &task);
+            }
+            self.log(id, &task, &how(exit));
         }
-        self.log(id, &task, &how(&exit));
-        self.tell(id, Event::Task { task, event: lifecycle::task::Event::Exited(exit) });
+        self.tell(id, Event::Task { task, event: end });
+        self.shared.tasks_changed.notify_one();
     }
 
     /// Whether the client leaves, and the servers' wishes do not count any more.
@@ -197,9 +201,9 @@ impl Engine {
     }
 
     fn tick(&mut self) {
-        let now = clock::now();
+        let now = clock::uptime();
         // Once around: whoever wants to be woken at once again comes after the other messages.
-        let due: Vec<(Timestamp, AllocId)> =
+        let due: Vec<(Uptime, AllocId)> =
             self.wakes.iter().take_while(|(at, _)| *at <= now).copied().collect();
         for (at, id) in due {
             if !self.wakes.remove(&(at, id)) {
@@ -213,9 +217,9 @@ impl Engine {
     }
 }
 
-async fn sleep_until(wake: Option<Timestamp>) {
+async fn sleep_until(wake: Option<Uptime>) {
     match wake {
-        Some(at) => tokio::time::sleep(clock::until(at).min(LONGEST_SLEEP)).await,
+        Some(at) => tokio::time::sleep(at.since(clock::uptime()).to_duration()).await,
         None => std::future::pending().await,
     }
 }

@@ -7,7 +7,7 @@ use lifecycle::AllocMachine;
 use lifecycle::offer::Offer;
 use lifecycle::overlap::Instance;
 use lifecycle::reconcile::Local;
-use model::{AllocId, EphemeralDisk, Name, Timestamp};
+use model::{AllocId, EphemeralDisk, Name, Timestamp, Uptime};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
@@ -38,7 +38,7 @@ pub(super) struct Runner {
     /// Its last operation.
     pub(super) last: Option<Ended>,
     /// The next wake-up time of its machine.
-    pub(super) wake: Option<Timestamp>,
+    pub(super) wake: Option<Uptime>,
     /// The stop that the machine was told of, and whether it leaves delays out.
     pub(super) stop_told: Option<bool>,
     /// Whether it belongs to a deployment.
@@ -52,7 +52,7 @@ pub(super) struct Runner {
     /// Dropped to give up fetching their data from another node.
     pub(super) moving: Option<oneshot::Sender<()>>,
     /// The time at which it ended, while its directory still exists.
-    pub(super) ended_at: Option<Timestamp>,
+    pub(super) ended_at: Option<Uptime>,
     /// Index at which the servers last changed it.
     pub(super) modify_index: u64,
     /// Id of the cluster that it was made for; empty when the first release recorded it.

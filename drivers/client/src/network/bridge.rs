@@ -8,7 +8,7 @@ use sandbox::network as host;
 use super::rules::Contents;
 use super::{cni, forward, rules};
 use crate::NetworkSettings;
-use crate::shared::networks::Networks;
+use crate::shared::networks::{Networks, WrittenRules};
 use crate::state_db::Network;
 
 /// Whether this host lets the client make a bridge and set its rules.
@@ -55,10 +55,13 @@ impl Networks {
     /// Writes the rules of every network of the bridge; with the last one goes the bridge. Blocks.
     pub(super) fn write_rules(&self, settings: &NetworkSettings) -> io::Result<()> {
         let contents = self.contents();
-        rules::apply(settings, contents.as_ref())?;
+        let text = rules::wanted(settings, contents.as_ref());
         if contents.is_some() {
+            rules::load(&format!("{text}add chain ip {} {}\n", settings.bridge, rules::version(&text)))?;
+            *self.written.lock() = WrittenRules { text, listing: None };
             return Ok(());
         }
+        rules::load(&text)?;
         let closed = forward::close(settings);
         host::remove_link(&settings.bridge).and(closed)
     }
@@ -71,30 +74,12 @@ impl Networks {
             ports: known.values().flat_map(|network| network.ports.iter().cloned()).collect(),
             guarded: known.values().filter(is_guarded).filter_map(|network| network.address).collect(),
             resolves: known.values().any(|network| network.resolves),
+            detour: *self.dns_detour.lock(),
         })
     }
 
     /// Has the host's firewall let the bridge through. Returns what is in the way. Blocks.
     pub(super) fn open_firewall(&self, settings: &NetworkSettings) -> Vec<String> {
         forward::open(settings, self.contents().is_some_and(|contents| contents.resolves))
-    }
-
-    /// Writes the rules when somebody else has removed them, or `anew`, and has the host's firewall let the bridge
-    /// through. Returns what is in the way. Blocks.
-    pub(super) fn keep_rules(&self, settings: &NetworkSettings, anew: bool) -> io::Result<Vec<String>> {
-        if self.contents().is_none() || !host::has_link(&settings.bridge) {
-            return Ok(Vec::new());
-        }
-        let gone = !rules::are_set(settings);
-        if gone {
-            tracing::warn!(
-                "somebody removed the rules of bridge {}: they are written again",
-                settings.bridge
-            );
-        }
-        if gone || anew {
-            self.write_rules(settings)?;
-        }
-        Ok(self.open_firewall(settings))
     }
 }

@@ -2,12 +2,13 @@
 
 use std::fs;
 use std::net::Ipv4Addr;
-use std::path::Path;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
 
 use driver::DnsOverrides;
 use model::Dns;
 
-const RESOLVERS: &str = "/etc/resolv.conf";
+pub(super) const RESOLVERS: &str = "/etc/resolv.conf";
 const SERVER: &str = "nameserver";
 /// The files in which daemons that listen on loopback list their upstream resolvers: systemd-resolved, NetworkManager and
 /// dnsmasq.
@@ -45,6 +46,31 @@ pub(super) fn resolver_of_host() -> Option<Ipv4Addr> {
     let own = fs::read_to_string(RESOLVERS).ok()?;
     let others = upstream(&UPSTREAM.map(Path::new));
     if is_reachable(&own) || others.is_some() { None } else { on_loopback(&own) }
+}
+
+/// Returns a resolver of this host that runs on another one.
+pub(super) fn outside_resolver() -> Option<Ipv4Addr> {
+    let find = |text: String| {
+        servers(&text).find_map(|server| server.parse().ok().filter(|ip: &Ipv4Addr| !ip.is_loopback()))
+    };
+    host_files().filter_map(|path| fs::read_to_string(path).ok()).find_map(find)
+}
+
+/// Returns the directories in which the host's resolvers can change.
+pub(crate) fn host_directories() -> Vec<PathBuf> {
+    let paths = host_files().flat_map(|path| fs::canonicalize(path).into_iter().chain([path.to_owned()]));
+    paths.filter_map(|path| Some(path.parent()?.to_owned())).collect()
+}
+
+/// Whether the host's resolvers may have changed since a file was written.
+pub(super) fn has_host_changed_since(written: &fs::Metadata) -> bool {
+    let changed = |file: &fs::Metadata| (file.ctime(), file.ctime_nsec());
+    let mut files = host_files().flat_map(|path| [fs::metadata(path), fs::symlink_metadata(path)]).flatten();
+    files.any(|file| changed(&file) >= changed(written))
+}
+
+fn host_files() -> impl Iterator<Item = &'static Path> {
+    [RESOLVERS].into_iter().chain(UPSTREAM).map(Path::new)
 }
 
 /// The first of these files that names a resolver which is not on the loopback.

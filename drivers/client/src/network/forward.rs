@@ -169,7 +169,7 @@ fn change(program: &Path, arguments: &str) -> io::Result<()> {
     tools::run(program, &words, "").map(drop)
 }
 
-/// A chain of any table that sees forwarded packets.
+/// A chain of any table.
 #[derive(Debug, PartialEq, Eq)]
 struct Chain {
     family: String,
@@ -199,22 +199,36 @@ fn nft(arguments: &[&str]) -> String {
 }
 
 fn forward_chains() -> Vec<Chain> {
-    read_chains(&nft(&["-j", "list", "chains"]))
+    read_chains(&nft(&["-j", "list", "chains"]), "forward")
+}
+
+/// Names the chains that may drop what tasks send to the host.
+pub(super) fn input_suspects(bridge: &str) -> String {
+    let mut chains = read_chains(&nft(&["-j", "list", "chains"]), "input");
+    let any_drops = chains.iter().any(|chain| chain.drops);
+    chains.retain(|chain| chain.table != bridge && chain.drops == any_drops);
+
+    let name = |Chain { family, table, name, .. }: &Chain| format!("chain {name} of table {family} {table}");
+    if chains.is_empty() {
+        "its input chain".to_owned()
+    } else {
+        Vec::from_iter(chains.iter().map(name)).join(" or ")
+    }
 }
 
 /// Reads the answer to `nft -j list chains`.
-fn read_chains(listed: &str) -> Vec<Chain> {
+fn read_chains(listed: &str, hook: &str) -> Vec<Chain> {
     let listed: Value = serde_json::from_str(listed).unwrap_or_default();
     let text = |chain: &Value, key: &str| chain[key].as_str().unwrap_or_default().to_owned();
     let items = listed["nftables"].as_array().into_iter().flatten().map(|item| &item["chain"]);
-    let forward = items.filter(|chain| chain["hook"] == "forward");
+    let hooked = items.filter(|chain| chain["hook"] == hook);
     let read = |chain: &Value| Chain {
         family: text(chain, "family"),
         table: text(chain, "table"),
         name: text(chain, "name"),
         drops: chain["policy"] == "drop",
     };
-    forward.map(read).collect()
+    hooked.map(read).collect()
 }
 
 #[cfg(test)]
@@ -244,7 +258,7 @@ mod tests {
             {"chain": {"family": "inet", "table": "own", "name": "f", "handle": 1, "type": "filter", "hook": "forward", "prio": 0, "policy": "drop"}},
             {"chain": {"family": "inet", "table": "own", "name": "i", "handle": 2, "type": "filter", "hook": "input", "prio": 0, "policy": "drop"}},
             {"chain": {"family": "ip", "table": "filter", "name": "FORWARD", "handle": 3, "type": "filter", "hook": "forward", "prio": 0, "policy": "accept"}}]}"#;
-        let found = read_chains(listed);
+        let found = read_chains(listed, "forward");
         let told: Vec<_> = found.iter().map(|one| (&*one.table, one.drops, one.is_of_iptables())).collect();
         assert_eq!(told, [("own", true, false), ("filter", false, true)]);
     }

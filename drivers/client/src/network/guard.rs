@@ -36,7 +36,6 @@ pub(super) const fn mac(team: u16, address: Ipv4Addr) -> [u8; 6] {
 pub(crate) async fn keep_guards(shared: Arc<Shared>) {
     let (mut catalog, mut networks) =
         (shared.catalog.subscribe(BTreeSet::new()), shared.networks.changes.subscribe());
-    let mut has_failed = false;
     loop {
         let linked = shared.networks.all().into_iter().filter(|(_, network)| network.status.is_some());
         let namespaces: BTreeSet<Name> =
@@ -45,14 +44,15 @@ pub(crate) async fn keep_guards(shared: Arc<Shared>) {
         catalog.set_namespaces(namespaces);
 
         let (owned, latest) = (Arc::clone(&shared), catalog.latest());
+        let mut failure = None;
         if has_any {
             let _one_at_a_time = shared.networks.changing.lock().await;
             let outcome = shared.block(move || update(&owned, &latest)).await.unwrap_or(Ok(()));
-            if let Some(error) = outcome.as_ref().err().filter(|_| !has_failed) {
-                tracing::error!(%error, "cannot change the rules that protect an allocation's network");
-            }
-            has_failed = outcome.is_err();
+            failure = outcome.err().map(|error| {
+                format!("cannot change the rules that protect an allocation's network: {error}")
+            });
         }
+        shared.conditions.report(model::ConditionKind::Network, "guards", failure);
 
         tokio::select! {
             () = catalog.changed() => {}
@@ -70,7 +70,7 @@ fn namespace_of(shared: &Shared, alloc: AllocId) -> Option<Name> {
 fn update(shared: &Shared, catalog: &Catalog) -> io::Result<()> {
     let (mut results, mut has_changed) = (Vec::new(), false);
     for (alloc, mut network) in shared.networks.all() {
-        if !network.namespace.as_deref().is_some_and(host::exists) {
+        if network.open_namespace().is_none() {
             continue;
         }
         let wanted =

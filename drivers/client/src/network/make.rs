@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
@@ -22,7 +23,7 @@ use crate::task::AllocContext;
 use crate::{NetworkSettings, dns};
 
 /// Has senders by UDP, who have no connection that could end, find who has these ports now. Blocks.
-fn forget_senders(ports: &[PortMap]) {
+pub(super) fn forget_senders(ports: &[PortMap]) {
     let ports: BTreeSet<u16> = ports.iter().map(|port| port.port).collect();
     if let Err(error) = host::forget_udp(&ports) {
         tracing::warn!(%error, "who sent by UDP to the earlier owner of a port may go on doing so for minutes");
@@ -30,7 +31,7 @@ fn forget_senders(ports: &[PortMap]) {
 }
 
 /// Name of the host's end of an allocation's link.
-fn outer(alloc: AllocId) -> String {
+pub(super) fn outer(alloc: AllocId) -> String {
     format!("nv{:012x}", alloc.0 >> 80)
 }
 
@@ -144,13 +145,14 @@ async fn make(
 }
 
 /// Makes the namespace and its link. Blocks.
-fn wire(shared: &Shared, alloc: AllocId, network: Network) -> Result<Network, MakeError> {
+fn wire(shared: &Shared, alloc: AllocId, mut network: Network) -> Result<Network, MakeError> {
     let (settings, networks) = (&shared.config.network, &shared.networks);
     let failed = |step| move |source| MakeError::Io { step, source };
     fs::create_dir_all(&networks.dir).map_err(failed("make its directory"))?;
     if let Some(namespace) = network.namespace.as_ref().filter(|path| path.starts_with(&networks.dir)) {
         host::create(namespace).map_err(failed("make a namespace"))?;
     }
+    network.inode = network.namespace.as_ref().and_then(|path| Some(fs::metadata(path).ok()?.ino()));
     // Before it has a link, so that it is never open. What was in an earlier namespace of it is gone.
     networks.guards.lock().remove(&alloc);
     guard::apply(shared, alloc, &network).map_err(failed("set the rules that protect it"))?;
@@ -159,12 +161,7 @@ fn wire(shared: &Shared, alloc: AllocId, network: Network) -> Result<Network, Ma
     }
 
     let is_first = !host::has_link(&settings.bridge);
-    host::make_bridge(&settings.bridge, settings.gateway(), settings.prefix)
-        .map_err(failed("make the bridge"))?;
-    if network.resolves {
-        host::add_bridge_address(&settings.bridge, settings.resolver(), settings.prefix)
-            .map_err(failed("give the bridge the address of the DNS server"))?;
-    }
+    make_bridge(settings, network.resolves)?;
     attach(settings, alloc, &network)?;
     networks.write_rules(settings).map_err(failed("set the rules of its ports"))?;
     forget_senders(&network.ports);
@@ -177,8 +174,20 @@ fn wire(shared: &Shared, alloc: AllocId, network: Network) -> Result<Network, Ma
     Ok(network)
 }
 
+/// Makes the bridge, or what it lacks. Blocks.
+pub(super) fn make_bridge(settings: &NetworkSettings, resolves: bool) -> Result<(), MakeError> {
+    let failed = |step| move |source| MakeError::Io { step, source };
+    host::make_bridge(&settings.bridge, settings.gateway(), settings.prefix)
+        .map_err(failed("make the bridge"))?;
+    if resolves {
+        host::add_bridge_address(&settings.bridge, settings.resolver(), settings.prefix)
+            .map_err(failed("give the bridge the address of the DNS server"))?;
+    }
+    Ok(())
+}
+
 /// Links a namespace to the bridge, if it has an address there. Blocks.
-fn attach(settings: &NetworkSettings, alloc: AllocId, network: &Network) -> Result<(), MakeError> {
+pub(super) fn attach(settings: &NetworkSettings, alloc: AllocId, network: &Network) -> Result<(), MakeError> {
     let (Some(namespace), Some(address)) = (&network.namespace, network.address) else { return Ok(()) };
     let (gateway, failed) = (settings.gateway(), |step| move |source| MakeError::Io { step, source });
     let gateway_v6 = settings.v6_of(gateway).zip(settings.subnet_v6);
@@ -218,16 +227,25 @@ fn write_files(
         let address = network.status.as_ref().map_or("127.0.1.1", |status| &*status.address);
         network.hosts = Some(write("hosts", files::hosts(address, &hostname(alloc, &network)))?);
     }
+    let resolvers = resolv_conf(settings, wanted, &network);
+    network.resolv_conf = resolvers.map(|text| write("resolv", text)).transpose()?;
+    Ok(network)
+}
+
+/// Returns the `resolv.conf` of a network; none if the host's will do. Blocks.
+pub(super) fn resolv_conf(
+    settings: &NetworkSettings,
+    wanted: &NetworkRequest,
+    network: &Network,
+) -> Option<String> {
     let bridge = network.address.map(|_| settings.gateway());
     let of_plugins = network.cni.as_ref().and_then(Made::dns);
     let reachable = network.status.as_ref().and_then(|_| files::reachable_resolvers(bridge));
-    let resolvers = match wanted.dns.as_ref().or(of_plugins.as_ref()) {
+    match wanted.dns.as_ref().or(of_plugins.as_ref()) {
         Some(dns) => Some(files::resolvers(dns, reachable)),
         None if network.resolves && bridge.is_some() => Some(files::with_resolver(settings.resolver())),
         None => reachable,
-    };
-    network.resolv_conf = resolvers.map(|text| write("resolv", text)).transpose()?;
-    Ok(network)
+    }
 }
 
 /// Removes the network of an allocation whose tasks have ended; one that has none is fine.
@@ -247,15 +265,21 @@ pub(crate) async fn release(shared: &Arc<Shared>, alloc: AllocId) {
 
 /// Whether a prepared allocation lacks the network of its own that it asks for, as after the loss of the client's state.
 pub(crate) fn is_lost(shared: &Shared, context: &AllocContext) -> bool {
+    is_isolated(context) && context.paths.is_some() && shared.networks.of(context.id).is_none()
+}
+
+/// Whether an allocation asks for a network of its own.
+pub(crate) fn is_isolated(context: &AllocContext) -> bool {
     let ask = context.task_group().and_then(|group| group.networks.first());
-    let is_isolated = ask.is_some_and(|ask| !matches!(ask.mode.as_str(), "" | "host"));
-    is_isolated && context.paths.is_some() && shared.networks.of(context.id).is_none()
+    ask.is_some_and(|ask| !matches!(ask.mode.as_str(), "" | "host"))
 }
 
 /// Whether the recorded namespace of an allocation is gone.
 pub(crate) fn has_vanished(shared: &Shared, alloc: AllocId) -> bool {
-    let namespace = shared.networks.of(alloc).and_then(|network| network.namespace);
-    namespace.is_some_and(|path| !host::exists(&path))
+    shared
+        .networks
+        .of(alloc)
+        .is_some_and(|network| network.namespace.is_some() && network.open_namespace().is_none())
 }
 
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
@@ -312,7 +336,7 @@ pub(crate) fn remove_leftovers(state_dir: &Path, bridge: Option<&str>) -> Vec<St
     let speaks_v6 = Path::new("/proc/sys/net/ipv6").exists();
     let subnet_v6 = speaks_v6.then_some((std::net::Ipv6Addr::UNSPECIFIED, 64));
     let settings = NetworkSettings { bridge: bridge.to_owned(), subnet_v6, ..NetworkSettings::default() };
-    note(&format!("rules of {bridge}"), rules::apply(&settings, None));
+    note(&format!("rules of {bridge}"), rules::load(&rules::wanted(&settings, None)));
     note(&format!("exceptions for {bridge} in the host's firewall"), forward::close(&settings));
     note(&format!("bridge {bridge}"), host::remove_link(bridge));
     left

@@ -11,6 +11,7 @@
 
 mod bridge;
 mod cni;
+mod dns_path;
 mod error;
 mod files;
 mod forward;
@@ -18,12 +19,16 @@ mod guard;
 mod ipam;
 mod make;
 mod plan;
+mod repair;
+mod repair_files;
 mod request;
 mod rules;
 mod tools;
-mod upkeep;
 
 pub(crate) use bridge::can_bridge;
+pub(crate) use dns_path::check_dns_path;
+pub(crate) use files::host_directories;
 pub(crate) use guard::keep_guards;
-pub(crate) use make::{has_vanished, is_lost, prepare, release, remove_leftovers};
-pub(crate) use upkeep::run;
+pub(crate) use make::{has_vanished, is_isolated, is_lost, prepare, release, remove_leftovers};
+pub(crate) use repair::repair;
+pub(crate) use repair_files::repair_files;

@@ -1,11 +1,13 @@
 //! The rules of all networks of the bridge as one text, which takes the place of the one before at once.
 
 use std::fmt::Write;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 use super::{files, tools};
+use crate::shared::networks::DnsDetour;
 use crate::state_db::PortMap;
 use crate::{NetworkSettings, dns};
 
@@ -33,6 +35,7 @@ pub(super) struct Contents {
     pub(super) guarded: Vec<Ipv4Addr>,
     /// Whether any task uses the client's DNS server.
     pub(super) resolves: bool,
+    pub(super) detour: Option<DnsDetour>,
 }
 
 /// Returns the program that sets rules; `None` when the host has none.
@@ -40,9 +43,16 @@ pub(super) fn program() -> Option<PathBuf> {
     tools::find("nft")
 }
 
-/// Writes the rules; without a network removes them all. Blocks for milliseconds.
-pub(super) fn apply(settings: &NetworkSettings, contents: Option<&Contents>) -> io::Result<()> {
-    load(&text(settings, contents, files::resolver_of_host()))
+/// Returns the text that sets the rules; without a network it removes them all.
+pub(super) fn wanted(settings: &NetworkSettings, contents: Option<&Contents>) -> String {
+    text(settings, contents, files::resolver_of_host())
+}
+
+/// Returns the name of an empty chain that tells these rules from an older copy, such as one in a saved ruleset.
+pub(super) fn version(text: &str) -> String {
+    let mut hasher = DefaultHasher::new();
+    text.hash(&mut hasher);
+    format!("version_{:016x}", hasher.finish())
 }
 
 /// Has the kernel take a text of rules, in the network namespace of this thread. Blocks for milliseconds.
@@ -52,10 +62,10 @@ pub(super) fn load(text: &str) -> io::Result<()> {
     tools::run(&program, &["-f", "-"], text).map(drop)
 }
 
-/// Whether the rules are there: whoever loads a firewall anew removes those of others, too. Blocks for milliseconds.
-pub(super) fn are_set(settings: &NetworkSettings) -> bool {
-    let list = ["list", "chain", "ip", &settings.bridge, "postrouting"];
-    program().is_some_and(|program| tools::run(&program, &list, "").is_ok())
+/// Returns the bridge's tables as the kernel has them; empty if there are none. Blocks for milliseconds.
+pub(super) fn listing(settings: &NetworkSettings) -> String {
+    let list = |family| tools::run(&program()?, &["list", "table", family, &settings.bridge], "").ok();
+    ["ip"].into_iter().chain(settings.subnet_v6.map(|_| "ip6")).filter_map(list).collect()
 }
 
 /// The resolver is one on the host's loopback, which networks reach by the address of the bridge.
@@ -66,7 +76,7 @@ fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Optio
     if settings.subnet_v6.is_some() {
         text += &format!("add table ip6 {bridge}\ndelete table ip6 {bridge}\n");
     }
-    let Some(Contents { ports, guarded, resolves }) = contents else { return text };
+    let Some(Contents { ports, guarded, resolves, detour }) = contents else { return text };
     text += &v6(settings, ports);
     let subnet = format!("{}/{}", settings.subnet, settings.prefix);
     let mut put = |line: &str| writeln!(text, "{line}").expect("a text takes everything");
@@ -89,11 +99,7 @@ fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Optio
     }
     put("  chain ports {");
     if *resolves {
-        let server = settings.resolver();
-        put(&format!(
-            "    ip daddr {server} meta l4proto {{ tcp, udp }} th dport 53 dnat to {server}:{}",
-            dns::PORT
-        ));
+        put(&to_dns_server(settings, *detour));
     }
     for protocol in ["tcp", "udp"] {
         put(&format!("    dnat to ip daddr . {protocol} dport map @own_{protocol}"));
@@ -114,6 +120,7 @@ fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Optio
     if !guarded.is_empty() {
         put(&keep_guarded(bridge, guarded));
     }
+    put(&protect_loopback(bridge));
     put("  chain postrouting { type nat hook postrouting priority 100; policy accept;");
     put(&format!("    ip saddr {subnet} ip daddr != {subnet} masquerade"));
     // Callers are seen as they are. Only answers to these would not come back this way: those beside the task take the
@@ -122,6 +129,31 @@ fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Optio
         "    ip saddr {{ {subnet}, 127.0.0.0/8 }} oifname \"{bridge}\" ct status dnat masquerade\n  }}\n}}"
     ));
     text
+}
+
+/// Redirects queries to the port of the client's DNS server, or around it.
+fn to_dns_server(settings: &NetworkSettings, detour: Option<DnsDetour>) -> String {
+    let (bridge, server) = (&settings.bridge, settings.resolver());
+    let queries = format!("ip daddr {server} meta l4proto {{ tcp, udp }} th dport 53 dnat to");
+    let mut text = String::new();
+    if let Some(DnsDetour { to, from_bridge, from_engines }) = detour {
+        for (_, operator) in
+            [(from_bridge, "=="), (from_engines, "!=")].iter().filter(|(applies, _)| *applies)
+        {
+            text += &format!("    iifname {operator} \"{bridge}\" fib saddr type != local {queries} {to}\n");
+        }
+    }
+    text + &format!("    {queries} {server}:{}", dns::PORT)
+}
+
+/// The bridge routes loopback addresses for the sake of published ports, which would also open the host's own to tasks.
+fn protect_loopback(bridge: &str) -> String {
+    format!(
+        "  chain loopback {{ type filter hook prerouting priority -300; policy accept;
+    iifname \"{bridge}\" ip daddr 127.0.0.0/8 drop
+    iifname \"{bridge}\" ip saddr 127.0.0.0/8 drop
+  }}"
+    )
 }
 
 /// Drops connections from other hosts, except to ports that a job has put on a named host network.

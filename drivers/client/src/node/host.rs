@@ -1,7 +1,7 @@
 //! The record of a real host: what was fingerprinted and what operators say.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use fingerprint::{Fingerprint, Interface, Options};
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
@@ -40,15 +40,11 @@ pub(crate) fn node(
     }
     node.drivers = drivers;
     node.resources = resources(&config.resources, found);
-    host_networks::add(&config.resources.host_networks, &found.interfaces, &mut node.resources);
     attributes.insert("cpu.totalcompute".to_owned(), node.resources.cpu_mhz.to_string());
     let usable = node.resources.cpu_mhz.saturating_sub(config.resources.reserved.cpu_mhz);
     attributes.insert("cpu.usablecompute".to_owned(), usable.to_string());
     attributes.insert("cpu.numcores".to_owned(), node.resources.cores.len().max(1).to_string());
     attributes.insert("cpu.reservablecores".to_owned(), node.resources.cores.len().to_string());
-    if let Some(first) = node.resources.networks.first() {
-        attributes.insert("unique.network.ip-address".to_owned(), first.ip.to_string());
-    }
     if let Some(free) = config.resources.disk_free_mb {
         attributes.insert("unique.storage.bytesfree".to_owned(), (free << 20).to_string());
     }
@@ -56,6 +52,12 @@ pub(crate) fn node(
         attributes.remove("nomad.service_discovery");
     }
     node.attributes = names(&attributes);
+    set_networks(&mut node, host_networks(&config.resources, &found.interfaces));
+    for network in &config.resources.host_networks {
+        if node.resources.networks.iter().all(|found| found.alias != network.name) {
+            tracing::warn!(network = %network.name, "no address of this host belongs to the host network");
+        }
+    }
     if config.shared_host.is_some() {
         node.announce_shared_host();
     }
@@ -67,6 +69,33 @@ pub(crate) fn node(
         .map(|(name, volume)| (Name::from(name.as_str()), volume.clone()))
         .collect();
     node
+}
+
+/// Returns the addresses of the default network, then those of the named ones.
+pub(crate) fn host_networks(settings: &ResourceSettings, interfaces: &[Interface]) -> Vec<NodeNetwork> {
+    let mut resources =
+        NodeResources { networks: networks(interfaces, settings.address_family), ..NodeResources::default() };
+    host_networks::add(&settings.host_networks, interfaces, &mut resources);
+    resources.networks
+}
+
+pub(crate) fn set_networks(node: &mut Node, networks: Vec<NodeNetwork>) {
+    node.attributes.extend(
+        networks.first().map(|first| (Name::from("unique.network.ip-address"), Name::clone(&first.ip))),
+    );
+    node.resources.networks = networks;
+}
+
+/// Returns the address at which a node's services are registered.
+pub(crate) fn address(node: &Node) -> Option<IpAddr> {
+    node.resources.networks.first()?.ip.parse().ok()
+}
+
+/// Puts an address before the others of its family and interface.
+pub(crate) fn prefer(interfaces: &mut [Interface], ip: IpAddr) {
+    for interface in interfaces {
+        interface.addresses.sort_by_key(|address| (address.ip.is_ipv6(), address.ip != ip));
+    }
 }
 
 /// Returns a warning for each resource of which so much is reserved that jobs get none.
@@ -146,8 +175,8 @@ fn resources(settings: &ResourceSettings, found: &Fingerprint) -> NodeResources 
         cores,
         memory_mb: found.memory_mb,
         disk_mb: settings.disk_free_mb.unwrap_or(found.disk_mb),
-        networks: networks(&found.interfaces, settings.address_family),
-        host_networks: Vec::new(),
+        networks: Vec::new(),
+        host_networks: settings.host_networks.clone(),
         dynamic_ports: settings.dynamic_ports,
         devices: Vec::new(),
         max_allocs: settings.max_allocs,

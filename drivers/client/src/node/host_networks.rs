@@ -13,7 +13,6 @@ pub(super) fn add(named: &[HostNetwork], interfaces: &[Interface], resources: &m
     for network in named {
         let of_interface =
             |interface: &&Interface| network.interface.is_empty() || *network.interface == *interface.device;
-        let before = resources.networks.len();
         for interface in interfaces.iter().filter(of_interface) {
             let own = interface
                 .addresses
@@ -27,9 +26,6 @@ pub(super) fn add(named: &[HostNetwork], interfaces: &[Interface], resources: &m
                 mbits: interface.mbits,
                 alias: Name::clone(&network.name),
             }));
-        }
-        if resources.networks.len() == before {
-            tracing::warn!(network = %network.name, "no address of this host belongs to the host network");
         }
     }
     resources.host_networks = named.to_vec();

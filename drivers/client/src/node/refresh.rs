@@ -11,13 +11,15 @@ use crate::clock;
 use crate::shared::Shared;
 
 const EVERY: Duration = Duration::from_secs(30);
+/// Conditions that come together share one registration.
+const ANNOUNCE_PAUSE: Duration = Duration::from_secs(1);
 /// An attribute that a node has while it has no room. It makes the node one of another class: a job that waited for it is
 /// looked at again only when its class is not the one that was ruled out.
 const FULL: &str = "storage.full";
 /// Events that wait for a server; older ones go.
 const MAX_EVENTS: usize = 16;
 
-/// Asks the drivers every half a minute, when a plugin changes, and when the node has run out of room or has some again, for ever.
+/// Asks the drivers every half a minute, when a plugin or a daemon changes, and when the node has run out of room or has some again, for ever.
 pub(crate) async fn run(shared: Arc<Shared>) {
     let mut shortage = shared.node.shortage.subscribe();
     let mut plugins = shared.drivers.plugin_changes();
@@ -27,10 +29,16 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         tokio::select! {
             () = tokio::time::sleep(EVERY) => {}
             Ok(()) = shortage.changed() => {}
+            () = shared.drivers.daemon_changed() => {}
             Ok(()) = plugins.changed() => {}
         }
         let why = shortage.borrow_and_update().clone();
         let found = shared.drivers.fingerprint().await;
+        for (name, info) in &found {
+            let failure = (info.detected && !info.healthy)
+                .then(|| format!("driver {name} does not work: {}", info.description));
+            shared.conditions.report(model::ConditionKind::Driver, name, failure);
+        }
         let found = match &why {
             Some(why) => without_room(found, why),
             None => found,
@@ -57,6 +65,21 @@ pub(crate) async fn run(shared: Arc<Shared>) {
                 Err(error) => tracing::debug!(%error, "events of the node were not taken"),
             }
         }
+    }
+}
+
+/// Keeps the node's record of its conditions up to date, for ever.
+pub(crate) async fn announce_conditions(shared: Arc<Shared>) {
+    let mut conditions = shared.conditions.watch();
+    loop {
+        let mut listed = conditions.borrow_and_update().clone();
+        // It would be over by the time that it reached a server.
+        listed.retain(|condition| condition.kind != model::ConditionKind::Servers);
+        if shared.node.current().conditions != listed {
+            shared.node.change(|node| node.conditions = listed);
+        }
+        tokio::time::sleep(ANNOUNCE_PAUSE).await;
+        conditions.changed().await.expect("the client owns the sender");
     }
 }
 

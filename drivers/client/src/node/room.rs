@@ -39,6 +39,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         let before = shared.node.shortage.borrow().clone();
         let now = shortage(&shared, before.clone(), problem).await;
         if now != before {
+            shared.conditions.report(model::ConditionKind::Disk, "", now.as_ref());
             match &now {
                 Some(why) => {
                     tracing::error!(

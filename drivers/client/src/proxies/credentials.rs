@@ -41,15 +41,16 @@ pub(super) async fn request(
         certificates: signed.iter().map(certificate).collect(),
         roots: roots_pem(roots),
         issuer: first.issuer.to_string(),
-        // By this host's clock, so that a wrong one does not renew without pause.
-        renew_at: (now.0 + (first.not_after.0 - first.not_before.0) / 2) / NANOS_PER_SECOND,
+        not_before: first.not_before.0 / NANOS_PER_SECOND,
+        renew_at: (first.not_before.0 + (first.not_after.0 - first.not_before.0) / 2) / NANOS_PER_SECOND,
     };
     Ok(Issued { credentials, is_clock_wrong: !(first.not_before..first.not_after).contains(&now) })
 }
 
-/// Whether half of the certificates' time is over.
+/// Whether half of the certificates' time is over, or has not begun, by the servers' clock.
 pub(super) const fn is_due(credentials: &Credentials, now: Timestamp) -> bool {
-    now.0 / NANOS_PER_SECOND >= credentials.renew_at
+    let second = now.0 / NANOS_PER_SECOND;
+    second < credentials.not_before || second >= credentials.renew_at
 }
 
 /// Whether another root key than the active one has signed them. It may be deleted, and its root with it.

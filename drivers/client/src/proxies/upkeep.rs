@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use builtin::proxy_directory;
+use conditions::{ConditionKind, Reporter};
 use mesh::Directory;
 use mesh::config::{Credentials, ProxyConfig, Routes};
 use model::catalog::Catalog;
@@ -15,13 +16,13 @@ use model::{AllocId, MeshRoot, Name};
 use super::credentials::{self, ROOT_SPREAD_TIME, is_due, is_outdated, roots_pem};
 use super::listeners::proxy_config;
 use super::routes::Interests;
+use crate::LinkError;
 use crate::config::driver_table::proxies_dir;
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::shared::catalog::Subscription;
 use crate::task::AllocContext;
-use crate::{LinkError, clock};
 
 /// The type of a proxy's task events.
 const EVENT: &str = "Mesh";
@@ -72,6 +73,7 @@ pub(crate) async fn follow(shared: Arc<Shared>, context: Arc<AllocContext>, note
     loop {
         upkeep.refresh().await;
         upkeep.rest().await;
+        upkeep.repair_credentials().await;
     }
 }
 
@@ -106,6 +108,7 @@ struct Upkeep<'a> {
     outdated_since: Option<Instant>,
     next_request: Instant,
     is_failing: bool,
+    reporter: Reporter,
 }
 
 impl<'a> Upkeep<'a> {
@@ -133,6 +136,16 @@ impl<'a> Upkeep<'a> {
             outdated_since: None,
             next_request: Instant::now(),
             is_failing: false,
+            reporter: shared.conditions.reporter(ConditionKind::Credentials, format!("{}/mesh", context.id)),
+        }
+    }
+
+    /// Writes the credentials again if their file has changed. If that fails, new ones are requested, which reports the failure.
+    async fn repair_credentials(&mut self) {
+        let directory = self.directory.clone();
+        let stored = self.shared.block(move || directory.credentials()).await.flatten();
+        if let Some(known) = self.credentials.take_if(|known| stored.as_ref() != Some(known)) {
+            self.store(known).await.ok();
         }
     }
 
@@ -150,10 +163,23 @@ impl<'a> Upkeep<'a> {
             self.notes.hook(EVENT, error.to_string()).await;
         }
         self.is_failing = outcome.is_err() || (self.is_failing && Instant::now() < self.next_request);
+        match outcome {
+            Err(error) => self.reporter.failed(format!("allocation {}: {error}", self.alloc.short())),
+            Ok(()) if !self.is_failing => self.reporter.succeeded(),
+            Ok(()) => {}
+        }
+    }
+
+    /// Whether these roots may be another cluster's, as those of new servers are until the restore. The proxy then keeps its roots
+    /// and routes until those servers give it a certificate.
+    fn is_foreign(&self, roots: &[MeshRoot]) -> bool {
+        self.credentials
+            .as_ref()
+            .is_some_and(|known| roots.iter().all(|root| root.key.to_string() != known.issuer))
     }
 
     async fn refresh_routes(&mut self, catalog: &Arc<Catalog>) -> io::Result<()> {
-        if Arc::ptr_eq(&self.catalog, catalog) {
+        if Arc::ptr_eq(&self.catalog, catalog) || self.is_foreign(&catalog.roots) {
             return Ok(());
         }
         if let Some(routes) = self.interests.routes(catalog).filter(|new| self.routes.as_ref() != Some(new)) {
@@ -170,7 +196,9 @@ impl<'a> Upkeep<'a> {
             return Ok(());
         }
         let pem = roots_pem(roots);
-        if let Some(known) = self.credentials.clone().filter(|known| known.roots != pem) {
+        if let Some(known) =
+            self.credentials.clone().filter(|known| known.roots != pem && !self.is_foreign(roots))
+        {
             self.store(Credentials { roots: pem, ..known }).await?;
         }
         if !self.needs_certificate(roots) || Instant::now() < self.next_request {
@@ -181,7 +209,7 @@ impl<'a> Upkeep<'a> {
         self.next_request = Instant::now() + LOOK_EVERY;
         let issued = issued?;
         if issued.is_clock_wrong {
-            let message = "This node's clock differs from the servers' by more than 5 minutes, so calls through the mesh may fail";
+            let message = "The clocks of this node and its server differ by more than 5 minutes, so calls through the mesh may fail";
             self.notes.hook(EVENT, message.to_owned()).await;
         }
         self.outdated_since = None;
@@ -192,9 +220,8 @@ impl<'a> Upkeep<'a> {
         let Some(known) = &self.credentials else { return true };
         self.outdated_since =
             is_outdated(known, roots).then(|| self.outdated_since.unwrap_or_else(Instant::now));
-        let is_trusted = roots.iter().any(|root| root.key.to_string() == known.issuer);
         let has_spread = self.outdated_since.is_some_and(|since| since.elapsed() >= ROOT_SPREAD_TIME);
-        is_due(known, clock::now()) || !is_trusted || has_spread
+        is_due(known, self.shared.server_date.now()) || self.is_foreign(roots) || has_spread
     }
 
     async fn store(&mut self, credentials: Credentials) -> io::Result<()> {

@@ -96,16 +96,14 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     if shared.config.consul.is_none() {
         return;
     }
-    let mut silent = false;
     let mut notified = HashSet::new();
     loop {
         let synced = sync(&shared).await;
-        if let Err(error) = &synced
-            && !silent
-        {
-            tracing::warn!(error = text::with_causes(error), "services are not registered with Consul now");
-        }
-        silent = synced.is_err();
+        let failure = synced.as_ref().err().map(|error| {
+            format!("services are not registered with Consul now: {}", text::with_causes(error))
+        });
+        shared.conditions.report(model::ConditionKind::Consul, "services", failure);
+        let silent = synced.is_err();
         let served = if silent { HashSet::new() } else { shared.consul.told.lock().await.served() };
         shared.consul.set_served(served);
         if silent {

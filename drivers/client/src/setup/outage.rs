@@ -15,7 +15,7 @@ use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::shared::credentials::wanted;
 use crate::task::AllocContext;
-use crate::{clock, templates};
+use crate::templates;
 
 /// The time that a step takes before the servers are probed, and the time that they have to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -63,7 +63,7 @@ async fn servers_answer(shared: &Shared, context: &AllocContext, task: &Task) ->
 /// Names the last result of a step, if the task can start with it.
 async fn reusable(shared: &Shared, context: &AllocContext, task: &Task, step: Step) -> Option<&'static str> {
     match step {
-        Step::Identities => has_valid_identities(context, task).then_some("identities"),
+        Step::Identities => has_valid_identities(shared, context, task).then_some("identities"),
         // Their values are not recorded, so an agent that took the task over may not have them.
         Step::Secrets => (!context.credentials.secrets(&task.name).is_empty()).then_some("secrets"),
         Step::Templates => templates::are_rendered(shared, context, &task.name).await.then_some("templates"),
@@ -71,9 +71,11 @@ async fn reusable(shared: &Shared, context: &AllocContext, task: &Task, step: St
     }
 }
 
-fn has_valid_identities(context: &AllocContext, task: &Task) -> bool {
+fn has_valid_identities(shared: &Shared, context: &AllocContext, task: &Task) -> bool {
     wanted(task).all(|identity| {
         let issued = context.credentials.identity(&task.name, &identity.name);
-        issued.is_some_and(|issued| identity.ttl == Nanos::ZERO || clock::now() < issued.since + identity.ttl)
+        issued.is_some_and(|issued| {
+            identity.ttl == Nanos::ZERO || shared.server_date.now() < issued.since + identity.ttl
+        })
     })
 }

@@ -22,6 +22,8 @@ pub(crate) struct SharedAlloc {
     pub(crate) wait: Option<AllocWait>,
     /// Whether its directory is there.
     pub(crate) has_dir: bool,
+    /// Whether it was told to stop.
+    pub(crate) is_stopping: bool,
     /// Whether its mounts and its network are being removed.
     cleaning_up: bool,
     /// The job and group that it runs.
@@ -63,6 +65,30 @@ impl AllocViews {
             let counts = view.counts.entry(Name::clone(name)).or_default();
             (counts.restarts, counts.failed) = (state.restarts, state.failed);
         }
+    }
+
+    pub(crate) fn show_stopping(&self, alloc: AllocId) {
+        self.0.lock().entry(alloc).and_modify(|view| view.is_stopping = true);
+    }
+
+    /// Returns the allocations that have not ended.
+    pub(crate) fn live(&self) -> Vec<Arc<AllocContext>> {
+        self.0
+            .lock()
+            .values()
+            .filter(|view| !view.has_ended())
+            .filter_map(|view| view.context.clone())
+            .collect()
+    }
+
+    /// Returns the tasks that run.
+    pub(crate) fn running(&self) -> Vec<(Arc<AllocContext>, Name)> {
+        let mut running = Vec::new();
+        for view in self.0.lock().values() {
+            let tasks = view.tasks.iter().filter(|(_, state)| *state == RunState::Running);
+            running.extend(tasks.filter_map(|(task, _)| Some((view.context.clone()?, Name::clone(task)))));
+        }
+        running
     }
 
     /// Shows what an allocation waits for.

@@ -16,6 +16,7 @@ pub(crate) mod csi_plugins;
 pub(crate) mod dns;
 pub(crate) mod networks;
 pub(crate) mod render_budget;
+mod server_date;
 mod throttles;
 pub(crate) mod watchers;
 
@@ -23,10 +24,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(crate) use allocs::SharedAlloc;
+use conditions::Conditions;
 pub(crate) use contact::ShutdownDrain;
 use integrations::VaultServer;
 use model::AllocId;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use self::allocs::AllocViews;
 use self::catalog::CatalogCache;
@@ -37,6 +39,7 @@ use self::csi_mounts::Mounts;
 use self::csi_plugins::Plugins;
 use self::dns::Dns;
 use self::networks::Networks;
+use self::server_date::ServerDate;
 use self::throttles::Throttles;
 use crate::alloc_dir::AllocPaths;
 use crate::devices::Devices;
@@ -57,6 +60,10 @@ pub(crate) struct Shared {
     pub(crate) reports: Reports,
     pub(crate) link: Arc<dyn ServerLink>,
     pub(crate) contact: Contact,
+    pub(crate) server_date: ServerDate,
+    pub(crate) conditions: Conditions,
+    /// Notified when a task has started or ended.
+    pub(crate) tasks_changed: Notify,
     pub(crate) allocs: AllocViews,
     pub(crate) throttles: Throttles,
     pub(crate) checks: Results,
@@ -112,6 +119,9 @@ impl Shared {
             reports: Reports::default(),
             link: parts.link,
             contact: Contact::default(),
+            server_date: ServerDate::default(),
+            conditions: Conditions::default(),
+            tasks_changed: Notify::new(),
             allocs: AllocViews::default(),
             throttles: Throttles::default(),
             checks: Results::default(),

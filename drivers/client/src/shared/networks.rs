@@ -21,6 +21,25 @@ pub(crate) struct Networks {
     pub(crate) changes: watch::Sender<()>,
     /// The guard that this agent has put into each network, and when.
     pub(crate) guards: Mutex<BTreeMap<AllocId, (String, Instant)>>,
+    /// The rules that this agent wrote last.
+    pub(crate) written: Mutex<WrittenRules>,
+    pub(crate) dns_detour: Mutex<Option<DnsDetour>>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct WrittenRules {
+    pub(crate) text: String,
+    /// The same in the words of `nft`, once it has been asked.
+    pub(crate) listing: Option<String>,
+}
+
+/// Queries that go to another host's resolver, because the firewall keeps them from the client's own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct DnsDetour {
+    pub(crate) to: std::net::SocketAddr,
+    pub(crate) from_bridge: bool,
+    /// From the networks of container engines.
+    pub(crate) from_engines: bool,
 }
 
 impl Networks {
@@ -33,6 +52,8 @@ impl Networks {
             changing: tokio::sync::Mutex::default(),
             changes: watch::Sender::default(),
             guards: Mutex::default(),
+            written: Mutex::default(),
+            dns_detour: Mutex::default(),
         }
     }
 

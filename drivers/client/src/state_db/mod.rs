@@ -7,6 +7,7 @@
 //! written anew.
 
 mod file;
+mod host;
 mod identity;
 mod mount;
 #[cfg(test)]

@@ -1,7 +1,9 @@
 //! The record of an allocation's network.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::net::{Ipv4Addr, Ipv6Addr};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
 use driver::TaskNetwork;
@@ -16,6 +18,9 @@ use crate::NetworkSettings;
 #[serde(default)]
 pub(crate) struct Network {
     pub(crate) namespace: Option<PathBuf>,
+    /// The inode of that namespace. A driver's path names a process, whose number another may get.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) inode: Option<u64>,
     pub(crate) hostname: Option<String>,
     pub(crate) hosts: Option<PathBuf>,
     pub(crate) resolv_conf: Option<PathBuf>,
@@ -43,6 +48,13 @@ impl Network {
     /// Whether it needs the bridge, for its link or for the address of the DNS server.
     pub(crate) const fn needs_bridge(&self) -> bool {
         self.address.is_some() || self.resolves
+    }
+
+    /// Opens its namespace; none if it has none, or if that is gone.
+    pub(crate) fn open_namespace(&self) -> Option<File> {
+        let file = File::open(self.namespace.as_ref().filter(|path| sandbox::network::exists(path))?).ok()?;
+        let inode = file.metadata().ok()?.ino();
+        self.inode.is_none_or(|recorded| recorded == inode).then_some(file)
     }
 
     /// As tasks join it.

@@ -243,6 +243,7 @@ impl StateDb {
         self.put(format!("alloc/{alloc}"), None);
         self.put(format!("tasks/{alloc}"), None);
         self.put(format!("restarts/{alloc}"), None);
+        self.put(format!("arrival/{alloc}"), None);
         self.put(cluster_key(Some(alloc)), None);
         for task in tasks {
             self.remove_handle(alloc, &task);
@@ -276,7 +277,11 @@ impl StateDb {
         }
     }
 
-    fn put(&self, key: String, value: Option<Vec<u8>>) {
+    pub(super) fn get<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
+        msgpack::from_slice(self.0.as_ref()?.content.lock().entries.get(key)?).ok()
+    }
+
+    pub(super) fn put(&self, key: String, value: Option<Vec<u8>>) {
         let Some(inner) = &self.0 else { return };
         let mut content = inner.content.lock();
         // It is on disk then, or on its way there.
@@ -325,7 +330,7 @@ fn job_key(job: &Job) -> String {
     format!("job/{}/{}/{}/{}", job.namespace, job.id, job.create_index, job.version)
 }
 
-fn encode(value: &impl Serialize) -> Option<Vec<u8>> {
+pub(super) fn encode(value: &impl Serialize) -> Option<Vec<u8>> {
     // A value that cannot be encoded is as good as one that was lost.
     msgpack::to_vec(value).inspect_err(|error| tracing::error!(%error, "cannot encode state")).ok()
 }

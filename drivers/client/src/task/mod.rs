@@ -22,7 +22,7 @@ pub(crate) use interpolate::{NO_SECRETS, Scope};
 pub(crate) use long_metadata::note_of_long_metadata;
 pub(crate) use look_up::ask;
 pub(crate) use ports::{inner_port, known_ports, published_ports};
-pub(crate) use resolve::{ResolveError, Scene, record_service_environment, resolve};
+pub(crate) use resolve::{ResolveError, Scene, record_service_environment, resolve, resources};
 pub(crate) use signal::send_signal;
 pub(crate) use template_error::TemplateError;
 pub(crate) use unsupported::{unsupported_in_group, unsupported_in_task};

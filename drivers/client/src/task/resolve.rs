@@ -312,7 +312,7 @@ fn nowhere() -> TaskDirs {
     TaskDirs { alloc: none(), shared: none(), task: none(), local: none(), secrets: none() }
 }
 
-fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
+pub(crate) fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
     let positive = |number: i64| u64::try_from(number).unwrap_or(0);
     let Some(requested) = &task.resources else { return Resources::default() };
     let exclusive = alloc.assigned.exclusive.as_deref();

@@ -59,7 +59,10 @@ impl UsageFiles {
     }
 
     /// Deletes the files that are too old or too many.
-    pub(super) fn prune(&self) -> io::Result<()> {
+    pub(super) fn prune(&self, trust: model::DateTrust) -> io::Result<()> {
+        if crate::clock::now() < trust.earliest_end(DAY.into()) {
+            return Ok(());
+        }
         let ended = self.newest_first("").into_iter().filter(|(age, _)| *age > ACTIVE).enumerate();
         let mut surplus = ended.filter(|(rank, (age, _))| *rank >= MAX_ENDED || *age > DAY);
         surplus.try_for_each(|(_, (_, path))| fs::remove_file(path))
@@ -112,7 +115,7 @@ mod tests {
 
         let old = fs::File::options().write(true).open(files.of_task(&web, AllocId(1), "a/b")).unwrap();
         old.set_modified(SystemTime::now() - 2 * DAY).unwrap();
-        files.prune().unwrap();
+        files.prune(model::DateTrust::default()).unwrap();
         assert_eq!(found(None), 1);
     }
 }

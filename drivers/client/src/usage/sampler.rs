@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fingerprint::gpu::GpuUsage;
-use model::{AllocId, JobKey, Name, USAGE_INTERVAL, UsageSeries};
+use model::{AllocId, DateTrust, JobKey, JumpDetector, Name, USAGE_INTERVAL, UsageSeries};
 use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 
 use super::UsageFiles;
@@ -47,10 +47,11 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     let mut ticks = interval_at(Instant::now() + INTERVAL / 2, INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
 
-    let mut was_failing = false;
+    let (mut was_failing, mut jumps) = (false, JumpDetector::default());
     for round in 0_u64.. {
         ticks.tick().await;
-        let outcome = sampler.round(round).await;
+        jumps.observe(clock::both());
+        let outcome = sampler.round(round, jumps.trust()).await;
         if let (Err(error), false) = (&outcome, was_failing) {
             tracing::warn!(%error, "cannot record the resource usage of tasks");
         }
@@ -73,7 +74,7 @@ fn restored(shared: &Shared) -> HashMap<(AllocId, Name), Seen> {
 }
 
 impl Sampler {
-    async fn round(&mut self, round: u64) -> io::Result<()> {
+    async fn round(&mut self, round: u64, trust: DateTrust) -> io::Result<()> {
         let (before, mut writes) = (std::mem::take(&mut self.seen), Vec::new());
         for view in self.shared.allocs.all() {
             writes.extend(self.of_alloc(view, &before).await);
@@ -85,7 +86,7 @@ impl Sampler {
             writes.push((files.of_host(), UsageSeries::default(), of_host(&shared, &samples)));
             files.create()?;
             if round.is_multiple_of(ROUNDS_BETWEEN_PRUNES) {
-                files.prune()?;
+                files.prune(trust)?;
             }
             let now = clock::now();
             writes.into_iter().try_for_each(|(path, names, reading)| ring::add(&path, &names, now, reading))

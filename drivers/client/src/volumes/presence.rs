@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use conditions::{ConditionKind, Conditions};
 use futures::{FutureExt as _, StreamExt as _};
 use model::DynamicVolume;
 
@@ -37,7 +38,12 @@ pub(crate) async fn check(volumes: &Volumes, record: &NodeRecord, name: &str) ->
 }
 
 /// Verifies the volumes of the earlier agent, and then restores those that go missing, for as long as the client runs.
-pub(crate) async fn restore(volumes: &Volumes, record: &NodeRecord) {
+pub(crate) async fn restore(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    conditions: &Conditions,
+    is_in_use: impl Fn(&str) -> bool,
+) {
     let mut ids: Vec<String> = volumes.known.lock().keys().cloned().collect();
     let mut pause = FIRST_PAUSE;
     loop {
@@ -45,8 +51,21 @@ pub(crate) async fn restore(volumes: &Volumes, record: &NodeRecord) {
             .for_each_concurrent(AT_ONCE, |id| restore_one(volumes, record, id))
             .boxed()
             .await;
-        if absent(volumes).is_empty() {
-            volumes.missing.notified().await;
+        let failure = volumes.known.lock().iter().find_map(|(id, entry)| {
+            Some(format!("host volume {id} is unavailable: {}", entry.absence.as_ref()?))
+        });
+        conditions.report(ConditionKind::Volume, "host-volumes", failure.as_ref());
+        if failure.is_none() {
+            volumes.recheck.notified().await;
+            // A task has a mount of its own, beneath which the plugin must not create the volume again.
+            let names: Vec<String> =
+                volumes.known.lock().values().map(|entry| entry.volume.name.clone()).collect();
+            let _unchanged = volumes.changing.read().await;
+            for name in names {
+                if !is_in_use(&name) {
+                    check(volumes, record, &name).await.ok();
+                }
+            }
             pause = FIRST_PAUSE;
         } else {
             tokio::time::sleep(pause).await;
@@ -140,7 +159,7 @@ fn note(volumes: &Volumes, record: &NodeRecord, id: &str, volume: &NodeVolume, a
     match absence {
         Some(reason) if was_offered => {
             tracing::warn!(volume = id, name = volume.name, %reason, "a host volume is unavailable");
-            volumes.missing.notify_one();
+            volumes.recheck.notify_one();
         }
         None if !was_offered => tracing::info!(volume = id, name = volume.name, "a host volume is back"),
         Some(_) | None => return,

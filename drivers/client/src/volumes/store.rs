@@ -47,8 +47,8 @@ pub(crate) struct Volumes {
     pub(super) known: Mutex<BTreeMap<String, Entry>>,
     /// Changes take turns, so that a name is never given twice. Restorations share the lock.
     pub(super) changing: RwLock<()>,
-    /// Notified when a volume goes missing.
-    pub(super) missing: Notify,
+    /// Notified when a volume may be missing.
+    pub(crate) recheck: Notify,
 }
 
 impl Volumes {
@@ -60,7 +60,7 @@ impl Volumes {
             db: db.clone(),
             known: Mutex::new(db.read_volumes().into_iter().map(unverified).collect()),
             changing: RwLock::default(),
-            missing: Notify::new(),
+            recheck: Notify::new(),
         }
     }
 

@@ -108,6 +108,7 @@ fn session<'a>(shared: &'a Shared, access: &Access) -> Result<Vault<'a>, RemoteE
 /// Renews a secret until it has to be read again.
 async fn keep(watcher: &Watcher, query: &VaultQuery, mut issued: Issued) {
     let mut backoff = Backoff::default();
+    let reporter = watcher.shared.conditions.reporter(model::ConditionKind::Credentials, "vault-leases");
     loop {
         clock::sleep_until(issued.lease.due).await;
         let now = clock::now();
@@ -115,11 +116,13 @@ async fn keep(watcher: &Watcher, query: &VaultQuery, mut issued: Issued) {
         match renew(watcher, &issued.response, increment).await {
             Ok(response) => {
                 backoff.reset();
+                reporter.succeeded();
                 issued.lease =
                     issued.lease.renewed(now, Lease::grant_in(&response).unwrap_or(&response), chance());
                 record(watcher, query, &issued).await;
             }
             Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => {
+                reporter.failed("Vault does not answer, so the leases of secrets cannot be renewed");
                 issued.lease = issued.lease.postponed(clock::now(), backoff.failed(&outage))
             }
             Err(RemoteError::Refused { .. }) => return,

@@ -14,12 +14,11 @@ use crate::address::Address;
 use crate::answer::{id, text};
 use crate::api::{Api, Call, Error};
 use crate::daemon::{Connection, Info};
-use crate::exit::{ContainerState, nanoseconds};
+use crate::exit::{ContainerState, KILLED, nanoseconds};
 use crate::pull::Pull;
 
 /// The version of Docker's API that Podman 4 and 5 implement.
 const COMPATIBLE: (u32, u32) = (1, 41);
-const KILLED: i64 = 137;
 
 /// A Podman service.
 #[derive(Clone, Debug, Default)]
@@ -73,6 +72,11 @@ impl Libpod {
     /// The call that is answered when a container has ended. For the Docker-compatible one, Podman 4.3 polls without a pause.
     pub(crate) fn wait_call(container: &str) -> Call {
         request("POST", &format!("containers/{container}/wait"))
+    }
+
+    /// The call that changes a running container's limits.
+    pub(crate) fn update_call(container: &str) -> Call {
+        request("POST", &format!("containers/{container}/update"))
     }
 
     /// Kills and removes a container. Podman can only do so together with those that joined its namespaces.

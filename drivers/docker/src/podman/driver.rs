@@ -8,8 +8,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, StartError,
-    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, Resources,
+    SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use futures::future::join_all;
@@ -209,6 +209,19 @@ impl Driver for Podman {
 
     fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
         Box::pin(self.tasks_of(id).network(id))
+    }
+
+    fn pid<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<i32>> {
+        Box::pin(self.tasks_of(id).pid(id))
+    }
+
+    fn keep_limits<'a>(
+        &'a self,
+        id: &'a TaskId,
+        _: Resources,
+        shared: &'a SharedCores,
+    ) -> BoxFuture<'a, Result<(), TaskError>> {
+        Box::pin(self.tasks_of(id).keep_cores(id, shared))
     }
 
     fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {

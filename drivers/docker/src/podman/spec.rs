@@ -28,6 +28,7 @@ pub(super) fn spec(parts: &Parts<'_>, podman: &PodmanSettings, libpod: &Libpod) 
         "user": task.user,
         "labels": container::labels(parts),
         "terminal": config.bool("tty"),
+        "stop_timeout": container::whole_seconds(task.kill_timeout),
         "stop_signal": task.kill_signal.map(Signal::number),
         "init": config.bool("init"),
         "init_path": config.filled("init_path").map(|path| mounts::host_path(settings, task, &path)).transpose()?,
@@ -50,7 +51,11 @@ pub(super) fn spec(parts: &Parts<'_>, podman: &PodmanSettings, libpod: &Libpod) 
         spec["idmappings"] = automatic_ids(&mode)?;
     }
     let mut binds = mounts::binds(settings, config, task)?;
-    binds.extend(network::set(&mut spec, podman, libpod, config, task)?);
+    binds.extend(
+        network::set(&mut spec, podman, libpod, config, task)?
+            .iter()
+            .map(|bind| format!("{bind}{}", mounts::label_suffix(parts.settings))),
+    );
     let tmpfs =
         config.list("tmpfs").into_iter().flatten().map(|text| mount("tmpfs", &format!("tmpfs:{text}")));
     spec["mounts"] = binds.iter().map(|text| mount("bind", text)).chain(tmpfs).collect();

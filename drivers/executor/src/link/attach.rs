@@ -182,8 +182,13 @@ impl Executor {
     /// Reads the bytes of shared memory in the task's control group. [`Usage`] is a released format without them.
     #[must_use]
     pub fn shared_memory(&self) -> u64 {
-        let group = state_file::read(&self.state_dir).ok().and_then(|state| state.open_cgroup());
-        group.map_or(0, |group| group.shared_memory())
+        self.cgroup().map_or(0, |group| group.shared_memory())
+    }
+
+    /// Returns the task's cgroup, if it has one of its own.
+    #[must_use]
+    pub fn cgroup(&self) -> Option<sandbox::cgroup::Group> {
+        state_file::read(&self.state_dir).ok()?.open_cgroup()
     }
 
     /// Reads what up to `most` processes of the task use; none once it has ended.

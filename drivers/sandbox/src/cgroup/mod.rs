@@ -11,6 +11,7 @@ mod kill;
 mod limits;
 mod mode;
 mod name;
+mod repair;
 mod stats;
 mod sweep;
 mod tree;

@@ -46,6 +46,13 @@ impl GroupName {
         Self::new(&format!("{}/{child}", self.0))
     }
 
+    /// Returns the slice above this group, if the group is a service that systemd has delegated to the agent.
+    #[must_use]
+    pub fn delegating_slice(&self) -> Option<&str> {
+        let (slice, unit) = self.0.split_once('/')?;
+        (slice.ends_with(".slice") && unit.ends_with(".service")).then_some(slice)
+    }
+
     /// Returns the name as text.
     #[must_use]
     pub fn as_str(&self) -> &str {

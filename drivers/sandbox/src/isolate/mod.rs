@@ -25,7 +25,7 @@ mod enter;
 mod fence;
 mod filter;
 mod merge;
-mod mounts;
+pub(crate) mod mounts;
 mod plan;
 mod prepare;
 mod rules;

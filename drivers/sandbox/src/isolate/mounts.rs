@@ -25,7 +25,7 @@ const LINKS: [(&str, &str); 5] = [
 ];
 
 /// The restrictions of a mount. Values of the kernel's `MOUNT_ATTR_*`.
-pub(super) const READ_ONLY: u64 = 0x1;
+pub(crate) const READ_ONLY: u64 = 0x1;
 pub(super) const NO_SUID: u64 = 0x2;
 pub(super) const NO_DEVICES: u64 = 0x4;
 
@@ -39,7 +39,7 @@ struct MountAttr {
 }
 
 /// Copies the mount at `path` with everything mounted below it.
-pub(super) fn copy(path: &Path, restrictions: u64, spread: Spread) -> io::Result<OwnedFd> {
+pub(crate) fn copy(path: &Path, restrictions: u64, spread: Spread) -> io::Result<OwnedFd> {
     let flags =
         OpenTreeFlags::OPEN_TREE_CLONE | OpenTreeFlags::OPEN_TREE_CLOEXEC | OpenTreeFlags::AT_RECURSIVE;
     let tree = open_tree(CWD, path, flags)?;

@@ -1,12 +1,14 @@
 //! Becoming a process of an allocation's network: its namespace, its host name, its files about names.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::os::fd::AsFd;
 
-use rustix::mount::{MountPropagationFlags, mount_bind, mount_change};
+use rustix::mount::{MountPropagationFlags, mount_change};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use serde::{Deserialize, Serialize};
+
+use super::cover::cover;
 
 /// The way into a network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,8 +50,7 @@ pub fn join(entry: &Entry) -> io::Result<()> {
     });
     own.map_err(step("separate the mounts".to_owned()))?;
     for (file, place) in &entry.files {
-        // A place is often a link to where a daemon writes it.
-        let covered = fs::canonicalize(place).and_then(|place| Ok(mount_bind(file.as_str(), &place)?));
+        let covered = cover(file.as_ref(), place.as_ref());
         covered.map_err(step(format!("put {file} in the place of {place}")))?;
     }
     Ok(())

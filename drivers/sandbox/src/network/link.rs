@@ -8,11 +8,14 @@ use std::path::Path;
 
 use rustix::net::netdevice::name_to_index;
 
-use super::netlink::{CREATE, EXCLUSIVE, Request, Socket, put, text};
+use super::netlink::{CREATE, EXCLUSIVE, LIST, Request, Socket, find, put, text};
 use super::{INNER, namespace};
+
+const FORWARDING: &str = "/proc/sys/net/ipv4/ip_forward";
 
 const NEW_LINK: u16 = 16;
 const DELETE_LINK: u16 = 17;
+const GET_LINK: u16 = 18;
 const NEW_ADDRESS: u16 = 20;
 const NEW_ROUTE: u16 = 24;
 
@@ -73,7 +76,7 @@ pub fn make_bridge(name: &str, address: Ipv4Addr, prefix: u8) -> io::Result<()> 
     pin_hardware_address(&socket, name, index)?;
     unless_there(add_address(&socket, index, address.into(), prefix))?;
     set_up(&socket, index)?;
-    fs::write("/proc/sys/net/ipv4/ip_forward", "1")?;
+    fs::write(FORWARDING, "1")?;
     // Ports of loopback lead into namespaces, too.
     fs::write(format!("/proc/sys/net/ipv4/conf/{name}/route_localnet"), "1")
 }
@@ -179,6 +182,37 @@ fn finish(socket: &Socket, inside: &fs::File, wanted: Attachment<'_>) -> io::Res
         }
         add_default_route(&socket, wanted.gateway.into())
     })
+}
+
+/// Whether a bridge is up with these addresses, and the host forwards its packets.
+#[must_use]
+pub fn is_bridge_intact(name: &str, addresses: &[Ipv4Addr]) -> bool {
+    let entries = nix::ifaddrs::getifaddrs().into_iter().flatten();
+    let own = entries.filter(|entry| {
+        entry.interface_name == name && entry.flags.contains(nix::net::if_::InterfaceFlags::IFF_UP)
+    });
+    let found: Vec<Ipv4Addr> = own.filter_map(|entry| Some(entry.address?.as_sockaddr_in()?.ip())).collect();
+    addresses.iter().all(|address| found.contains(address))
+        && fs::read(FORWARDING).is_ok_and(|flag| flag.starts_with(b"1"))
+}
+
+/// Returns the names of a bridge's links that are up.
+///
+/// # Errors
+/// There is no such bridge.
+pub fn ports_of(bridge: &str) -> io::Result<Vec<String>> {
+    let socket = Socket::open()?;
+    let (index, head) = (name_to_index(&socket, bridge)?.to_ne_bytes(), link(0, 0, 0));
+    let name_of_port = |message: &[u8]| {
+        let (fixed, attributes) = message.split_at_checked(head.len())?;
+        let is_up = u32::from_ne_bytes(*fixed[8..].first_chunk()?) & UP != 0;
+        let name = find(attributes, NAME)?.strip_suffix(&[0])?;
+        (is_up && find(attributes, MASTER)? == index).then(|| String::from_utf8_lossy(name).into_owned())
+    };
+
+    let mut names = Vec::new();
+    socket.list(Request::new(GET_LINK, LIST, &head), |message| names.extend(name_of_port(message)))?;
+    Ok(names)
 }
 
 /// Returns whether there is a link or a bridge of that name.

@@ -6,19 +6,21 @@
 //! Limits: nothing but the bridge and the links that the caller names is touched, and the host's switches for forwarding.
 //! Which addresses and ports are used is the caller's to decide.
 
+mod cover;
 mod join;
 mod link;
 mod namespace;
 mod netlink;
 mod tracked;
 
+pub use cover::cover_again;
 pub use join::{Entry, join};
 pub use link::{
-    Attachment, Attachment6, add_bridge_address, add_bridge_address6, attach, has_link, make_bridge,
-    remove_link,
+    Attachment, Attachment6, add_bridge_address, add_bridge_address6, attach, has_link, is_bridge_intact,
+    make_bridge, ports_of, remove_link,
 };
 pub use namespace::{create, enter_new, exists, inside, remove};
-pub use tracked::forget_udp;
+pub use tracked::{forget_queries_to, forget_udp};
 
 /// Name of the interface within a namespace.
 pub const INNER: &str = "eth0";

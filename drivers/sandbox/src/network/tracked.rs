@@ -29,11 +29,29 @@ pub fn forget_udp(ports: &BTreeSet<u16>) -> io::Result<()> {
     if ports.is_empty() {
         return Ok(());
     }
+    forget(|original| is_udp_to(original, ports))
+}
+
+/// Forgets the DNS queries to one server, so that their repeats follow the present rules.
+///
+/// # Errors
+/// What the kernel refuses.
+pub fn forget_queries_to(server: std::net::Ipv4Addr) -> io::Result<()> {
+    const ADDRESSES: u16 = 1;
+    const TO_V4: u16 = 2;
+    let port = BTreeSet::from([53]);
+    forget(|original| {
+        let to = find(original, ADDRESSES).and_then(|addresses| find(addresses, TO_V4));
+        is_udp_to(original, &port) && to.is_some_and(|to| to == server.octets())
+    })
+}
+
+fn forget(is_meant: impl Fn(&[u8]) -> bool) -> io::Result<()> {
     let socket = Socket::open_to(Some(NETFILTER))?;
     let mut found = Vec::new();
     socket.list(Request::new(GET, LIST, &[0; FIXED]), |body| {
         let Some((fixed, attributes)) = body.split_at_checked(FIXED) else { return };
-        let original = find(attributes, ORIGINAL).filter(|original| is_udp_to(original, ports));
+        let original = find(attributes, ORIGINAL).filter(|original| is_meant(original));
         found.extend(original.map(|original| (fixed[0], original.to_vec())));
     })?;
     for (family, original) in found {

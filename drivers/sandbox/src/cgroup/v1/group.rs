@@ -62,6 +62,25 @@ impl Group {
         Self { name: name.as_str().to_owned(), dirs }
     }
 
+    /// Moves its processes into the hierarchy of cores, which a task only joins once it is confined.
+    pub(in crate::cgroup) fn join_cpuset(&mut self, root: &Path) -> Result<(), CgroupError> {
+        let others = self.dirs.iter().find(|(controller, _)| *controller != Controller::Cpuset);
+        let pids = others.map(|(_, dir)| tree::pids(dir)).unwrap_or_default();
+        if pids.is_empty() {
+            return Ok(());
+        }
+
+        let dir = tree::create(root, &self.name)?;
+        limits::inherit_cpuset(root, &self.name)?;
+        let joined = tree::pids(&dir);
+        for pid in pids.iter().filter(|pid| joined.binary_search(pid).is_err()) {
+            // It may have ended since.
+            let _ = tree::write(&dir, "cgroup.procs", &pid.to_string());
+        }
+        self.dirs.push((Controller::Cpuset, dir));
+        Ok(())
+    }
+
     /// Sets limits; those that are absent stay as they are.
     ///
     /// # Errors

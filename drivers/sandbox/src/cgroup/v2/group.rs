@@ -45,6 +45,11 @@ impl Group {
         Ok(Self { name: name.as_str().to_owned(), dir })
     }
 
+    /// Switches the controllers on again, which systemd switches off in a slice that it changes.
+    pub(in crate::cgroup) fn enable_controllers(&self, hierarchies: &Hierarchies) -> Result<(), CgroupError> {
+        if self.dir.is_dir() { limits::enable_controllers(root(hierarchies)?, &self.name) } else { Ok(()) }
+    }
+
     /// Sets limits; those that are absent stay as they are.
     ///
     /// # Errors

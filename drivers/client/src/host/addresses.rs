@@ -1,0 +1,117 @@
+//! The node's addresses. It keeps the one that it has while the host has it, and otherwise takes a new one.
+//!
+//! An address that is gone becomes a condition, for which the leader replaces the allocations with ports on it.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use fingerprint::{Interface, Options};
+use model::{ConditionKind, Name, Node, NodeNetwork};
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use crate::Config;
+use crate::message::Message;
+use crate::node::host;
+use crate::shared::Shared;
+
+/// The time for which a change has to last. Addresses go for a moment when the network is restarted.
+const GRACE: Duration = Duration::from_secs(5);
+
+#[derive(Default)]
+pub(super) struct Addresses {
+    lost: BTreeSet<Name>,
+    differs_since: Option<Instant>,
+}
+
+impl Addresses {
+    /// Returns false while a change waits to be confirmed.
+    pub(super) async fn follow(&mut self, shared: &Shared, engine: &mpsc::Sender<Message>) -> bool {
+        let options = Options { interface: None, ..host::options(&shared.config) };
+        let Some(Ok(interfaces)) = shared.block(move || fingerprint::interfaces(&options)).await else {
+            return true;
+        };
+        let node = shared.node.current();
+        let networks = wanted_networks(&shared.config, &node, interfaces.clone());
+
+        let live = shared.allocs.live();
+        let of_ports = live.iter().flat_map(|context| &context.assigned.ports).map(|port| &port.host_ip);
+        let used = of_ports.chain(networks.first().map(|network| &network.ip));
+        let lost: BTreeSet<Name> = used.filter(|ip| is_gone(ip, &interfaces)).cloned().collect();
+
+        let is_changed = networks != node.resources.networks;
+        if (is_changed || !lost.is_subset(&self.lost))
+            && self.differs_since.get_or_insert_with(Instant::now).elapsed() < GRACE
+        {
+            return false;
+        }
+
+        if is_changed {
+            shared.node.change(|node| host::set_networks(node, networks));
+            if let Some(address) =
+                host::address(&shared.node.current()).filter(|new| Some(*new) != host::address(&node))
+            {
+                tracing::warn!("this node's address is now {address}");
+                shared.db.put_address(address);
+                // The engine is gone only when the client is.
+                let _ = engine.send(Message::AddressChanged).await;
+            }
+        }
+        shared.conditions.retain(ConditionKind::Address, |ip| lost.contains(ip));
+        for ip in &lost {
+            let failure =
+                format!("this host no longer has the address {ip}, so services there cannot be reached");
+            shared.conditions.report(ConditionKind::Address, ip, Some(failure));
+        }
+        (self.lost, self.differs_since) = (lost, None);
+        self.lost.is_empty()
+    }
+}
+
+fn has(interface: &Interface, ip: IpAddr) -> bool {
+    interface.addresses.iter().any(|address| address.ip == ip)
+}
+
+fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
+    ip.parse()
+        .is_ok_and(|ip: IpAddr| !ip.is_loopback() && !interfaces.iter().any(|interface| has(interface, ip)))
+}
+
+/// Returns the node's networks for these interfaces. A host network without a usable address keeps its old ones.
+fn wanted_networks(config: &Config, node: &Node, mut interfaces: Vec<Interface>) -> Vec<NodeNetwork> {
+    let known = &node.resources.networks;
+    let Some(current) = host::address(node) else { return known.clone() };
+    let holder = interfaces.iter().find(|interface| has(interface, current) && !interface.loopback);
+    if let Some(device) =
+        config.resources.network_interface.clone().or(holder.map(|holder| holder.device.clone()))
+    {
+        interfaces.iter_mut().for_each(|interface| interface.default = interface.device == device);
+    }
+    host::prefer(&mut interfaces, current);
+
+    let found = host::host_networks(&config.resources, &interfaces);
+    let aliases =
+        ["default"].into_iter().chain(config.resources.host_networks.iter().map(|network| &*network.name));
+    let mut networks: Vec<NodeNetwork> = Vec::new();
+    for alias in aliases {
+        let of = |all: &[NodeNetwork]| {
+            Vec::from_iter(all.iter().filter(|network| *network.alias == *alias).cloned())
+        };
+        if of(&networks).is_empty() {
+            let (old, new) = (of(known), of(&found));
+            networks.extend(if can_replace(&old, &new) { new } else { old });
+        }
+    }
+    networks.extend(known.iter().filter(|network| network.alias.is_empty()).cloned());
+    networks
+}
+
+/// Neither the loopback nor an address of the other family stands in for a real one.
+fn can_replace(old: &[NodeNetwork], new: &[NodeNetwork]) -> bool {
+    let first = |networks: &[NodeNetwork]| networks.first()?.ip.parse::<IpAddr>().ok();
+    first(new).is_some_and(|new| {
+        first(old)
+            .is_none_or(|old| old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4()))
+    })
+}
