@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 26] = [
+pub(crate) const TOPICS: [Topic; 27] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -124,6 +124,11 @@ pub(crate) const TOPICS: [Topic; 26] = [
         name: "production",
         about: "A cluster that people rely on: start, back up, restore, recover, upgrade, watch",
         text: include_str!("../../docs/production.md"),
+    },
+    Topic {
+        name: "hosts",
+        about: "Preparing a host: firewall, addresses, Docker, systemd, clocks, and conditions",
+        text: include_str!("../../docs/hosts.md"),
     },
     Topic {
         name: "troubleshooting",

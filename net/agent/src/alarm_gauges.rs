@@ -2,8 +2,10 @@
 //!
 //! `nomadctl help production` lists them with the limits to alarm on.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
+use conditions::Conditions;
 use model::{DeploymentStatus, NodeStatus};
 use server::Server;
 use telemetry::metrics::Gauges;
@@ -47,6 +49,19 @@ pub(crate) fn of_certificates(certificates: &[Expiry], all: &mut Gauges) {
         let seconds = expiry.at.since(now).0 / 1_000_000_000;
         let seconds = i32::try_from(seconds).unwrap_or(i32::MAX);
         all.add_of("nomad.tls.certificate_expires_in", &[("file", expiry.setting)], f64::from(seconds));
+    }
+}
+
+/// Adds the number of lasting failures, in all and by kind.
+pub(crate) fn of_conditions<'a>(registries: impl Iterator<Item = &'a Conditions>, all: &mut Gauges) {
+    let mut by_kind: BTreeMap<&str, u32> = BTreeMap::new();
+    for condition in registries.flat_map(Conditions::list) {
+        *by_kind.entry(condition.kind.as_str()).or_default() += 1;
+    }
+
+    all.add("nomad.agent.conditions", f64::from(by_kind.values().sum::<u32>()));
+    for (kind, count) in by_kind {
+        all.add_of("nomad.agent.condition", &[("kind", kind)], f64::from(count));
     }
 }
 

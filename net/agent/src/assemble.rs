@@ -127,10 +127,11 @@ impl Agent {
                 trust: trust.clone(),
                 ..backend(&parts, (&region, addresses), server.as_ref(), &servers, &endpoint)
             });
-            watch_over(&mut tasks, &parts.config, &backend)?;
             let api =
                 Api::new(api_config(&parts.config)?, routes::all::<AgentBackend>(), Arc::clone(&backend));
             listen(&mut tasks, &mut parts, &endpoint, &api);
+            // Only now can a renewed certificate be put to use.
+            watch_over(&mut tasks, &parts.config, &backend)?;
             tasks.spawn(listeners::accept(listener, Arc::clone(&backend), api.clone()));
             let mut agent = Self {
                 name: parts.config.name.clone(),

@@ -406,6 +406,14 @@ impl Cluster for AgentBackend {
         self.gossip.as_ref().map_or_else(|| Arc::from([]), Gossip::members)
     }
 
+    fn conditions(&self) -> Vec<model::AgentCondition> {
+        self.own_conditions()
+    }
+
+    fn server_conditions(&self) -> Vec<(String, model::AgentCondition)> {
+        self.conditions_of_servers()
+    }
+
     fn regions(&self) -> Vec<String> {
         self.known_regions()
     }

@@ -58,6 +58,7 @@ pub(crate) fn run(backend: Arc<AgentBackend>) -> BoxFuture<'static, ()> {
             }
             drop(state);
             Publisher::default().lead(&backend, &topics).await;
+            backend.report(model::ConditionKind::Volume, "csi", None);
             sleep(TICK).await;
         }
     })
@@ -74,6 +75,9 @@ impl Publisher {
                     self.start_steps(backend, &state);
                     sleep(started.elapsed().saturating_mul(REST).min(TICK * 5)).await;
                 }
+                let failing = self.tried.values().filter(|tried| tried.failures > 0).count();
+                let failure = (failing > 0).then(|| format!("{failing} of the CSI volumes cannot be published or unpublished; the leader's log has the reasons"));
+                backend.report(model::ConditionKind::Volume, "csi", failure);
                 let mut ended = tokio::select! {
                     biased;
                     Some(ended) = self.running.join_next() => Some(ended),

@@ -27,6 +27,10 @@ pub(crate) async fn live(
     let mut all = Gauges::with_labels(host.clone());
     process(&mut all);
     alarm_gauges::of_certificates(certificates, &mut all);
+    alarm_gauges::of_conditions(
+        server.map(Server::conditions).into_iter().chain(client.map(Client::conditions)),
+        &mut all,
+    );
     if let Some(server) = server {
         of_server(server, &mut all).await;
     }

@@ -17,7 +17,7 @@ use crate::error::AgentError;
 use crate::host::directories::{make_dir, make_passable_dir, make_temporary_dir};
 use crate::host::names::host_name;
 use crate::host::signals::{Hangups, StopSignal, stop_requested};
-use crate::host::{HostError, notify, ports};
+use crate::host::{HostError, notify, ports, task_unit};
 use crate::reload::Reload;
 use crate::shutdown;
 
@@ -131,6 +131,12 @@ async fn stop(agent: Agent, config: &AgentConfig, leave: bool) {
     if leave {
         shutdown::drain(&agent, config.client.drain_on_shutdown).await;
     }
+    if let Some(client) = &agent.client
+        && task_unit::is_host_stopping().await
+    {
+        tracing::info!("the host shuts down, so its tasks are stopped");
+        client.halt().await;
+    }
     // Tasks that were not moved go on: the next agent takes them over.
     let detach = ShutdownMode::Detach { back_in: BACK_IN };
     let mode = if config.ephemeral { ShutdownMode::Leave } else { detach };
@@ -171,7 +177,21 @@ async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError
         data_dir: config.server_dir(&data_dir).join("raft"),
         workers: workers(config),
     });
-    let client = if config.client.enabled { Some(client_config(config, &data_dir)?) } else { None };
+    let mut client = if config.client.enabled { Some(client_config(config, &data_dir)?) } else { None };
+    let mut unit_failure = None;
+    if let Some(parent) =
+        client.as_mut().and_then(|client| client.cgroup_parent.as_mut()).filter(|_| !config.ephemeral)
+    {
+        match task_unit::start(parent).await {
+            Ok(Some(delegated)) => *parent = delegated,
+            Ok(None) => {}
+            Err(error) => {
+                unit_failure = Some(format!(
+                    "tasks run outside of a unit, where systemd may remove their limits: {error}"
+                ))
+            }
+        }
+    }
     let parts = Parts {
         config: config.clone(),
         server,
@@ -193,7 +213,11 @@ async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError
         dev: false,
         faults: None,
     };
-    Agent::start(parts).await
+    let agent = Agent::start(parts).await?;
+    if let Some(client) = &agent.client {
+        client.conditions().report(model::ConditionKind::Systemd, "", unit_failure);
+    }
+    Ok(agent)
 }
 
 /// TLS of the HTTP API, if it has any.

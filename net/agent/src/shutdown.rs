@@ -2,13 +2,16 @@
 
 use std::time::Duration;
 
+use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, DrainSection, JoinSection};
-use client::Registration;
+use client::{Client, Registration};
 use gossip::Status;
 use model::Nanos;
 
 use crate::assemble::Agent;
+use crate::error::AgentError;
 use crate::host::signals::stop_requested;
+use crate::host::task_unit::is_host_stopping;
 
 /// Has the allocations of this agent's node moved elsewhere, if the configuration wants that. A second signal ends the
 /// wait.
@@ -24,6 +27,21 @@ pub(crate) async fn drain(agent: &Agent, wanted: Option<DrainSection>) {
         }
         _ = stop_requested() => tracing::warn!("told again to stop: the node leaves as it is"),
     }
+}
+
+/// Ends the tasks that a stopped agent has left running, if the host is shutting down.
+///
+/// # Errors
+/// The configuration is wrong, or the agent runs.
+pub async fn halt_detached_tasks(config: &AgentConfig) -> Result<(), AgentError> {
+    if let Some(data_dir) = config.data_dir.as_ref().filter(|_| config.client.enabled)
+        && is_host_stopping().await
+    {
+        Box::pin(Client::halt_detached(client_config(config, data_dir)?))
+            .await
+            .map_err(AgentError::Client)?;
+    }
+    Ok(())
 }
 
 /// Returns once the servers that were to be joined have not answered within `retry_max` tries; never without that.

@@ -107,7 +107,9 @@ fn addresses() -> Vec<HostAddress> {
             Some(HostAddress { name: entry.interface_name, ip, is_default })
         })
         .collect();
-    found.sort_by_key(|address| (!address.is_default, address.ip.is_ipv6()));
+    found.sort_by_key(|address| {
+        (!address.is_default, client::is_container_bridge(&address.name), address.ip.is_ipv6())
+    });
     found
 }
 

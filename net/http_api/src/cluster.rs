@@ -120,6 +120,16 @@ pub trait Cluster:
     /// Returns the servers of all regions, with whether they are there; none on an agent that is no server.
     fn members(&self) -> Arc<[gossip::Member]>;
 
+    /// The lasting failures of this agent.
+    fn conditions(&self) -> Vec<model::AgentCondition> {
+        Vec::new()
+    }
+
+    /// The lasting failures of the servers as far as this agent knows them, each with the server's name.
+    fn server_conditions(&self) -> Vec<(String, model::AgentCondition)> {
+        Vec::new()
+    }
+
     /// Returns the regions that are known, sorted.
     fn regions(&self) -> Vec<String>;
 

@@ -10,6 +10,7 @@
 
 mod claims;
 mod error;
+mod es512;
 mod fetch;
 mod keys;
 mod oidc;

@@ -6,8 +6,8 @@ use model::AuthMethodConfig;
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
 
-use crate::LoginError;
 use crate::keys::{Key, keys};
+use crate::{LoginError, es512};
 
 /// Leeway of expiration and beginning when a way to log in says nothing.
 const LEEWAY: Nanos = Nanos::from_secs(150);
@@ -24,8 +24,11 @@ pub async fn verify_jwt(config: &AuthMethodConfig, now: Timestamp, token: &str) 
             "unable to verify signature of JWT token: error verifying token signature: {problem}"
         ))
     };
-    let header = decode_header(token).map_err(|error| invalid(explain(&error, token)))?;
-    let keys = keys(config, now, header.kid.as_deref()).await?;
+    let key_id = match es512::header(token) {
+        Some(header) => header["kid"].as_str().map(str::to_owned),
+        None => decode_header(token).map_err(|error| invalid(explain(&error, token)))?.kid,
+    };
+    let keys = keys(config, now, key_id.as_deref()).await?;
     let found = keys.iter().find_map(|key| signed(config, key, token));
     let claims =
         found.ok_or_else(|| invalid("no known key successfully validated the token signature".to_owned()))?;
@@ -48,6 +51,12 @@ fn explain(error: &jsonwebtoken::errors::Error, token: &str) -> String {
 
 /// The claims, if a key signed them with an algorithm that is allowed.
 fn signed(config: &AuthMethodConfig, key: &Key, token: &str) -> Option<Value> {
+    if es512::header(token).is_some() {
+        let allowed = &config.signing_algorithms;
+        return es512::verify(key, token)
+            .filter(|_| allowed.is_empty() || allowed.iter().any(|name| name == es512::NAME));
+    }
+
     let mut validation = Validation::new_for_family(key.family);
     if !config.signing_algorithms.is_empty() {
         validation.algorithms.retain(|one| config.signing_algorithms.contains(&format!("{one:?}")));

@@ -245,3 +245,30 @@ async fn a_login_through_a_browser_is_finished_once_by_whoever_began_it() {
     let elsewhere = Callback { redirect_uri: "http://evil.example/".to_owned(), ..callback };
     assert!(pending.begin(at(NOW), &config, &elsewhere, random()).await.is_err());
 }
+
+#[tokio::test]
+async fn es512_is_verified_like_the_other_algorithms() {
+    use aws_lc_rs::signature::{ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair};
+    use base64::Engine as _;
+
+    let encode = |bytes: &[u8]| base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(bytes);
+    let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P521_SHA512).unwrap();
+    let signer = EcdsaKeyPair::from_pkcs8(&ECDSA_P521_SHA512_FIXED_SIGNING, &pair.serialize_der()).unwrap();
+    let text = |subject| {
+        format!(
+            "{}.{}",
+            encode(br#"{"alg":"ES512"}"#),
+            encode(json!({ "sub": subject, "iat": NOW }).to_string().as_bytes())
+        )
+    };
+    let signature =
+        encode(signer.sign(&aws_lc_rs::rand::SystemRandom::new(), text("ann").as_bytes()).unwrap().as_ref());
+    let token = |subject| format!("{}.{signature}", text(subject));
+
+    let mut config =
+        AuthMethodConfig { public_keys: vec![pair.public_key_pem()], ..AuthMethodConfig::default() };
+    assert_eq!(verify_jwt(&config, at(NOW), &token("ann")).await.unwrap()["sub"], "ann");
+    assert!(verify_jwt(&config, at(NOW), &token("eve")).await.is_err());
+    config.signing_algorithms = vec!["RS256".to_owned()];
+    assert!(verify_jwt(&config, at(NOW), &token("ann")).await.is_err());
+}

@@ -11,7 +11,7 @@ use state::Command;
 use tokio::sync::watch;
 
 use crate::peers::Local;
-use crate::seed::now;
+use crate::seed::clocks;
 
 /// Time between two looks at the servers.
 const LOOK: Duration = Duration::from_millis(500);
@@ -23,14 +23,19 @@ const FINISH: Duration = Duration::from_secs(2);
 pub(crate) async fn run(local: Local, health: watch::Sender<GroupHealth>) {
     let mut leading = local.leading.clone();
     while leading.wait_for(|leads| *leads).await.is_ok() {
-        let mut machine = AutopilotMachine::default();
+        let (mut machine, mut jumps) = (AutopilotMachine::default(), model::JumpDetector::default());
         while *leading.borrow_and_update() {
             let config = local.autopilot();
             if config.create_index == 0 {
                 propose_first(&local, &config).await;
             }
             let status = local.consensus.status();
-            let action = machine.look(now(), &config, &reports(&status));
+            let now = clocks();
+            if jumps.observe(now) {
+                // No wait may span a jump.
+                machine = AutopilotMachine::default();
+            }
+            let action = machine.look(now.date, &config, &reports(&status));
             health.send_replace(machine.health().clone());
             if let Some(action) = action {
                 act(&local, action).await;

@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use history_store::HistoryStore;
+use model::{ConditionKind, JumpDetector};
 use tokio::time::sleep;
 
 use crate::leader_call::Calls;
 use crate::levels;
 use crate::protocol::{PeerRequest, PeerResponse};
-use crate::seed::now;
+use crate::seed::clocks;
 
 /// The feature level of servers that keep a history.
 const LEVEL: u8 = 2;
@@ -32,9 +33,16 @@ pub(crate) async fn on_disk<T: Send + 'static>(
 /// Ends with the server.
 pub(crate) async fn run(calls: Calls, history: Arc<HistoryStore>) {
     let write = async {
+        // The host may have been started with a wrong date.
+        let mut jumps = JumpDetector::default();
+        jumps.suspect(clocks());
         loop {
             sleep(WRITE_INTERVAL).await;
-            on_disk(&history, |history| history.maintain(now())).await;
+            let now = clocks();
+            jumps.observe(now);
+            on_disk(&history, move |history| history.maintain(now.date, jumps.trust())).await;
+            let failure = history.failure().map(|error| format!("the history cannot be written: {error}"));
+            calls.local.conditions.report(ConditionKind::History, "", failure);
         }
     };
     tokio::join!(write, fill_holes(&calls, &history));

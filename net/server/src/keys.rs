@@ -10,7 +10,7 @@ use std::time::Duration;
 use control::keyring::{Holdings, KeyringTask, duties, next_deadline};
 use keyring::{Keyring, KeyringError};
 use model::document::GoMap;
-use model::{RootKeyId, RootKeyLifetimes, Sealed, Timestamp, VariableKey};
+use model::{ConditionKind, JumpDetector, RootKeyId, RootKeyLifetimes, Sealed, Timestamp, VariableKey};
 use state::apply::{KeyringCommand, Resealed, VariableCommand};
 use state::watch::WatchKey;
 use state::{Applied, ApplyError, Command, Snapshot, Table};
@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use crate::leader_call::Calls;
 use crate::peers::ProposeFailure;
 use crate::protocol::{PeerRequest, PeerResponse};
-use crate::seed::{now, random};
+use crate::seed::{clocks, now, random};
 use crate::server_handle::Server;
 use crate::watchers::Watchers;
 
@@ -78,6 +78,8 @@ pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: RootKe
     let mut leading = calls.local.leading.clone();
     let mut server = Holdings { lifetimes, ..Holdings::default() };
     let mut known = KnownKeys::default();
+    let mut jumps = JumpDetector::default();
+    jumps.suspect(clocks());
     let mut ask_again_at = Instant::now() + LOOK;
     loop {
         let snapshot = calls.local.store.snapshot();
@@ -89,11 +91,17 @@ pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: RootKe
         let Holdings { held, lost, .. } = &mut server;
         lost.retain(|id| !is_restored && !held.contains(id));
         server.asks_again = Instant::now() >= ask_again_at;
-        let tasks = duties(&snapshot, now(), &server);
+        let reading = clocks();
+        jumps.observe(reading);
+        server.trust = jumps.trust();
+        let tasks = duties(&snapshot, reading.date, &server);
         let idle = tasks.is_empty();
         let mut failed = false;
         for task in tasks {
             failed |= !carry_out(&calls, &snapshot, task, &mut server).await;
+        }
+        if !failed {
+            calls.local.conditions.retain(ConditionKind::Keyring, |_| false);
         }
         if server.asks_again {
             ask_again_at = Instant::now() + LOOK;
@@ -147,9 +155,15 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
             } else if fetched == Fetched::Here && server.lost.contains(&id) {
                 tracing::info!(key = %id, "this root key was found after all: what it encrypted can be read");
             }
+            let failure = (fetched == Fetched::Unknown)
+                .then(|| format!("root key {id} cannot be fetched from the other servers"));
+            calls.local.conditions.report(ConditionKind::Keyring, &id.to_string(), failure);
             return fetched != Fetched::Unknown;
         }
         KeyringTask::Make => make(calls, NewKey::default()).await.map(|_| ()),
+        KeyringTask::Prepublish(at) => {
+            make(calls, NewKey { publish_time: Some(at), full: false }).await.map(|_| ())
+        }
         KeyringTask::Propose(command) => {
             calls.local.propose(Command::Keyring(Box::new(command))).await.map(|_| ()).map_err(Into::into)
         }
@@ -157,7 +171,11 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
         KeyringTask::ResealVolume(volume) => crate::csi::reseal(&calls.local, snapshot, volume).await,
     };
     if let Err(error) = &done {
-        tracing::debug!(%error, "the keyring is not in order yet");
+        calls.local.conditions.report(
+            ConditionKind::Keyring,
+            "",
+            Some(format!("root keys cannot be rotated: {error}")),
+        );
     }
     done.is_ok()
 }

@@ -17,7 +17,6 @@ use raft::{MemberStatus, ServerId};
 use state::FEATURE_LEVEL;
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::clocks;
 use crate::leader_call::Calls;
 use crate::protocol::{PeerRequest, PeerResponse};
 use crate::store::Store;
@@ -101,6 +100,7 @@ pub(crate) async fn run(calls: Calls, mut asked: LevelRequests) {
             saved = used;
             keep_older_versions_out(&calls).await;
         }
+        calls.local.review_conditions();
         let leads = *leading.borrow_and_update();
         let members = if leads || !questions.is_empty() { ask_all(&calls).await } else { Vec::new() };
         asked.common.send_if_modified(|known| std::mem::replace(known, levels::common(&members)) != *known);
@@ -143,7 +143,7 @@ pub(crate) async fn ask(calls: &Calls, one: &MemberStatus) -> Option<u8> {
     let asked = calls.peer(&address, &hello);
     match tokio::time::timeout(ANSWER, asked).await {
         Ok(Ok(PeerResponse::Hello { this, .. })) if this.id == one.member.id.0 => {
-            clocks::compare(&this);
+            calls.local.hear(&this);
             Some(this.level)
         }
         _ => None,

@@ -18,7 +18,6 @@ pub mod archive;
 mod authority;
 mod autopilot;
 mod clients;
-mod clocks;
 mod config;
 mod csi;
 mod event_log;
@@ -37,6 +36,7 @@ mod mesh_certificates;
 #[cfg(test)]
 mod names;
 mod offline;
+mod peer_conditions;
 mod peers;
 mod pings;
 mod protocol;
@@ -57,7 +57,6 @@ mod worker;
 mod write_batches;
 
 pub use authority::ConnectedClient;
-pub use clocks::clock_difference;
 pub use config::ServerConfig;
 pub use event_log::{EventLog, EventReader};
 pub use identities::SignError;

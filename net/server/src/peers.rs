@@ -42,6 +42,8 @@ const OTHER_KEY: &str = "its gossip key (server.encrypt) is not the one that the
 /// Answers requests on this server.
 #[derive(Clone)]
 pub(crate) struct Local {
+    pub(crate) conditions: conditions::Conditions,
+    pub(crate) peer_conditions: Arc<crate::peer_conditions::PeerConditions>,
     pub(crate) consensus: Consensus,
     /// Collects registrations of jobs into batches.
     pub(crate) batches: WriteBatches,
@@ -219,6 +221,7 @@ impl Local {
         match result.await {
             Ok(Ok(delivery)) => PeerResponse::Delivery(delivery.map(|delivery| {
                 Box::new(RemoteDelivery {
+                    date: Some(now()),
                     eval: (*delivery.eval).clone(),
                     token: delivery.token,
                     wait_index: delivery.wait_index,
@@ -291,6 +294,7 @@ impl Local {
             last_log: status.last_log.unwrap_or(0),
             trouble: if founded { self.trouble(&status) } else { None },
             now: Some(SystemTime::now().into()),
+            conditions: self.conditions.list(),
             ..self.this.clone()
         }
     }
@@ -388,6 +392,7 @@ impl Local {
 
     /// Says who is here and where the others answer now, and notes where the other side says that it does.
     fn greet(&self, other: &Introduction) -> PeerResponse {
+        self.hear(other);
         let mut hello = self.hello();
         if let PeerResponse::Hello { known, .. } = &mut hello {
             for one in known {

@@ -75,6 +75,9 @@ pub(crate) struct Introduction {
     /// Its clock reading at the time of this introduction; none if the server does not report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) now: Option<Timestamp>,
+    /// Its lasting failures.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) conditions: Vec<model::AgentCondition>,
 }
 
 impl Introduction {
@@ -96,6 +99,7 @@ impl Introduction {
             last_log: 0,
             trouble: None,
             now: None,
+            conditions: Vec::new(),
         }
     }
 }
@@ -220,6 +224,9 @@ pub(crate) struct RemoteDelivery {
     pub(crate) eval: Eval,
     pub(crate) token: Token,
     pub(crate) wait_index: u64,
+    /// The leader's date, by which the worker decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) date: Option<Timestamp>,
 }
 
 impl Request for PeerRequest {

@@ -84,6 +84,9 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
         let is_member = !status.members.is_empty();
         let trouble = calls.local.trouble(&status);
         // One that takes no part has said why, and knows nothing of the others.
+        let failure =
+            trouble.as_ref().filter(|_| is_member).map(|why| format!("this server knows no leader: {why}"));
+        calls.local.conditions.report(model::ConditionKind::Servers, "", failure);
         if is_member && (trouble.is_none() || status.role == Role::Stopped) {
             if reminded.take().is_some() && trouble.is_none() {
                 if told.is_some() {

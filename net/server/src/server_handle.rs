@@ -332,7 +332,7 @@ impl Server {
         self.inner.tasks.lock().await.shutdown().await;
         self.inner.consensus.shutdown().await;
         if let Some(history) = self.inner.store.history() {
-            on_disk(history, |history| history.maintain(crate::seed::now())).await;
+            on_disk(history, history_store::HistoryStore::flush).await;
         }
     }
 }

@@ -15,7 +15,7 @@ use control::{
     ServerStats, Start,
 };
 use futures::{FutureExt as _, StreamExt as _};
-use model::{Nanos, NodeId, PlanResult, Timestamp};
+use model::{Nanos, NodeId, PlanResult, Uptime};
 use raft::{Consensus, Encoded, Leadership, Sequencer, Turn};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use state::{Applied, Command, News, Snapshot, codec};
@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use crate::clients::Clients;
 use crate::event_log::EventLog;
 use crate::levels::Levels;
-use crate::seed::{now, random};
+use crate::seed::{clocks, random};
 use crate::store::Store;
 use crate::watchers::Watchers;
 
@@ -175,17 +175,17 @@ struct Running {
 
 impl Running {
     fn handle(&mut self, event: Event) {
-        let (now, start) = (now(), std::time::Instant::now());
+        let (now, start) = (clocks(), std::time::Instant::now());
         let actions = self.machine.handle(now, event);
         if actions.iter().any(|action| matches!(action, Action::Propose(run) if has_plans(run))) {
             metrics::time("nomad.nomad.plan.evaluate", start);
         }
         for action in actions {
-            self.act(now, action);
+            self.act(now.uptime, action);
         }
     }
 
-    fn act(&mut self, now: Timestamp, action: Action) {
+    fn act(&mut self, now: Uptime, action: Action) {
         match action {
             Action::Propose(run) => self.propose(run),
             Action::CatchUp { term, pause } => {

@@ -106,6 +106,8 @@ impl Server {
         let watchers = Arc::new(Watchers::default());
         let (levels, asked) = Levels::new(Arc::clone(&store));
         let local = Local {
+            conditions: conditions::Conditions::default(),
+            peer_conditions: Arc::default(),
             consensus: consensus.clone(),
             batches: WriteBatches::start(&consensus),
             store: Arc::clone(&store),
@@ -231,6 +233,7 @@ fn introduction(config: &ServerConfig, consensus: &Consensus) -> Introduction {
         last_log: 0,
         trouble: None,
         now: None,
+        conditions: Vec::new(),
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use control::{Delivery, PlanError, Worker, WorkerAction, WorkerEvent};
-use model::{Eval, EvalStatus, JobKind, Name, Nanos, Outcome, Plan, Timestamp};
+use model::{Eval, EvalStatus, JobKind, Name, Nanos, Now, Outcome, Plan, Timestamp};
 use parking_lot::Mutex;
 use scheduler::{InFlightPlans, PlanHandle, ScheduleError};
 use state::Snapshot;
@@ -17,7 +17,7 @@ use tokio::sync::{Notify, Semaphore, oneshot};
 
 use crate::leader_call::Calls;
 use crate::protocol::{PeerRequest, PeerResponse};
-use crate::seed::now;
+use crate::seed::clocks;
 use crate::small_evals::{self, RecentLatency};
 use crate::store::Store;
 
@@ -118,6 +118,20 @@ impl Drop for Reservation<'_> {
     }
 }
 
+/// The leader's date at the last delivery. A worker counts on from there, whatever its own host's date is.
+#[derive(Clone, Copy)]
+struct LeaderDate(Now);
+
+impl LeaderDate {
+    fn now(self) -> Timestamp {
+        self.0.date_at(clocks().uptime)
+    }
+
+    fn until(self, at: Timestamp) -> Duration {
+        at.since(self.now()).to_duration()
+    }
+}
+
 /// The evaluation that a worker has, for the metrics.
 struct TakenEval {
     since: Instant,
@@ -126,9 +140,9 @@ struct TakenEval {
 }
 
 impl TakenEval {
-    fn new(eval: &Eval) -> Self {
+    fn new(now: Timestamp, eval: &Eval) -> Self {
         let ready = eval.modify_time.max(eval.wait_until);
-        let waited = (eval.status == EvalStatus::Pending).then(|| now().since(ready).to_duration());
+        let waited = (eval.status == EvalStatus::Pending).then(|| now.since(ready).to_duration());
         if let Some(waited) = waited {
             metrics::took("nomad.nomad.broker.wait_time", waited);
         }
@@ -149,20 +163,23 @@ pub(crate) async fn run(calls: Calls, store: Arc<Store>, pool: Arc<WorkerPool>) 
     let mut machine = Worker::default();
     let mut event = WorkerEvent::Start;
     let mut taken = None;
+    let mut date = LeaderDate(clocks());
     loop {
         match &event {
-            WorkerEvent::Delivered(Some(delivery)) => taken = Some(TakenEval::new(&delivery.eval)),
+            WorkerEvent::Delivered(Some(delivery)) => {
+                taken = Some(TakenEval::new(date.now(), &delivery.eval))
+            }
             WorkerEvent::Start | WorkerEvent::DequeueFailed => taken = None,
             _ => {}
         }
         let mut next = None;
-        for action in machine.handle(now(), event) {
+        for action in machine.handle(date.now(), event) {
             if matches!(action, WorkerAction::Ack { .. })
                 && let Some(taken) = taken.take()
             {
                 taken.done();
             }
-            next = carry_out(&calls, &store, &pool, action).await.or(next);
+            next = carry_out(&calls, &store, &pool, &mut date, action).await.or(next);
         }
         event = next.unwrap_or(WorkerEvent::Start);
     }
@@ -173,12 +190,13 @@ async fn carry_out(
     calls: &Calls,
     store: &Arc<Store>,
     pool: &WorkerPool,
+    date: &mut LeaderDate,
     action: WorkerAction,
 ) -> Option<WorkerEvent> {
     let start = Instant::now();
     match action {
         WorkerAction::Dequeue => {
-            let delivered = dequeue(calls, pool).await;
+            let delivered = dequeue(calls, pool, date).await;
             if let WorkerEvent::Delivered(Some(delivery)) = &delivered {
                 metrics::time("nomad.nomad.worker.dequeue_eval", start);
                 tracing::debug!(eval = %delivery.eval.id, job = %delivery.eval.job, "evaluation taken");
@@ -186,13 +204,13 @@ async fn carry_out(
             Some(delivered)
         }
         WorkerAction::AwaitIndex { index, deadline } => {
-            let reached = await_index(store, index, deadline).await;
+            let reached = await_index(store, index, date.until(deadline)).await;
             metrics::time("nomad.nomad.worker.wait_for_index", start);
             Some(reached)
         }
         WorkerAction::Schedule { eval } => {
             let (id, kind) = (eval.id, eval.kind);
-            let scheduled = schedule(store, pool, eval).await;
+            let scheduled = schedule(store, pool, *date, eval).await;
             metrics::time(scheduler_metric(kind), start);
             tracing::debug!(eval = %id, took = ?start.elapsed(), "evaluation scheduled");
             Some(scheduled)
@@ -225,7 +243,7 @@ async fn carry_out(
             None
         }
         WorkerAction::WakeAt(at) => {
-            tokio::time::sleep(until(at)).await;
+            tokio::time::sleep(date.until(at)).await;
             Some(WorkerEvent::Start)
         }
     }
@@ -246,11 +264,7 @@ async fn tell(calls: &Calls, request: PeerRequest) {
     }
 }
 
-fn until(at: Timestamp) -> Duration {
-    at.since(now()).to_duration()
-}
-
-async fn dequeue(calls: &Calls, pool: &WorkerPool) -> WorkerEvent {
+async fn dequeue(calls: &Calls, pool: &WorkerPool, date: &mut LeaderDate) -> WorkerEvent {
     let settings_changed = pool.settings_changed.notified();
     let WorkerSettings { seats, kinds } = pool.settings.lock().clone();
     if seats == 0 || kinds.is_empty() {
@@ -259,38 +273,43 @@ async fn dequeue(calls: &Calls, pool: &WorkerPool) -> WorkerEvent {
     }
     let request = PeerRequest::Dequeue { kinds, wait: DEQUEUE_WAIT };
     match calls.leader(request).await {
-        Ok(PeerResponse::Delivery(delivery)) => WorkerEvent::Delivered(delivery.map(|one| Delivery {
-            eval: Arc::new(one.eval),
-            token: one.token,
-            wait_index: one.wait_index,
-        })),
+        Ok(PeerResponse::Delivery(None)) => WorkerEvent::Delivered(None),
+        Ok(PeerResponse::Delivery(Some(delivery))) => {
+            let own = clocks();
+            *date = LeaderDate(Now { date: delivery.date.unwrap_or(own.date), ..own });
+            WorkerEvent::Delivered(Some(Delivery {
+                eval: Arc::new(delivery.eval),
+                token: delivery.token,
+                wait_index: delivery.wait_index,
+            }))
+        }
         Ok(_) | Err(_) => WorkerEvent::DequeueFailed,
     }
 }
 
-async fn await_index(store: &Store, index: u64, deadline: Timestamp) -> WorkerEvent {
+async fn await_index(store: &Store, index: u64, timeout: Duration) -> WorkerEvent {
     let mut newest = store.watch_index();
     let reached = newest.wait_for(|newest| *newest >= index);
-    match tokio::time::timeout(until(deadline), reached).await {
+    match tokio::time::timeout(timeout, reached).await {
         Ok(Ok(_)) => WorkerEvent::CaughtUp,
         Ok(Err(_)) | Err(_) => WorkerEvent::Lagging,
     }
 }
 
 /// Runs the scheduler where it holds up nobody; a panic fails only this evaluation.
-async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEvent {
+async fn schedule(store: &Store, pool: &WorkerPool, date: LeaderDate, eval: Arc<Eval>) -> WorkerEvent {
     let Ok(_seat) = pool.free.acquire().await else { return WorkerEvent::Lagging };
     // In this order: a committed plan that has left the list is in the snapshot.
     let in_flight = Arc::clone(&pool.in_flight.lock());
     let snapshot = store.snapshot();
     let is_small = small_evals::is_small(&snapshot, &eval);
     let (event, took) = if is_small && pool.latency.is_quick() {
-        schedule_here(&snapshot, &eval, &in_flight)
+        schedule_here(date.now(), &snapshot, &eval, &in_flight)
     } else {
         let (answer, result) = oneshot::channel();
         rayon::spawn(move || {
             // The worker waits unless the server stops.
-            let _ = answer.send(schedule_here(&snapshot, &eval, &in_flight));
+            let _ = answer.send(schedule_here(date.now(), &snapshot, &eval, &in_flight));
         });
         let Ok(scheduled) = result.await else { return WorkerEvent::Lagging };
         scheduled
@@ -302,9 +321,14 @@ async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEv
 }
 
 /// Runs the scheduler on this thread; returns what came of it, and how long it took.
-fn schedule_here(snapshot: &Snapshot, eval: &Eval, in_flight: &InFlightPlans) -> (WorkerEvent, Duration) {
+fn schedule_here(
+    now: Timestamp,
+    snapshot: &Snapshot,
+    eval: &Eval,
+    in_flight: &InFlightPlans,
+) -> (WorkerEvent, Duration) {
     let options =
-        scheduler::Options { now: now(), annotate: true, in_flight: Some(in_flight), ..Default::default() };
+        scheduler::Options { now, annotate: true, in_flight: Some(in_flight), ..Default::default() };
     let start = Instant::now();
     let mut event = guarded(eval, || scheduler::schedule(snapshot, eval, &options));
     let took = start.elapsed();

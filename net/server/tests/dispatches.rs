@@ -58,9 +58,9 @@ fn a_hundred_thousand_pending_dispatches_take_less_than_a_gigabyte_and_a_half() 
     let command = Command::RegisterJob(Box::new(registration));
     state.apply(1, &Entry::new(NOW, command)).reply.unwrap();
     let mut server = Server::new(ServerOptions::default());
-    let _ = server.handle(NOW, Event::Watched { term: 1, leading: true });
+    let _ = server.handle(model::Now::steady(NOW), Event::Watched { term: 1, leading: true });
     let start = Start { snapshot: Arc::new(state.clone()), seed: 1 };
-    let _ = server.handle(NOW, Event::CaughtUp { term: 1, start });
+    let _ = server.handle(model::Now::steady(NOW), Event::CaughtUp { term: 1, start });
 
     let (before, begin, mut slowest) = (resident(), Instant::now(), 0);
     for batch in 0..DISPATCHES / BATCH {
@@ -71,7 +71,8 @@ fn a_hundred_thousand_pending_dispatches_take_less_than_a_gigabyte_and_a_half() 
         });
         let applied: Vec<_> = applied.collect();
         let looked = Instant::now();
-        let _ = server.handle(NOW, Event::Applied { snapshot: Arc::new(state.clone()), applied });
+        let _ = server
+            .handle(model::Now::steady(NOW), Event::Applied { snapshot: Arc::new(state.clone()), applied });
         slowest = slowest.max(looked.elapsed().as_millis());
     }
     let bytes = resident() - before;

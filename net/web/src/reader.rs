@@ -74,6 +74,8 @@ pub struct Reader<'a> {
     pub region: &'a str,
     /// All regions.
     pub regions: &'a [String],
+    /// The lasting failures of servers, each with the server's name.
+    pub server_conditions: &'a [(String, model::AgentCondition)],
     /// The `ui` block of the agent's configuration, as the API shows it.
     pub settings: &'a Value,
     /// The namespace that lists are about; `*` for all.

@@ -43,6 +43,9 @@ pub fn node_status(page: &NodePage, clock: &Clock, length: Length) -> String {
         sections.extend(host_volumes(&page.node));
         sections.push(format!("Drivers\n{}", drivers(&page.node, clock)));
     }
+    if !page.node.conditions.is_empty() {
+        sections.push(format!("Conditions\n{}", conditions(&page.node.conditions, clock)));
+    }
     sections.push(format!("Node Events\n{}", events(&page.node, clock, full)));
     sections.push(format!("Allocated Resources\n{}", allocated(page)));
     sections.extend(super::devices::allocated(&page.devices));
@@ -157,6 +160,14 @@ fn drivers(node: &NodeView, clock: &Clock) -> String {
         ]);
     }
     table.render()
+}
+
+fn conditions(conditions: &[api::view::ConditionView], clock: &Clock) -> String {
+    let lines = conditions.iter().map(|condition| {
+        let since = clock.absolute_text(&condition.since).unwrap_or_default();
+        format!("{}, since {since}\n  {}\n  {}", condition.kind, condition.message, condition.remedy)
+    });
+    Vec::from_iter(lines).join("\n")
 }
 
 fn events(node: &NodeView, clock: &Clock, full: bool) -> String {

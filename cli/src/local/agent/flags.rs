@@ -27,6 +27,10 @@ pub(crate) struct AgentArgs {
     #[arg(long)]
     dev: bool,
 
+    /// Stop the tasks of a stopped agent if the host is shutting down, and exit. For the unit nomad-tasks
+    #[arg(long, hide = true)]
+    pub(super) halt_tasks: bool,
+
     /// Run as a server
     #[arg(long)]
     server: bool,

@@ -14,6 +14,12 @@ impl AgentArgs {
         let config = args.configuration().map_err(CommandError::caused_by)?;
         let settings = config.log_settings().map_err(CommandError::caused_by)?;
         log::start(&settings).map_err(CommandError::caused_by)?;
+        if args.halt_tasks {
+            runtime::many_threads()?
+                .block_on(agent::halt_detached_tasks(&config))
+                .map_err(CommandError::caused_by)?;
+            return Ok(Exit::OK);
+        }
         for note in config.notes.iter().cloned().chain(config.gap_warnings()).chain(args.notes()) {
             context.ui.warn(&note);
         }

@@ -51,13 +51,12 @@ pub(crate) async fn run(trust: Arc<Trust>, server: Server) {
         {
             tracing::error!(%error, "the CA of the restored snapshot cannot be used");
         }
-        let is_busy = match Authority::kept_in(&server.keyring()) {
+        let authority = Authority::kept_in(&server.keyring());
+        let failure = authority.as_ref().err().map(|error| format!("no certificate can be renewed: {error}"));
+        server.conditions().report(model::ConditionKind::Certificate, "ca", failure);
+        let is_busy = match authority {
             Ok(Some(authority)) => tend(&trust, &server, &authority, &mut given).await,
-            Ok(None) => false,
-            Err(error) => {
-                tracing::error!(%error, "no certificate can be renewed");
-                false
-            }
+            Ok(None) | Err(_) => false,
         };
         tokio::select! {
             () = tokio::time::sleep(if is_busy { BUSY } else { LOOK }) => {}

@@ -83,11 +83,11 @@ impl Advertisement {
         let mut registered = None;
         loop {
             let reported = self.report(&backend, registered != Some(true)).await;
-            if let Err(error) = &reported
-                && registered != Some(false)
-            {
-                tracing::warn!(%error, "this agent is not advertised in Consul");
-            }
+            let failure = reported
+                .as_ref()
+                .err()
+                .map(|error| format!("this agent is not advertised in Consul: {error}"));
+            backend.report(model::ConditionKind::Consul, "agent", failure);
             registered = Some(reported.is_ok());
             tokio::time::sleep(REPORT_EVERY).await;
         }

@@ -9,6 +9,7 @@ pub(crate) mod notify;
 pub(crate) mod ports;
 pub(crate) mod reset_file;
 pub(crate) mod signals;
+pub(crate) mod task_unit;
 pub(crate) mod tls_files;
 
 pub(crate) use error::HostError;

@@ -15,6 +15,7 @@ use agent_config::AgentConfig;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Renewal};
+use model::{CLOCK_SKEW, ConditionKind, Timestamp};
 use wire::ca::{CertInfo, Presented};
 use wire::{Expect, PeerIdentity, Role, Target, with_causes};
 
@@ -47,23 +48,73 @@ pub(crate) async fn run(backend: Arc<AgentBackend>) {
             }
         }
         // What a server has announced in vain must not keep the certificate from being renewed.
+        go_back_if_misdated(&backend, &config);
         if is_due(&config.tls.cert_file) {
-            is_done &= renew(&backend, &config, None).await;
+            is_done &= renew_itself(&backend, &config) || renew(&backend, &config, None).await;
         }
+        let failure = is_due(&config.tls.cert_file).then(|| {
+            format!("the certificate in {} is in the last third of its life or not valid yet, and was not renewed", config.tls.cert_file)
+        });
+        backend.report(ConditionKind::Certificate, "own", failure);
         let wait = if is_done { LOOK } else { pause };
         let longest = if wanted.is_some() { AWAITED } else { LOOK };
         pause = if is_done { FIRST_PAUSE } else { (pause * 2).min(longest) };
         tokio::select! {
-            () = tokio::time::sleep(wait) => {}
+            () = sleep_unless_date_jumps(wait) => {}
             // The sender lives in the backend.
             _ = announced.changed() => {}
         }
     }
 }
 
+async fn sleep_unless_date_jumps(wait: Duration) {
+    const STEP: Duration = Duration::from_secs(5);
+    let (date, start) = (SystemTime::now(), tokio::time::Instant::now());
+    let is_steady =
+        || Timestamp::from(date + start.elapsed()).distance(SystemTime::now().into()) <= CLOCK_SKEW;
+    while start.elapsed() < wait && is_steady() {
+        tokio::time::sleep(STEP.min(wait.saturating_sub(start.elapsed()))).await;
+    }
+}
+
+/// Returns where the certificate before the last renewal is kept.
+fn previous_file(config: &AgentConfig) -> String {
+    format!("{}.previous", config.tls.cert_file)
+}
+
+/// Takes the previous certificate if only that one is valid. With the other, this agent could not even ask for a new one.
+fn go_back_if_misdated(backend: &AgentBackend, config: &AgentConfig) {
+    let now = SystemTime::now().into();
+    let is_misdated =
+        holding(&config.tls.cert_file).is_some_and(|held| !(held.begins..held.ends).contains(&now));
+    if is_misdated
+        && let Ok(previous) = fs::read_to_string(previous_file(config))
+        && install(backend, config, &previous, None).is_ok()
+    {
+        tracing::warn!(
+            "the certificate of this agent is not valid at the present date: it uses its previous one again"
+        );
+    }
+}
+
+/// A server with the CA's key needs no connection, which a certificate that is not valid yet would not get it.
+fn renew_itself(backend: &AgentBackend, config: &AgentConfig) -> bool {
+    let renewed = || {
+        holding(&config.tls.cert_file).filter(|held| held.begins > SystemTime::now().into())?;
+        let own = Presented::own(&fs::read_to_string(&config.tls.cert_file).ok()?).ok()?;
+        install(backend, config, &backend.new_hosts().ok()?.renew(&own).ok()?, None).ok()
+    };
+    renewed()
+        .inspect(|()| tracing::info!("the certificate of this server was not valid yet: it has a new one"))
+        .is_some()
+}
+
+fn holding(file: &str) -> Option<pki::rollover::Holding> {
+    Some(trust::holding(&CertInfo::from_pem(&fs::read_to_string(file).ok()?).ok()?, ""))
+}
+
 fn is_due(file: &str) -> bool {
-    let info = fs::read_to_string(file).ok().and_then(|text| CertInfo::from_pem(&text).ok());
-    info.is_some_and(|info| trust::holding(&info, "").is_due(SystemTime::now().into()))
+    holding(file).is_some_and(|held| held.is_due(SystemTime::now().into()))
 }
 
 /// Asks one server after the other for a certificate, of the first of the `wanted` authorities if there are any; tells whether
@@ -134,6 +185,8 @@ fn install(
     if let Some(wanted) = wanted {
         files.trust(&config.tls, wanted)?;
     }
+    // Only a safeguard, which must not hold up the renewal.
+    let _ = fs::copy(&config.tls.cert_file, previous_file(config));
     files.show(&config.tls, chain)?;
     Ok(backend.reload.use_certificates(config).map_err(Box::new)?)
 }

@@ -20,7 +20,7 @@ use http::StatusCode;
 use http::response::Parts;
 use http_api::cluster::Cluster as _;
 use http_api::{Backend as _, Destination, Watch as _};
-use model::Name;
+use model::{ConditionKind, Name};
 use serde_json::Value;
 use state::apply::QuotaCommand;
 use state::{ApplyError, Command, State};
@@ -54,16 +54,24 @@ pub(crate) fn run(backend: Arc<AgentBackend>) -> BoxFuture<'static, ()> {
 
 async fn follow(backend: Arc<AgentBackend>, kind: Kind) {
     let mut index = 0;
+    let list = kind.path.split('?').next().unwrap_or_default();
+    let report = |failure| backend.report(ConditionKind::Replication, list, failure);
     loop {
         if !backend.server.as_ref().is_some_and(server::Server::is_leader) {
+            report(None);
             index = 0;
             tokio::time::sleep(PAUSE).await;
             continue;
         }
         match round(&backend, &kind, index).await {
-            Ok(seen) => index = seen,
+            Ok(seen) => {
+                report(None);
+                index = seen;
+            }
             Err(problem) => {
-                tracing::debug!(path = kind.path, problem, "the authoritative region cannot be followed now");
+                report(Some(format!(
+                    "{list} is not replicated from the authoritative region, so changes and revocations do not arrive: {problem}"
+                )));
                 index = 0;
                 tokio::time::sleep(PAUSE).await;
             }

@@ -3,7 +3,7 @@
 //! Limits: [`PUSHES`] pushes wait for the client.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use client::{BoxFuture, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink};
 use futures::FutureExt as _;
@@ -11,8 +11,8 @@ use model::catalog::CatalogPush;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::lookup::{Findings, LookUp};
 use model::{
-    AllocId, AllocUpdate, Blob, CsiClaim, IdentityName, MeshCertificate, Name, Nanos, Node, NodeEvent,
-    SignedIdentity,
+    AllocId, AllocUpdate, Blob, CLOCK_SKEW, CsiClaim, IdentityName, MeshCertificate, Name, Nanos, Node,
+    NodeEvent, SignedIdentity, Timestamp,
 };
 use tokio::net::UnixListener;
 use tokio::sync::mpsc;
@@ -83,6 +83,22 @@ impl ServerLink for Link {
 
     fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> BoxFuture<'_, Result<(), LinkError>> {
         self.tell(ClientMessage::Drain { deadline, ignore_system_jobs })
+    }
+
+    fn date(&self) -> BoxFuture<'_, Option<Timestamp>> {
+        Box::pin(async move {
+            let date = match self.0.call(ClientMessage::Date).await {
+                Ok(ServerMessage::Date(date)) => date,
+                // Older servers tell it only once.
+                Ok(_) | Err(_) => {
+                    self.0.state().date.map(|(date, told)| date + Nanos::from(told.elapsed()))?
+                }
+            };
+            if date.distance(SystemTime::now().into()) > CLOCK_SKEW {
+                telemetry::metrics::count("nomad.client.clock_mismatch", 1);
+            }
+            Some(date)
+        })
     }
 
     fn look_up(&self, look_up: LookUp) -> BoxFuture<'_, Result<Findings, LinkError>> {

@@ -11,7 +11,6 @@
 mod alloc_data;
 mod call_failure;
 mod catalog;
-mod clock_check;
 mod dial;
 mod generations;
 mod link;
@@ -86,6 +85,8 @@ struct State {
     connection: Option<Connection<Client>>,
     /// The newest version of the protocol that the connected server is known to know.
     version: u16,
+    /// The server's date at the registration.
+    date: Option<(model::Timestamp, std::time::Instant)>,
     /// The time between two pings that the connected server has asked for.
     ping_every: Duration,
     traffic: Traffic,
@@ -128,6 +129,7 @@ impl QuicLink {
             last: None,
             connection: None,
             version: OLDEST_LINK_VERSION,
+            date: None,
             ping_every: Duration::ZERO,
             traffic: Traffic::default(),
         };
@@ -324,8 +326,8 @@ impl QuicLink {
     fn learn(&self, connection: &Connection<Client>, registered: &ServerMessage) {
         let ServerMessage::Registered { ping_every, servers, newest, now, .. } = registered else { return };
         self.ping_every(connection, *ping_every);
-        crate::server_link::clock_check::compare(*now);
         let mut state = self.state();
+        state.date = (!now.is_never()).then(|| (*now, std::time::Instant::now()));
         state.version = (*newest).clamp(OLDEST_LINK_VERSION, LINK_VERSION);
         if !servers.is_empty() {
             state.servers = servers.iter().map(|server| server.to_string()).collect();

@@ -10,6 +10,7 @@ mod agent;
 mod alloc;
 mod autopilot;
 mod cluster;
+mod condition;
 mod csi;
 mod declare;
 mod deployment;
@@ -49,6 +50,7 @@ pub use cluster::{
     NamespaceCapabilitiesView, NamespaceNodePoolView, NamespaceView, NodePoolSchedulerView, NodePoolView,
     PreemptionView, QueueConfigView, SchedulerAnswer, SchedulerConfigView,
 };
+pub use condition::ConditionView;
 pub use csi::{
     CsiCapabilityView, CsiExternalVolumeView, CsiExternalVolumesView, CsiPluginView, CsiPublicationView,
     CsiSnapshotView, CsiSnapshotsView, CsiTopologyView, CsiVolumeView,

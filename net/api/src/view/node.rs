@@ -80,6 +80,9 @@ view! {
         /// CSI node plugins.
         #[serde(rename = "CSINodePlugins")]
         csi_nodes: BTreeMap<String, serde_json::Value>,
+        /// Its lasting failures.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        conditions: Vec<super::ConditionView>,
         /// Its events, oldest first.
         events: Vec<NodeEvent>,
         /// Its resources.

@@ -1,6 +1,6 @@
 //! `/v1/agent/…`
 
-use api::view::Member;
+use api::view::{ConditionView, Member};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -10,6 +10,7 @@ use super::members::member_view;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
+use crate::views::condition::condition_view;
 use crate::{ApiError, Call, ErrorKind, Json, Position, Reply, Route};
 
 /// An agent's description of itself.
@@ -55,6 +56,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     vec![
         get("/v1/agent/self", &[Capability::AgentRead], Scope::Cluster, handler(this::<C>)),
+        get("/v1/agent/conditions", &[Capability::AgentRead], Scope::Cluster, handler(conditions::<C>)),
         get("/v1/agent/health", &[], Scope::Open, handler(health::<C>).texts(&["type"])),
         get("/v1/agent/servers", &[Capability::AgentRead], Scope::Cluster, handler(servers::<C>)),
         Route::of_cluster(
@@ -99,6 +101,11 @@ async fn set_servers<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 fn no_client() -> ApiError {
     ApiError::new(StatusCode::NOT_IMPLEMENTED, "Invalid method")
+}
+
+/// `GET /v1/agent/conditions`
+async fn conditions<C: Cluster>(call: Call<C>) -> Result<Json<Vec<ConditionView>>, ApiError> {
+    Json::new(&call.backend.conditions().iter().map(condition_view).collect())
 }
 
 /// `GET /v1/agent/health?type=server&type=client`

@@ -131,11 +131,63 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if state.namespace(name).is_none() {
         return Err(ApiError::internal("namespace not found").with_kind(ErrorKind::NotFound));
     }
-    let uses = call.account.urgent_scan(|| Ok(uses(&state, name, call.backend.region()))).await?;
+    let mut uses = call.account.urgent_scan(|| Ok(uses(&state, name, call.backend.region()))).await?;
+    uses.extend(uses_elsewhere(&call, name).await?);
     if !uses.is_empty() {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
     commit(&call, Command::DeleteNamespace(Name::from(name))).await
+}
+
+/// Asks the other regions, which would keep the namespace for their jobs with no way to delete it.
+async fn uses_elsewhere<C: Cluster>(call: &Call<C>, name: &str) -> Result<Vec<String>, ApiError> {
+    let lists = [
+        ("jobs?filter=Status%20!%3D%20%22dead%22&", "has non-terminal jobs"),
+        ("vars?", "has variables associated with it"),
+        ("volumes?type=host&", "has volumes associated with it"),
+    ];
+    let mut uses = Vec::new();
+    for region in call.backend.regions().into_iter().filter(|region| region != call.backend.spelled_region())
+    {
+        for (list, what) in lists {
+            let is_used = has_entries(call, &region, &format!("/v1/{list}namespace={name}&per_page=1&stale"))
+                .await
+                .map_err(|error| {
+                    let text = format!(
+                        "cannot tell whether region {region} uses namespace {name:?}: {}",
+                        error.text()
+                    );
+                    ApiError::internal(text).with_kind(ErrorKind::Unavailable)
+                })?;
+            uses.extend(is_used.then(|| format!("namespace {name:?} {what} in regions: [{region}]")));
+        }
+    }
+    Ok(uses)
+}
+
+/// Reads a list of another region, with the caller's token.
+async fn has_entries<C: Cluster>(call: &Call<C>, region: &str, uri: &str) -> Result<bool, ApiError> {
+    const MAX_PAGE: usize = 4 << 20;
+    let failed = |error: &dyn std::fmt::Display| ApiError::internal(error.to_string());
+    let mut request = http::Request::get(uri);
+    for (header, value) in call
+        .parts
+        .headers
+        .iter()
+        .filter(|(header, _)| matches!(header.as_str(), "x-nomad-token" | "authorization"))
+    {
+        request = request.header(header, value);
+    }
+
+    let request = request.body(axum::body::Body::empty()).map_err(|error| failed(&error))?;
+    let (head, body) =
+        call.backend.forward(crate::Destination::Region(region.to_lowercase()), request).await?.into_parts();
+    let body = axum::body::to_bytes(body, MAX_PAGE).await.map_err(|error| failed(&error))?;
+    if head.status == http::StatusCode::FORBIDDEN {
+        return Err(failed(&"that takes a global management token"));
+    }
+    let entries = serde_json::from_slice::<Option<Vec<serde::de::IgnoredAny>>>(&body);
+    Ok(!entries.map_err(|_| failed(&String::from_utf8_lossy(&body)))?.unwrap_or_default().is_empty())
 }
 
 /// Returns the reasons that a namespace cannot be deleted.

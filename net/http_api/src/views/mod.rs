@@ -7,6 +7,7 @@ mod alloc_resources;
 mod alloc_stub;
 mod annotations;
 mod cluster;
+pub(crate) mod condition;
 mod csi;
 mod csi_plugin;
 mod csi_storage;

@@ -24,6 +24,8 @@ pub(crate) struct NodeDetails<'a> {
     #[serde(rename = "CSINodePlugins")]
     csi_node_plugins: Lazy<'a, Node, NodeCsiPlugins<'a>>,
     cgroup_parent: &'a str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    conditions: Vec<api::view::ConditionView>,
     computed_class: ComputedClass,
     create_index: u64,
     datacenter: &'a str,
@@ -112,6 +114,7 @@ impl<'a> From<&'a Node> for NodeDetails<'a> {
             csi_controller_plugins: Lazy::new(node),
             csi_node_plugins: Lazy::new(node),
             cgroup_parent: "",
+            conditions: node.conditions.iter().map(super::condition::condition_view).collect(),
             computed_class: ComputedClass(node.computed_class),
             create_index: node.create_index,
             datacenter: &node.datacenter,

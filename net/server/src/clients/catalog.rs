@@ -20,8 +20,8 @@ use crate::protocol::FromServer;
 const LEAST_PAUSE: Duration = Duration::from_millis(50);
 /// The pause grows with the streams, so that a server makes at most 5,000 pushes a second.
 const PAUSE_PER_STREAM: Duration = Duration::from_micros(200);
-/// The time after which a root key that is on its way to this server is looked for again.
-const KEY_RETRY: Duration = Duration::from_secs(1);
+/// The time between two looks for what changes no watched table: a root key that arrives, or the node's allocations.
+const POLL: Duration = Duration::from_secs(1);
 
 /// The number of catalog streams of a server.
 #[derive(Default)]
@@ -62,7 +62,7 @@ pub(super) async fn stream(
 
     let _counted = context.catalogs.enter();
     let (keyring, keys) = (&context.calls.local.keyring, TABLES.map(WatchKey::Table));
-    let mut watch = CatalogWatch::new(&context.store.snapshot(), node, namespaces);
+    let mut watch = CatalogWatch::new(node, namespaces);
     let mut changes = vec![CatalogChange::NoConsul(context.no_consul)];
     let mut sent_roots = Vec::new();
     loop {
@@ -85,7 +85,7 @@ pub(super) async fn stream(
         tokio::time::sleep(context.catalogs.pause()).await;
         tokio::select! {
             () = context.watchers.changed(&context.store, &state, &keys) => {}
-            () = tokio::time::sleep(KEY_RETRY), if sent_roots.len() < state.root_keys().count() => {}
+            () = tokio::time::sleep(POLL), if watch.withholds_any() || sent_roots.len() < state.root_keys().count() => {}
         }
     }
 }

@@ -124,6 +124,7 @@ impl Session {
                     Err(reason) => Ok(ServerMessage::Refused { reason: reason.into() }),
                 }
             }
+            ClientMessage::Date => Ok(ServerMessage::Date(crate::seed::now())),
             ClientMessage::HasLeader => {
                 self.connection.settled();
                 Ok(self.trouble().map_or(ServerMessage::Pong, |why| ServerMessage::NoLeader(why.into())))

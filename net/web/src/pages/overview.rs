@@ -11,7 +11,7 @@ use super::clients::{Totals, by_status_and_name};
 use super::{activity, gpus, jobs};
 use crate::frame::{Section, page};
 use crate::job_index::{Pick, Row};
-use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};
+use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table, when};
 use crate::{Page, Reader, Right};
 
 const MAX_PROBLEMS: usize = 10;
@@ -26,6 +26,7 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
     let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();
     nodes.sort_by(|one, other| by_status_and_name(one, other));
     let gpus = if sees_nodes { ready_gpus(state) } else { DeviceUse::default() };
+    let conditions = conditions(state, reader);
     let main = html! {
         (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
         // A snapshot does not know of elections: the style sheet shows this while the header says "no leader".
@@ -38,7 +39,8 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
             p .muted { (gpus::stranded_note()) " " a href="/ui/topology?colour=gpu" { "Show the GPUs on the map" } }
         }
         @if jobs.is_empty() { (jobs::first_steps()) }
-        @else if troubled.is_empty() && nodes.is_empty() { p #all-clear .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
+        @else if troubled.is_empty() && nodes.is_empty() && conditions.is_none() { p #all-clear .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
+        (conditions.unwrap_or_default())
         @if !troubled.is_empty() {
             h2 { "Jobs that need attention" }
             (table(&["Status", "Job", "~Running"], html! { @for row in troubled.iter().take(MAX_PROBLEMS) { tr {
@@ -61,6 +63,28 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
         (activity::recent(state, reader))
     };
     page(state, reader, Section::Overview, "Overview", &main)
+}
+
+/// The lasting failures of servers, then of clients that still answer.
+fn conditions(state: &State, reader: &Reader<'_>) -> Option<Markup> {
+    let servers = reader.server_conditions.iter().filter(|_| reader.may(Right::ReadAgents));
+    let sees_nodes = reader.may(Right::ReadNodes);
+    let nodes = state.nodes().filter(|node| sees_nodes && node.status == model::NodeStatus::Ready);
+    let of_nodes = nodes.flat_map(|node| {
+        node.conditions.iter().map(|condition| (node_link(node.id, &node.name, true), condition))
+    });
+    let all: Vec<_> =
+        servers.map(|(name, condition)| (html! { (name) }, condition)).chain(of_nodes).collect();
+
+    (!all.is_empty()).then(|| html! {
+        h2 { "Conditions" }
+        (table(&["Agent", "Failure", "Since"], html! { @for (agent, condition) in all.iter().take(MAX_PROBLEMS) { tr {
+            td { (agent) }
+            td .main { (condition.message) br; span .muted { (condition.kind.remedy()) } }
+            td { (when(condition.since)) }
+        } } }))
+        @if all.len() > MAX_PROBLEMS { p .muted { "and " (all.len() - MAX_PROBLEMS) " more" } }
+    })
 }
 
 /// A count with a bar of its statuses.

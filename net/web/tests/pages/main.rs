@@ -16,6 +16,7 @@ const NOW: Timestamp = Timestamp(1_700_000_000_000_000_000);
 /// Shows a page to somebody who may do what `may` says.
 fn read(may: &dyn Fn(Right<'_>) -> bool, page: impl FnOnce(&Reader<'_>) -> Page) -> Page {
     page(&Reader {
+        server_conditions: &[],
         may,
         account: &Account::Anonymous,
         region: "global",

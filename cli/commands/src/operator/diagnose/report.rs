@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use api::view::ConditionView;
 use serde_json::{Value, json};
 
 /// The result of one check, with its explanation.
@@ -51,31 +52,61 @@ impl Report {
     }
 
     pub(super) fn has_failed(&self) -> bool {
-        self.checks().iter().any(|(_, outcome)| outcome.has_failed())
+        [&self.name, &self.udp, &self.packet_size, &self.certificate]
+            .iter()
+            .any(|outcome| outcome.has_failed())
+    }
+
+    pub(super) fn finish(self) -> Section {
+        let checks = [
+            ("name", self.name),
+            ("udp", self.udp),
+            ("packet-size", self.packet_size),
+            ("certificate", self.certificate),
+        ];
+        Section {
+            server: self.server,
+            address: self.address,
+            checks: checks.map(|(name, outcome)| (name.to_owned(), outcome)).into(),
+        }
+    }
+}
+
+/// A part of the command's output.
+pub(super) struct Section {
+    server: String,
+    address: Option<SocketAddr>,
+    checks: Vec<(String, Outcome)>,
+}
+
+impl Section {
+    /// Shows each of the agent's conditions as a failed check; none if it has none.
+    pub(super) fn of_conditions(conditions: Vec<ConditionView>) -> Option<Self> {
+        let check = |ConditionView { kind, message, remedy, since, .. }| {
+            let since = since.split_once('.').map_or(since.clone(), |(seconds, _)| format!("{seconds}Z"));
+            (kind, Outcome::Fail(format!("{message} (since {since}). {remedy}")))
+        };
+        let checks = Vec::from_iter(conditions.into_iter().map(check));
+        (!checks.is_empty()).then(|| Self { server: "this agent".to_owned(), address: None, checks })
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.checks.iter().any(|(_, outcome)| outcome.has_failed())
     }
 
     pub(super) fn to_text(&self) -> String {
-        let lines = self.checks().map(|(name, outcome)| {
+        let lines = self.checks.iter().map(|(name, outcome)| {
             let (status, detail) = outcome.status_and_detail();
             format!("  {status}  {name:<11}  {detail}\n")
         });
-        format!("{}\n{}\n", self.server, lines.concat())
+        format!("{}\n{}\n", self.server, String::from_iter(lines))
     }
 
     pub(super) fn to_json(&self) -> Value {
-        let checks = self.checks().map(|(name, outcome)| {
+        let checks = self.checks.iter().map(|(name, outcome)| {
             let (status, detail) = outcome.status_and_detail();
             json!({ "Name": name, "Status": status, "Detail": detail })
         });
-        json!({ "Server": self.server, "Address": self.address, "Failed": self.has_failed(), "Checks": checks })
-    }
-
-    fn checks(&self) -> [(&'static str, &Outcome); 4] {
-        [
-            ("name", &self.name),
-            ("udp", &self.udp),
-            ("packet-size", &self.packet_size),
-            ("certificate", &self.certificate),
-        ]
+        json!({ "Server": self.server, "Address": self.address, "Failed": self.has_failed(), "Checks": Vec::from_iter(checks) })
     }
 }

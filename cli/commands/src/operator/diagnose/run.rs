@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agent_config::{AgentConfig, addresses};
+use api::view::ConditionView;
 use api::{Address, ClientConfig, Query, TlsFiles, TlsSetupError};
 use frontend::format::OutputArgs;
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, contexts};
@@ -12,7 +13,7 @@ use futures::future::join_all;
 use wire::{with_causes, with_port};
 
 use super::checks::Origin;
-use super::report::{Outcome, Report};
+use super::report::{Outcome, Report, Section};
 
 /// The configuration of an agent that was installed from a package.
 const DEFAULT_CONFIG: &str = "/etc/nomadctl.d";
@@ -56,7 +57,7 @@ impl DiagnoseArgs {
         };
 
         let agent = self.agent_flags(config.as_ref()).client_config(context.env)?;
-        let servers = self.servers(config.as_ref(), agent).await;
+        let servers = self.servers(config.as_ref(), agent.clone()).await;
         let servers: BTreeSet<String> = servers.iter().map(|server| with_port(server)).collect();
         if servers.is_empty() {
             return Err(CommandError::usage("Found no servers to test")
@@ -64,11 +65,12 @@ impl DiagnoseArgs {
         }
 
         let reports = join_all(servers.iter().map(|server| origin.check(server))).await;
-        let reports: Vec<Report> = reports.into_iter().flatten().collect();
+        let mut reports: Vec<Section> = reports.into_iter().flatten().map(Report::finish).collect();
+        reports.extend(conditions_of_agent(context, agent).await.and_then(Section::of_conditions));
         let failed = reports.iter().filter(|report| report.has_failed()).count();
 
-        self.output.print(context.ui, &reports.iter().map(Report::to_json).collect(), || {
-            let details: String = reports.iter().map(Report::to_text).collect();
+        self.output.print(context.ui, &reports.iter().map(Section::to_json).collect(), || {
+            let details: String = reports.iter().map(Section::to_text).collect();
             format!("{details}{} of {} passed", reports.len() - failed, reports.len())
         })?;
         Ok(if failed == 0 { Exit::OK } else { Exit::FAILED })
@@ -119,6 +121,18 @@ async fn known_to_agent(api: ClientConfig) -> Vec<String> {
     });
     let replies = join_all(requests).await.into_iter().filter_map(|reply| reply.ok()?.ok());
     replies.flat_map(|reply| reply.value).collect()
+}
+
+/// Returns none if no agent runs, or if it is too old to have conditions.
+async fn conditions_of_agent(context: &Context<'_>, api: ClientConfig) -> Option<Vec<ConditionView>> {
+    let client = GlobalArgs::connect(api).ok()?;
+    let reply = tokio::time::timeout(AGENT_TIMEOUT, client.get("/v1/agent/conditions", Query::default()))
+        .await
+        .ok()?;
+    if reply.as_ref().is_err_and(|error| error.status() == Some(403)) {
+        context.ui.warn("The agent's conditions are left out: they need a token with agent:read.");
+    }
+    Some(reply.ok()?.value)
 }
 
 fn origin_of_agent(config: &AgentConfig) -> Result<Origin, CommandError> {

@@ -89,6 +89,7 @@ async fn jwt<C: Cluster>(mut call: Call<C>) -> Result<Json<AclTokenDetails<'stat
     }
     let claims =
         verify_jwt(&config, call.backend.now(), &request.login_token.0).await.map_err(not_logged_in)?;
+    log_claims(&method, &config, &claims);
     give_token(&call, &method, &claims_of(&config, &claims).map_err(not_logged_in)?).await
 }
 
@@ -140,8 +141,10 @@ async fn finish<C: Cluster>(mut call: Call<C>) -> Result<Json<AclTokenDetails<'s
         state: request.state,
         code: request.code.0,
     };
-    let claims = call.backend.logins().finish(call.backend.now(), &config, &answer).await;
-    let claims = claims_of(&config, &claims.map_err(not_logged_in)?).map_err(not_logged_in)?;
+    let claims =
+        call.backend.logins().finish(call.backend.now(), &config, &answer).await.map_err(not_logged_in)?;
+    log_claims(&method, &config, &claims);
+    let claims = claims_of(&config, &claims).map_err(not_logged_in)?;
     give_token(&call, &method, &claims).await
 }
 
@@ -187,6 +190,13 @@ fn bind(state: &State, method: &AclAuthMethod, claims: &Claims) -> Option<AclTok
     }
     let anything = token.is_management() || !token.roles.is_empty() || !token.policies.is_empty();
     anything.then_some(token)
+}
+
+/// Shows whoever writes binding rules what the provider sends.
+fn log_claims(method: &AclAuthMethod, config: &AuthMethodConfig, claims: &impl std::fmt::Display) {
+    if config.verbose {
+        tracing::info!(method = method.name, %claims, "the claims of a login");
+    }
 }
 
 async fn give_token<C: Cluster>(

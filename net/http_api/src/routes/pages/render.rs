@@ -63,6 +63,7 @@ pub(super) async fn render<C: Cluster>(
             may: &|right| allows(&authorized, right),
             account: &address.account,
             region: backend.spelled_region(),
+            server_conditions: &backend.server_conditions(),
             regions: &backend.regions(),
             settings: &backend.agent().config["UI"],
             namespace: &address.namespace,
