@@ -18,7 +18,7 @@ spawn_agent() {
 
   # Tasks inherit the agent's environment.
   spawn "$1" env -u NOMAD_TOKEN -u VAULT_TOKEN -u VAULT_ADDR -u AGENTS -u NEEDS -u PROGRAM -u TIMEOUT \
-    nomad agent "${flags[@]}"
+    $(clock_of "$1") nomad agent "${flags[@]}"
 }
 
 # Waits until a spawned process passes a check, and gives up as soon as it has exited.
@@ -80,10 +80,14 @@ start_cluster() {
   if needs vault; then trust_workload_identities; fi
 }
 
+spawn_docker() {
+  spawn docker dockerd --config-file /run/docker.json --exec-opt native.cgroupdriver=cgroupfs --bip 172.17.0.1/16 "$@"
+  await_startup docker 'request --unix-socket /run/docker.sock http://localhost/_ping'
+}
+
 start_docker() {
   echo '{}' >/run/docker.json
-  spawn docker dockerd --config-file /run/docker.json --exec-opt native.cgroupdriver=cgroupfs --bip 172.17.0.1/16
-  await_startup docker 'request --unix-socket /run/docker.sock http://localhost/_ping'
+  spawn_docker
   tar -c -C /run/rootfs . | docker import --change 'CMD ["/bin/sleep", "3600"]' - busybox:1
 }
 

@@ -22,6 +22,7 @@ const PROGRAMS: &[(&str, &str)] = &[
     ("curl", "curl"),
     ("dig", "bind9-dnsutils"),
     ("dockerd", "docker.io"),
+    ("faketime", "faketime"),
     ("git", "git"),
     ("go", "golang-go"),
     ("haproxy", "haproxy"),

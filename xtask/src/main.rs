@@ -13,6 +13,7 @@ mod compat;
 mod crash;
 mod dist;
 mod fix;
+mod host;
 mod install;
 mod lanes;
 mod nightly;
@@ -122,6 +123,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["dist", rest @ ..] => dist::dist(rest)?,
         ["nightly", "readers", option, ..] if option.starts_with('-') => bench::readers(&args[2..])?,
         ["nightly", "openapi", option, ..] if option.starts_with('-') => openapi::openapi(&args[2..])?,
+        ["nightly", "host", option, ..] if option.starts_with('-') => host::host(&args[2..])?,
         ["nightly", parts @ ..] => nightly::nightly(parts)?,
         ["sim", rest @ ..] => sim::sim(rest)?,
         ["released"] => released::released(None)?,

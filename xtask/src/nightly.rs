@@ -7,7 +7,7 @@
 use anyhow::{Result, bail};
 
 use crate::run::{cargo_optimised, release, stage, tests, tests_of_release};
-use crate::{bench, cgroup2, churn, compare, crash, install, openapi, released, sim};
+use crate::{bench, cgroup2, churn, compare, crash, host, install, openapi, released, sim};
 
 /// Generated cases of each property.
 const CASES: &str = "100000";
@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 33] = [
+const PARTS: [Part; 35] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -40,6 +40,7 @@ const PARTS: [Part; 33] = [
     ("released-0.2.0", || released::released(Some("0.2.0"))),
     ("released-0.1.0", || released::released(Some("0.1.0"))),
     ("cgroup2", || cgroup2::cgroup2(&[])),
+    ("host", || host::host(&[])),
     ("web", || stage("web interface", tests_of_release("binary", "web_")?.env("NOMADCTL_WEB_FULL", "1"))),
     ("secrets", || crate::secrets::nightly("--skip=changes::")),
     ("secrets-hour", || crate::secrets::nightly("changes::")),
@@ -50,6 +51,7 @@ const PARTS: [Part; 33] = [
     ("simulation-4", || simulation("1801..2400")),
     ("simulation-5", || simulation("2401..3000")),
     ("combined", || sim::sim(&["--world", "combined", "--seeds", "1..20000"])),
+    ("clocks", || sim::sim(&["--world", "clocks", "--seeds", "1..2000"])),
     ("drills-1", || drills(&SERVERS)),
     ("drills-2", || drills(&CLIENTS)),
     ("drills-3", || drills(&CARE)),

@@ -63,7 +63,10 @@ pub(crate) fn compare(args: &[&str]) -> Result<()> {
 
     let failures = parallel::map(&scenarios, options.jobs, |scenario| {
         let started = Instant::now();
-        let recorded = nomad.as_ref().map_or(Ok(()), |nomad| record(scenario, nomad, &options));
+        let recorded = nomad
+            .as_ref()
+            .filter(|_| !scenario.unrecorded)
+            .map_or(Ok(()), |nomad| record(scenario, nomad, &options));
         let result = recorded.and_then(|()| replay(scenario, &nomadctl, &options));
 
         let seconds = started.elapsed().as_secs();
@@ -99,7 +102,7 @@ fn record(scenario: &Scenario, nomad: &Program, options: &Options) -> Result<()>
 }
 
 fn replay(scenario: &Scenario, nomadctl: &Program, options: &Options) -> Result<()> {
-    let mut expected = recording::load_expected(scenario)?;
+    let mut expected = if scenario.unrecorded { Vec::new() } else { recording::load_expected(scenario)? };
     let run = runner::run(scenario, nomadctl)?;
 
     if let Some(failure) = &run.failure {

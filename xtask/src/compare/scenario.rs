@@ -12,7 +12,7 @@ const DEFAULT_TIMEOUT_SECS: u32 = 300;
 
 /// Needs that are programs which an ordinary test run does not install.
 const EXTERNAL_PROGRAMS: [&str; 3] = ["consul", "traefik", "vault"];
-const OTHER_NEEDS: [&str; 3] = ["acl", "bridge", "docker"];
+const OTHER_NEEDS: [&str; 4] = ["acl", "bridge", "clocks", "docker"];
 
 #[derive(Debug, Default)]
 pub(super) struct Scenario {
@@ -22,6 +22,8 @@ pub(super) struct Scenario {
     pub(super) separate_server: bool,
     pub(super) needs: BTreeSet<String>,
     pub(super) quick: bool,
+    /// Whether it is about what only nomadctl does, so that its steps are the whole test.
+    pub(super) unrecorded: bool,
     pub(super) timeout_secs: u32,
     /// The files of the working directory, including `steps`.
     pub(super) files: Vec<Section>,
@@ -93,6 +95,7 @@ impl Scenario {
             Some(("clients", count)) => self.clients = count.parse()?,
             Some(("server", "separate")) => self.separate_server = true,
             Some(("quick", quick)) => self.quick = quick.parse()?,
+            Some(("recording", "none")) => self.unrecorded = true,
             Some(("timeout", seconds)) => self.timeout_secs = seconds.parse()?,
             Some(("needs", needs)) => {
                 for need in needs.split_whitespace() {

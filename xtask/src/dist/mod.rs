@@ -51,6 +51,15 @@ pub(crate) fn dist(args: &[&str]) -> Result<()> {
     Ok(())
 }
 
+/// Returns the Debian package for this host without its licence notices, around `binary` or else the program as it ships.
+pub(crate) fn debian_package(binary: Option<PathBuf>) -> Result<Vec<u8>> {
+    let target = Target::host()?;
+    let path = binary.map_or_else(|| Toolchain::prepare(target)?.build("release"), Ok)?;
+    let program = Program { path, target };
+    let files = files::all(&program.path, &help::pages(&program)?, &[])?;
+    debian::package(&files, &version(&program)?, target.debian_arch, commit_time()?)
+}
+
 #[derive(Debug)]
 struct Options<'a> {
     target: Target,
