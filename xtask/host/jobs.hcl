@@ -30,7 +30,7 @@ job "NAME" {
         sidecar_service {
           proxy {
             upstreams {
-              destination_name = "mesh-8001"
+              destination_name = var.port == "8001" ? "mesh-8002" : "mesh-8001"
               local_bind_port  = 9000
             }
           }
