@@ -1,8 +1,9 @@
 //! Replacement of allocations whose ports are on an address that their node has lost.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, ConditionKind, Node, Timestamp};
+use model::{Alloc, AssignedPort, ConditionKind, Node, Timestamp};
 
 use super::Leader;
 use crate::request::{StopAlloc, stop_alloc};
@@ -20,7 +21,12 @@ impl Leader {
 
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
-                stays && alloc.assigned.ports.iter().any(|port| port.host_ip == *address)
+                stays
+                    && alloc
+                        .assigned
+                        .ports
+                        .iter()
+                        .any(|port| port.host_ip == *address && has_substitute(node, port))
             };
             let snapshot = Arc::clone(&self.snapshot);
             for alloc in snapshot.allocs_on_node(node.id).filter(|alloc| is_stranded(alloc)) {
@@ -36,4 +42,14 @@ impl Leader {
             }
         }
     }
+}
+
+/// Whether the port's host network has a real address of its family. Without one, the old address may only be late after a boot.
+fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
+    let Ok(lost) = port.host_ip.parse::<IpAddr>() else { return false };
+    let alias = if port.host_network.is_empty() { "default" } else { &port.host_network };
+    let networks = node.resources.networks.iter().filter(|network| *network.alias == *alias);
+    networks
+        .filter_map(|network| network.ip.parse::<IpAddr>().ok())
+        .any(|ip| !ip.is_loopback() && ip.is_ipv4() == lost.is_ipv4())
 }

@@ -33,7 +33,7 @@ impl Addresses {
             return true;
         };
         let node = shared.node.current();
-        let networks = wanted_networks(&shared.config, &node, interfaces.clone());
+        let networks = wanted_networks(&shared.config, &node, shared.db.address(), interfaces.clone());
 
         let live = shared.allocs.live();
         let of_ports = live.iter().flat_map(|context| &context.assigned.ports).map(|port| &port.host_ip);
@@ -79,12 +79,21 @@ fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
 }
 
 /// Returns the node's networks for these interfaces. A host network without a usable address keeps its old ones.
-fn wanted_networks(config: &Config, node: &Node, mut interfaces: Vec<Interface>) -> Vec<NodeNetwork> {
+fn wanted_networks(
+    config: &Config,
+    node: &Node,
+    recorded: Option<IpAddr>,
+    mut interfaces: Vec<Interface>,
+) -> Vec<NodeNetwork> {
     let known = &node.resources.networks;
-    let Some(current) = host::address(node) else { return known.clone() };
+    let Some(announced) = host::address(node) else { return known.clone() };
+    let recorded = recorded.filter(|ip| interfaces.iter().any(|interface| has(interface, *ip)));
+    let current = recorded.unwrap_or(announced);
     let holder = interfaces.iter().find(|interface| has(interface, current) && !interface.loopback);
+    // An outage of its device does not move the node to another network, such as that of storage.
+    let last = known.first().filter(|_| !announced.is_loopback()).map(|network| network.device.to_string());
     if let Some(device) =
-        config.resources.network_interface.clone().or(holder.map(|holder| holder.device.clone()))
+        config.resources.network_interface.clone().or(holder.map(|holder| holder.device.clone())).or(last)
     {
         interfaces.iter_mut().for_each(|interface| interface.default = interface.device == device);
     }
@@ -100,18 +109,15 @@ fn wanted_networks(config: &Config, node: &Node, mut interfaces: Vec<Interface>)
         };
         if of(&networks).is_empty() {
             let (old, new) = (of(known), of(&found));
-            networks.extend(if can_replace(&old, &new) { new } else { old });
+            networks.extend(if can_replace(&old, &new, recorded) { new } else { old });
         }
     }
     networks.extend(known.iter().filter(|network| network.alias.is_empty()).cloned());
     networks
 }
 
-/// Neither the loopback nor an address of the other family stands in for a real one.
-fn can_replace(old: &[NodeNetwork], new: &[NodeNetwork]) -> bool {
+fn can_replace(old: &[NodeNetwork], new: &[NodeNetwork], recorded: Option<IpAddr>) -> bool {
     let first = |networks: &[NodeNetwork]| networks.first()?.ip.parse::<IpAddr>().ok();
-    first(new).is_some_and(|new| {
-        first(old)
-            .is_none_or(|old| old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4()))
-    })
+    first(new)
+        .is_some_and(|new| Some(new) == recorded || first(old).is_none_or(|old| host::can_stand_in(old, new)))
 }

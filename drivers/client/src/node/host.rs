@@ -91,6 +91,11 @@ pub(crate) fn address(node: &Node) -> Option<IpAddr> {
     node.resources.networks.first()?.ip.parse().ok()
 }
 
+/// Neither the loopback nor an address of the other family stands in for a real one.
+pub(crate) fn can_stand_in(old: IpAddr, new: IpAddr) -> bool {
+    old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4())
+}
+
 /// Puts an address before the others of its family and interface.
 pub(crate) fn prefer(interfaces: &mut [Interface], ip: IpAddr) {
     for interface in interfaces {

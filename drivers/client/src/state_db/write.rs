@@ -208,8 +208,7 @@ impl StateDb {
 
     /// Returns what changed templates still owe a task.
     pub(crate) fn owed<T: DeserializeOwned>(&self, alloc: AllocId, task: &str) -> Option<T> {
-        let content = self.0.as_ref()?.content.lock();
-        msgpack::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
+        self.get(&format!("owed/{alloc}/{task}"))
     }
 
     /// Records what was last rendered for a task.
@@ -219,8 +218,7 @@ impl StateDb {
 
     /// Returns what was last rendered for a task.
     pub(crate) fn rendered<T: DeserializeOwned>(&self, alloc: AllocId, task: &str) -> Option<T> {
-        let content = self.0.as_ref()?.content.lock();
-        msgpack::from_slice(content.entries.get(&format!("rendered/{alloc}/{task}"))?).ok()
+        self.get(&format!("rendered/{alloc}/{task}"))
     }
 
     /// Records tokens, or forgets them. They are JSON, as the responses of Vault among them are.
@@ -277,7 +275,7 @@ impl StateDb {
         }
     }
 
-    pub(super) fn get<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
+    pub(super) fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
         msgpack::from_slice(self.0.as_ref()?.content.lock().entries.get(key)?).ok()
     }
 
