@@ -127,6 +127,11 @@ pub enum Event {
     },
     /// Somebody asks to forget everything that is terminal.
     ForceGc,
+    /// This server has compared its clock with those of the others, as a leader does every few seconds.
+    ClocksCompared {
+        /// Whether half of all servers have another date.
+        is_outvoted: bool,
+    },
     /// Time has passed: the moment of the last [`Action::WakeAt`] is there.
     Tick,
 }
@@ -334,6 +339,12 @@ impl Server {
                     leader.publish_tracked_versions(now.date, &mut actions);
                 }
             }
+            Event::ClocksCompared { is_outvoted } => {
+                if let Some(leader) = &mut self.leader {
+                    leader.is_clock_outvoted = is_outvoted;
+                    leader.check_date(now.date, &mut actions);
+                }
+            }
             Event::Replaced(start) => self.follow(now, TermEvent::Replaced, Some(start), &mut actions),
             event @ (Event::Applied { .. }
             | Event::Proposed { .. }
@@ -446,6 +457,7 @@ fn refuse(event: Event, actions: &mut Vec<Action>) {
         | Event::Pings(_)
         | Event::Leaving { .. }
         | Event::AllKnow { .. }
+        | Event::ClocksCompared { .. }
         | Event::MajorityContact { .. }
         | Event::ForceGc
         | Event::Tick => {}

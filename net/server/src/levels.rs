@@ -108,6 +108,9 @@ pub(crate) async fn run(calls: Calls, mut asked: LevelRequests) {
             // Who asked may be gone.
             let _ = question.send(members.clone());
         }
+        if leads {
+            calls.local.report_clocks(members.len()).await;
+        }
     }
 }
 

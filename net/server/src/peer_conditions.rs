@@ -12,13 +12,20 @@ use crate::Server;
 use crate::peers::Local;
 use crate::protocol::Introduction;
 use crate::seed::now;
+use crate::shell::Input;
 
 /// The time for which a server's word counts.
 const FRESH_FOR: Duration = Duration::from_secs(20);
 
 /// By the server's name.
 #[derive(Default)]
-pub(crate) struct PeerConditions(Mutex<BTreeMap<String, (Instant, Vec<AgentCondition>)>>);
+pub(crate) struct PeerConditions(Mutex<BTreeMap<String, Heard>>);
+
+struct Heard {
+    at: Instant,
+    conditions: Vec<AgentCondition>,
+    has_other_date: bool,
+}
 
 impl Local {
     /// Takes note of an introduction that has just arrived.
@@ -28,16 +35,25 @@ impl Local {
             return;
         }
 
-        self.peer_conditions.0.lock().insert(other.name.clone(), (Instant::now(), other.conditions.clone()));
-        if self.conditions.compare_clocks(&clock_subject(&other.name), other.now.unwrap_or_default()) {
+        let has_other_date =
+            self.conditions.compare_clocks(&clock_subject(&other.name), other.now.unwrap_or_default());
+        if has_other_date {
             telemetry::metrics::count("nomad.server.clock_mismatch", 1);
         }
+        let heard = Heard { at: Instant::now(), conditions: other.conditions.clone(), has_other_date };
+        self.peer_conditions.0.lock().insert(other.name.clone(), heard);
+    }
+
+    /// Tells the control loop whether half of a group of so many servers have another date than this one.
+    pub(crate) async fn report_clocks(&self, servers: usize) {
+        let against = self.peer_conditions.0.lock().values().filter(|heard| heard.has_other_date).count();
+        self.inputs.send(Input::ClocksCompared { is_outvoted: 2 * against >= servers }).await;
     }
 
     /// Forgets the servers that have not been heard lately, and compares the state's date with this host's.
     pub(crate) fn review_conditions(&self) {
         for (name, _) in
-            self.peer_conditions.0.lock().extract_if(.., |_, (heard, _)| heard.elapsed() > FRESH_FOR)
+            self.peer_conditions.0.lock().extract_if(.., |_, heard| heard.at.elapsed() > FRESH_FOR)
         {
             self.conditions.retain(ConditionKind::Clock, |subject| subject != clock_subject(&name));
         }
@@ -67,7 +83,9 @@ impl Server {
         let heard = self.inner.calls.local.peer_conditions.0.lock();
         heard
             .iter()
-            .flat_map(|(name, (_, all))| all.iter().map(|condition| (name.clone(), condition.clone())))
+            .flat_map(|(name, heard)| {
+                heard.conditions.iter().map(|condition| (name.clone(), condition.clone()))
+            })
             .collect()
     }
 }

@@ -46,6 +46,7 @@ pub(crate) enum Input {
     Pings(Vec<NodeId>),
     Leaving { node: NodeId, back_in: Nanos },
     ForceGc,
+    ClocksCompared { is_outvoted: bool },
     Stats(oneshot::Sender<ServerStats>),
 }
 
@@ -256,6 +257,7 @@ impl Running {
                 return;
             }
             Input::ForceGc => Event::ForceGc,
+            Input::ClocksCompared { is_outvoted } => Event::ClocksCompared { is_outvoted },
         };
         self.handle(event);
     }

@@ -102,8 +102,8 @@ impl Server {
         let (consensus, book) = consensus(&config, &endpoint, &region, &store, Arc::clone(&disk)).await?;
         let (inputs, received) = Shell::queue();
         let (leading, is_leading) = watch::channel(false);
-        let (clients, events) = (Arc::new(Clients::default()), Arc::new(EventLog::new(config.event_buffer)));
-        let watchers = Arc::new(Watchers::default());
+        let (clients, watchers) = (Arc::new(Clients::default()), Arc::new(Watchers::default()));
+        let events = Arc::new(EventLog::new(config.event_buffer));
         let (levels, asked) = Levels::new(Arc::clone(&store));
         let local = Local {
             conditions: conditions::Conditions::default(),
@@ -127,7 +127,6 @@ impl Server {
             seed: Arc::new(config.autopilot.clone()),
             first_scheduler: Arc::new(config.scheduler.clone()),
         };
-        let (health, seen_health) = watch::channel(GroupHealth::default());
         let calls = Calls::new(consensus.clone(), local.clone(), endpoint, region.clone());
         let shell = Shell {
             consensus: consensus.clone(),
@@ -143,10 +142,9 @@ impl Server {
         tasks.spawn(levels::run(calls.clone(), asked).boxed());
         tasks.spawn(pings::run(Arc::clone(&clients), Arc::clone(&store), calls.clone()).boxed());
         tasks.spawn(keys::run(calls.clone(), Arc::clone(&watchers), config.root_keys).boxed());
-        tasks.spawn(autopilot::run(local, health).boxed());
         tasks.spawn(authority::run(calls.clone()).boxed());
-        let joining = start_joining(&mut tasks, &config, &calls);
         let inner = Inner {
+            joining: start_joining(&mut tasks, &config, &calls),
             pool: start_workers(&mut tasks, &config, &calls),
             context: Arc::new(client_context(&config, &calls, &watchers)),
             consensus,
@@ -158,16 +156,21 @@ impl Server {
             watchers,
             started: now(),
             leading: is_leading,
-            health: seen_health,
+            health: start_autopilot(&mut tasks, local),
             region,
             disk,
             snapshot_key_file: config.snapshot_key_file,
             restoring: tokio::sync::Mutex::default(),
-            joining,
             tasks: tokio::sync::Mutex::new(tasks),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
+}
+
+fn start_autopilot(tasks: &mut JoinSet<()>, local: Local) -> watch::Receiver<GroupHealth> {
+    let (health, seen) = watch::channel(GroupHealth::default());
+    tasks.spawn(autopilot::run(local, health).boxed());
+    seen
 }
 
 fn store(config: &ServerConfig) -> Store {

@@ -1,7 +1,7 @@
 //! Correction of the region's date.
 //!
 //! The state's date is the latest of all entries, so one entry from the future would stop it until then. A leader whose clock stays
-//! well behind that date has it rewound.
+//! well behind that date has it rewound, unless the other servers contradict its clock.
 
 use model::{Nanos, Timestamp};
 use state::Command;
@@ -36,7 +36,7 @@ impl Rewind {
 }
 
 impl Leader {
-    pub(super) fn check_date(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+    pub(crate) fn check_date(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         let since = match self.rewind {
             Rewind::NotNeeded => now,
             Rewind::Confirming(since) => since,
@@ -45,7 +45,7 @@ impl Leader {
         let command = Command::RewindClock { to: now, launch_from: since };
         let is_ahead = now >= EARLIEST_DATE && self.snapshot.now.since(now) > TOLERATED_LEAD;
 
-        if !is_ahead || !self.all_know(&command) {
+        if !is_ahead || self.is_clock_outvoted || !self.all_know(&command) {
             self.rewind = Rewind::NotNeeded;
         } else if now < since + CONFIRMATION {
             self.rewind = Rewind::Confirming(since);

@@ -70,6 +70,7 @@ pub(crate) struct Leader {
     pub(super) locks: Locks,
     pub(super) trust: DateTrust,
     pub(super) rewind: Rewind,
+    pub(crate) is_clock_outvoted: bool,
     pub(super) gc: GcOptions,
     tracked_versions: usize,
     pub(super) next_gc: Timestamp,
@@ -122,6 +123,7 @@ impl Leader {
             locks: Locks::default(),
             trust,
             rewind: Rewind::NotNeeded,
+            is_clock_outvoted: false,
             gc: options.gc,
             tracked_versions: options.tracked_versions,
             next_gc: Timestamp::NEVER,
@@ -245,7 +247,8 @@ impl Leader {
             | Event::CaughtUp { .. }
             | Event::NotCaughtUp
             | Event::Replaced(_)
-            | Event::AllKnow { .. } => {}
+            | Event::AllKnow { .. }
+            | Event::ClocksCompared { .. } => {}
             Event::Applied { snapshot, applied } => self.applied(now, snapshot, &applied, actions),
             Event::Proposed { id, outcome } => self.proposed(now, id, outcome, actions),
             Event::Call { id, call } => self.take_call(now, id, call, actions),

@@ -70,3 +70,17 @@ fn neither_skew_nor_a_moment_in_the_past_nor_a_lost_clock_rewinds_the_date() {
         assert_eq!(twins.cluster.state.level, 0, "{minutes}");
     }
 }
+
+#[test]
+fn a_leader_does_not_rewind_the_date_against_the_other_servers() {
+    let mut twins = running(testkit::job("web"));
+    twins.edit();
+    let cluster = &mut twins.cluster;
+    cluster.jump(Nanos::from_mins(-YEAR));
+
+    for is_outvoted in [true, false] {
+        cluster.send(Event::ClocksCompared { is_outvoted });
+        cluster.pass(Nanos::from_mins(1));
+        assert_eq!(cluster.state.now > cluster.now, is_outvoted);
+    }
+}
