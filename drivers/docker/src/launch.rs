@@ -51,7 +51,7 @@ impl Tasks {
             logs,
             collector,
             boot: sandbox::pidfd::boot_id().ok().filter(|_| self.daemon.is_local()),
-            live_restore: connection.info.live_restore,
+            live_restore: Some(connection.info.live_restore),
             shares_cores: task.resources.cores.is_none() && config.filled("cpuset_cpus").is_none(),
             mounted_files: mounts::files(config, task),
             positions: positions.map_err(on_disk)?.unwrap_or_default(),

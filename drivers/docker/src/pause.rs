@@ -112,7 +112,7 @@ pub(crate) fn record(endpoint: &str, alloc: &str) -> Record {
         collector: None,
         mounted_files: Vec::new(),
         boot: None,
-        live_restore: false,
+        live_restore: None,
         shares_cores: false,
         positions: crate::position::Positions::default(),
     }

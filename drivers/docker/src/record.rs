@@ -46,9 +46,9 @@ pub(crate) struct Record {
     /// Whether it was started without a list of cores.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) shares_cores: bool,
-    /// Whether its daemon had `live-restore` at its start.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) live_restore: bool,
+    /// Whether its daemon had `live-restore` at its start. Versions before 0.4 did not record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) live_restore: Option<bool>,
 }
 
 /// The log files of a task.

@@ -352,7 +352,7 @@ impl Tasks {
         let signalled = Arc::new(AtomicBool::new(false));
         let monitored = MonitoredContainer {
             container: record.container.clone(),
-            live_restore: record.live_restore,
+            live_restore: record.live_restore.unwrap_or(true),
             signalled: Arc::clone(&signalled),
             collector: record.collector.clone(),
         };
