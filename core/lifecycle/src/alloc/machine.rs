@@ -392,6 +392,8 @@ impl AllocMachine {
             (ClientStatus::Complete, "All tasks have completed")
         } else if any(RunState::Running) {
             (ClientStatus::Running, "Tasks are running")
+        } else if self.awaits_its_host() {
+            (ClientStatus::Running, "Tasks wait for their host to start again")
         } else {
             (ClientStatus::Pending, "No tasks have started")
         };

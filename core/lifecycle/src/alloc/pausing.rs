@@ -31,7 +31,10 @@ impl Pause {
 
 impl AllocMachine {
     pub(super) fn pause_tasks(&mut self, now: Now, pause: Pause, actions: &mut Vec<Action>) {
-        self.tasks.iter_mut().for_each(TaskMachine::hold_back);
+        for task in &mut self.tasks {
+            let action = task.hold_back();
+            actions.extend(action.map(|action| Action::Task { task: task.rules().name.clone(), action }));
+        }
 
         let rank = self.tasks.iter().filter(|task| is_running(task)).map(rank_of).min();
         let next = self.tasks.iter().filter(|task| task.is_serving() && Some(rank_of(task)) == rank);
@@ -49,6 +52,13 @@ impl AllocMachine {
             (self.pause, self.stage) = (None, Stage::Preparing);
             actions.push(Action::Prepare);
         }
+    }
+
+    /// Whether it counts as running while its host is down. Servers give a pending allocation up despite its `disconnect` block.
+    pub(super) fn awaits_its_host(&self) -> bool {
+        self.pause == Some(Pause::HostShutdown)
+            && self.rules.task_group().is_some_and(|group| group.disconnect.is_some())
+            && self.tasks.iter().any(|task| !task.state().started_at.is_never())
     }
 }
 

@@ -184,6 +184,10 @@ impl TaskMachine {
                 if !matches!(self.stage, Stage::Preparing(_)) {
                     return Vec::new();
                 }
+                if self.paused && !self.stopping {
+                    self.stage = Stage::Waiting;
+                    return Vec::new();
+                }
                 // Of a step that was given up nobody wants to know how.
                 if !self.stopping {
                     self.record(now, kind);
@@ -279,6 +283,11 @@ impl TaskMachine {
         }
         let unhealthy = std::mem::take(&mut self.unhealthy);
         let ended = if exit.is_success() && !unhealthy { Ended::Success } else { Ended::Failure };
+        // Work that has finished before the signal of a pause was not interrupted.
+        let is_done = ended == Ended::Success && self.rules.runs_to_end;
+        if is_done && self.paused && matches!(self.stage, Stage::Delaying { .. }) {
+            self.restarting = false;
+        }
         self.record(
             now,
             TaskEventKind::Terminated {

@@ -25,7 +25,36 @@ fn with_hooks() -> Arc<Job> {
 #[test]
 fn a_shutdown_ends_tasks_in_order_and_leaves_their_work_unfinished() {
     let script = format!("{WITH_SIDECAR}1s shutdown\n2s work exit 0\n3s proxy exit 0\n90s shutdown");
-    check_alone(&with_hooks(), &script, expect![[""]]);
+    check_alone(
+        &with_hooks(),
+        &script,
+        expect![[r#"
+        0s begin
+            prepare
+            report pending (No tasks have started) proxy=pending report=pending work=pending
+        0s prepared
+            proxy: prepare
+        0s proxy prepared
+            proxy: start
+        0s proxy started
+            work: prepare
+            report running (Tasks are running) proxy=running report=pending work=pending
+        0s work prepared
+            work: start
+        0s work started
+            report running (Tasks are running) proxy=running report=pending work=running
+        1s shutdown
+            work: stop by SIGINT within 5s
+        2s work exit 0
+            work: destroy
+            proxy: stop by SIGINT within 5s
+            report running (Tasks are running) proxy=running report=pending work=pending
+        3s proxy exit 0
+            proxy: destroy
+            report pending (No tasks have started) proxy=pending report=pending work=pending
+        1m30s shutdown
+    "#]],
+    );
 }
 
 #[test]
@@ -35,14 +64,55 @@ fn work_that_was_signalled_by_an_agent_that_died_runs_again() {
         &job,
         &format!("{RUNNING}1s shutdown"),
         "2s work exit 0\n3s work prepared",
-        expect![[""]],
+        expect![[r#"
+            0s begin
+                work: stop by SIGINT within 5s
+                report running (Tasks are running) work=running
+            2s work exit 0
+                work: destroy
+                report pending (No tasks have started) work=pending
+            2s (tick)
+                work: prepare
+            3s work prepared
+                work: start
+        "#]],
     );
 }
 
 #[test]
 fn a_lost_network_is_made_again_once_its_last_task_has_left() {
     let script = format!("{WITH_SIDECAR}1s work interrupted\n1s network lost\n2s proxy exit 0\n3s prepared");
-    check_alone(&with_hooks(), &script, expect![[""]]);
+    check_alone(
+        &with_hooks(),
+        &script,
+        expect![[r#"
+        0s begin
+            prepare
+            report pending (No tasks have started) proxy=pending report=pending work=pending
+        0s prepared
+            proxy: prepare
+        0s proxy prepared
+            proxy: start
+        0s proxy started
+            work: prepare
+            report running (Tasks are running) proxy=running report=pending work=pending
+        0s work prepared
+            work: start
+        0s work started
+            report running (Tasks are running) proxy=running report=pending work=running
+        1s work interrupted
+            work: destroy
+            report running (Tasks are running) proxy=running report=pending work=pending
+        1s network lost
+            proxy: stop by SIGINT within 5s
+        2s proxy exit 0
+            proxy: destroy
+            prepare
+            report pending (No tasks have started) proxy=pending report=pending work=pending
+        3s prepared
+            proxy: prepare
+    "#]],
+    );
 }
 
 #[test]
@@ -52,5 +122,110 @@ fn jumps_of_the_date_neither_end_work_nor_delay_its_restart() {
     let script = format!(
         "{RUNNING}1s date jumps 2h\n2s work exit 1\n3s date jumps -9000h\n60s work prepared\n60s work started\n101s work exit 0"
     );
-    check_alone(&with_tasks(job, vec![task("work")]), &script, expect![[""]]);
+    check_alone(
+        &with_tasks(job, vec![task("work")]),
+        &script,
+        expect![[r#"
+        0s begin
+            prepare
+            report pending (No tasks have started) work=pending
+        0s prepared
+            work: prepare
+        0s work prepared
+            work: start
+        0s work started
+            report running (Tasks are running) work=running
+        2s work exit 1
+            work: destroy
+            report pending (No tasks have started) work=pending
+        19.3s (tick)
+            work: prepare
+        1m0s work prepared
+            work: start
+        1m0s work started
+            report running (Tasks are running) work=running
+        1m40s (tick)
+            work: stop by SIGINT within 5s
+        1m41s work exit 0
+            work: destroy
+            cleanup
+            report complete (allocation exceeded max_run_duration) work=dead
+    "#]],
+    );
+}
+
+#[test]
+fn a_shutdown_keeps_the_protection_of_a_disconnect_block() {
+    let mut job = batch();
+    job.task_groups[0].disconnect = Some(model::Disconnect::default());
+    let script = format!("{RUNNING}1s shutdown\n2s work exit 0");
+    check_alone(
+        &with_tasks(job, vec![task("work")]),
+        &script,
+        expect![[r#"
+        0s begin
+            prepare
+            report pending (No tasks have started) work=pending
+        0s prepared
+            work: prepare
+        0s work prepared
+            work: start
+        0s work started
+            report running (Tasks are running) work=running
+        1s shutdown
+            work: stop by SIGINT within 5s
+        2s work exit 0
+            work: destroy
+            report running (Tasks wait for their host to start again) work=pending
+    "#]],
+    );
+}
+
+#[test]
+fn work_that_finishes_before_the_signal_is_done() {
+    let mut work = task("work");
+    work.shutdown_delay = Nanos::from_secs(5);
+    let script = format!("{RUNNING}1s shutdown\n2s work exit 0");
+    check_alone(
+        &with_tasks(batch(), vec![work]),
+        &script,
+        expect![[r#"
+        0s begin
+            prepare
+            report pending (No tasks have started) work=pending
+        0s prepared
+            work: prepare
+        0s work prepared
+            work: start
+        0s work started
+            report running (Tasks are running) work=running
+        1s shutdown
+        2s work exit 0
+            work: destroy
+            cleanup
+            report complete (All tasks have completed) work=dead
+    "#]],
+    );
+}
+
+#[test]
+fn a_lost_network_does_not_wait_for_a_task_that_is_being_prepared() {
+    let script = "0s prepared\n1s network lost\n2s work step given up\n3s prepared";
+    check_alone(
+        &with_tasks(batch(), vec![task("work")]),
+        script,
+        expect![[r#"
+        0s begin
+            prepare
+            report pending (No tasks have started) work=pending
+        0s prepared
+            work: prepare
+        1s network lost
+            work: interrupt
+        2s work step given up
+            prepare
+        3s prepared
+            work: prepare
+    "#]],
+    );
 }

@@ -286,6 +286,10 @@ fn parse_event(words: &str) -> Event {
         "template changed" => task::Event::InputsChanged { reason: Name::from("template") },
         "prepared" => task::Event::Prepared,
         "interrupted" => task::Event::Interrupted { reason: Name::from("engine") },
+        "step given up" => task::Event::PrepareFailed {
+            kind: TaskEventKind::SetupFailure { message: Name::from("given up") },
+            recoverable: false,
+        },
         "started" => task::Event::Started,
         "start failed" => {
             task::Event::StartFailed { message: Name::from("no such image"), recoverable: true }

@@ -71,11 +71,13 @@ impl TaskMachine {
     }
 
     /// Keeps it from starting until its allocation says so again.
-    pub(crate) fn hold_back(&mut self) {
-        self.paused = true;
+    pub(crate) fn hold_back(&mut self) -> Option<Action> {
+        let was_paused = std::mem::replace(&mut self.paused, true);
         if matches!(self.stage, Stage::BackingOff { .. }) {
             self.stage = Stage::Waiting;
         }
+        // A step may wait for a sibling, which is held back too.
+        (!was_paused && matches!(self.stage, Stage::Preparing(_))).then_some(Action::Interrupt)
     }
 
     /// Whether it runs, or its driver is starting it.
