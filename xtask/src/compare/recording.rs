@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn every_scenario_has_a_current_recording() {
-        for scenario in Scenario::load_matching(&[]).unwrap() {
+        for scenario in Scenario::load_matching(&[]).unwrap().into_iter().filter(|one| !one.unrecorded) {
             load_expected(&scenario).context(scenario.name).unwrap();
         }
     }

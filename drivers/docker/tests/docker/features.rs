@@ -280,9 +280,8 @@ fn away() {
         with_daemon(|daemon| daemon.run());
         assert_eq!(health().await, Health::Healthy);
         // The daemon took its containers along.
-        let exit =
-            tokio::time::timeout(DEADLINE, driver.wait(&handle.id)).await.expect("in time").expect("exit");
-        assert_eq!((exit.exit_code, exit.signal), (3, 0));
+        let end = tokio::time::timeout(DEADLINE, driver.wait(&handle.id)).await.expect("in time");
+        assert!(matches!(end, Err(driver::TaskError::Interrupted(_))), "{end:?}");
         driver.destroy(&handle.id).await.expect("destroy");
         assert_eq!(host.leftovers(&task), Vec::<String>::new());
     });
