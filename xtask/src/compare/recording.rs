@@ -70,7 +70,8 @@ mod tests {
 
     #[test]
     fn every_scenario_has_a_current_recording() {
-        for scenario in Scenario::load_matching(&[]).unwrap().into_iter().filter(|one| !one.unrecorded) {
+        let scenarios = Scenario::load_matching(&[]).unwrap();
+        for scenario in scenarios.into_iter().filter(|scenario| !scenario.unrecorded) {
             load_expected(&scenario).context(scenario.name).unwrap();
         }
     }
