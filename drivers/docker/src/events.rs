@@ -7,7 +7,7 @@ use text::percent_encode;
 
 use crate::api::{Call, Error};
 use crate::daemon::{Connection, Daemon};
-use crate::exit::nanoseconds;
+use crate::exit::{ContainerState, nanoseconds};
 
 /// With so many events the daemon may have forgotten some. It keeps 256, and new ones arrive while it is asked.
 const MANY: usize = 200;
@@ -26,6 +26,7 @@ pub(crate) enum Cause {
 pub(crate) async fn cause_of_end(
     connection: &Connection,
     container: &str,
+    state: &ContainerState,
     had_live_restore: bool,
 ) -> Result<Cause, Error> {
     let info = connection.api.get("/info").await?;
@@ -43,13 +44,20 @@ pub(crate) async fn cause_of_end(
         Cause::OutOfMemory
     } else if has("start")
         || has("die")
-        || events.len() >= MANY
         || (had_live_restore && info["LiveRestoreEnabled"] == true)
+        || (events.len() >= MANY && !has_newer_bridge(connection, state).await?)
     {
         Cause::Unknown
     } else {
         Cause::DaemonStopped
     })
+}
+
+/// The sign of a restart that outlasts the events: a daemon that starts without containers makes its default network anew.
+async fn has_newer_bridge(connection: &Connection, state: &ContainerState) -> Result<bool, Error> {
+    let created = connection.api.get("/networks/bridge").await?["Created"].as_str().and_then(nanoseconds);
+    let started = state.started_at.as_deref().and_then(nanoseconds);
+    Ok(created.zip(started).is_some_and(|(created, started)| created > started))
 }
 
 /// Whether the daemon answers, be it with a refusal.

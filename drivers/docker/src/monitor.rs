@@ -101,7 +101,7 @@ async fn look(daemon: &Daemon, monitored: &MonitoredContainer) -> Option<End> {
 
     // Podman's containers do not depend on its service.
     if connection.libpod.is_none() && !state.oom_killed {
-        match cause_of_end(&connection, &monitored.container, monitored.live_restore).await {
+        match cause_of_end(&connection, &monitored.container, &state, monitored.live_restore).await {
             Ok(Cause::DaemonStopped) => return Some(End::Interrupted),
             // The daemon may learn of it only after the exit.
             Ok(Cause::OutOfMemory) => state.oom_killed = state.exit_code == KILLED,

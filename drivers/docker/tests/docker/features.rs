@@ -23,6 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("real_time_signals_arrive_and_unknown_names_are_refused", signals),
     ("five_lives_leave_nothing", leaks),
     ("a_daemon_that_goes_away_and_comes_back_is_noticed", away),
+    ("a_restart_is_noticed_after_the_daemon_has_forgotten_its_events", restarted_long_ago),
 ];
 
 const DEADLINE: Duration = Duration::from_secs(30);
@@ -284,6 +285,34 @@ fn away() {
         assert!(matches!(end, Err(driver::TaskError::Interrupted(_))), "{end:?}");
         driver.destroy(&handle.id).await.expect("destroy");
         assert_eq!(host.leftovers(&task), Vec::<String>::new());
+    });
+}
+
+fn restarted_long_ago() {
+    let host = host();
+    on_runtime(async {
+        let task = host.shell("trap 'exit 0' INT TERM; echo ready; while :; do sleep 0.01; done");
+        let earlier = host.driver();
+        let handle = earlier.start(task.clone()).await.unwrap_or_else(|error| panic!("{error:?}"));
+        while !stdout(&task).contains("ready") {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        drop(earlier);
+        with_daemon(|daemon| {
+            daemon.stop();
+            daemon.run();
+            let socket = daemon.endpoint().replace("unix://", "");
+            let tags = format!("http://docker/images/{IMAGE}/tag?repo=event&unused=[1-300]");
+            let tagged =
+                Command::new("curl").args(["-sf", "-X", "POST", "--unix-socket", &socket, &tags]).status();
+            assert!(tagged.expect("curl").success());
+        });
+
+        let driver = host.driver();
+        driver.recover(&handle).await.expect("recovered");
+        let end = tokio::time::timeout(DEADLINE, driver.wait(&handle.id)).await.expect("in time");
+        assert!(matches!(end, Err(driver::TaskError::Interrupted(_))), "{end:?}");
+        driver.destroy(&handle.id).await.expect("destroy");
     });
 }
 
