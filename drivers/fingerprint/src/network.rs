@@ -145,7 +145,7 @@ fn choose_default(
         position(&|interface| {
             !interface.loopback
                 && !is_container_bridge(&interface.device)
-                && interface.addresses.iter().any(|one| one.ip == ip)
+                && interface.addresses.iter().any(|address| address.ip == ip)
         })
     };
     let leads_out = |interface: &Interface| {

@@ -84,6 +84,7 @@ fn repair_links(shared: &Shared, resolves: bool) -> Result<(), MakeError> {
 
     let attached = host::ports_of(&settings.bridge)
         .map_err(|source| MakeError::Io { step: "list the bridge's links", source })?;
+    let mut outcome = Ok(());
     for (alloc, network) in shared.networks.all() {
         // Without an inode, a driver's path may lead to the namespace of any process.
         let is_own = network.inode.is_some()
@@ -91,8 +92,8 @@ fn repair_links(shared: &Shared, resolves: bool) -> Result<(), MakeError> {
         let is_detached = network.address.is_some() && !attached.contains(&make::outer(alloc));
         if is_own && is_detached && network.open_namespace().is_some() {
             tracing::warn!(%alloc, "an allocation has lost its link to bridge {}: it gets a new one", settings.bridge);
-            make::attach(settings, alloc, &network)?;
+            outcome = outcome.and(make::attach(settings, alloc, &network));
         }
     }
-    Ok(())
+    outcome
 }

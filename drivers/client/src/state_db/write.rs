@@ -132,8 +132,7 @@ impl StateDb {
 
     /// Returns what was said of the node.
     pub(crate) fn metadata(&self) -> Dynamic {
-        let stored = self.0.as_ref().and_then(|inner| inner.content.lock().entries.get("metadata").cloned());
-        stored.and_then(|bytes| msgpack::from_slice(&bytes).ok()).unwrap_or_default()
+        self.get("metadata").unwrap_or_default()
     }
 
     /// Records an assignment.
