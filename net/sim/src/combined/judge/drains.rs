@@ -1,6 +1,6 @@
 //! A drain is complete when the processes are gone, unless its deadline has passed or its node is lost (`help production`).
 
-use model::{Nanos, NodeId, Timestamp};
+use model::{Nanos, NodeEvent, NodeId, Timestamp};
 use state::{Command, State};
 
 use super::{Verdict, is_lost};
@@ -27,14 +27,15 @@ pub(super) fn check(commit: &Commit, hosts: &[Host]) -> Verdict {
 pub(super) fn is_overdue(state: &State, now: Timestamp, node: NodeId) -> bool {
     let Some(node) = state.node(node) else { return true };
     node.drain.as_ref().is_none_or(|drain| {
-        let is_change = |event: &model::NodeEvent| {
-            event.message.ends_with("updated") || event.message.ends_with("disabled")
+        let is_change = |(before, event): (&NodeEvent, &NodeEvent)| {
+            // Of two requests that overlap, neither has seen the other, so both say "set".
+            let sets_again = before.message.ends_with("strategy set") && event.message == before.message;
+            let has_changed =
+                sets_again || event.message.ends_with("updated") || event.message.ends_with("disabled");
+            has_changed && now.since(event.time) <= Nanos::from_secs(3)
         };
         drain.deadline < Nanos::ZERO
             || (drain.deadline > Nanos::ZERO && drain.force_deadline <= now)
-            || node
-                .events
-                .iter()
-                .any(|event| is_change(event) && now.since(event.time) <= Nanos::from_secs(3))
+            || node.events.iter().zip(node.events.iter().skip(1)).any(is_change)
     })
 }
