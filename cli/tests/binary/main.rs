@@ -80,6 +80,7 @@ mod upgrade;
 mod usage;
 mod web;
 mod wires;
+mod without_udp;
 mod work_dir;
 
 use std::process::ExitCode;
@@ -172,6 +173,7 @@ const DRILL_GROUPS: &[Group] = &[
             ("obstacles_in_the_network_are_named", network_paths::obstacles_are_named),
         ],
     ),
+    (&[NETWORKS, Program("haproxy")], &[("a_cluster_goes_on_without_udp", without_udp::cluster_goes_on)]),
     (&[NETWORKS, IPV6], &[("ipv6_only_hosts_form_a_cluster", network_paths::ipv6_only_hosts_form_a_cluster)]),
     (
         &[crowds::ENOUGH_FILES],

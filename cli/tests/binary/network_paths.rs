@@ -84,6 +84,8 @@ pub(crate) fn ipv6_only_hosts_form_a_cluster() {
   pass  udp          UDP port 4647 answers
   pass  packet-size  packets of 1248 bytes arrive
   pass  certificate  server.global.nomad is trusted, and accepts this host as client.global.nomad
+  pass  tcp          TCP port 4647 answers
+  pass  transport    new connections use UDP
 
 1 of 1 passed
 "
@@ -105,13 +107,14 @@ pub(crate) fn obstacles_are_named() {
         "server",
         "nft 'add table ip test; add chain ip test in { type filter hook input priority 0; }'",
     );
+    site.shell("server", "nft 'add rule ip test in tcp dport 4647 reject with tcp reset'");
     site.shell("server", "nft 'add rule ip test in udp length > 1000 drop'");
     site.assert_diagnosis(&client, "packet-size", "MTU of at least 1228");
 
     site.shell("server", "nft 'add rule ip test in udp dport 4647 drop'");
     let mut agent = site.start("client", &client);
     site.assert_diagnosis(&client, "udp", "firewall drops UDP");
-    agent.await_line("over UDP: its agent is down, or a firewall", SETTLE);
+    agent.await_line("over UDP or TCP: its agent is down, or a firewall", SETTLE);
 
     site.shell("client", "ip link set eth0 mtu 1200");
     let error = || site.nomadctl(&["node", "status", "-address=http://127.0.0.1:4646"]).stderr;

@@ -49,13 +49,6 @@ gaps! {
         effect: "The job is refused with the key, or registered with a warning where it runs safely without.",
         workaround: "Use `sidecar_service` with `upstreams`; see `nomadctl help networking`.",
     }
-    /// A fallback for networks that block QUIC.
-    TCP_TRANSPORT {
-        feature: "connections between agents over TCP",
-        effect: "Agents talk over QUIC only. Where UDP is blocked, or behind a TCP load balancer, they \
-                 cannot join.",
-        workaround: "Open UDP 4647 between all agents, and test the path with `nomadctl operator diagnose`.",
-    }
     /// Finding servers through a cloud's API.
     CLOUD_AUTO_JOIN {
         feature: "cloud auto-join entries (`provider=…`)",

@@ -24,7 +24,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use trust::Trust;
 use wire::endpoint::{Faults, Listener};
-use wire::{Credentials, Endpoint, EndpointConfig, Region};
+use wire::{Carrier, Credentials, Endpoint, EndpointConfig, Region};
 
 use crate::backend::AgentBackend;
 use crate::certificates::{self, start_trust};
@@ -60,7 +60,7 @@ pub(crate) struct Parts {
     pub(crate) http_tls: Option<Arc<rustls::ServerConfig>>,
     /// Path of the unix socket of its API.
     pub(crate) socket: PathBuf,
-    /// The UDP address at which other agents reach it.
+    /// The address at which other agents reach it.
     pub(crate) rpc: SocketAddr,
     /// A second address at which a server accepts agents, since Nomad's servers are joined at this port.
     pub(crate) serf: Option<SocketAddr>,
@@ -242,6 +242,8 @@ impl Agent {
 
 fn endpoint_config(parts: &Parts) -> EndpointConfig {
     let mut endpoint = EndpointConfig { faults: parts.faults.clone(), ..EndpointConfig::new(parts.rpc) };
+    // TCP would get around the partitions of a dev cluster.
+    endpoint.carrier = if parts.faults.is_some() { Some(Carrier::Udp) } else { parts.config.rpc_transport };
     if !parts.dev {
         let per_address = parts.config.rpc_max_conns_per_client;
         // A host that was restarted connects a few times at once, never a hundred times a second.
@@ -256,13 +258,22 @@ fn endpoint_config(parts: &Parts) -> EndpointConfig {
 
 /// Opens the ports at which other agents reach this one.
 fn bind(parts: &Parts) -> Result<(Endpoint, Listener), AgentError> {
-    let (endpoint, listener) = Endpoint::bind(endpoint_config(parts), &parts.credentials)
+    let (endpoint, mut listener) = Endpoint::bind(endpoint_config(parts), &parts.credentials)
         .map_err(|source| AgentError::Endpoint { address: parts.rpc, source: Box::new(source) })?;
-    if let Some(address) = parts.serf
-        && let Err(error) = endpoint.accept_at(address, &parts.credentials)
-    {
-        let error = wire::with_causes(&error);
-        tracing::info!(%address, error, "the port for gossip cannot be opened: join this server at its port for rpc");
+    let serf = parts.serf.and_then(|address| {
+        let opened = endpoint.accept_at(address, &parts.credentials).inspect_err(|error| {
+            let error = wire::with_causes(error);
+            tracing::info!(%address, error, "the port for gossip cannot be opened: join this server at its port for rpc");
+        });
+        opened.ok()
+    });
+    // Nobody dials a client.
+    if parts.server.is_some() && parts.config.rpc_transport != Some(Carrier::Udp) {
+        for address in endpoint.local_addr().into_iter().chain(serf) {
+            if let Err(error) = listener.listen_on_tcp(address) {
+                tracing::warn!(%address, %error, "the TCP port cannot be opened: it can be reached by UDP only");
+            }
+        }
     }
     Ok((endpoint, listener))
 }

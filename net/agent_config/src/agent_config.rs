@@ -9,8 +9,8 @@ use model::{AutopilotConfig, ClientGcOptions, Enforcement, IntroductionRules};
 use primitives::{Nanos, Secret};
 
 use super::{
-    AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection, UiSection,
-    VaultSection, WrittenKeys,
+    AuditSection, ConsulSection, JoinSection, LogSection, NetworkSection, ServerLimits, TelemetrySection,
+    UiSection, VaultSection, WrittenKeys,
 };
 
 /// The settings of an agent.
@@ -78,6 +78,8 @@ pub struct AgentConfig {
     pub http_max_conns_per_client: usize,
     /// Connections of one address to the port for agents; 0 for no cap.
     pub rpc_max_conns_per_client: usize,
+    /// The only way in which it dials other agents; `None` for UDP, with TCP as the fallback.
+    pub rpc_transport: Option<wire::Carrier>,
     /// The time limit for a TLS handshake of the HTTP API.
     pub https_handshake_timeout: Nanos,
     /// The time limit for a handshake on the port for agents.
@@ -128,6 +130,7 @@ impl Default for AgentConfig {
             plugin_dir: None,
             http_max_conns_per_client: 100,
             rpc_max_conns_per_client: 100,
+            rpc_transport: None,
             https_handshake_timeout: Nanos::from_secs(5),
             rpc_handshake_timeout: Nanos::from_secs(5),
             autopilot: AutopilotConfig::default(),
@@ -144,7 +147,7 @@ impl Default for AgentConfig {
 pub struct PortsSection {
     /// The HTTP API, over TCP.
     pub http: u16,
-    /// Everything else, over QUIC (UDP).
+    /// Everything else, over QUIC.
     pub rpc: u16,
     /// Nomad's gossip port. A server also accepts agents there; a join address with this port is contacted at the `rpc` port.
     pub serf: u16,
@@ -322,45 +325,6 @@ pub struct DrainSection {
 impl Default for DrainSection {
     fn default() -> Self {
         Self { deadline: Nanos::from_mins(60), force: false, ignore_system_jobs: false }
-    }
-}
-
-/// Networks of allocations. Keys stand in the `client` block itself.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NetworkSection {
-    /// Name of the bridge; `nomad` when empty.
-    pub bridge_name: String,
-    /// Its network, such as `172.26.64.0/20`, which is the default.
-    pub bridge_subnet: String,
-    /// Its network of IPv6, such as `fd00:26::/64`; none when empty.
-    pub bridge_subnet_v6: String,
-    /// Whether it sends packets back to where they came from.
-    pub hairpin_mode: bool,
-    /// Whether tasks get the client's DNS server; unless said, on a new client only.
-    pub service_dns: Option<bool>,
-    /// The servers that it asks for other names, instead of the host's.
-    pub dns_forwarders: Vec<String>,
-    /// Whether ports of the default host network are open on every address.
-    pub bind_wildcard: bool,
-    /// Directories of CNI plugins, separated by colons; `CNI_PATH` or the usual ones when empty.
-    pub cni_path: String,
-    /// Directory of CNI configurations; `/opt/cni/config` when empty.
-    pub cni_config_dir: String,
-}
-
-impl Default for NetworkSection {
-    fn default() -> Self {
-        Self {
-            bridge_name: String::new(),
-            bridge_subnet: String::new(),
-            bridge_subnet_v6: String::new(),
-            hairpin_mode: false,
-            service_dns: None,
-            dns_forwarders: Vec::new(),
-            bind_wildcard: true,
-            cni_path: String::new(),
-            cni_config_dir: String::new(),
-        }
     }
 }
 

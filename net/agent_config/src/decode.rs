@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use ipnet::IpNet;
 use model::{AutopilotConfig, Enforcement, IntroductionRules};
 use primitives::{Nanos, Secret};
+use wire::Carrier;
 
 use super::section::{COUNT, Section};
 use super::{
@@ -24,6 +25,8 @@ pub(crate) fn apply(mut root: Section<'_>, config: &mut AgentConfig) -> Result<(
     root.text("name", &mut config.name)?;
     path(&mut root, "data_dir", &mut config.data_dir)?;
     root.text("bind_addr", &mut config.bind_addr)?;
+    let transports = [("auto", None), ("udp", Some(Carrier::Udp)), ("tcp", Some(Carrier::Tcp))];
+    root.word("rpc_transport", "auto, udp or tcp", &transports, &mut config.rpc_transport)?;
     root.text("log_level", &mut config.log_level)?;
     root.flag("log_json", &mut config.log_json)?;
     log_section::read(&mut root, &mut config.log)?;

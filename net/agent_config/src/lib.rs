@@ -27,6 +27,7 @@ pub mod ignored_keys;
 mod join_section;
 mod load;
 mod log_section;
+mod network_section;
 mod openness;
 mod section;
 mod server_limits;
@@ -39,7 +40,7 @@ mod warnings;
 pub use address_template::host_addresses;
 pub use agent_config::{
     AclSection, AgentConfig, ClientSection, DrainSection, HostNetworkSection, HostVolumeSection,
-    NetworkSection, PortsSection, ReservedSection, ServerSection, TlsSection,
+    PortsSection, ReservedSection, ServerSection, TlsSection,
 };
 pub use audit_section::{AuditSection, AuditSink};
 pub use changes::WrittenKeys;
@@ -49,6 +50,7 @@ pub use error::ConfigError;
 pub use join_section::JoinSection;
 pub use load::{apply, known_keys, load};
 pub use log_section::LogSection;
+pub use network_section::NetworkSection;
 pub use openness::Openness;
 pub use server_limits::ServerLimits;
 pub use telemetry_section::TelemetrySection;

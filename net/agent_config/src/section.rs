@@ -81,6 +81,20 @@ impl<'a> Section<'a> {
         Ok(())
     }
 
+    /// Reads one of a few words as its meaning.
+    pub(crate) fn word<T: Copy>(
+        &mut self,
+        key: &'static str,
+        wanted: &'static str,
+        words: &[(&str, T)],
+        into: &mut T,
+    ) -> Result<(), ConfigError> {
+        let Some(item) = self.last(key) else { return Ok(()) };
+        let found = words.iter().find(|(word, _)| matches!(&item.value, Value::Text(text) if text == word));
+        *into = found.ok_or_else(|| self.wrong(&item, wanted))?.1;
+        Ok(())
+    }
+
     /// Reads something that can be switched on: what another file or a flag switched on stays on.
     pub(crate) fn flag(&mut self, key: &'static str, into: &mut bool) -> Result<(), ConfigError> {
         let mut given = false;

@@ -20,7 +20,7 @@ use crate::endpoint::{CLIENT_PING, ConnectionTask, Newcomer, Turn};
 use crate::limit::Permit;
 use crate::stall::{StallLimit, WatchedStream};
 use crate::streams::{self, Allowance, OpenStream};
-use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
+use crate::{Alpn, Carrier, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
 
 /// Application code of an orderly close.
 pub(crate) const CLOSE_DONE: u32 = 0;
@@ -145,6 +145,12 @@ impl<P: Protocol> Connection<P> {
     #[must_use]
     pub fn remote_address(&self) -> SocketAddr {
         crate::path::canonical(self.quic.remote_address())
+    }
+
+    /// Returns what carries its packets.
+    #[must_use]
+    pub fn carrier(&self) -> Carrier {
+        self.task.carrier()
     }
 
     /// Returns the present estimate of the round trip time.

@@ -1,7 +1,7 @@
 //! The QUIC endpoint of an agent: certificates, roles, ALPNs, frames and HTTP over streams.
 //!
 //! Purpose: every byte between two agents, and between the CLI and an agent over QUIC, passes through this
-//! crate. One UDP port per agent carries five protocols ([`Alpn`]); mutual TLS proves the peer's [`Role`] and
+//! crate. One port per agent carries five protocols ([`Alpn`]); mutual TLS proves the peer's [`Role`] and
 //! [`Region`], and both are part of what a connection *is*: a [`Connection<Raft>`] exists only between servers
 //! of one region, and [`frame::call`] takes only requests that were declared for that protocol.
 //!
@@ -13,6 +13,7 @@
 mod admission;
 mod alpn;
 pub mod ca;
+mod carrier;
 mod chain_only;
 mod connection;
 pub mod endpoint;
@@ -34,6 +35,7 @@ mod tls;
 
 pub use admission::{AdmissionError, admit};
 pub use alpn::Alpn;
+pub use carrier::Carrier;
 pub use connection::{Accepted, Connection};
 pub use endpoint::{DialError, Endpoint, EndpointConfig, Expect};
 pub use identity::{IdentityError, PeerIdentity};

@@ -16,7 +16,7 @@ pub const SMALL_PAYLOAD: u16 = 64;
 const PROBE_ATTEMPTS: u32 = 6;
 const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 /// The first byte of a packet of an established QUIC connection.
-const SHORT_HEADER: u8 = 0x40;
+pub(crate) const SHORT_HEADER: u8 = 0x40;
 
 /// A reason, visible on this host, why packets cannot reach a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -86,6 +86,7 @@ fn head(page: &NodePage, full: bool) -> String {
         .add("Drain", node.drain)
         .add("Eligibility", &node.scheduling_eligibility)
         .add("Status", &node.status)
+        .add_some("Transport", node.attributes.get(model::Node::TRANSPORT))
         .add("CSI Controllers", names(&node.csi_controllers))
         .add("CSI Drivers", names(&node.csi_nodes))
         .add_some("Uptime", page.host.as_ref().map(|host| uptime(host.uptime)));

@@ -1,7 +1,7 @@
 //! The whole network fails, as when a switch reboots, under agents with the default graces.
 //!
 //! `NOMADCTL_OUTAGES` sets the number of outages, up to 20. The agents share a network namespace of their own, in which `nft` drops
-//! all UDP.
+//! all UDP, and TCP between agents.
 
 use std::path::Path;
 use std::time::Duration;
@@ -115,6 +115,7 @@ pub(crate) fn network_outages() {
         let leader =
             eventually(SETTLE, || Some(site.get("status/leader").as_str()?.split_once(':')?.0.to_owned()));
         site.nft("add rule inet outage input meta l4proto udp drop");
+        site.nft("add rule inet outage input tcp dport { 4647, 4648 } drop");
         std::thread::sleep(Duration::from_secs(seconds));
         if round.is_multiple_of(2) {
             site.reconnect_leader(&leader);

@@ -110,6 +110,9 @@ pub struct Node {
 }
 
 impl Node {
+    /// The attribute that says whether the client reaches its server by `udp` or `tcp`.
+    pub const TRANSPORT: &str = "unique.network.transport";
+
     /// Events kept per node.
     pub const MAX_EVENTS: usize = 10;
 

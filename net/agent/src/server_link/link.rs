@@ -34,8 +34,10 @@ impl Link {
 }
 
 impl ServerLink for Link {
-    fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
+    fn register(&self, mut node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
         Box::pin(async move {
+            let carrier = self.0.connection().await?.carrier();
+            node.attributes.insert(Node::TRANSPORT.into(), carrier.as_str().into());
             let introduction = self.0.introduction.get().cloned();
             let message = ClientMessage::Register {
                 version: OLDEST_LINK_VERSION,

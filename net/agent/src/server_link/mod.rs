@@ -36,7 +36,7 @@ use server::{CLIENT_FRAME, FromServer, ToServer};
 use tokio::sync::{Semaphore, mpsc};
 use trust::Trust;
 use wire::frame::CallError;
-use wire::{Client, Connection, Endpoint, Region, with_port};
+use wire::{Carrier, Client, Connection, Endpoint, Region, with_port};
 
 pub use crate::server_link::call_failure::CallFailure;
 use crate::server_link::generations::Generations;
@@ -82,6 +82,8 @@ struct State {
     next: usize,
     /// The address of the server of the last connection.
     last: Option<String>,
+    /// What carried that connection.
+    carrier: Carrier,
     connection: Option<Connection<Client>>,
     /// The newest version of the protocol that the connected server is known to know.
     version: u16,
@@ -95,7 +97,8 @@ struct State {
 impl State {
     /// Returns the servers in the order in which they are tried: the known ones from the next on, then the other configured ones.
     ///
-    /// The last server follows the other known ones, since it has probably died or lost its leader.
+    /// The last server follows the other known ones, since it has probably died or lost its leader. Behind a load balancer the
+    /// configured ones come first, since the servers' own addresses are probably out of reach.
     fn in_turn(&self) -> Vec<String> {
         let (last, mut servers): (Vec<_>, Vec<_>) =
             self.servers.iter().cloned().partition(|server| self.last.as_ref() == Some(server));
@@ -103,8 +106,13 @@ impl State {
         servers.rotate_left(first);
         servers.extend(last);
         let is_known = |name: &str| self.servers.iter().any(|known| with_port(known) == with_port(name));
-        servers.extend(self.configured.iter().filter(|name| !is_known(name)).cloned());
-        servers
+        let others: Vec<String> = self.configured.iter().filter(|name| !is_known(name)).cloned().collect();
+        if self.is_behind_balancer() { [others, servers] } else { [servers, others] }.concat()
+    }
+
+    /// Whether the last connection went by TCP to an address that no server has.
+    fn is_behind_balancer(&self) -> bool {
+        self.carrier == Carrier::Tcp && self.last.as_ref().is_some_and(|last| !self.servers.contains(last))
     }
 
     /// Takes a new connection and closes the one before. What its server knows is said by the registration.
@@ -112,6 +120,7 @@ impl State {
         self.traffic.dialled += 1;
         self.next = self.next.wrapping_add(1);
         self.last = Some(connection.remote_address().to_string());
+        self.carrier = connection.carrier();
         self.version = OLDEST_LINK_VERSION;
         if let Some(before) = self.connection.replace(connection).filter(|before| !before.is_closed()) {
             before.close(reason);
@@ -127,6 +136,7 @@ impl QuicLink {
             servers,
             next: 0,
             last: None,
+            carrier: Carrier::Udp,
             connection: None,
             version: OLDEST_LINK_VERSION,
             date: None,

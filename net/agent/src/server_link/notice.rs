@@ -51,7 +51,8 @@ impl QuicLink {
     async fn turn_to_leader(&self, present: &Connection<Client>, candidates: &mut Candidates) -> bool {
         let here = present.remote_address().to_string();
         // The servers that it was told of are those of the time of its registration, which may have been the first one alone.
-        let others = self.state().in_turn().into_iter().filter(|server| *server != here);
+        let is_balancer = self.state().is_behind_balancer();
+        let others = self.state().in_turn().into_iter().filter(|server| is_balancer || *server != here);
         let mut kept = std::mem::take(&mut candidates.0);
         let mut asked = FuturesUnordered::new();
         for server in others {
@@ -62,6 +63,8 @@ impl QuicLink {
             while let Some(answer) = asked.next().await {
                 match answer {
                     Some((_, mut candidate, true)) => return candidate.0.take(),
+                    // The next stream may lead to another server.
+                    Some((_, _, false)) if is_balancer => {}
                     Some((server, candidate, false)) => drop(candidates.0.insert(server, candidate)),
                     None => {}
                 }

@@ -219,8 +219,12 @@ type Started = Result<Result<Member, client::StartError>, tokio::task::JoinError
 
 fn dialler(credentials: &Credentials) -> Result<Endpoint, FleetError> {
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
-    Endpoint::dial_only(EndpointConfig::new(any), credentials)
-        .map_err(|source| FleetError::Endpoint { address: any, source: Box::new(source) })
+    // Thousands of streams would use up the descriptors of this process.
+    Endpoint::dial_only(
+        EndpointConfig { carrier: Some(wire::Carrier::Udp), ..EndpointConfig::new(any) },
+        credentials,
+    )
+    .map_err(|source| FleetError::Endpoint { address: any, source: Box::new(source) })
 }
 
 /// The link of a node that never learns of its allocations.

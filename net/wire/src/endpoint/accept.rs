@@ -9,26 +9,50 @@ use std::net::SocketAddr;
 use std::time::Instant;
 
 use quinn::crypto::rustls::HandshakeData;
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use super::bind::Secrets;
 use super::gate::Gate;
 use super::hello;
 use super::queue::{Queue, Turn};
+use super::tcp::{Tunnel, accept_streams};
 use super::{ConnectionTask, Endpoint, Newcomer};
 use crate::connection::{CLOSE_DONE, CLOSE_REFUSED};
 use crate::limit::{Counter, Permit};
-use crate::{Accepted, AdmissionError, Alpn, IdentityError, PeerIdentity, admit};
+use crate::{Accepted, AdmissionError, Alpn, Carrier, IdentityError, PeerIdentity, admit};
 
 /// Yields the connections that peers open. Dropping it ends handshakes in progress.
 #[derive(Debug)]
 pub struct Listener {
     endpoint: Endpoint,
-    waiting: Queue<quinn::Incoming>,
+    waiting: Queue<Arrival>,
     /// Those who come from the address of another server.
-    servers: Queue<quinn::Incoming>,
+    servers: Queue<Arrival>,
     handshakes: JoinSet<Option<Accepted>>,
     counter: Counter,
+    tcp_ports: JoinSet<()>,
+    streams: Counter,
+    by_tcp: (mpsc::Sender<Arrival>, mpsc::Receiver<Arrival>),
+}
+
+/// A peer that has sent its first packet.
+#[derive(Debug)]
+pub(super) struct Arrival {
+    pub(super) incoming: quinn::Incoming,
+    /// Its stream, if it comes by TCP.
+    pub(super) tunnel: Option<Tunnel>,
+    pub(super) is_server: bool,
+}
+
+impl Arrival {
+    fn has_proved_address(&self) -> bool {
+        self.tunnel.is_some() || self.incoming.remote_address_validated()
+    }
+
+    fn refuse(self) {
+        self.incoming.refuse();
+    }
 }
 
 /// The reason for rejecting a peer that reached the port.
@@ -50,7 +74,27 @@ impl Listener {
     pub(super) fn new(endpoint: Endpoint) -> Listener {
         let waiting = Queue::new(endpoint.config.max_half_open);
         let servers = Queue::new(endpoint.config.max_half_open);
-        Listener { endpoint, waiting, servers, handshakes: JoinSet::new(), counter: Counter::default() }
+        Listener {
+            endpoint,
+            waiting,
+            servers,
+            handshakes: JoinSet::new(),
+            counter: Counter::default(),
+            tcp_ports: JoinSet::new(),
+            streams: Counter::default(),
+            by_tcp: mpsc::channel(1),
+        }
+    }
+
+    /// Accepts by TCP too, at this address.
+    pub fn listen_on_tcp(&mut self, addr: SocketAddr) -> std::io::Result<()> {
+        self.tcp_ports.spawn(accept_streams(
+            self.endpoint.clone(),
+            addr,
+            self.streams.clone(),
+            self.by_tcp.0.clone(),
+        )?);
+        Ok(())
     }
 
     /// Returns the next admitted connection; `None` when the endpoint was closed. Cancel safe.
@@ -67,32 +111,36 @@ impl Listener {
                 }
                 (turn, incoming) = self.waiting.next() => self.start(turn, incoming),
                 (turn, incoming) = self.servers.next() => self.start(turn, incoming),
-                incoming = self.endpoint.incoming() => self.queue(incoming?),
+                incoming = self.endpoint.incoming() => {
+                    let incoming = incoming?;
+                    let is_server = self.endpoint.gate.is_server(incoming.remote_address());
+                    self.queue(Arrival { incoming, tunnel: None, is_server });
+                }
+                Some(arrival) = self.by_tcp.1.recv() => self.queue(arrival),
             }
         }
     }
 
-    fn queue(&mut self, incoming: quinn::Incoming) {
-        let is_server = self.endpoint.gate.is_server(incoming.remote_address());
-        let queue = if is_server { &mut self.servers } else { &mut self.waiting };
-        if queue.len() >= self.endpoint.config.retry_above && !incoming.remote_address_validated() {
+    fn queue(&mut self, arrival: Arrival) {
+        let queue = if arrival.is_server { &mut self.servers } else { &mut self.waiting };
+        if queue.len() >= self.endpoint.config.retry_above && !arrival.has_proved_address() {
             // An address without a token may always be asked to retry, so this cannot fail.
-            let _ = incoming.retry();
+            let _ = arrival.incoming.retry();
             return;
         }
-        queue.push(incoming, Instant::now()).into_iter().for_each(quinn::Incoming::refuse);
+        queue.push(arrival, Instant::now()).into_iter().for_each(Arrival::refuse);
     }
 
-    fn start(&mut self, turn: Option<Turn>, incoming: quinn::Incoming) {
-        let Some(turn) = turn else { return incoming.refuse() };
-        let addr = crate::path::canonical(incoming.remote_address());
+    fn start(&mut self, turn: Option<Turn>, arrival: Arrival) {
+        let Some(turn) = turn else { return arrival.refuse() };
+        let addr = crate::path::canonical(arrival.incoming.remote_address());
         let Some(permit) = self.counter.admit(addr.ip(), self.endpoint.config.limits) else {
-            if incoming.remote_address_validated() {
+            if arrival.has_proved_address() {
                 tracing::warn!(%addr, "an address has too many connections (limits.rpc_max_conns_per_client): a further one is refused");
-                incoming.refuse();
+                arrival.refuse();
             } else {
                 // Whoever forges the address of another must not have that one refused.
-                let _ = incoming.retry();
+                let _ = arrival.incoming.retry();
             }
             return;
         };
@@ -102,10 +150,12 @@ impl Listener {
         let gate = self.endpoint.gate.clone();
         self.handshakes.spawn(async move {
             turn.begin(gate.behind(Instant::now())).await;
-            let task = ConnectionTask::default();
+            let task =
+                ConnectionTask::new(if arrival.tunnel.is_some() { Carrier::Tcp } else { Carrier::Udp });
             // Until it turns out to be no client: those are many, and are sent little.
             task.send_singly(true);
-            let handshake = task.within(|| incoming.into_future());
+            let handshake = task.within(|| arrival.incoming.into_future());
+            drop(arrival.tunnel);
             let connection = tokio::time::timeout(limit, handshake).await;
             let accepted = match connection {
                 Ok(connection) => greet(connection, &secrets, &gate, max_streams, permit, turn, task).await,
@@ -132,7 +182,12 @@ async fn greet(
     }
     match identify(&connection, secrets) {
         Ok((alpn, peer)) => {
-            gate.note(connection.remote_address(), alpn);
+            let mut addr = connection.remote_address();
+            if task.carrier() == Carrier::Tcp {
+                // Each stream has another port.
+                addr.set_port(0);
+            }
+            gate.note(addr, alpn);
             task.send_singly(alpn == Alpn::Client);
             hello::send(&connection).await?;
             turn.limit();
@@ -183,6 +238,8 @@ fn is_abandoned(error: &quinn::ConnectionError) -> bool {
             close.error_code == quinn::TransportErrorCode::APPLICATION_ERROR
         }
         quinn::ConnectionError::ApplicationClosed(close) => close.error_code == CLOSE_DONE.into(),
+        // Its TCP stream has ended.
+        quinn::ConnectionError::LocallyClosed => true,
         _ => false,
     }
 }

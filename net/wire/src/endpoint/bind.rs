@@ -9,17 +9,17 @@ use std::time::Duration;
 
 use parking_lot::RwLock;
 use quinn::Runtime as _;
-use quinn::crypto::rustls::QuicServerConfig;
 
 use super::Faults;
 use super::accept::Listener;
 use super::gate::Gate;
 use super::runtime::QuicRuntime;
 use super::socket::FilteredSocket;
+use super::tcp::{Fallback, Tunnels};
 use super::{newcomer, reset, socket, transport};
 use crate::limit::Limits;
 use crate::regions::Regions;
-use crate::{Alpn, Credentials, CredentialsError, PeerIdentity};
+use crate::{Alpn, Carrier, Credentials, CredentialsError, PeerIdentity};
 
 /// Settings of an endpoint.
 #[derive(Clone, Debug)]
@@ -43,7 +43,9 @@ pub struct EndpointConfig {
     pub roams: bool,
     /// Whether hosts without a certificate may ask for one. Without it, whoever has none does not get through the handshake.
     pub admits: bool,
-    /// Lets the network be made bad while the endpoint runs; for development clusters.
+    /// The only way in which it dials; `None` for UDP, with TCP as the fallback.
+    pub carrier: Option<Carrier>,
+    /// Lets the network be made bad while the endpoint runs; for development clusters. They do not touch TCP.
     pub faults: Option<Faults>,
 }
 
@@ -61,6 +63,7 @@ impl EndpointConfig {
             idle_timeout: transport::MAX_SILENCE,
             roams: false,
             admits: false,
+            carrier: None,
             faults: None,
         }
     }
@@ -88,6 +91,8 @@ pub(super) struct Secrets {
     pub(super) regions: Regions,
     /// Whether the certificate is one that no other agent knows.
     pub(super) is_provisional: bool,
+    /// `None` if the endpoint only dials.
+    pub(super) server: Option<quinn::ServerConfig>,
     pub(super) client: [quinn::ClientConfig; Alpn::ALL.len()],
     /// For gossip with servers whose region is not known yet.
     pub(super) joining: quinn::ClientConfig,
@@ -104,7 +109,8 @@ pub struct Endpoint {
     pub(super) config: Arc<EndpointConfig>,
     pub(super) secrets: Arc<RwLock<Arc<Secrets>>>,
     pub(super) gate: Gate,
-    accepts: bool,
+    pub(super) tunnels: Tunnels,
+    pub(super) fallback: Fallback,
 }
 
 impl Endpoint {
@@ -113,15 +119,14 @@ impl Endpoint {
         config: EndpointConfig,
         credentials: &Credentials,
     ) -> Result<(Endpoint, Listener), BindError> {
-        let server = transport::server_config(&config, credentials.server_crypto(config.admits)?);
-        let endpoint = Endpoint::open(config, credentials, Some(server))?;
+        let endpoint = Endpoint::open(config, credentials, true)?;
         let listener = Listener::new(endpoint.clone());
         Ok((endpoint, listener))
     }
 
     /// Opens an endpoint that only dials, as the command line does.
     pub fn dial_only(config: EndpointConfig, credentials: &Credentials) -> Result<Endpoint, BindError> {
-        Endpoint::open(config, credentials, None)
+        Endpoint::open(config, credentials, false)
     }
 
     /// Accepts at one more port, for peers that were told that one; it dials from its first port. Returns the address.
@@ -133,13 +138,9 @@ impl Endpoint {
         Ok(bound)
     }
 
-    fn open(
-        config: EndpointConfig,
-        credentials: &Credentials,
-        server: Option<quinn::ServerConfig>,
-    ) -> Result<Endpoint, BindError> {
-        let accepts = server.is_some();
-        let secrets = Secrets::new(&config, credentials)?;
+    fn open(config: EndpointConfig, credentials: &Credentials, accepts: bool) -> Result<Endpoint, BindError> {
+        let secrets = Secrets::new(&config, credentials, accepts)?;
+        let server = secrets.server.clone();
         let gate = Gate::default();
         let (quic, _) = open(&config, config.addr, credentials, server, accepts.then(|| gate.clone()))?;
         Ok(Endpoint {
@@ -148,20 +149,16 @@ impl Endpoint {
             config: Arc::new(config),
             secrets: Arc::new(RwLock::new(Arc::new(secrets))),
             gate,
-            accepts,
+            tunnels: Tunnels::new(),
+            fallback: Fallback::default(),
         })
     }
 
     /// Replaces certificate, key and trusted CAs for connections made from now on; existing ones keep theirs.
     pub fn replace_credentials(&self, credentials: &Credentials) -> Result<(), CredentialsError> {
-        let secrets = Arc::new(Secrets::new(&self.config, credentials)?);
-        if self.accepts {
-            let crypto: Arc<QuicServerConfig> = credentials.server_crypto(self.config.admits)?;
-            let server = transport::server_config(&self.config, crypto);
-            if let Some(second) = self.second.get() {
-                second.set_server_config(Some(server.clone()));
-            }
-            self.quic.set_server_config(Some(server));
+        let secrets = Arc::new(Secrets::new(&self.config, credentials, self.secrets().server.is_some())?);
+        for quic in std::iter::once(&self.quic).chain(self.second.get()) {
+            quic.set_server_config(secrets.server.clone());
         }
         *self.secrets.write() = secrets;
         Ok(())
@@ -186,6 +183,7 @@ impl Endpoint {
 
     /// Closes all connections with a reason, and accepts no more.
     pub fn close(&self, reason: &str) {
+        self.tunnels.close(reason);
         for quic in std::iter::once(&self.quic).chain(self.second.get()) {
             quic.close(crate::connection::CLOSE_DONE.into(), reason.as_bytes());
         }
@@ -203,7 +201,10 @@ impl Endpoint {
     /// Waits until the peers have heard of closed connections, or `limit` has passed.
     pub async fn wait_idle(&self, limit: Duration) {
         // The only loss at the limit is that a peer learns of the close by its idle timeout.
-        let _ = tokio::time::timeout(limit, self.quic.wait_idle()).await;
+        let _ = tokio::time::timeout(limit, async {
+            tokio::join!(self.quic.wait_idle(), self.tunnels.wait_idle())
+        })
+        .await;
     }
 
     pub(super) fn secrets(&self) -> Arc<Secrets> {
@@ -237,13 +238,19 @@ impl std::fmt::Debug for Endpoint {
 }
 
 impl Secrets {
-    fn new(config: &EndpointConfig, credentials: &Credentials) -> Result<Secrets, CredentialsError> {
+    fn new(
+        config: &EndpointConfig,
+        credentials: &Credentials,
+        accepts: bool,
+    ) -> Result<Secrets, CredentialsError> {
         let client = |alpn| -> Result<quinn::ClientConfig, CredentialsError> {
             Ok(transport::client_config(config, alpn, credentials.client_crypto(alpn)?))
         };
         let [raft, peer, agent, gossip, http] = Alpn::ALL;
         let joining = credentials.nameless_crypto(gossip)?;
+        let server = accepts.then(|| credentials.server_crypto(config.admits)).transpose()?;
         Ok(Secrets {
+            server: server.map(|crypto| transport::server_config(config, crypto)),
             identity: credentials.identity().clone(),
             regions: credentials.regions().clone(),
             is_provisional: credentials.is_provisional,

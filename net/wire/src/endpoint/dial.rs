@@ -7,8 +7,9 @@ use std::net::SocketAddr;
 
 use quinn::ConnectionError;
 
+use super::Endpoint;
+use super::handshake::Handshake;
 use super::hello::{self, HelloError};
-use super::{ConnectionTask, Endpoint};
 use crate::connection::CLOSE_REFUSED;
 use crate::path::Obstacle;
 use crate::{AdmissionError, Connection, Gossip, IdentityError, PeerIdentity, Protocol, Region, Role, admit};
@@ -70,7 +71,7 @@ pub enum DialError {
     },
     /// Nobody answered in time.
     #[error(
-        "no answer from {addr} over UDP: its agent is down, or a firewall or a small MTU is in the way (see 'nomadctl operator \
+        "no answer from {addr} over UDP or TCP: its agent is down, or a firewall is in the way (see 'nomadctl operator \
          diagnose')"
     )]
     NoAnswer {
@@ -190,14 +191,8 @@ impl Endpoint {
         check: impl Fn(&PeerIdentity) -> Result<(), String>,
     ) -> Result<Connection<P>, DialError> {
         self.gate.note(addr, P::ALPN);
-        let task = ConnectionTask::default();
-        let connecting = task
-            .within(|| self.quic.connect_with(config, addr, expected))
-            .map_err(|error| self.with_obstacle(DialError::Address { addr, reason: error.to_string() }))?;
-        let connection = tokio::time::timeout(hello::LIMIT, connecting)
-            .await
-            .map_err(|_| self.with_obstacle(DialError::NoAnswer { addr }))?
-            .map_err(|error| self.with_obstacle(explain(addr, P::ALPN.name(), expected, error)))?;
+        let (connection, task) =
+            Handshake { endpoint: self, addr, config, alpn: P::ALPN.name(), expected }.run().await?;
         let secrets = self.secrets();
         let own = &secrets.identity.region;
         let wrong = |reason| DialError::WrongPeer { addr, expected: expected.to_owned(), reason };
@@ -292,6 +287,7 @@ mod tests {
         let (identity, regions) = (endpoint.identity(), endpoint.secrets().regions.clone());
         let [joining, asking] = [config(Alpn::Gossip), config(Alpn::Http)];
         *endpoint.secrets.write() = Arc::new(Secrets {
+            server: None,
             identity,
             regions,
             client: Alpn::ALL.map(config),

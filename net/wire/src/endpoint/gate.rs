@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 use std::io::IoSliceMut;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -38,6 +38,10 @@ struct State {
 }
 
 impl State {
+    fn is_shut(&self, now: Instant) -> bool {
+        self.is_crowded || self.behind(now) > LATE
+    }
+
     fn behind(&self, now: Instant) -> Duration {
         self.behind_since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
     }
@@ -58,6 +62,16 @@ impl Gate {
     /// Whether another server of the region was met at this address. It proves nothing: the handshake does.
     pub(super) fn is_server(&self, addr: SocketAddr) -> bool {
         self.0.lock().servers.contains(&canonical(addr))
+    }
+
+    /// The same for a TCP stream, whose port says nothing.
+    pub(super) fn has_server_on(&self, ip: IpAddr) -> bool {
+        self.0.lock().servers.iter().any(|server| server.ip() == ip.to_canonical())
+    }
+
+    /// Whether new connections are dropped.
+    pub(super) fn is_shut(&self) -> bool {
+        self.0.lock().is_shut(Instant::now())
     }
 
     /// Returns an upper bound on the time that the next packet to be read has waited.
@@ -87,7 +101,7 @@ impl Gate {
     fn read(&self, is_empty: bool, now: Instant) -> bool {
         let mut state = self.0.lock();
         state.behind_since = if is_empty { None } else { state.behind_since.or(Some(now)) };
-        state.is_crowded || state.behind(now) > LATE
+        state.is_shut(now)
     }
 }
 

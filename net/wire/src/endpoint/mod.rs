@@ -1,4 +1,4 @@
-//! The agent's UDP port.
+//! The agent's port: UDP, and TCP where that is blocked.
 //!
 //! Purpose: one endpoint that accepts and dials connections of all protocols.
 //! Limits: 0-RTT is off; above [`EndpointConfig::retry_above`] half-open handshakes a stranger has to prove its
@@ -10,6 +10,7 @@ mod bind;
 mod dial;
 mod faults;
 mod gate;
+mod handshake;
 mod hello;
 mod newcomer;
 mod queue;
@@ -17,6 +18,7 @@ mod reset;
 mod roam;
 mod runtime;
 mod socket;
+mod tcp;
 mod transport;
 
 pub use accept::Listener;
@@ -28,4 +30,5 @@ pub(crate) use newcomer::ADMISSION;
 pub use newcomer::{AskError, Newcomer, Stranger};
 pub(crate) use queue::Turn;
 pub(crate) use runtime::ConnectionTask;
+pub use tcp::probe_tcp;
 pub(crate) use transport::{CLIENT_PING, RECEIVE_WINDOW, STREAM_WINDOW};

@@ -17,6 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::dial::explain;
+use super::handshake::Handshake;
 use super::{DialError, Endpoint, Turn};
 use crate::connection::CLOSE_DONE;
 use crate::frame::{CallError, once};
@@ -100,14 +101,11 @@ impl Endpoint {
         Q: Serialize,
         A: DeserializeOwned,
     {
-        let connecting = self
-            .quic
-            .connect_with(self.secrets().asking.clone(), addr, ANY_SERVER)
-            .map_err(|error| self.with_obstacle(DialError::Address { addr, reason: error.to_string() }))?;
+        let config = self.secrets().asking.clone();
         let exchange = async {
-            let connected = connecting.await;
-            let quic =
-                connected.map_err(|error| self.with_obstacle(explain(addr, ADMISSION, ANY_SERVER, error)))?;
+            let (quic, _) = Handshake { endpoint: self, addr, config, alpn: ADMISSION, expected: ANY_SERVER }
+                .run()
+                .await?;
             let answer = once::ask(&quic, question, CAP).await;
             let identity = quic.peer_identity().and_then(|identity| identity.downcast().ok());
             quic.close(CLOSE_DONE.into(), b"asked");

@@ -30,6 +30,14 @@ pub(super) fn endpoint_config(credentials: &Credentials, addr: SocketAddr) -> En
     config
 }
 
+/// Returns the settings of an endpoint on a TCP stream. Its key is random: with that of the UDP port, it would hand out the token
+/// of any connection there.
+pub(super) fn tunnel_config() -> EndpointConfig {
+    let mut config = EndpointConfig::default();
+    config.cid_generator(|| Box::new(RandomIds));
+    config
+}
+
 /// Connection ids without a mark of this run: those of an earlier run must not be told apart, or their packets would
 /// be dropped without an answer.
 struct RandomIds;

@@ -15,6 +15,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime};
 
+use crate::Carrier;
+
 /// Time between the moments at which long timers expire; it divides a second. A coarser grid saves more, but a packet of
 /// consensus may wait behind all pings of one moment: 80 of them with 5,000 clients.
 pub(super) const GRID: Duration = Duration::from_millis(25);
@@ -36,6 +38,7 @@ pub(crate) struct ConnectionTask(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
+    carrier: Carrier,
     has_run: AtomicBool,
     sends_singly: AtomicBool,
     delay_millis: AtomicU32,
@@ -43,6 +46,14 @@ struct Shared {
 }
 
 impl ConnectionTask {
+    pub(super) fn new(carrier: Carrier) -> Self {
+        Self(Arc::new(Shared { carrier, ..Shared::default() }))
+    }
+
+    pub(crate) fn carrier(&self) -> Carrier {
+        self.0.carrier
+    }
+
     /// Runs `work` on behalf of the connection. quinn spawns the task within the call that begins a handshake.
     pub(super) fn within<T>(&self, work: impl FnOnce() -> T) -> T {
         CURRENT.sync_scope(self.clone(), work)

@@ -13,3 +13,4 @@ mod refusals;
 mod renewals;
 mod restart;
 mod roaming;
+mod tcp;

@@ -1,11 +1,12 @@
-//! The checks of one server: name resolution, UDP, packet size, certificates. Each needs the ones before it.
+//! The checks of one server: name resolution, UDP with its packet size, TCP, certificates. One of UDP and TCP is enough.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use futures::future::join_all;
+use wire::endpoint::probe_tcp;
 use wire::path::{self, Obstacle, QUIC_PAYLOAD, SMALL_PAYLOAD};
-use wire::{Credentials, DialError, Endpoint, EndpointConfig, Expect, with_causes};
+use wire::{Carrier, Credentials, DialError, Endpoint, EndpointConfig, Expect, with_causes};
 
 use super::report::{Outcome, Report};
 
@@ -16,6 +17,8 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 pub(super) struct Origin {
     /// The address that its agent binds, if that is known.
     pub(super) ip: Option<IpAddr>,
+    /// Its setting `rpc_transport`.
+    pub(super) carrier: Option<Carrier>,
     /// Its certificates or, without usable ones, the outcome of checking them.
     pub(super) credentials: Result<Credentials, Outcome>,
 }
@@ -33,14 +36,25 @@ impl Origin {
 
     async fn check_address(&self, server: &str, address: SocketAddr) -> Report {
         let mut report = Report::new(server, Some(address), Outcome::Pass(format!("resolves to {address}")));
-        report.udp = self.udp(address).await;
-        if !report.has_failed() {
-            report.packet_size = self.packet_size(address).await;
-        }
-        if !report.has_failed() {
-            report.certificate = self.certificate(address).await;
+        let by_udp = async {
+            report.udp = self.udp(address).await;
+            if !report.udp.has_failed() {
+                report.packet_size = self.packet_size(address).await;
+            }
+        };
+        ((), report.tcp) = futures::join!(by_udp, self.tcp(address));
+
+        if let Some(carrier) = report.choose_carrier(self.carrier) {
+            report.certificate = self.certificate(address, carrier).await;
         }
         report
+    }
+
+    async fn tcp(&self, address: SocketAddr) -> Outcome {
+        match probe_tcp(self.ip, address).await {
+            Ok(()) => Outcome::Pass(format!("TCP port {} answers", address.port())),
+            Err(error) => Outcome::Fail(format!("no server answers at TCP port {}: {error}", address.port())),
+        }
     }
 
     async fn udp(&self, address: SocketAddr) -> Outcome {
@@ -69,12 +83,15 @@ impl Origin {
         })
     }
 
-    async fn certificate(&self, address: SocketAddr) -> Outcome {
+    async fn certificate(&self, address: SocketAddr, carrier: Carrier) -> Outcome {
         let credentials = match &self.credentials {
             Ok(credentials) => credentials,
             Err(outcome) => return outcome.clone(),
         };
-        let config = EndpointConfig::new(path::source_address(self.ip, address));
+        let config = EndpointConfig {
+            carrier: Some(carrier),
+            ..EndpointConfig::new(path::source_address(self.ip, address))
+        };
         let endpoint = match Endpoint::dial_only(config, credentials) {
             Ok(endpoint) => endpoint,
             Err(error) => return Outcome::Fail(with_causes(&error)),

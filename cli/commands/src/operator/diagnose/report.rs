@@ -4,12 +4,15 @@ use std::net::SocketAddr;
 
 use api::view::ConditionView;
 use serde_json::{Value, json};
+use wire::Carrier;
 
 /// The result of one check, with its explanation.
 #[derive(Clone, Debug)]
 pub(super) enum Outcome {
     Pass(String),
     Fail(String),
+    /// It has failed, but is not needed.
+    Warn(String),
     Skip(String),
 }
 
@@ -22,6 +25,7 @@ impl Outcome {
         match self {
             Self::Pass(detail) => ("pass", detail),
             Self::Fail(detail) => ("fail", detail),
+            Self::Warn(detail) => ("warn", detail),
             Self::Skip(detail) => ("skip", detail),
         }
     }
@@ -35,6 +39,8 @@ pub(super) struct Report {
     pub(super) udp: Outcome,
     pub(super) packet_size: Outcome,
     pub(super) certificate: Outcome,
+    pub(super) tcp: Outcome,
+    transport: Outcome,
 }
 
 impl Report {
@@ -48,13 +54,25 @@ impl Report {
             udp: skipped(),
             packet_size: skipped(),
             certificate: skipped(),
+            tcp: skipped(),
+            transport: skipped(),
         }
     }
 
-    pub(super) fn has_failed(&self) -> bool {
-        [&self.name, &self.udp, &self.packet_size, &self.certificate]
-            .iter()
-            .any(|outcome| outcome.has_failed())
+    /// Returns what a new connection would use, if anything works. Failures of the other way then become warnings.
+    pub(super) fn choose_carrier(&mut self, forced: Option<Carrier>) -> Option<Carrier> {
+        let ways = [(Carrier::Udp, &self.packet_size), (Carrier::Tcp, &self.tcp)];
+        let (carrier, _) = ways.into_iter().find(|(carrier, outcome)| {
+            matches!(outcome, Outcome::Pass(_)) && forced.is_none_or(|forced| forced == *carrier)
+        })?;
+
+        for outcome in [&mut self.udp, &mut self.packet_size, &mut self.tcp] {
+            if let Outcome::Fail(detail) = outcome {
+                *outcome = Outcome::Warn(std::mem::take(detail));
+            }
+        }
+        self.transport = Outcome::Pass(format!("new connections use {}", carrier.as_str().to_uppercase()));
+        Some(carrier)
     }
 
     pub(super) fn finish(self) -> Section {
@@ -63,6 +81,8 @@ impl Report {
             ("udp", self.udp),
             ("packet-size", self.packet_size),
             ("certificate", self.certificate),
+            ("tcp", self.tcp),
+            ("transport", self.transport),
         ];
         Section {
             server: self.server,

@@ -22,7 +22,7 @@ const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Test the network path from this host to each server
 ///
-/// Checks that a server's name resolves, that its UDP port answers, that packets are allowed to be large enough, and
+/// Checks that a server's name resolves, that it answers by UDP or TCP, that packets are allowed to be large enough, and
 /// that both sides accept each other's certificate. It needs neither a leader nor a running agent on this host.
 ///
 /// Without arguments it tests the servers in the agent's configuration and those that the running agent knows. It uses
@@ -145,7 +145,7 @@ fn origin_of_agent(config: &AgentConfig) -> Result<Origin, CommandError> {
         Ok((credentials, _)) => Ok(credentials),
         Err(error) => Err(Outcome::Fail(with_causes(&error))),
     };
-    Ok(Origin { ip: Some(bound[0].ip()), credentials })
+    Ok(Origin { ip: Some(bound[0].ip()), carrier: config.rpc_transport, credentials })
 }
 
 fn origin_of_command_line(files: &TlsFiles) -> Origin {
@@ -159,5 +159,5 @@ fn origin_of_command_line(files: &TlsFiles) -> Origin {
             Outcome::Fail(error.to_string())
         }
     });
-    Origin { ip: None, credentials }
+    Origin { ip: None, carrier: None, credentials }
 }
