@@ -15,6 +15,7 @@ pub mod mount_table;
 pub mod network;
 pub mod open_files;
 pub mod own_limits;
+pub mod own_memory;
 pub mod pidfd;
 pub mod proc_stat;
 #[cfg(feature = "tokio")]
@@ -23,6 +24,7 @@ pub mod secrets;
 pub mod session;
 pub mod spawn;
 pub mod streams;
+pub mod tcp;
 mod texts;
 pub mod user;
 #[cfg(feature = "tokio")]
