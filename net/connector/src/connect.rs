@@ -2,6 +2,9 @@
 //!
 //! Limits: each address of a host name is tried once, in the resolver's order.
 
+use std::io;
+use std::net::IpAddr;
+use std::path::Path;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -22,6 +25,7 @@ pub struct Connector {
     pub(crate) proxies: Proxies,
     system_cas: Arc<SystemCas>,
     step_timeout: Option<Duration>,
+    forbidden: Vec<IpAddr>,
 }
 
 impl Connector {
@@ -40,6 +44,7 @@ impl Connector {
             proxies: Proxies::from_variables(variable),
             system_cas: Arc::new(SystemCas::new(CaLocations::from_variables(variable))),
             step_timeout: None,
+            forbidden: Vec::new(),
         }
     }
 
@@ -55,6 +60,12 @@ impl Connector {
         Self { step_timeout: Some(timeout), ..self.clone() }
     }
 
+    /// Returns a connector that refuses to dial these addresses, whatever name leads to them.
+    #[must_use]
+    pub fn forbidding(self, addresses: Vec<IpAddr>) -> Self {
+        Self { forbidden: addresses, ..self }
+    }
+
     #[must_use]
     pub fn ca_locations(&self) -> &CaLocations {
         &self.system_cas.locations
@@ -63,6 +74,15 @@ impl Connector {
     /// Reads the files of TLS settings on this thread.
     pub fn load_tls_blocking(&self, tls: &Tls) -> Result<TlsClient, TlsError> {
         TlsClient::new(tls, &self.system_cas)
+    }
+
+    /// The same with the caller's way of reading a file, such as one that stays below a directory.
+    pub fn load_tls_with(
+        &self,
+        tls: &Tls,
+        read: impl Fn(&Path) -> io::Result<Vec<u8>>,
+    ) -> Result<TlsClient, TlsError> {
+        TlsClient::read_with(tls, &self.system_cas, &read)
     }
 
     /// Reads the files of TLS settings.
@@ -83,7 +103,7 @@ impl Connector {
                 let stream = self.dial_proxy(&proxy).await?;
                 self.step(proxy.tunnel(stream, server)).await.map_err(|error| proxy.blame(error))?
             }
-            None => self.step(dial(server)).await?,
+            None => self.step(dial(server, &self.forbidden)).await?,
         };
 
         match tls {
@@ -94,7 +114,7 @@ impl Connector {
 
     pub(crate) async fn dial_proxy(&self, proxy: &Proxy) -> Result<Box<dyn Stream>, ConnectError> {
         let connecting = async {
-            let stream = dial(&proxy.endpoint).await?;
+            let stream = dial(&proxy.endpoint, &self.forbidden).await?;
             if !proxy.uses_tls {
                 return Ok(stream);
             }
@@ -111,11 +131,14 @@ impl Connector {
     }
 }
 
-async fn dial(endpoint: &Endpoint) -> Result<Box<dyn Stream>, ConnectError> {
+async fn dial(endpoint: &Endpoint, forbidden: &[IpAddr]) -> Result<Box<dyn Stream>, ConnectError> {
     match endpoint {
         Endpoint::Unix(path) => Ok(Box::new(UnixStream::connect(path).await.map_err(ConnectError::Dial)?)),
         Endpoint::Tcp(address) => {
             let addresses: Vec<_> = lookup_host(address).await.map_err(ConnectError::Lookup)?.collect();
+            if addresses.iter().any(|address| forbidden.contains(&address.ip().to_canonical())) {
+                return Err(ConnectError::Dial(io::ErrorKind::PermissionDenied.into()));
+            }
             let stream = TcpStream::connect(addresses.as_slice()).await.map_err(ConnectError::Dial)?;
             // A failure only costs latency.
             let _ = stream.set_nodelay(true);

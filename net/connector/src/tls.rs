@@ -13,10 +13,13 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls_native_certs::load_certs_from_paths;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
 
 use crate::system_cas::SystemCas;
 use crate::verify::{Roots, Verifier, public_key};
 use crate::{ConnectError, Endpoint, Stream, TlsError};
+
+pub(crate) type ReadFile<'a> = &'a dyn Fn(&Path) -> io::Result<Vec<u8>>;
 
 /// The TLS settings for a connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -58,10 +61,14 @@ pub struct TlsClient {
 
 impl TlsClient {
     pub(crate) fn new(tls: &Tls, system_cas: &SystemCas) -> Result<Self, TlsError> {
+        Self::read_with(tls, system_cas, &|path| std::fs::read(path))
+    }
+
+    pub(crate) fn read_with(tls: &Tls, system_cas: &SystemCas, read: ReadFile<'_>) -> Result<Self, TlsError> {
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let roots = match &tls.trust {
             Trust::System => Some(system_cas.roots()),
-            Trust::Path(path) => Some(read_cas(path)?),
+            Trust::Path(path) => Some(read_cas(path, read)?),
             Trust::Pem(pem) => Some(parse_cas(pem.as_bytes()).ok_or(TlsError::InvalidCa)?),
             Trust::Unverified => None,
         };
@@ -73,7 +80,7 @@ impl TlsClient {
 
         let mut config = match &tls.identity {
             Some((cert, key)) => {
-                builder.with_client_cert_resolver(Arc::new(read_identity(cert, key, &provider)?))
+                builder.with_client_cert_resolver(Arc::new(read_identity(cert, key, &provider, read)?))
             }
             None => builder.with_no_client_auth(),
         };
@@ -88,34 +95,48 @@ impl TlsClient {
         self
     }
 
+    /// Offers no protocol, for a stream that need not be HTTP.
+    #[must_use]
+    pub fn for_any_protocol(mut self) -> Self {
+        Arc::make_mut(&mut self.config).alpn_protocols.clear();
+        self
+    }
+
+    /// Does the handshake on a stream that the caller has connected to `endpoint`.
+    pub async fn secure<S: Stream>(&self, endpoint: &Endpoint, stream: S) -> io::Result<TlsStream<S>> {
+        let name = self.server_name.as_deref().unwrap_or(endpoint.host());
+        let name = ServerName::try_from(name.trim_matches(['[', ']']).to_owned())
+            .map_err(|_| io::Error::other(format!("{name:?} is not a valid server name")))?;
+        TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await
+    }
+
     pub(crate) async fn handshake(
         &self,
         endpoint: &Endpoint,
         stream: Box<dyn Stream>,
     ) -> Result<Box<dyn Stream>, ConnectError> {
-        let name = self.server_name.as_deref().unwrap_or(endpoint.host());
-        let name = ServerName::try_from(name.trim_matches(['[', ']']).to_owned()).map_err(|_| {
-            ConnectError::Handshake(io::Error::other(format!("{name:?} is not a valid server name")))
-        })?;
-
-        let stream = TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await;
-        Ok(Box::new(stream.map_err(ConnectError::Handshake)?))
+        Ok(Box::new(self.secure(endpoint, stream).await.map_err(ConnectError::Handshake)?))
     }
 }
 
-fn read_cas(path: &Path) -> Result<Arc<Roots>, TlsError> {
+fn read_cas(path: &Path, read: ReadFile<'_>) -> Result<Arc<Roots>, TlsError> {
     let what = "CA certificate";
     if path.is_dir() {
         let roots = usable_roots(load_certs_from_paths(None, Some(path)).certs);
         return roots.ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() });
     }
-    read_pem(what, path, parse_cas)
+    read_pem(what, path, read, parse_cas)
 }
 
 /// Reads a client certificate and its key. Unlike rustls' own loader it takes any X.509 version: that is for the server to judge.
-fn read_identity(cert: &Path, key: &Path, provider: &CryptoProvider) -> Result<SingleCertAndKey, TlsError> {
-    let chain = read_chain(cert)?;
-    let signer = provider.key_provider.load_private_key(read_key(key)?)?;
+fn read_identity(
+    cert: &Path,
+    key: &Path,
+    provider: &CryptoProvider,
+    read: ReadFile<'_>,
+) -> Result<SingleCertAndKey, TlsError> {
+    let chain = read_chain(cert, read)?;
+    let signer = provider.key_provider.load_private_key(read_key(key, read)?)?;
 
     let certified = public_key(&chain[0])
         .map_err(|_| TlsError::InvalidFile { what: "client certificate", path: cert.to_owned() })?;
@@ -125,19 +146,24 @@ fn read_identity(cert: &Path, key: &Path, provider: &CryptoProvider) -> Result<S
     Ok(CertifiedKey::new(chain, signer).into())
 }
 
-fn read_chain(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    read_pem("client certificate", path, |pem| {
+fn read_chain(path: &Path, read: ReadFile<'_>) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+    read_pem("client certificate", path, read, |pem| {
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
         chain.ok().filter(|chain| !chain.is_empty())
     })
 }
 
-fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
-    read_pem("client key", path, |pem| PrivateKeyDer::from_pem_slice(pem).ok())
+fn read_key(path: &Path, read: ReadFile<'_>) -> Result<PrivateKeyDer<'static>, TlsError> {
+    read_pem("client key", path, read, |pem| PrivateKeyDer::from_pem_slice(pem).ok())
 }
 
-fn read_pem<T>(what: &'static str, path: &Path, parse: fn(&[u8]) -> Option<T>) -> Result<T, TlsError> {
-    let pem = std::fs::read(path).map_err(|source| TlsError::Read { what, path: path.to_owned(), source })?;
+fn read_pem<T>(
+    what: &'static str,
+    path: &Path,
+    read: ReadFile<'_>,
+    parse: fn(&[u8]) -> Option<T>,
+) -> Result<T, TlsError> {
+    let pem = read(path).map_err(|source| TlsError::Read { what, path: path.to_owned(), source })?;
     parse(&pem).ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() })
 }
 
