@@ -11,6 +11,7 @@ mod gang;
 mod gap_warnings;
 mod gateway;
 mod group;
+mod host_network;
 mod identity;
 mod integrations;
 mod job_document;

@@ -109,7 +109,13 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 async fn take_namespace<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {
     let body: Sent<Namespace> = call.take().await?;
     let draft = body.draft().map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let namespace = draft.unwrap_or_default().into_namespace();
+    let draft = draft.unwrap_or_default();
+    let isolates = draft.isolate_network;
+    let mut namespace = draft.into_namespace();
+    // Nomad's tools do not know the field, and write a namespace back without it.
+    let was_isolated =
+        call.backend.snapshot().namespace(&namespace.name).is_some_and(|known| known.isolate_network);
+    namespace.isolate_network = isolates.unwrap_or(was_isolated);
     namespace.check_cluster_rules().map_err(|error| ApiError::bad_request(error.to_string()))?;
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if namespace.name.is_empty() || namespace.name.len() > 128 || !namespace.name.chars().all(fits) {

@@ -6,7 +6,7 @@ use model::{Eval, Job};
 use state::State;
 use state::apply::{JobRegistration, RegisteredBy};
 
-use super::{Submitter, dependencies, namespace_rules, server_fields};
+use super::{Submitter, dependencies, extensions, namespace_rules, server_fields};
 use crate::csi::check_canaries;
 use crate::request::RequestError;
 
@@ -87,7 +87,8 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
     let stored = state.job(&job.key()).map(|stored| &**stored);
     let warnings = match operation {
         Operation::Register(submitter) | Operation::Plan(submitter) => {
-            let warnings = check(state, &mut job, submitter)?;
+            let mut warnings = check(state, &mut job, submitter)?;
+            warnings.extend(extensions::warn_of_loss(&job, stored));
             check_canaries(&job)?;
             server_fields::check_child(&job, stored, &submitter.limits.integrations)?;
             server_fields::reset(&mut job, stored, submitter.accessor);
@@ -176,5 +177,5 @@ fn check_destination(state: &State, job: &mut Job, region: &str) -> Result<Vec<S
         return Err(RequestError::NoNodePool { job: job.id.clone(), pool: job.node_pool.clone() });
     }
     dependencies::check(state, job)?;
-    namespace_rules::check(namespace, job)
+    namespace_rules::check(state, namespace, job)
 }

@@ -6,6 +6,7 @@
 
 mod admit;
 mod dependencies;
+mod extensions;
 mod namespace_defaults;
 mod namespace_rules;
 mod server_fields;

@@ -1,10 +1,12 @@
 //! The limits that a namespace sets for its jobs: node pools, drivers, network modes, Vault and Consul clusters.
 //!
-//! Limits: as in Nomad, a group without any `network` block has no mode, and a driver's `config` is not looked at.
+//! Limits: as in Nomad, a group without any `network` block has no mode, and a driver's `config` is not looked at, unless
+//! another namespace relies on isolation.
 
 use std::collections::BTreeSet;
 
 use model::{Job, Namespace, NamespaceCapabilities, Task, TaskGroup, errors_occurred};
+use state::State;
 
 use crate::request::RequestError;
 
@@ -12,13 +14,24 @@ use crate::request::RequestError;
 const DEFAULT_CLUSTER: &str = "default";
 
 /// Checks a job against its namespace, and returns warnings.
-pub(super) fn check(namespace: &Namespace, job: &Job) -> Result<Vec<String>, RequestError> {
+pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<Vec<String>, RequestError> {
     let name = &namespace.name;
     let (pools, vault, consul) =
         (namespace.node_pools(), namespace.vault_clusters(), namespace.consul_clusters());
     let forbidden = |what: String| format!("{what} is not allowed in namespace {name:?}");
 
     let mut problems = Vec::new();
+    if let Some(rules) = &namespace.capabilities
+        && is_refused(&rules.enabled_network_modes, &rules.disabled_network_modes, "host")
+        && state.namespaces().any(|other| other.isolate_network && other.name != *name)
+    {
+        for group in job.task_groups.iter().filter(|group| !network_modes(group).contains(&"host")) {
+            problems.extend(group.tasks.iter().filter(|task| group.is_in_host_network(task)).map(|task| {
+                let refusal = forbidden(format!("the host's network, which task {:?} would use,", task.name));
+                format!("{refusal}; give group {:?} a network with mode = \"bridge\", and its containers no network_mode", group.name)
+            }));
+        }
+    }
     if !pools.allows(&job.node_pool) {
         problems.push(forbidden(format!("node pool {:?}", job.node_pool)));
     }
@@ -59,11 +72,6 @@ pub(super) fn check(namespace: &Namespace, job: &Job) -> Result<Vec<String>, Req
 
 /// Describes the drivers and network modes of a group that the namespace does not grant.
 fn missing_capabilities(rules: &NamespaceCapabilities, group: &TaskGroup) -> Vec<String> {
-    let is_refused = |enabled: &[String], disabled: &[String], name: &str| {
-        let is_in = |list: &[String]| list.iter().any(|entry| entry == name);
-        (!enabled.is_empty() && !is_in(enabled)) || is_in(disabled)
-    };
-
     let drivers = group
         .tasks
         .iter()
@@ -75,6 +83,11 @@ fn missing_capabilities(rules: &NamespaceCapabilities, group: &TaskGroup) -> Vec
         .filter(|mode| is_refused(&rules.enabled_network_modes, &rules.disabled_network_modes, mode))
         .map(|mode| format!("network mode {mode:?} of group {:?}", group.name));
     drivers.chain(modes).collect()
+}
+
+fn is_refused(enabled: &[String], disabled: &[String], name: &str) -> bool {
+    let is_in = |list: &[String]| list.iter().any(|entry| entry == name);
+    (!enabled.is_empty() && !is_in(enabled)) || is_in(disabled)
 }
 
 fn network_modes(group: &TaskGroup) -> Vec<&str> {
