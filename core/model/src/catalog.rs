@@ -130,6 +130,12 @@ pub struct NamespaceCatalog {
 }
 
 impl NamespaceCatalog {
+    /// Returns the instances of one allocation.
+    #[must_use]
+    pub fn entries_of(&self, alloc: AllocId) -> &[CatalogEntry] {
+        self.services.get(&alloc).map_or(&[], |entries| entries)
+    }
+
     /// Returns all instances, by allocation.
     pub fn entries(&self) -> impl Iterator<Item = &CatalogEntry> {
         self.services.values().flat_map(|entries| entries.iter())

@@ -104,6 +104,14 @@ fn each_missing_key_gets_one_sentence() {
             "ca_file = \"/alloc/ca.pem\"; cert_file = \"/alloc/own.pem\"; key_file = \"/etc/ssl/private/host.key\"",
         ),
         linked("sni = \"db.example.test\""),
+        upstream(r#"local_bind_port = 1; destination_partition = "p"; local_bind_socket_mode = "600"; config { limit = 1 }"#),
+        r#"connect { sidecar_service { meta { a = 1 } } sidecar_task { user = "u"; env { a = 1 } config { a = 1 } kill_signal = "SIGHUP" } }"#.to_owned(),
+        gateway(r#"proxy { envoy_gateway_bind_tagged_addresses = true; envoy_dns_discovery_type = "STRICT_DNS"
+            envoy_gateway_bind_addresses "a" { address = "10.0.0.1"; port = 80 } }
+            ingress { tls { sds { cluster_name = "a"; cert_resource = "b" } } listener { port = 80
+            service { name = "web"; max_connections = 1; max_pending_requests = 1; max_concurrent_requests = 1 } } }"#),
+        format!(r#"tags = ["traefik.consulcatalog.connect=true"]; {}"#, proxy("")),
+        format!(r#"tags = ["traefik.enable=true"]; {}"#, proxy("")),
     ];
 
     let mut said = String::new();
@@ -138,5 +146,32 @@ fn each_missing_key_gets_one_sentence() {
         refused: linked service "db": ca_file must be below /alloc, or /etc/ssl/certs/ca-certificates.crt
         refused: linked service "db": cert_file and key_file must be below /alloc
         refused: linked service "db": cert_file and sni need a ca_file, which turns TLS on
+        refused: upstream "db": destination_partition is not supported, since only Consul has it
+        warned: without effect in the built-in mesh: upstreams.config.limit, upstreams.local_bind_socket_mode
+        warned: without effect in the built-in mesh: sidecar_service.meta, sidecar_task.config, sidecar_task.env, sidecar_task.kill_signal, sidecar_task.user
+        refused: tls of an ingress gateway is not supported; end TLS in a load balancer before it
+        refused: envoy_gateway_bind_addresses is not supported: a gateway listens on every address
+        warned: without effect in the built-in mesh: gateway.proxy.envoy_dns_discovery_type, gateway.proxy.envoy_gateway_bind_tagged_addresses, listener.service.max_concurrent_requests, listener.service.max_connections, listener.service.max_pending_requests
+        warned: the tag traefik.consulcatalog.connect needs Consul's mesh; give Traefik an upstream instead; see 'nomadctl help networking'
+        warned: Traefik cannot reach a mesh service at its registered port; give Traefik an upstream; see 'nomadctl help networking'
     "#]].assert_eq(&said);
+}
+
+#[test]
+fn names_that_need_consul_draw_a_warning_only_without_it() {
+    let env = r#"env {
+      A = "http://nomad.service.consul:4646"
+      B = "db.service.consul"
+      C = "--providers.consulcatalog=true"
+    }"#;
+    let warnings = |group, no_consul| {
+        admitted("service", "", group, env)
+            .review_mesh(Some(&Integrations { no_consul, ..mesh_on() }))
+            .warnings
+    };
+    assert_eq!([warnings("", false).len(), warnings(NETWORK, true).len()], [0, 2]);
+    expect![[r#"
+        group "g" task "t": consulcatalog reads Consul's catalog, and this cluster has no Consul; see 'nomadctl help networking'
+        group "g" task "t": db.service.consul does not resolve in the host's network; use mode = "bridge"; see 'nomadctl help networking'
+        group "g" task "t": only Consul resolves nomad.service.consul, and this cluster has none; see 'nomadctl help networking'"#]].assert_eq(&warnings("", true).join("\n"));
 }

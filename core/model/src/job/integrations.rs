@@ -19,6 +19,7 @@ impl Task {
 impl Job {
     /// Adds the mesh proxies and default identities that it lacks, and keeps its groups off nodes that cannot get their secrets.
     pub fn integrate(&mut self, integrations: &Integrations) {
+        self.resolve_mesh_names();
         for group in &mut self.task_groups {
             group.add_mesh_proxies();
             constrain(integrations, group);

@@ -88,8 +88,8 @@ fn is_pattern(name: &str) -> bool {
 }
 
 fn matches(pattern: &ServiceKey, service: &ServiceKey) -> bool {
-    let part = |pattern: &str, name: &str| pattern == ServiceKey::ANY || pattern == name;
-    part(&pattern.namespace, &service.namespace) && part(&pattern.name, &service.name)
+    (&*pattern.namespace == ServiceKey::ANY || pattern.namespace == service.namespace)
+        && (&*pattern.name == ServiceKey::ANY || pattern.name.eq_ignore_ascii_case(&service.name))
 }
 
 fn exact_parts(pattern: &ServiceKey) -> u8 {
@@ -106,7 +106,7 @@ pub struct Decision<'a> {
 }
 
 impl<'a> Decision<'a> {
-    /// Decides by the matching intention with the highest precedence.
+    /// Decides by the matching intention with the highest precedence. Of two that differ only in case, a denial wins.
     pub fn of(
         intentions: impl IntoIterator<Item = &'a Intention>,
         source: &ServiceKey,
@@ -115,7 +115,7 @@ impl<'a> Decision<'a> {
         let intention = intentions
             .into_iter()
             .filter(|intention| intention.covers(destination) && matches(&intention.source, source))
-            .max_by_key(|intention| intention.precedence());
+            .max_by_key(|intention| (intention.precedence(), intention.action == IntentionAction::Deny));
         let by_default = source.namespace == destination.namespace;
         let allowed = intention.map_or(by_default, |intention| intention.action == IntentionAction::Allow);
         Self { allowed, intention }

@@ -1,6 +1,8 @@
 //! `connect` blocks: a proxy task for each, and a review of the keys that the mesh lacks.
 
+mod consul_needs;
 mod inject;
+mod names;
 mod paths;
 mod proxy;
 mod review;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{GatewayFile, MESH_DRIVER, MeshProxy, ProxyRole, path_in_alloc_dir};
+use super::{GatewayFile, MESH_DRIVER, MeshProxy, ProxyRole, consul_needs, path_in_alloc_dir};
 use crate::document::Any;
 use crate::{
     GatewayIngress, GatewayLinkedService, GatewayListener, GatewayProxy, GatewayTls, Integrations, Job,
@@ -44,6 +44,9 @@ impl Job {
                 reviewer.finish(service, &mut review);
             }
 
+            review
+                .warnings
+                .extend(consul_needs::warnings(group, integrations.is_some_and(|known| known.no_consul)));
             for task in &group.tasks {
                 let mut refuse = |why: &str| {
                     review.refusals.push(format!("group {:?} task {:?}: {why}", group.name, task.name));
@@ -125,7 +128,15 @@ impl<'a> Reviewer<'a> {
                 self.found.warnings.push(note.to_owned());
             }
         }
-        self.refuse_if(service.name.contains("${"), "the name of a mesh service cannot be interpolated");
+        if service.name.contains("${") {
+            // Only a server has resolved what it can.
+            self.refuse_if(integrations.is_some(), "the name of a mesh service can refer only to NOMAD_JOB_NAME, NOMAD_JOB_ID, NOMAD_GROUP_NAME, NOMAD_REGION and \
+                 the meta of its job and group");
+        } else if service.name.contains(|letter: char| letter.is_ascii_uppercase()) {
+            let note =
+                "Nomad refuses uppercase letters in the name of a mesh service; here their case is ignored";
+            self.found.warnings.push(note.to_owned());
+        }
 
         match proxy.role {
             ProxyRole::Sidecar(sidecar) => self.sidecar(&proxy, sidecar),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::{TaskGroup, Template};
+use crate::{Integrations, TaskGroup, Template};
 
 /// Functions of templates that read Consul.
 const CONSUL: [&str; 19] = [
@@ -33,12 +33,19 @@ const CONSUL: [&str; 19] = [
 const VAULT: [&str; 3] = ["pkiCert", "secret", "secrets"];
 
 /// Names templates that read Consul where none is configured, or Vault without a token.
-pub(super) fn doubts(group: &TaskGroup, has_consul: bool, warnings: &mut Vec<String>) {
+pub(super) fn doubts(group: &TaskGroup, integrations: &Integrations, warnings: &mut Vec<String>) {
     for task in &group.tasks {
         for template in &task.templates {
-            let called = called(template);
+            let mut called = called(template);
+            // The registry answers these.
+            called.retain(|name| !(integrations.no_consul && ["service", "services"].contains(name)));
             for (source, functions, available, consequence) in [
-                ("Consul", &CONSUL[..], has_consul, "so the task starts only on clients with a consul block"),
+                (
+                    "Consul",
+                    &CONSUL[..],
+                    integrations.consul,
+                    "so the task starts only on clients with a consul block",
+                ),
                 (
                     "Vault",
                     &VAULT[..],

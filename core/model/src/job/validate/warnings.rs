@@ -25,7 +25,7 @@ pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
             memory(group, &mut warnings);
         }
         services(group, &mut warnings);
-        sources::doubts(group, limits.integrations.consul, &mut warnings);
+        sources::doubts(group, &limits.integrations, &mut warnings);
         if limits.integrations.vault || !limits.refuse_vault {
             vault_policies(group, &mut warnings);
         }
