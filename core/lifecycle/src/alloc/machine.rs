@@ -321,10 +321,15 @@ impl AllocMachine {
 
     fn start_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
         let stopping = self.stop_cause().is_some();
+        let lacks_proxy = self
+            .tasks
+            .iter()
+            .any(|task| task.rules().is_mesh_sidecar() && task.state().state == RunState::Pending);
         let ready: Vec<Name> = self
             .tasks
             .iter()
             .filter(|task| task.is_waiting() && (!stopping || task.rules().phase == Phase::Poststop))
+            .filter(|task| !lacks_proxy || task.rules().is_mesh_sidecar())
             .filter(|task| {
                 let all = self.tasks.iter().map(|task| (task.rules().phase, task.state()));
                 may_start(task.rules().phase, all)

@@ -69,6 +69,11 @@ impl TaskRules {
         }
     }
 
+    /// Whether it serves the upstreams of its group, and so starts even before other prestart tasks.
+    pub(crate) fn is_mesh_sidecar(&self) -> bool {
+        self.phase == Phase::PrestartSidecar && self.steps.contains(&Step::Mesh)
+    }
+
     /// Returns the time that callers get before a restart: the group's shutdown delay plus the task's.
     pub(super) const fn restart_delay(&self) -> Nanos {
         Nanos(self.group_shutdown_delay.0.saturating_add(self.shutdown_delay.0))
