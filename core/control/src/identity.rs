@@ -71,7 +71,8 @@ pub(crate) fn longest_ttl(alloc: &Alloc) -> Nanos {
     let of_tasks = group.tasks.iter().flat_map(|task| task.identity.iter().chain(&task.identities));
     let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
     let identities = of_tasks.chain(services.flat_map(|service| &service.identity));
-    identities.map(|identity| identity.ttl).max().unwrap_or_default()
+    let certificates = group.mesh_proxies().map(|_| crate::mesh_identity::LIFETIME);
+    identities.map(|identity| identity.ttl).chain(certificates).max().unwrap_or_default()
 }
 
 /// The claims of one identity of an allocation.

@@ -30,6 +30,16 @@ impl Keyring {
         Ok(certificate.map_err(|_| KeyringError::Crypto("sign the mesh's root"))?.der().to_vec().into())
     }
 
+    /// Returns the CA of `key` as that of `earlier` signs it, in DER.
+    ///
+    /// # Errors
+    /// One of the keys is not here.
+    pub fn cross_sign_mesh_root(&self, key: RootKeyId, earlier: RootKeyId) -> Result<Blob, KeyringError> {
+        let issuer = Issuer::new(ca_params(earlier), self.mesh_key(earlier)?);
+        let certificate = ca_params(key).signed_by(&self.mesh_key(key)?, &issuer);
+        Ok(certificate.map_err(|_| KeyringError::Crypto("cross-sign the mesh's root"))?.der().to_vec().into())
+    }
+
     /// Signs a certificate that binds a public key (a `SubjectPublicKeyInfo` in DER) to a SPIFFE ID.
     ///
     /// # Errors

@@ -25,6 +25,12 @@ impl ServiceKey {
         Self { namespace: namespace.into(), name: name.into() }
     }
 
+    /// Whether both name one service. As in DNS, the case of its name does not matter.
+    #[must_use]
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.namespace == other.namespace && self.name.eq_ignore_ascii_case(&other.name)
+    }
+
     /// Reads `namespace/name`, or a name in the namespace `own`.
     #[must_use]
     pub fn parse(text: &str, own: &str) -> Self {
@@ -94,6 +100,9 @@ pub struct MeshCertificate {
     pub not_after: Timestamp,
     /// The certificate, in DER.
     pub certificate: Blob,
+    /// The issuer's CA as earlier ones have signed it, for peers that have not heard of a rotation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cross_signed: Vec<Blob>,
 }
 
 #[cfg(test)]
