@@ -11,8 +11,8 @@ use crate::directory::{Instance, Zone};
 use crate::name::{self, Domain, Subject};
 
 const TTL: u32 = 0;
-/// The largest UDP answer that is not fragmented on common links.
-pub(crate) const MAX_UDP_BYTES: u16 = 1_232;
+/// The largest UDP answer for an asker who offers more. It stays on this host, so no fragment is lost.
+pub(crate) const MAX_UDP_BYTES: u16 = 32_768;
 /// The instances in one answer. Of more, each query gets another choice.
 const MAX_INSTANCES: usize = 256;
 

@@ -1,16 +1,12 @@
 //! The directory through which an agent runs its resolver, and the files in it.
-//!
-//! A resolver may be older than its agent. So fields are only ever added, and an incompatible file gets another name.
 
 use std::collections::BTreeMap;
-use std::io::{self, BufRead as _, BufReader};
 use std::net::{IpAddr, SocketAddr};
-use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-use std::{fs, thread};
+use std::{fs, io, thread};
 
 use files::DirLock;
 use serde::{Deserialize, Serialize};
@@ -19,9 +15,9 @@ use crate::SUBCOMMAND;
 
 pub(crate) const SETTINGS_FILE: &str = "settings.json";
 pub(crate) const LOCK_FILE: &str = "lock";
-/// The line that a resolver prints once it listens.
-pub(crate) const READY: &str = "ready";
+const LOG_FILE: &str = "log";
 const ZONE_SUFFIX: &str = ".zone.json";
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Where a resolver listens, and whom it answers.
@@ -65,17 +61,15 @@ pub(crate) fn zone_file(namespace: &str) -> String {
     format!("{namespace}{ZONE_SUFFIX}")
 }
 
-/// The agent's side of a resolver. Its parent must be private, since the files are readable by the resolver's user.
-///
-/// Every method blocks.
+/// The agent's side of a resolver. Every method blocks.
 #[derive(Debug, Clone)]
-pub struct Directory(PathBuf);
+pub struct Directory(dataplane::Directory);
 
 impl Directory {
     /// Names the directory, which is made when it is first written to.
     #[must_use]
     pub const fn new(path: PathBuf) -> Self {
-        Self(path)
+        Self(dataplane::Directory::new(path))
     }
 
     /// Replaces the settings.
@@ -99,7 +93,7 @@ impl Directory {
     /// # Errors
     /// One cannot be removed.
     pub fn retain_zones(&self, is_needed: impl Fn(&str) -> bool) -> io::Result<()> {
-        for entry in fs::read_dir(&self.0).into_iter().flatten().flatten() {
+        for entry in fs::read_dir(self.0.path()).into_iter().flatten().flatten() {
             let name = entry.file_name();
             if name
                 .to_str()
@@ -113,18 +107,20 @@ impl Directory {
     }
 
     fn write(&self, name: &str, content: &impl Serialize) -> io::Result<()> {
-        fs::create_dir_all(&self.0)?;
-        fs::set_permissions(&self.0, fs::Permissions::from_mode(0o755))?;
-        let path = self.0.join(name);
-        files::write_atomic_unsynced(&path, serde_json::to_vec(content)?, 0o644)?;
-        // The agent's umask must not hide it from the resolver.
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o644))
+        self.0.create()?;
+        self.0.write(name, content)
+    }
+
+    /// Returns the counters of the resolver that ran last.
+    #[must_use]
+    pub fn counts(&self) -> Option<dataplane::Counts> {
+        self.0.counts()
     }
 
     /// Whether a resolver runs for this directory.
     #[must_use]
     pub fn is_served(&self) -> bool {
-        self.0.join(LOCK_FILE).exists() && DirLock::acquire(&self.0, LOCK_FILE).is_err()
+        self.0.path().join(LOCK_FILE).exists() && DirLock::acquire(self.0.path(), LOCK_FILE).is_err()
     }
 
     /// Starts `program` as the resolver unless one runs, and waits until it listens.
@@ -136,19 +132,25 @@ impl Directory {
             return Ok(());
         }
 
+        self.0.reset()?;
+        let log_path = self.0.path().join(LOG_FILE);
+        // That of the last one may say why it has ended.
+        fs::rename(&log_path, log_path.with_extension("old")).ok();
+        let log = fs::File::options().create(true).append(true).open(&log_path)?;
         let mut command = Command::new(program);
-        command.arg0("nomadctl").arg(SUBCOMMAND).arg(&self.0).env_clear();
-        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
-        let mut line = String::new();
-        let read = child.stdout.take().map(|output| BufReader::new(output).read_line(&mut line));
-        thread::Builder::new().name("resolver".to_owned()).spawn(move || child.wait())?;
+        command.arg0("nomadctl").arg(SUBCOMMAND).arg(self.0.path()).env_clear();
+        let mut child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn()?;
+        let ended = thread::Builder::new().name("resolver".to_owned()).spawn(move || child.wait())?;
 
-        read.transpose()?;
-        match line.trim() {
-            READY => Ok(()),
-            "" => Err(io::Error::other("the resolver ended at its start")),
-            reason => Err(io::Error::other(reason.to_owned())),
+        let began = Instant::now();
+        while !self.0.is_ready() {
+            if ended.is_finished() || began.elapsed() > START_TIMEOUT {
+                let log = fs::read_to_string(&log_path)?;
+                return Err(io::Error::other(log.lines().last().unwrap_or("it did not start")));
+            }
+            thread::sleep(Duration::from_millis(2));
         }
+        Ok(())
     }
 
     /// Has the resolver end, and waits a moment for that.
@@ -156,7 +158,7 @@ impl Directory {
     /// # Errors
     /// The settings cannot be removed.
     pub fn stop(&self) -> io::Result<()> {
-        files::remove(&self.0.join(SETTINGS_FILE))?;
+        files::remove(&self.0.path().join(SETTINGS_FILE))?;
         let began = Instant::now();
         while self.is_served() && began.elapsed() < STOP_TIMEOUT {
             thread::sleep(Duration::from_millis(20));

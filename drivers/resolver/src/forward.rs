@@ -1,17 +1,33 @@
 //! Forwarding of queries to other servers. Bytes pass unchanged both ways, and nothing is cached.
+//!
+//! The host gives each of its servers a whole timeout, whereas a task gives us one for all. So the next server is asked early, and
+//! those before it may still answer. Their order still counts for "no such name", since the first may know names that others do not.
 
+use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
+use dataplane::log;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
+use tokio::time::{Instant, sleep_until, timeout};
 
-/// The time that one server gets. Two fit into the 5 s that the C library waits for ours.
-const TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_SERVERS: usize = 3;
-const MAX_DATAGRAM_BYTES: usize = 4_096;
+/// The time that a server has to itself if it left its last query unanswered.
+const SHORT_HEAD_START: Duration = Duration::from_millis(50);
+/// The time in which it can still contradict another's "no such name".
+const SHORT_VETO: Duration = Duration::from_millis(400);
+/// After this time it gets its whole head start again: it may only be far away.
+const SILENT_FOR: Duration = Duration::from_secs(20);
+/// The least time for a late answer: a task may wait longer than its host.
+const MIN_LISTENING: Duration = Duration::from_secs(5);
 const SERVFAIL: u8 = 2;
+const NXDOMAIN: u8 = 3;
+const NOTIMP: u8 = 4;
 const REFUSED: u8 = 5;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,19 +36,92 @@ pub(crate) enum Transport {
     Tcp,
 }
 
-/// Returns the first useful answer of the servers, else the last failure that one sent.
-pub(crate) async fn forward(query: &[u8], servers: &[SocketAddr], transport: Transport) -> Option<Vec<u8>> {
-    let mut failure = None;
-    for server in servers.iter().take(MAX_SERVERS) {
-        let Ok(Ok(answer)) = tokio::time::timeout(TIMEOUT, exchange(query, *server, transport)).await else {
-            continue;
+/// The servers to ask, in order.
+pub(crate) struct Upstreams {
+    pub(crate) servers: Vec<SocketAddr>,
+    /// The time for which a task waits.
+    pub(crate) timeout: Duration,
+}
+
+#[derive(Default)]
+pub(crate) struct Forwarder {
+    /// The servers that have not answered since another one overtook them, and when that was.
+    silent: Mutex<HashMap<SocketAddr, Instant>>,
+}
+
+impl Forwarder {
+    /// Returns the first useful answer of the servers, else the last failure that one sent.
+    pub(crate) async fn forward(
+        &self,
+        query: &[u8],
+        upstreams: &Upstreams,
+        transport: Transport,
+    ) -> Option<Vec<u8>> {
+        let servers = &upstreams.servers[..upstreams.servers.len().min(MAX_SERVERS)];
+        self.silent.lock().retain(|_, since| since.elapsed() < SILENT_FOR);
+        let ask = async |server| {
+            let answer =
+                timeout(upstreams.timeout.max(MIN_LISTENING), exchange(query, server, transport)).await;
+            (server, answer.ok().and_then(Result::ok))
         };
-        if answer.get(3).is_some_and(|flags| ![SERVFAIL, REFUSED].contains(&(flags & 0x0f))) {
-            return Some(answer);
+
+        let began = Instant::now();
+        let (mut untried, mut running, mut next_at) =
+            (servers.iter().copied(), FuturesUnordered::new(), began);
+        let (mut awaited, mut failure) = (Vec::new(), None);
+        let (mut negative, mut held_until) = (None, began);
+        loop {
+            if negative.is_none()
+                && next_at <= Instant::now()
+                && let Some(server) = untried.next()
+            {
+                running.push(ask(server));
+                awaited.push(server);
+                next_at = Instant::now()
+                    + if self.is_silent(server) { SHORT_HEAD_START } else { upstreams.timeout * 2 / 5 };
+            }
+            let finished = tokio::select! {
+                finished = running.next() => finished,
+                () = sleep_until(next_at), if negative.is_none() && untried.len() > 0 => continue,
+                () = sleep_until(held_until), if negative.is_some() => None,
+            };
+            let Some((server, answer)) = finished else {
+                awaited.into_iter().for_each(|server| self.note(server, false));
+                return negative.or(failure);
+            };
+
+            self.note(server, answer.is_some());
+            let place = awaited.iter().position(|other| *other == server)?;
+            awaited.remove(place);
+            let overtaken = &awaited[..place];
+            match answer.as_ref().and_then(|answer| answer.get(3)).map(|flags| flags & 0x0f) {
+                None | Some(SERVFAIL | NOTIMP | REFUSED) => (failure, next_at) = (answer.or(failure), began),
+                Some(NXDOMAIN) if !overtaken.is_empty() => {
+                    let are_silent = overtaken.iter().all(|server| self.is_silent(*server));
+                    held_until = began + if are_silent { SHORT_VETO } else { upstreams.timeout * 9 / 10 };
+                    negative = answer;
+                }
+                Some(_) => {
+                    overtaken.iter().for_each(|server| self.note(*server, false));
+                    return answer;
+                }
+            }
         }
-        failure = Some(answer);
     }
-    failure
+
+    fn is_silent(&self, server: SocketAddr) -> bool {
+        self.silent.lock().contains_key(&server)
+    }
+
+    fn note(&self, server: SocketAddr, has_answered: bool) {
+        let mut silent = self.silent.lock();
+        if has_answered && silent.remove(&server).is_some() {
+            log(format_args!("{server} answers again"));
+        } else if !has_answered && !silent.contains_key(&server) {
+            silent.insert(server, Instant::now());
+            log(format_args!("{server} does not answer"));
+        }
+    }
 }
 
 async fn exchange(query: &[u8], server: SocketAddr, transport: Transport) -> io::Result<Vec<u8>> {
@@ -49,7 +138,9 @@ async fn exchange(query: &[u8], server: SocketAddr, transport: Transport) -> io:
     socket.connect(server).await?;
     socket.send(query).await?;
     loop {
-        let mut answer = Vec::with_capacity(MAX_DATAGRAM_BYTES);
+        // A query that waits holds no buffer.
+        socket.peek_sender().await?;
+        let mut answer = Vec::with_capacity(u16::MAX.into());
         socket.recv_buf(&mut answer).await?;
         if answer.get(..2) == query.get(..2) {
             return Ok(answer);

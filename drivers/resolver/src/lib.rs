@@ -17,6 +17,7 @@ mod forward;
 mod name;
 mod process;
 mod quota;
+mod resolv_conf;
 mod server;
 mod sources;
 

@@ -4,13 +4,15 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use dataplane::{Work, log};
 use hickory_proto::op::{Message, MessageType, OpCode, Query, ResponseCode};
 use hickory_proto::rr::{DNSClass, RData};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::answer::{self, MAX_UDP_BYTES};
-use crate::forward::{Transport, forward, read_frame, write_frame};
+use crate::directory::Zone;
+use crate::forward::{Forwarder, Transport, read_frame, write_frame};
 use crate::name::{self, Domain};
 use crate::quota::{Permit, Quota};
 use crate::sources::Sources;
@@ -20,11 +22,15 @@ use crate::sources::Sources;
 const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL: Duration = Duration::from_millis(20);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest chain of services that name each other.
+const MAX_ALIASES: usize = 8;
 const MAX_QUERY_BYTES: usize = 4_096;
 
 pub(crate) struct Server {
     pub(crate) sources: Sources,
     quota: Quota,
+    forwarder: Forwarder,
+    work: Work,
 }
 
 enum Asker {
@@ -40,8 +46,8 @@ enum Reply {
 }
 
 impl Server {
-    pub(crate) fn new(sources: Sources) -> Self {
-        Self { sources, quota: Quota::default() }
+    pub(crate) fn new(sources: Sources, work: Work) -> Self {
+        Self { sources, quota: Quota::default(), forwarder: Forwarder::default(), work }
     }
 
     pub(crate) async fn serve_udp(self: Arc<Self>, socket: UdpSocket) {
@@ -51,7 +57,7 @@ impl Server {
             let Ok((length, from)) = socket.recv_from(&mut buffer).await else { continue };
             let Some(permit) = self.admit(from.ip()) else { continue };
             let (server, socket, query) = (Arc::clone(&self), Arc::clone(&socket), buffer[..length].to_vec());
-            tokio::spawn(async move {
+            self.work.spawn(async move {
                 if let Some(answer) = server.respond(&query, from.ip(), Transport::Udp).await {
                     // The asker repeats what gets lost.
                     socket.send_to(&answer, from).await.ok();
@@ -69,7 +75,8 @@ impl Server {
             };
             let Some(permit) = self.admit(from.ip()) else { continue };
             let server = Arc::clone(&self);
-            tokio::spawn(async move {
+            self.work.counts().connections += 1;
+            self.work.spawn(async move {
                 server.serve_connection(stream, from.ip()).await;
                 drop(permit);
             });
@@ -85,7 +92,12 @@ impl Server {
     }
 
     fn admit(&self, from: IpAddr) -> Option<Permit> {
-        self.quota.try_acquire(self.asker(from).map(|_| from))
+        let permit = self.quota.try_acquire(self.asker(from).map(|_| from));
+        if permit.is_none() {
+            self.work.counts().overloaded += 1;
+            log(format_args!("dropped a query of {from}: too many are in progress"));
+        }
+        permit
     }
 
     fn asker(&self, from: IpAddr) -> Option<Asker> {
@@ -99,11 +111,15 @@ impl Server {
         let request = Message::from_vec(query)
             .ok()
             .filter(|request| request.metadata.message_type == MessageType::Query)?;
-        let asker = wait_for(|| self.asker(from)).await?;
+        self.work.counts().requests += 1;
+        let Some(asker) = wait_for(|| self.asker(from)).await else {
+            self.work.counts().denied += 1;
+            return None;
+        };
 
         let response = match self.reply(&request, &asker).await {
             Reply::Own(response) => response,
-            Reply::Forward => match forward(query, &self.sources.forwarders(), transport).await {
+            Reply::Forward => match self.forward(query, transport).await {
                 Some(answer) => return Some(answer),
                 None => answer::empty(&request, ResponseCode::ServFail),
             },
@@ -134,7 +150,7 @@ impl Server {
         match zone.filter(|zone| name.1 == Domain::Nomad || zone.answers_consul) {
             Some(zone) => {
                 let mut response = answer::from_zone(request, query, &name, &zone);
-                self.follow_alias(&mut response, query).await;
+                self.follow_alias(&mut response, query, &zone).await;
                 Reply::Own(response)
             }
             None if name.1 == Domain::Consul => Reply::Forward,
@@ -143,15 +159,30 @@ impl Server {
     }
 
     /// Adds the addresses of a service that is registered by host name, since stub resolvers do not ask again.
-    async fn follow_alias(&self, response: &mut Message, query: &Query) -> Option<()> {
-        let RData::CNAME(alias) = &response.answers.first()?.data else { return None };
-        let mut request = Message::query();
-        request.metadata.recursion_desired = true;
-        request.add_query(Query::query(alias.0.clone(), query.query_type));
+    async fn follow_alias(&self, response: &mut Message, query: &Query, zone: &Zone) -> Option<()> {
+        for step in 0..MAX_ALIASES {
+            let RData::CNAME(alias) = &response.answers.get(step)?.data else { return None };
+            let query = Query::query(alias.0.clone(), query.query_type);
+            let mut request = Message::query();
+            request.metadata.recursion_desired = true;
+            request.add_query(query.clone());
 
-        let answer = forward(&request.to_vec().ok()?, &self.sources.forwarders(), Transport::Udp).await?;
-        response.answers.extend(Message::from_vec(&answer).ok()?.answers);
+            let Some(own) =
+                name::parse(&query.name).filter(|name| name.1 == Domain::Nomad || zone.answers_consul)
+            else {
+                let answer = self.forward(&request.to_vec().ok()?, Transport::Udp).await?;
+                response.answers.extend(Message::from_vec(&answer).ok()?.answers);
+                break;
+            };
+            response.answers.extend(answer::from_zone(&request, &query, &own, zone).answers);
+        }
         Some(())
+    }
+
+    async fn forward(&self, query: &[u8], transport: Transport) -> Option<Vec<u8>> {
+        let answer = self.forwarder.forward(query, &self.sources.upstreams(), transport).await;
+        self.work.counts().failed += u64::from(answer.is_none());
+        answer
     }
 }
 

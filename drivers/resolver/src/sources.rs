@@ -2,25 +2,25 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dataplane::parse;
 use files::Followed;
 use parking_lot::Mutex;
-use serde::de::DeserializeOwned;
 
 use crate::directory::{SETTINGS_FILE, Settings, Zone, zone_file};
+use crate::forward::Upstreams;
+use crate::resolv_conf::ResolvConf;
 
 const RESOLV_CONF: &str = "/etc/resolv.conf";
-const DNS_PORT: u16 = 53;
 
 pub(crate) struct Sources {
     dir: PathBuf,
     first_settings: Arc<Settings>,
     settings: Mutex<Followed<Settings>>,
     zones: Mutex<HashMap<String, Followed<Zone>>>,
-    host_resolvers: Mutex<Followed<Vec<IpAddr>>>,
+    host_resolvers: Mutex<Followed<ResolvConf>>,
 }
 
 impl Sources {
@@ -32,7 +32,7 @@ impl Sources {
             first_settings: settings.last().ok_or(io::ErrorKind::NotFound)?,
             settings: Mutex::new(settings),
             zones: Mutex::default(),
-            host_resolvers: Mutex::new(Followed::new(RESOLV_CONF, |bytes| Ok(name_servers(bytes)))),
+            host_resolvers: Mutex::new(Followed::new(RESOLV_CONF, |bytes| Ok(ResolvConf::parse(bytes)))),
         })
     }
 
@@ -58,27 +58,13 @@ impl Sources {
         zones.get_mut(namespace)?.current()
     }
 
-    pub(crate) fn forwarders(&self) -> Vec<SocketAddr> {
-        let settings = self.settings();
-        if !settings.forwarders.is_empty() {
-            return settings.forwarders.clone();
-        }
-
-        let mut servers = self.host_resolvers.lock().current().as_deref().cloned().unwrap_or_default();
+    pub(crate) fn upstreams(&self) -> Upstreams {
+        let (settings, host) = (self.settings(), self.host_resolvers.lock().current().unwrap_or_default());
+        let mut servers = settings.forwarders.clone();
         if servers.is_empty() {
-            // As the C library does.
-            servers.push(Ipv4Addr::LOCALHOST.into());
+            servers = host.servers();
+            servers.retain(|server| server.ip() != settings.listen.ip());
         }
-        let others = servers.into_iter().filter(|server| *server != settings.listen.ip());
-        others.map(|server| SocketAddr::new(server, DNS_PORT)).collect()
+        Upstreams { servers, timeout: host.timeout() }
     }
-}
-
-fn parse<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
-    Ok(serde_json::from_slice(bytes)?)
-}
-
-fn name_servers(resolv_conf: &[u8]) -> Vec<IpAddr> {
-    let server = |line: &str| line.strip_prefix("nameserver")?.split_whitespace().next()?.parse().ok();
-    String::from_utf8_lossy(resolv_conf).lines().filter_map(server).collect()
 }

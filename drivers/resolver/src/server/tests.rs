@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use tempfile::TempDir;
 
 use super::*;
+use crate::forward::Upstreams;
 use crate::{Directory, Instance, Settings, Zone};
 
 const SHOP: IpAddr = IpAddr::V4(Ipv4Addr::new(172, 26, 64, 2));
@@ -33,13 +34,18 @@ fn instance(address: &str, port: u16, tag: &str, datacenter: &str) -> Instance {
 
 /// Starts a server that says 192.0.2.1 to every question.
 fn forwarder() -> SocketAddr {
+    slow_forwarder(0, ResponseCode::NoError)
+}
+
+fn slow_forwarder(millis: u64, code: ResponseCode) -> SocketAddr {
     let socket = std::net::UdpSocket::bind("127.0.0.1:0").expect("a socket");
     let address = socket.local_addr().expect("its address");
     std::thread::spawn(move || {
         let mut buffer = [0; MAX_QUERY_BYTES];
         while let Ok((length, from)) = socket.recv_from(&mut buffer) {
             let request = Message::from_vec(&buffer[..length]).expect("a query");
-            let mut response = answer::empty(&request, ResponseCode::NoError);
+            std::thread::sleep(Duration::from_millis(millis));
+            let mut response = answer::empty(&request, code);
             let name = request.queries[0].name.clone();
             response.answers.push(Record::from_rdata(name, 60, IpAddr::from([192, 0, 2, 1]).into()));
             socket.send_to(&response.to_vec().expect("an answer"), from).expect("sending");
@@ -67,15 +73,19 @@ impl Fixture {
             instance("fd00::2", 82, "green", "dc2"),
         ];
         let many = (0..200).map(|number| instance(&format!("10.1.0.{number}"), 80, "", "dc1")).collect();
-        let services =
-            [("web", web), ("many", many), ("db", vec![instance("db.example.test", 5432, "", "dc1")])];
+        let services = [
+            ("alias", vec![instance("web.service.nomad", 80, "", "dc1")]),
+            ("web", web),
+            ("many", many),
+            ("db", vec![instance("db.example.test", 5432, "", "dc1")]),
+        ];
         let services = services.into_iter().map(|(name, instances)| (name.to_owned(), instances)).collect();
         directory.write_zone("shop", &Zone { answers_consul: true, services }).expect("a zone");
         directory
             .write_zone("blog", &Zone { answers_consul: false, services: BTreeMap::new() })
             .expect("a zone");
 
-        let server = Server::new(Sources::open(dir.path()).expect("sources"));
+        let server = Server::new(Sources::open(dir.path()).expect("sources"), Work::default());
         Self { server, directory, settings, _dir: dir }
     }
 
@@ -120,6 +130,7 @@ async fn names_of_services_are_answered_from_the_zone() {
         ("none.service.nomad.", A, "NXDomain"),
         ("db.service.nomad.", A, "NoError 192.0.2.1, db.example.test."),
         ("db.service.nomad.", SRV, "NoError 1 1 5432 db.example.test."),
+        ("alias.service.nomad.", A, "NoError 10.0.0.1, web.service.nomad."),
         ("web.service.example.test.", A, "NoError 192.0.2.1"),
     ] {
         assert_eq!(fixture.summary(SHOP, name, kind).await, expected, "{name} {kind}");
@@ -162,6 +173,46 @@ async fn a_long_answer_is_truncated_over_udp_and_whole_over_tcp() {
 
     let whole = fixture.ask(SHOP, "many.service.nomad.", RecordType::SRV, Transport::Tcp).await.unwrap();
     assert_eq!((whole.metadata.truncation, whole.answers.len(), whole.additionals.len()), (false, 200, 200));
+}
+
+fn query(name: &str) -> Message {
+    let mut request = Message::query();
+    request.add_query(Query::query(Name::from_ascii(name).expect("a name"), RecordType::SRV));
+    request
+}
+
+#[tokio::test]
+async fn an_answer_may_be_as_long_as_the_asker_offers() {
+    let (mut request, mut edns) = (query("many.service.nomad."), hickory_proto::op::Edns::new());
+    edns.set_max_payload(16_384);
+    request.set_edns(edns);
+
+    let answer = Fixture::new().server.respond(&request.to_vec().unwrap(), SHOP, Transport::Udp).await;
+    assert_eq!(Message::from_vec(&answer.unwrap()).unwrap().answers.len(), 200);
+}
+
+#[tokio::test]
+async fn the_answer_is_the_one_that_the_host_would_get() {
+    use ResponseCode::{NXDomain, NoError, Refused, ServFail};
+    const SILENT: (u64, ResponseCode) = (600_000, NoError);
+    let cases: [(&[_], _); 7] = [
+        (&[(2_500, NoError)], NoError),
+        (&[SILENT, SILENT, (0, NoError)], NoError),
+        (&[SILENT, (0, NXDomain)], NXDomain),
+        (&[(2_200, NoError), (0, NXDomain)], NoError),
+        (&[(0, NXDomain), (0, NoError)], NXDomain),
+        (&[(0, Refused), (0, NoError)], NoError),
+        (&[(0, Refused), (0, ServFail)], ServFail),
+    ];
+    let runs = cases.map(async |(case, expected)| {
+        let servers = case.iter().map(|(millis, code)| slow_forwarder(*millis, *code)).collect();
+        let upstreams = Upstreams { servers, timeout: Duration::from_secs(5) };
+        let answer = Forwarder::default()
+            .forward(&query("a.test.").to_vec().unwrap(), &upstreams, Transport::Udp)
+            .await;
+        assert_eq!(Message::from_vec(&answer.unwrap()).unwrap().metadata.response_code, expected, "{case:?}");
+    });
+    futures::future::join_all(runs).await;
 }
 
 proptest! {
