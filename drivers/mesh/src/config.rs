@@ -19,6 +19,9 @@ pub struct ProxyConfig {
     pub alloc_dir: PathBuf,
     /// Its listeners.
     pub listeners: Vec<Listener>,
+    /// The time between the signal to stop and SIGKILL.
+    #[serde(default)]
+    pub kill_timeout: Duration,
 }
 
 /// One port or socket.
@@ -48,7 +51,7 @@ pub enum Purpose {
     Inbound(Backend),
     /// Bytes for a service of the mesh.
     Upstream(Destination),
-    /// HTTP requests, of which each takes the first route that matches.
+    /// HTTP requests, of which each takes the route that matches best.
     Http(Vec<HttpRoute>),
 }
 

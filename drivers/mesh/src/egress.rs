@@ -3,24 +3,21 @@
 use std::collections::HashMap;
 use std::io::{self, Read as _};
 use std::path::Path;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use connector::{Connector, Endpoint, Tls, TlsClient, Trust};
 use model::Name;
 use parking_lot::Mutex;
-use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{PrivateKeyDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
 use sandbox::beneath::{Links, Root};
+use text::with_causes;
 use tokio::time::timeout;
-use tokio_rustls::TlsConnector;
 
 use crate::balance::Lease;
 use crate::config::{LinkedService, LinkedTls};
+use crate::link::{Link, Peer};
 use crate::outbound::{DialError, HANDSHAKE_TIMEOUT, search};
 use crate::proxy::Proxy;
-use crate::socket::{self, ReadAhead, Socket};
-use crate::tls;
+use crate::socket::{ReadAhead, Socket};
 
 /// The time after which the files are read again, since a template may renew them.
 const RELOAD_AFTER: Duration = Duration::from_secs(30);
@@ -28,24 +25,19 @@ const MAX_FILE_BYTES: u64 = 4 << 20;
 
 /// The TLS settings of linked services, each with the time of reading.
 #[derive(Default)]
-pub(crate) struct Egress(Mutex<HashMap<Name, (Instant, Arc<ClientConfig>)>>);
+pub(crate) struct Egress(Mutex<HashMap<Name, (Instant, TlsClient)>>);
 
 impl Egress {
-    fn config(
-        &self,
-        alloc_dir: &Root,
-        service: &Name,
-        settings: &LinkedTls,
-    ) -> io::Result<Arc<ClientConfig>> {
+    fn config(&self, alloc_dir: &Root, service: &Name, settings: &LinkedTls) -> io::Result<TlsClient> {
         let mut configs = self.0.lock();
         if let Some((_, config)) =
             configs.get(service).filter(|(read_at, _)| read_at.elapsed() < RELOAD_AFTER)
         {
-            return Ok(Arc::clone(config));
+            return Ok(config.clone());
         }
 
-        let config = Arc::new(load(alloc_dir, settings)?);
-        configs.insert(Name::clone(service), (Instant::now(), Arc::clone(&config)));
+        let config = load(alloc_dir, settings)?;
+        configs.insert(Name::clone(service), (Instant::now(), config.clone()));
         Ok(config)
     }
 }
@@ -63,33 +55,26 @@ async fn connect_to(
     linked: &LinkedService,
     address: Name,
 ) -> Result<Box<dyn Socket>, DialError> {
-    let stream = socket::connect(&address, linked.destination.connect_timeout).await?;
+    let stream =
+        Link::connect(&address, linked.destination.connect_timeout, Peer::Instance, &proxy.memory).await?;
     let Some(settings) = &linked.tls else { return Ok(Box::new(stream)) };
 
     let config = proxy.egress.config(&proxy.alloc_dir, &linked.destination.service.name, settings)?;
-    let host = address.rsplit_once(':').map_or(&*address, |(host, _)| host).trim_matches(['[', ']']);
-    let name = ServerName::try_from(settings.server_name.as_deref().unwrap_or(host).to_owned());
-    let handshake =
-        TlsConnector::from(config).connect(name.map_err(io::Error::other)?, ReadAhead::new(stream));
+    let endpoint = Endpoint::Tcp(address.to_string());
+    let handshake = config.secure(&endpoint, ReadAhead::new(stream));
     Ok(Box::new(timeout(HANDSHAKE_TIMEOUT, handshake).await.map_err(io::Error::from)??))
 }
 
-fn load(alloc_dir: &Root, settings: &LinkedTls) -> io::Result<ClientConfig> {
-    let roots = if let Some(path) = &settings.ca_file {
-        tls::roots(&read(alloc_dir, path)?)?
-    } else {
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        roots
+fn load(alloc_dir: &Root, settings: &LinkedTls) -> io::Result<TlsClient> {
+    // Not by its path, which could name a directory of the host.
+    let cas = settings.ca_file.as_ref().map(|path| read(alloc_dir, path)).transpose()?;
+    let tls = Tls {
+        trust: cas.map_or(Trust::System, |pem| Trust::Pem(String::from_utf8_lossy(&pem).into_owned())),
+        server_name: settings.server_name.clone(),
+        identity: settings.identity.clone(),
     };
-
-    let builder = ClientConfig::builder_with_provider(tls::provider()).with_safe_default_protocol_versions();
-    let builder = builder.map_err(io::Error::other)?.with_root_certificates(roots);
-    let Some((certificate, key)) = &settings.identity else { return Ok(builder.with_no_client_auth()) };
-    let key = PrivateKeyDer::from_pem_slice(&read(alloc_dir, key)?).map_err(io::Error::other)?;
-    builder
-        .with_client_auth_cert(tls::certificates(&read(alloc_dir, certificate)?)?, key)
-        .map_err(io::Error::other)
+    let client = Connector::global().load_tls_with(&tls, |path| read(alloc_dir, path));
+    Ok(client.map_err(|error| io::Error::other(with_causes(&error)))?.for_any_protocol())
 }
 
 fn read(alloc_dir: &Root, path: &Path) -> io::Result<Vec<u8>> {

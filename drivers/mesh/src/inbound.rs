@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use dataplane::log;
 use model::{Decision, Name, ServiceKey};
 use rustls::server::Acceptor;
 use tokio::io::AsyncWriteExt as _;
@@ -14,11 +15,12 @@ use tokio_rustls::server::TlsStream;
 use crate::balance::Lease;
 use crate::config::{Backend, Routes};
 use crate::greeting::{ALPN, Greeting};
-use crate::log::log;
+use crate::link::{Link, Peer};
+use crate::memory::Reservation;
 use crate::outbound::{DialError, HANDSHAKE_TIMEOUT};
 use crate::proxy::Proxy;
 use crate::relay::relay;
-use crate::socket::{self, ReadAhead, Socket};
+use crate::socket::{ReadAhead, Socket};
 use crate::{egress, tls};
 
 pub(crate) const LOCAL_TIMEOUT: Duration = Duration::from_secs(5);
@@ -36,9 +38,10 @@ struct Callee {
     _lease: Option<Lease>,
 }
 
-pub(crate) async fn serve(proxy: &Proxy, backend: &Backend, stream: impl Socket) {
+pub(crate) async fn serve(proxy: &Proxy, backend: &Backend, stream: impl Socket, setup: Reservation) {
     // Boxed, so that the memory of the handshake is freed after it.
     let Some((mut call, mut callee)) = Box::pin(admit(proxy, backend, stream)).await else { return };
+    drop(setup);
 
     let mut intentions = proxy.intentions.subscribe();
     let is_forbidden =
@@ -63,6 +66,8 @@ async fn admit<S: Socket>(proxy: &Proxy, backend: &Backend, stream: S) -> Option
     {
         Ok(call) => call?,
         Err(error) => {
+            proxy.work.counts().denied += 1;
+            let peer = peer.map(|address| address.to_string()).unwrap_or_default();
             log(format_args!("refused a caller of {} at {peer}: {}", proxy.service, tls::explain(&error)));
             return None;
         }
@@ -73,10 +78,12 @@ async fn admit<S: Socket>(proxy: &Proxy, backend: &Backend, stream: S) -> Option
     let outcome = if decision.allowed {
         connect(proxy, backend, &destination.name).await.map_err(|error| {
             log(format_args!("cannot pass {source} on to {destination}: {error}"));
+            proxy.work.counts().failed += 1;
             Greeting::Unavailable
         })
     } else {
         log(format_args!("denied {source} calling {destination}, {}", decision.reason()));
+        proxy.work.counts().denied += 1;
         Err(Greeting::Denied)
     };
 
@@ -105,8 +112,7 @@ async fn accept<S: Socket>(proxy: &Proxy, stream: S) -> io::Result<Option<Call<S
     let config = tls::for_caller(config, &start.client_hello());
     let stream = Box::new(start.into_stream(config).await?);
 
-    let source = tls::peer_service(stream.get_ref().1);
-    let source = source.ok_or_else(|| io::Error::other("its certificate names no service"))?;
+    let source = tls::peer_service(stream.get_ref().1)?;
     let destination =
         ServiceKey { namespace: Name::clone(&proxy.service.namespace), name: Name::clone(service) };
     Ok(Some(Call { stream, source, destination }))
@@ -116,7 +122,7 @@ async fn connect(proxy: &Proxy, backend: &Backend, service: &Name) -> Result<Cal
     match backend {
         Backend::Local(None) => Err(io::Error::other("the service has no port").into()),
         Backend::Local(Some(address)) => {
-            let stream = socket::connect(address, LOCAL_TIMEOUT).await;
+            let stream = Link::connect(address, LOCAL_TIMEOUT, Peer::Program, &proxy.memory).await;
             let stream = stream.map_err(|error| io::Error::other(format!("{address}: {error}")))?;
             Ok(Callee { stream: Box::new(stream), _lease: None })
         }

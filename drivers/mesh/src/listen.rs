@@ -6,23 +6,41 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
+use dataplane::log;
+use rustix::process::{Resource, getrlimit};
 use sandbox::beneath::Root;
 use tokio::net::{TcpListener, TcpSocket, UnixListener};
 
-use crate::config::{Bind, Listener, Purpose};
-use crate::log::log;
-use crate::proxy::{MAX_CONNECTIONS, Proxy};
-use crate::socket::{self, Socket};
+use crate::config::{Backend, Bind, Destination, HttpRoute, HttpRule, Listener, Purpose};
+use crate::http::Gateway;
+use crate::link::{Link, Peer};
+use crate::memory::Use;
+use crate::proxy::Proxy;
+use crate::socket::Socket;
 use crate::{http, inbound, outbound};
 
+/// The descriptors for files, listeners and idle connections to instances.
+const SPARE_DESCRIPTORS: u64 = 256;
 const BACKLOG: u32 = 4_096;
 /// The pause after a failed `accept`, as when descriptors have run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// A listener that has its port.
 pub(crate) struct Bound {
-    config: Arc<Listener>,
+    proxy: Arc<Proxy>,
+    bind: Bind,
+    handler: Handler,
     acceptor: Acceptor,
+    /// As many as leave each a second descriptor.
+    max_connections: u64,
+    has_exposed_paths: bool,
+}
+
+#[derive(Clone)]
+enum Handler {
+    Inbound(Arc<Backend>),
+    Upstream(Arc<Destination>),
+    Http(Arc<Gateway>),
 }
 
 enum Acceptor {
@@ -31,54 +49,99 @@ enum Acceptor {
 }
 
 impl Bound {
-    pub(crate) fn new(config: Listener, alloc_dir: &Root) -> io::Result<Self> {
+    pub(crate) fn new(config: Listener, proxy: &Arc<Proxy>) -> io::Result<Self> {
         let acceptor = match &config.bind {
             Bind::Any(port) => {
                 let ipv4_only = |_| bind_tcp((Ipv4Addr::UNSPECIFIED, *port).into());
                 bind_tcp((Ipv6Addr::UNSPECIFIED, *port).into()).or_else(ipv4_only)
             }
             Bind::Address(address, port) => bind_tcp((*address, *port).into()),
-            Bind::Socket(path) => bind_unix(alloc_dir, path),
+            Bind::Socket(path) => bind_unix(&proxy.alloc_dir, path),
         };
         let acceptor = acceptor.map_err(|error| io::Error::other(format!("{}: {error}", config.bind)))?;
-        Ok(Self { config: Arc::new(config), acceptor })
+        let is_exposed = |route: &HttpRoute| matches!(route.rule, HttpRule::Expose { .. });
+        let has_exposed_paths =
+            matches!(&config.purpose, Purpose::Http(routes) if routes.iter().any(is_exposed));
+        let handler = match config.purpose {
+            Purpose::Inbound(backend) => Handler::Inbound(Arc::new(backend)),
+            Purpose::Upstream(destination) => Handler::Upstream(Arc::new(destination)),
+            Purpose::Http(routes) => Handler::Http(Arc::new(Gateway::new(proxy, routes))),
+        };
+        let descriptors = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+        let max_connections = descriptors.saturating_sub(SPARE_DESCRIPTORS) / 2;
+        Ok(Self {
+            proxy: Arc::clone(proxy),
+            bind: config.bind,
+            handler,
+            acceptor,
+            max_connections,
+            has_exposed_paths,
+        })
     }
 
-    pub(crate) async fn serve(self, proxy: Arc<Proxy>) {
+    /// Whether it is the upstream of a sidecar.
+    pub(crate) const fn serves_own_group(&self) -> bool {
+        matches!((&self.handler, &self.bind), (Handler::Upstream(_), Bind::Address(..) | Bind::Socket(_)))
+    }
+
+    pub(crate) async fn serve(self) {
+        let peer = match self.handler {
+            Handler::Inbound(_) => Peer::Instance,
+            Handler::Upstream(_) => Peer::Program,
+            Handler::Http(_) => Peer::Visitor,
+        };
         loop {
             let accepted = match &self.acceptor {
-                Acceptor::Tcp(listener) => {
-                    listener.accept().await.map(|(stream, _)| self.spawn(&proxy, socket::tuned(stream)))
-                }
-                Acceptor::Unix(listener) => {
-                    listener.accept().await.map(|(stream, _)| self.spawn(&proxy, stream))
-                }
+                Acceptor::Tcp(listener) => listener
+                    .accept()
+                    .await
+                    .map(|(stream, _)| self.spawn(Link::new(stream, peer, &self.proxy.memory))),
+                Acceptor::Unix(listener) => listener.accept().await.map(|(stream, _)| self.spawn(stream)),
             };
             if let Err(error) = accepted {
-                log(format_args!("cannot accept on {}: {error}", self.config.bind));
+                log(format_args!("cannot accept on {}: {error}", self.bind));
                 tokio::time::sleep(ACCEPT_PAUSE).await;
             }
         }
     }
 
-    fn spawn(&self, proxy: &Arc<Proxy>, stream: impl Socket) {
-        let Ok(permit) = Arc::clone(&proxy.connections).try_acquire_owned() else {
-            log(format_args!("refused a connection on {}: {MAX_CONNECTIONS} are open", self.config.bind));
-            return stream.reset();
+    fn refuse(&self, stream: &impl Socket) {
+        // A reset could fail the sidecar's TCP check, and a proxy notices a plain close too.
+        if !matches!(self.handler, Handler::Inbound(_)) {
+            stream.reset();
+        }
+    }
+
+    fn spawn(&self, stream: impl Socket) {
+        let (proxy, work) = (Arc::clone(&self.proxy), &self.proxy.work);
+        if work.open() as u64 >= self.max_connections {
+            work.counts().overloaded += 1;
+            log(format_args!(
+                "refused a connection: the limit of open files allows {}",
+                self.max_connections
+            ));
+            return self.refuse(&stream);
+        }
+        let wanted = if self.serves_own_group() || self.has_exposed_paths {
+            Use::OwnConnection
+        } else {
+            Use::Connection
+        };
+        let Some(setup) = proxy.memory.reserve_connection(wanted) else {
+            proxy.memory.report("refused a connection");
+            return self.refuse(&stream);
         };
 
-        let (proxy, config) = (Arc::clone(proxy), Arc::clone(&self.config));
-        tokio::spawn(async move {
-            // Boxed, so that a connection takes the memory of its own kind only.
-            match &config.purpose {
-                Purpose::Inbound(backend) => Box::pin(inbound::serve(&proxy, backend, stream)).await,
-                Purpose::Upstream(destination) => {
-                    Box::pin(outbound::serve(&proxy, destination, stream)).await
-                }
-                Purpose::Http(routes) => Box::pin(http::serve(Arc::clone(&proxy), routes, stream)).await,
+        work.counts().connections += 1;
+        match self.handler.clone() {
+            Handler::Inbound(backend) => {
+                work.spawn(async move { inbound::serve(&proxy, &backend, stream, setup).await })
             }
-            drop(permit);
-        });
+            Handler::Upstream(destination) => {
+                work.spawn(async move { outbound::serve(&proxy, &destination, stream, setup).await })
+            }
+            Handler::Http(gateway) => work.spawn(http::serve(gateway, stream, setup)),
+        }
     }
 }
 
@@ -114,11 +177,11 @@ impl fmt::Display for Bind {
 
 impl fmt::Display for Bound {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let bind = &self.config.bind;
-        match &self.config.purpose {
-            Purpose::Inbound(_) => write!(f, "{bind} accepts calls from the mesh"),
-            Purpose::Upstream(destination) => write!(f, "{bind} leads to {}", destination.service),
-            Purpose::Http(_) => write!(f, "{bind} accepts HTTP"),
+        let bind = &self.bind;
+        match &self.handler {
+            Handler::Inbound(_) => write!(f, "{bind} accepts calls from the mesh"),
+            Handler::Upstream(destination) => write!(f, "{bind} leads to {}", destination.service),
+            Handler::Http(_) => write!(f, "{bind} accepts HTTP"),
         }
     }
 }

@@ -3,9 +3,9 @@
 use std::io;
 use std::time::Duration;
 
+use dataplane::log;
 use model::{Name, ServiceKey};
 use tokio::io::AsyncReadExt as _;
-use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -13,10 +13,11 @@ use tokio_rustls::client::TlsStream;
 use crate::balance::Lease;
 use crate::config::Destination;
 use crate::greeting::{ALPN, Greeting};
-use crate::log::log;
+use crate::link::{Link, Peer};
+use crate::memory::Reservation;
 use crate::proxy::Proxy;
 use crate::relay::relay;
-use crate::socket::{self, ReadAhead, Socket};
+use crate::socket::{ReadAhead, Socket};
 use crate::tls;
 
 /// The time for which a connection waits for an instance, since callers often start before what they call.
@@ -24,7 +25,7 @@ pub(crate) const SEARCH_TIME: Duration = Duration::from_secs(5);
 pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const SEARCH_PAUSE: Duration = Duration::from_millis(100);
 
-pub(crate) type MeshStream = Box<TlsStream<ReadAhead<TcpStream>>>;
+pub(crate) type MeshStream = Box<TlsStream<ReadAhead<Link>>>;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DialError {
@@ -41,20 +42,33 @@ pub(crate) enum DialError {
 }
 
 /// Relays a local connection to a service of the mesh.
-pub(crate) async fn serve(proxy: &Proxy, destination: &Destination, mut local: impl Socket) {
+pub(crate) async fn serve(
+    proxy: &Proxy,
+    destination: &Destination,
+    mut local: impl Socket,
+    setup: Reservation,
+) {
     // Boxed, so that the memory of the handshake is freed after it.
-    match Box::pin(dial(proxy, destination)).await {
+    let found =
+        Box::pin(search(proxy, destination, SEARCH_TIME, |address| call(proxy, destination, address))).await;
+    drop(setup);
+    match found {
         Ok((mut remote, _lease)) => relay(&mut local, &mut remote).await,
-        Err(_) => local.reset(),
+        Err(error) => {
+            report(proxy, &destination.service, &error);
+            local.reset();
+        }
     }
 }
 
-/// Connects to a service of the mesh, and logs why that failed.
-pub(crate) async fn dial(proxy: &Proxy, destination: &Destination) -> Result<(MeshStream, Lease), DialError> {
-    let found = search(proxy, destination, SEARCH_TIME, |address| call(proxy, destination, address)).await;
-    found.inspect_err(|error| {
-        log(format_args!("{} cannot call {}: {error}", proxy.service, destination.service))
-    })
+/// Counts and logs a call that has failed.
+pub(crate) fn report(proxy: &Proxy, called: &ServiceKey, error: &DialError) {
+    if matches!(error, DialError::Denied) {
+        proxy.work.counts().denied += 1;
+    } else {
+        proxy.work.counts().failed += 1;
+    }
+    log(format_args!("{} cannot call {called}: {error}", proxy.service));
 }
 
 /// Tries the instances of a destination until one answers or the time is over. A second one is always tried.
@@ -91,20 +105,27 @@ pub(crate) async fn search<T, F: Future<Output = Result<T, DialError>>>(
     }
 }
 
-async fn call(proxy: &Proxy, destination: &Destination, address: Name) -> Result<MeshStream, DialError> {
-    let stream = socket::connect(&address, destination.connect_timeout).await?;
-    let handshake = handshake(proxy, &destination.service, stream);
+/// Connects to one instance.
+pub(crate) async fn call(
+    proxy: &Proxy,
+    destination: &Destination,
+    address: Name,
+) -> Result<MeshStream, DialError> {
+    let stream = Link::connect(&address, destination.connect_timeout, Peer::Instance, &proxy.memory).await?;
+    let handshake = handshake(proxy.tls().client(&address).into(), &destination.service, stream);
     timeout(HANDSHAKE_TIMEOUT, handshake).await.map_err(io::Error::from)?
 }
 
-async fn handshake(proxy: &Proxy, service: &ServiceKey, stream: TcpStream) -> Result<MeshStream, DialError> {
-    let connector = TlsConnector::from(proxy.tls().client.clone());
+async fn handshake(
+    connector: TlsConnector,
+    service: &ServiceKey,
+    stream: Link,
+) -> Result<MeshStream, DialError> {
     let mut stream = Box::new(connector.connect(tls::server_name(service)?, ReadAhead::new(stream)).await?);
 
     let connection = stream.get_ref().1;
-    let peer =
-        tls::peer_service(connection).ok_or_else(|| io::Error::other("its certificate names no service"))?;
-    if peer != *service {
+    let peer = tls::peer_service(connection)?;
+    if !peer.is_same(service) {
         return Err(DialError::WrongService(peer));
     }
     if connection.alpn_protocol() != Some(ALPN) {

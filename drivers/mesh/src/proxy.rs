@@ -4,21 +4,20 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use dataplane::{Work, log, parse};
 use files::Followed;
 use model::ServiceKey;
 use parking_lot::Mutex;
 use sandbox::beneath::Root;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 use crate::balance::Balancer;
 use crate::config::Routes;
-use crate::directory::{CREDENTIALS_FILE, ROUTES_FILE, parse};
+use crate::directory::{CREDENTIALS_FILE, ROUTES_FILE};
 use crate::egress::Egress;
-use crate::log::log;
+use crate::memory::Memory;
 use crate::tls::MeshTls;
 
-/// Most connections that a proxy accepts at a time.
-pub(crate) const MAX_CONNECTIONS: usize = 16_384;
 /// The longest time for which an open connection outlasts an intention that forbids it.
 const REFRESH_EVERY: Duration = Duration::from_millis(500);
 
@@ -27,7 +26,8 @@ pub(crate) struct Proxy {
     pub(crate) alloc_dir: Root,
     pub(crate) balancer: Balancer,
     pub(crate) egress: Egress,
-    pub(crate) connections: Arc<Semaphore>,
+    pub(crate) memory: Arc<Memory>,
+    pub(crate) work: Work,
     /// Changes only with the intentions, so that endpoints can come and go without waking every connection.
     pub(crate) intentions: watch::Sender<Arc<Routes>>,
     routes: Mutex<Followed<Routes>>,
@@ -36,7 +36,7 @@ pub(crate) struct Proxy {
 
 impl Proxy {
     /// Reads the files in the working directory.
-    pub(crate) fn open(service: ServiceKey, alloc_dir: Root) -> io::Result<Self> {
+    pub(crate) fn open(service: ServiceKey, alloc_dir: Root, work: Work) -> io::Result<Self> {
         let mut routes = Followed::new(ROUTES_FILE, parse);
         let mut tls = Followed::new(CREDENTIALS_FILE, |bytes| MeshTls::new(&parse(bytes)?));
         routes.refresh()?;
@@ -47,7 +47,8 @@ impl Proxy {
             alloc_dir,
             balancer: Balancer::default(),
             egress: Egress::default(),
-            connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
+            memory: Arc::new(Memory::new(work.clone())),
+            work,
             intentions: watch::Sender::new(last(&routes)),
             routes: Mutex::new(routes),
             tls: Mutex::new(tls),

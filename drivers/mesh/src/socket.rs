@@ -1,38 +1,22 @@
 //! The streams that a proxy relays between.
 
 use std::io;
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
-use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpStream, UnixStream};
+use tokio::net::UnixStream;
 use tokio_rustls::{client, server};
 
-/// There is no idle timeout, since databases keep connections for days. This finds those whose peer is gone.
-const KEEPALIVE: TcpKeepalive =
-    TcpKeepalive::new().with_time(Duration::from_mins(1)).with_interval(Duration::from_secs(10));
 const READ_AHEAD_BYTES: usize = 64 << 10;
 
 pub(crate) trait Socket: AsyncRead + AsyncWrite + Unpin + Send + 'static {
     /// Makes the close a reset, so that the peer does not take a broken stream for a complete one.
     fn reset(&self);
 
-    /// Returns the peer's address for the log.
-    fn peer(&self) -> String {
-        String::new()
-    }
-}
-
-impl Socket for TcpStream {
-    fn reset(&self) {
-        // It fails only for a socket that is broken already.
-        SockRef::from(self).set_linger(Some(Duration::ZERO)).ok();
-    }
-
-    fn peer(&self) -> String {
-        self.peer_addr().map(|address| address.ip().to_canonical().to_string()).unwrap_or_default()
+    fn peer(&self) -> Option<IpAddr> {
+        None
     }
 }
 
@@ -56,17 +40,6 @@ impl<S: Socket + ?Sized> Socket for Box<S> {
     fn reset(&self) {
         (**self).reset();
     }
-}
-
-pub(crate) fn tuned(stream: TcpStream) -> TcpStream {
-    // They fail only for a socket that is broken already, which its first use shows.
-    stream.set_nodelay(true).ok();
-    SockRef::from(&stream).set_tcp_keepalive(&KEEPALIVE).ok();
-    stream
-}
-
-pub(crate) async fn connect(address: &str, timeout: Duration) -> io::Result<TcpStream> {
-    tokio::time::timeout(timeout, TcpStream::connect(address)).await?.map(tuned)
 }
 
 /// Reads in large blocks below TLS, which asks for 4 KiB at a time. It has a buffer only while data pours in.

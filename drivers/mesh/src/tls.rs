@@ -1,19 +1,21 @@
 //! Mutual TLS between proxies. A handshake checks the chain; the SPIFFE ID is read from it before any byte passes.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::{fmt, io};
 
 use model::{Name, ServiceKey, SpiffeId};
+use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor};
 use rustls::crypto::{CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{ClientHello, NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
+use rustls::server::{ClientHello, ParsedCertificate, ServerSessionMemoryCache, WebPkiClientVerifier};
 use rustls::{
-    CertificateError, ClientConfig, CommonState, DigitallySignedStruct, DistinguishedName, Error, OtherError,
-    RootCertStore, ServerConfig, SignatureScheme,
+    CertificateError, ClientConfig, CommonState, DigitallySignedStruct, DistinguishedName, Error,
+    HandshakeKind, OtherError, RootCertStore, ServerConfig, SignatureScheme,
 };
 
 use crate::config::Credentials;
@@ -21,11 +23,19 @@ use crate::greeting::ALPN;
 
 /// The end of the name that a caller sends, by which a terminating gateway tells its services apart.
 const SERVER_NAME_SUFFIX: &str = ".mesh";
+/// The sessions that callers of one service can resume.
+const SERVER_SESSIONS: usize = 512;
+/// Those with one instance; rustls keeps eight for each name.
+const CLIENT_SESSIONS: usize = 32;
+/// The instances for which sessions are kept; with one more, all are forgotten.
+const MAX_INSTANCES: usize = 512;
 
-/// The TLS settings of a proxy. Sessions are not resumed, so that each connection proves a certificate that is valid now.
+/// The TLS settings of a proxy. Its sessions end with them, so none outlasts a change of roots.
 pub(crate) struct MeshTls {
     /// For calls that it makes.
-    pub(crate) client: Arc<ClientConfig>,
+    client: ClientConfig,
+    /// The same with the sessions of each instance, since all instances of a service have one name.
+    by_instance: Mutex<HashMap<Name, Arc<ClientConfig>>>,
     /// For calls that it accepts, by service.
     servers: Vec<(Name, Arc<ServerConfig>)>,
 }
@@ -43,7 +53,19 @@ impl MeshTls {
 
         let own = credentials.certificates.values().next().ok_or(io::ErrorKind::InvalidData)?;
         let client = client_config(verifier, certificates(own.as_bytes())?, key).map_err(io::Error::other)?;
-        Ok(Self { client: Arc::new(client), servers })
+        Ok(Self { client, by_instance: Mutex::default(), servers })
+    }
+
+    pub(crate) fn client(&self, instance: &Name) -> Arc<ClientConfig> {
+        let mut configs = self.by_instance.lock();
+        if configs.len() > MAX_INSTANCES {
+            configs.clear();
+        }
+        Arc::clone(configs.entry(Name::clone(instance)).or_insert_with(|| {
+            let mut config = self.client.clone();
+            config.resumption = Resumption::in_memory_sessions(CLIENT_SESSIONS);
+            Arc::new(config)
+        }))
     }
 
     /// Returns the service that a caller asks for by name. A proxy of one service needs no name.
@@ -71,8 +93,17 @@ pub(crate) fn server_name(service: &ServiceKey) -> io::Result<ServerName<'static
 }
 
 /// Returns the service that the peer has proved to be.
-pub(crate) fn peer_service(connection: &CommonState) -> Option<ServiceKey> {
-    service_of(connection.peer_certificates()?.first()?)
+pub(crate) fn peer_service(connection: &CommonState) -> io::Result<ServiceKey> {
+    let nameless = || io::Error::other("its certificate names no service");
+    let certificate = connection.peer_certificates().and_then(<[_]>::first).ok_or_else(nameless)?;
+    // A resumed session proves only that the certificate was valid once.
+    let is_valid = || {
+        x509_parser::parse_x509_certificate(certificate).is_ok_and(|(_, parsed)| parsed.validity().is_valid())
+    };
+    if connection.handshake_kind() == Some(HandshakeKind::Resumed) && !is_valid() {
+        return Err(io::Error::other(Refusal::of(certificate, CertificateError::Expired.into())));
+    }
+    service_of(certificate).ok_or_else(nameless)
 }
 
 fn service_of(certificate: &CertificateDer<'_>) -> Option<ServiceKey> {
@@ -89,15 +120,15 @@ pub(crate) fn explain(error: &io::Error) -> String {
     }
 }
 
-pub(crate) fn provider() -> Arc<CryptoProvider> {
+fn provider() -> Arc<CryptoProvider> {
     Arc::new(aws_lc_rs::default_provider())
 }
 
-pub(crate) fn certificates(pem: &[u8]) -> io::Result<Vec<CertificateDer<'static>>> {
+fn certificates(pem: &[u8]) -> io::Result<Vec<CertificateDer<'static>>> {
     CertificateDer::pem_slice_iter(pem).collect::<Result<_, _>>().map_err(io::Error::other)
 }
 
-pub(crate) fn roots(pem: &[u8]) -> io::Result<RootCertStore> {
+fn roots(pem: &[u8]) -> io::Result<RootCertStore> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(certificates(pem)?);
     Ok(roots)
@@ -113,8 +144,8 @@ fn server_config(
         .with_client_cert_verifier(Arc::<Verifier>::clone(verifier))
         .with_single_cert(chain, key)?;
     config.alpn_protocols = vec![ALPN.to_vec()];
-    config.session_storage = Arc::new(NoServerSessionStorage {});
-    config.send_tls13_tickets = 0;
+    config.session_storage = ServerSessionMemoryCache::new(SERVER_SESSIONS);
+    config.send_tls13_tickets = 1;
     Ok(config)
 }
 
@@ -129,7 +160,6 @@ fn client_config(
         .with_custom_certificate_verifier(verifier)
         .with_client_auth_cert(chain, key)?;
     config.alpn_protocols = vec![ALPN.to_vec()];
-    config.resumption = Resumption::disabled();
     Ok(config)
 }
 

@@ -8,7 +8,14 @@ use crate::work_dir::WorkDir;
 
 /// They use default ports, and so get a network of their own.
 pub(crate) fn runs_as_written() {
-    let blocks = include_str!("../../../docs/networking.md").split("```sh\n").skip(1);
+    let page = include_str!("../../../docs/networking.md");
+    let scenario = include_str!("../../../../testdata/compare/mesh/traefik.txt");
+    assert!(
+        page.contains(scenario.split_once("-- traefik.hcl --\n").unwrap().1),
+        "the scenario runs the page's recipe"
+    );
+
+    let blocks = page.split("```sh\n").skip(1);
     let commands: String = blocks.map(|block| block.split_once("```").unwrap().0).collect();
     let dir = WorkDir::new("networking-manual");
     symlink(binary(), dir.path().join("nomadctl")).unwrap();

@@ -69,7 +69,7 @@ pub(crate) fn databases() {
 }
 
 pub(crate) fn outlive_agents_and_keys() {
-    let mut hosts = Hosts::start("no_consul = true", 2);
+    let mut hosts = Hosts::start("no_consul = true\nheartbeat_grace = \"2m\"", 2);
     let groups = [
         group("api", "", &(on("client1") + &meshed("api", "9001", &[], "") + &web_task("api", "9001"))),
         group("web", "", &(on("client2") + &meshed("web", "", &[("api", 8080)], "") + &idle_task())),
@@ -102,12 +102,18 @@ pub(crate) fn outlive_agents_and_keys() {
         credentials(api).key != old.key
     });
 
+    // The proxy of `web` does not hear of the new root.
+    hosts.kill_agent("client2");
     hosts.cli("operator root keyring rotate -now").expect(0);
+    until(|| credentials(api).issuer != old.issuer);
+    assert!(works());
+    hosts.start_agent("client2");
     until(|| {
         assert!(works());
         [api, web].iter().all(|alloc| credentials(alloc).issuer != old.issuer)
     });
     assert!(works());
+    certificates::other_proxies_accept_them(&credentials(web), &credentials(api));
     assert_eq!(
         api.proxy_log("api").matches("accepts calls from the mesh").count(),
         1,

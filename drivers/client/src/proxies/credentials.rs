@@ -11,7 +11,8 @@ use rcgen::{KeyPair, PublicKeyData as _};
 use crate::{LinkError, ServerLink, clock};
 
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
-/// The time that other proxies get to learn of a new root before certificates are signed with it.
+/// The time that other proxies get to learn of a new root before certificates are signed with it. Servers before 0.4 do not
+/// cross-sign.
 pub(super) const ROOT_SPREAD_TIME: Duration = Duration::from_secs(10);
 
 /// New credentials.
@@ -35,7 +36,10 @@ pub(super) async fn request(
         signed.first().ok_or_else(|| LinkError::Refused("the proxy speaks for no service".to_owned()))?;
 
     let now = clock::now();
-    let certificate = |signed: &MeshCertificate| (Name::clone(&signed.service), pem(&signed.certificate));
+    let certificate = |signed: &MeshCertificate| {
+        let chain = std::iter::once(&signed.certificate).chain(&signed.cross_signed);
+        (Name::clone(&signed.service), chain.map(pem).collect())
+    };
     let credentials = Credentials {
         key: key.serialize_pem(),
         certificates: signed.iter().map(certificate).collect(),

@@ -11,7 +11,7 @@ use mesh::config::{
 use model::document::GoMap;
 use model::{
     AssignedPort, GatewayFile, GatewayHeaders, GatewayLinkedService, GatewayListener, MeshProxy, Name,
-    ProxyRole, ServiceKey, Upstream, path_in_alloc_dir,
+    ProxyRole, ServiceKey, Task, TaskGroup, Upstream, path_in_alloc_dir,
 };
 
 use crate::services::host_and_port;
@@ -33,6 +33,13 @@ pub(super) enum ListenerError {
     Path(String),
 }
 
+/// Whether a task is a proxy that a server has put beside the job's own tasks. A command for all tasks does not mean it.
+pub(crate) fn is_beside_own_tasks(group: Option<&TaskGroup>, task: &str) -> bool {
+    group.is_some_and(|group| {
+        group.task(task).is_some_and(Task::is_mesh_proxy) && !group.tasks.iter().all(Task::is_mesh_proxy)
+    })
+}
+
 /// Returns the configuration of the proxy that a task runs.
 pub(super) fn proxy_config(
     shared: &Shared,
@@ -41,9 +48,10 @@ pub(super) fn proxy_config(
 ) -> Result<ProxyConfig, ListenerError> {
     let find = || {
         let group = context.task_group()?;
-        Some((group, group.mesh_proxy_of(group.task(task)?)?, context.paths.as_ref()?.task(task).shared))
+        let spec = group.task(task)?;
+        Some((group, spec, group.mesh_proxy_of(spec)?, context.paths.as_ref()?.task(task).shared))
     };
-    let (group, proxy, alloc_dir) = find().ok_or_else(|| ListenerError::NoProxy(task.to_owned()))?;
+    let (group, spec, proxy, alloc_dir) = find().ok_or_else(|| ListenerError::NoProxy(task.to_owned()))?;
 
     let (node, region) = (shared.node.current(), &shared.config.region);
     let env = service_environment(context, group, None, &node, region);
@@ -54,7 +62,12 @@ pub(super) fn proxy_config(
         is_on_host: group.networks.first().is_none_or(|network| matches!(&*network.mode, "" | "host")),
         scope: Scope::new(&node, region, &env, &NO_SECRETS),
     };
-    Ok(ProxyConfig { service: builder.key(&proxy.service.name), alloc_dir, listeners: builder.listeners()? })
+    Ok(ProxyConfig {
+        service: builder.key(&proxy.service.name),
+        alloc_dir,
+        listeners: builder.listeners()?,
+        kill_timeout: spec.kill_timeout.to_duration(),
+    })
 }
 
 struct Builder<'a> {

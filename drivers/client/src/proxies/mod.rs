@@ -6,4 +6,5 @@ mod listeners;
 mod routes;
 mod upkeep;
 
-pub(crate) use upkeep::{follow, prepare, remove};
+pub(crate) use listeners::is_beside_own_tasks;
+pub(crate) use upkeep::{directory, follow, prepare, remove};

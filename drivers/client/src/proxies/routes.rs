@@ -1,12 +1,13 @@
 //! From the catalog to the routes of one proxy.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::config::{Backend, Endpoint, HttpRule, ProxyConfig, Purpose, Routes};
 use model::catalog::{Catalog, CatalogEntry, NamespaceCatalog};
-use model::{Name, ServiceKey};
+use model::{AllocId, Name, ServiceKey};
 
 use crate::services::host_and_port;
+use crate::task::{AllocContext, inner_port, published_ports};
 
 /// The part of the catalog that a proxy needs.
 #[derive(Debug, Default)]
@@ -17,11 +18,18 @@ pub(super) struct Interests {
     called: BTreeSet<ServiceKey>,
     /// The services that it calls directly.
     linked: BTreeSet<ServiceKey>,
+    /// Its allocation, if that has a network of its own, with the inner port for each published one.
+    own_network: Option<(AllocId, BTreeMap<u16, u16>)>,
 }
 
 impl Interests {
-    pub(super) fn of(config: &ProxyConfig) -> Self {
+    pub(super) fn of(config: &ProxyConfig, context: &AllocContext) -> Self {
         let mut interests = Self { served: [config.service.clone()].into(), ..Self::default() };
+        let network = context.task_group().and_then(|group| group.networks.first());
+        if network.is_some_and(|network| !matches!(&*network.mode, "" | "host")) {
+            let ports = published_ports(context).iter().map(|port| (port.value, inner_port(port))).collect();
+            interests.own_network = Some((context.id, ports));
+        }
         for listener in &config.listeners {
             match &listener.purpose {
                 Purpose::Inbound(Backend::Local(_)) => {}
@@ -60,25 +68,34 @@ impl Interests {
     }
 
     fn endpoints(&self, name: &Name, namespace: &NamespaceCatalog) -> Vec<Endpoint> {
-        let endpoint = |entry: &CatalogEntry, service: &Name, address: &str, port| Endpoint {
-            service: ServiceKey { namespace: Name::clone(name), name: Name::clone(service) },
-            datacenter: Name::clone(&entry.datacenter),
-            address: host_and_port(address, port).into(),
-        };
-        let has = |services: &BTreeSet<ServiceKey>, service: &Name| {
-            services.contains(&ServiceKey { namespace: Name::clone(name), name: Name::clone(service) })
-        };
-
         let mut endpoints = Vec::new();
         for entry in namespace.entries().filter(|entry| entry.health.gets_traffic()) {
+            let mut add = |wanted: &BTreeSet<ServiceKey>, service: &Name, host: &str, port| {
+                let offered = ServiceKey { namespace: Name::clone(name), name: Name::clone(service) };
+                endpoints.extend(wanted.iter().filter(|service| service.is_same(&offered)).map(|service| {
+                    Endpoint {
+                        service: service.clone(),
+                        datacenter: Name::clone(&entry.datacenter),
+                        address: host_and_port(host, port).into(),
+                    }
+                }));
+            };
+
             let instance = &entry.instance;
             if let Some(mesh) = &instance.mesh {
-                let called = mesh.services.iter().filter(|service| has(&self.called, service));
-                endpoints.extend(called.map(|service| endpoint(entry, service, &mesh.address, mesh.port)));
-            } else if has(&self.linked, &instance.name) {
-                endpoints.push(endpoint(entry, &instance.name, &instance.address, instance.port));
+                let local = self.local_port(namespace, entry, mesh.port);
+                let (host, port) = local.map_or((&*mesh.address, mesh.port), |port| ("127.0.0.1", port));
+                mesh.services.iter().for_each(|service| add(&self.called, service, host, port));
+            } else {
+                add(&self.linked, &instance.name, &instance.address, instance.port);
             }
         }
         endpoints
+    }
+
+    /// Returns the port of a proxy in the same network. By the host's address it is reached only in hairpin mode.
+    fn local_port(&self, namespace: &NamespaceCatalog, entry: &CatalogEntry, published: u16) -> Option<u16> {
+        let (alloc, ports) = self.own_network.as_ref()?;
+        ports.get(&published).copied().filter(|_| namespace.entries_of(*alloc).contains(entry))
     }
 }

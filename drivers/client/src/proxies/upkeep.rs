@@ -88,7 +88,7 @@ pub(crate) async fn remove(shared: &Shared, context: &AllocContext) {
     }
 }
 
-fn directory(shared: &Shared, context: &AllocContext, task: &str) -> Directory {
+pub(crate) fn directory(shared: &Shared, context: &AllocContext, task: &str) -> Directory {
     proxy_directory(&proxies_dir(&shared.config.state_dir), &context.task_id(task))
 }
 
@@ -118,7 +118,8 @@ impl<'a> Upkeep<'a> {
         notes: &'a Notes,
         config: &ProxyConfig,
     ) -> Self {
-        let (directory, interests) = (directory(shared, context, notes.task()), Interests::of(config));
+        let (directory, interests) =
+            (directory(shared, context, notes.task()), Interests::of(config, context));
         let reader = directory.clone();
         let (routes, credentials) =
             shared.block(move || (reader.routes(), reader.credentials())).await.unwrap_or_default();

@@ -1,57 +1,58 @@
-//! Matching a request to a route, and the changes to messages on their way through.
+//! The changes to messages on their way through.
 
-use http::header::{CONNECTION, HOST, TE, TRANSFER_ENCODING, UPGRADE};
+use http::header::{CONNECTION, CONTENT_LENGTH, COOKIE, HOST, TE, TRANSFER_ENCODING, UPGRADE};
 use http::uri::{Authority, PathAndQuery, Scheme};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Uri, Version};
+use hyper::body::{Body as _, Incoming};
 
-use crate::config::{HeaderEdits, HttpRoute, HttpRule};
+use super::routing::authority;
+use crate::config::{HeaderEdits, HttpRoute};
 
-/// Returns the position of the route that takes a request. An exact host name wins over a wildcard.
-pub(super) fn find_route<B>(routes: &[HttpRoute], request: &Request<B>) -> Option<usize> {
-    let authority =
-        authority(request).map(|authority| authority.as_str().to_ascii_lowercase()).unwrap_or_default();
-    let host = authority
-        .rsplit_once(':')
-        .filter(|(_, port)| !port.ends_with(']'))
-        .map_or(&*authority, |(host, _)| host);
+const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
-    let find = |matches: &dyn Fn(&str) -> bool| {
-        routes.iter().position(|route| match &route.rule {
-            HttpRule::Expose { path, .. } => request.uri().path() == path,
-            HttpRule::Ingress { hosts, .. } => {
-                hosts.iter().any(|pattern| matches(&pattern.to_ascii_lowercase()))
-            }
-        })
-    };
-    find(&|pattern| pattern == host || pattern == authority)
-        .or_else(|| find(&|pattern| pattern != "*" && matches_wildcard(pattern, host)))
-        .or_else(|| find(&|pattern| pattern == "*"))
-}
-
-fn matches_wildcard(pattern: &str, host: &str) -> bool {
-    pattern.strip_prefix('*').is_some_and(|end| host.ends_with(end))
-        || pattern.strip_suffix('*').is_some_and(|start| host.starts_with(start))
-}
-
-fn authority<B>(request: &Request<B>) -> Option<Authority> {
-    let of_header = || Authority::try_from(request.headers().get(HOST)?.as_bytes()).ok();
-    request.uri().authority().cloned().or_else(of_header)
-}
-
-/// Puts a request into the form of the target's version of HTTP.
-pub(super) fn adapt_request<B>(request: &mut Request<B>, route: &HttpRoute, keeps_upgrade: bool) {
-    let authority = authority(request).unwrap_or_else(|| Authority::from_static("localhost"));
+/// Puts a request into the form of the target's version of HTTP. `visitor` is the address to add to `X-Forwarded-For`.
+pub(super) fn adapt_request(
+    request: &mut Request<Incoming>,
+    route: &HttpRoute,
+    visitor: Option<&HeaderValue>,
+    keeps_upgrade: bool,
+) {
+    let localhost = Authority::from_static("localhost");
+    let authority = authority(request).unwrap_or_else(|| localhost.clone());
     let mut uri = http::uri::Parts::default();
+    uri.scheme = Some(if route.http2 { scheme(request) } else { Scheme::HTTP });
     uri.path_and_query =
         Some(request.uri().path_and_query().cloned().unwrap_or_else(|| PathAndQuery::from_static("/")));
+    let (was_http2, has_body) = (request.version() == Version::HTTP_2, !request.body().is_end_stream());
 
     let headers = request.headers_mut();
     remove_hop_by_hop(headers, keeps_upgrade);
-    headers.remove(HOST);
+    keep_only_trailers_in_te(headers);
+    if was_http2 {
+        // RFC 9113, section 8.2.3.
+        join(headers, COOKIE, b"; ");
+    }
+    if let Some(visitor) = visitor {
+        headers.append(FORWARDED_FOR, visitor.clone());
+        join(headers, FORWARDED_FOR, b",");
+        // Whoever ends TLS before the gateway knows better.
+        headers.entry(FORWARDED_PROTO).or_insert(HeaderValue::from_static("http"));
+    }
+
     if route.http2 {
-        (uri.scheme, uri.authority) = (Some(Scheme::HTTP), Some(authority));
+        headers.remove(HOST);
+        uri.authority = Some(authority);
     } else {
-        headers.extend(HeaderValue::from_str(authority.as_str()).map(|host| (HOST, host)));
+        if let Ok(host) = HeaderValue::from_str(authority.as_str()) {
+            headers.insert(HOST, host);
+        }
+        if has_body && !headers.contains_key(CONTENT_LENGTH) {
+            // hyper would assume that a GET has no body.
+            headers.insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
+        }
+        // It is not sent, and only names the pool.
+        uri.authority = Some(localhost);
     }
     edit(headers, &route.request_headers);
 
@@ -59,13 +60,44 @@ pub(super) fn adapt_request<B>(request: &mut Request<B>, route: &HttpRoute, keep
     *request.uri_mut() = Uri::from_parts(uri).unwrap_or_default();
 }
 
+/// Returns the scheme that the visitor has used.
+fn scheme<B>(request: &Request<B>) -> Scheme {
+    let forwarded = request.headers().get(FORWARDED_PROTO).and_then(|scheme| scheme.to_str().ok());
+    if request.uri().scheme_str().or(forwarded) == Some("https") { Scheme::HTTPS } else { Scheme::HTTP }
+}
+
+/// Makes one line of a header's values.
+fn join(headers: &mut HeaderMap, name: HeaderName, separator: &[u8]) {
+    let values: Vec<&[u8]> = headers.get_all(&name).iter().map(HeaderValue::as_bytes).collect();
+    if values.len() > 1
+        && let Ok(joined) = HeaderValue::from_bytes(&values.join(separator))
+    {
+        headers.insert(name, joined);
+    }
+}
+
+/// Other codings are for one connection, but gRPC needs `TE: trailers` to arrive.
+fn keep_only_trailers_in_te(headers: &mut HeaderMap) {
+    if items(headers, &TE).any(|coding| coding.eq_ignore_ascii_case("trailers")) {
+        headers.insert(TE, HeaderValue::from_static("trailers"));
+    } else {
+        headers.remove(TE);
+    }
+}
+
+fn items<'a>(headers: &'a HeaderMap, name: &HeaderName) -> impl Iterator<Item = &'a str> {
+    let lines = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
+    lines.flat_map(|line| line.split(',')).map(str::trim)
+}
+
 /// Removes the headers that are about one connection.
 pub(super) fn remove_hop_by_hop(headers: &mut HeaderMap, keeps_upgrade: bool) {
     let upgrade = headers.remove(UPGRADE).filter(|_| keeps_upgrade);
-    let listed = headers.get_all(CONNECTION).iter().filter_map(|value| value.to_str().ok());
-    let listed: Vec<String> =
-        listed.flat_map(|value| value.split(',')).map(|name| name.trim().to_owned()).collect();
-    // gRPC needs "TE: trailers" to arrive.
+    if headers.contains_key(TRANSFER_ENCODING) {
+        // RFC 9112, section 6.3.
+        headers.remove(CONTENT_LENGTH);
+    }
+    let listed: Vec<String> = items(headers, &CONNECTION).map(str::to_owned).collect();
     for name in listed.iter().filter(|name| !name.eq_ignore_ascii_case(TE.as_str())) {
         headers.remove(name);
     }

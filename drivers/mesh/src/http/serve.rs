@@ -3,22 +3,27 @@
 use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::UPGRADE;
-use http::{Method, Request, Response, StatusCode};
+use http::header::{CONNECTION, UPGRADE};
+use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body_util::{Either, Full};
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper::upgrade::{OnUpgrade, Upgraded};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
+use parking_lot::Mutex;
 
-use super::message::{adapt_request, edit, find_route, remove_hop_by_hop};
-use super::target::Pool;
+use super::body::Holding;
+use super::departure::DelayedEnd;
+use super::message::{adapt_request, edit, remove_hop_by_hop};
+use super::routing::find_route;
+use super::target::{InProgress, Target};
+use super::{MAX_HEAD_BYTES, STREAM_WINDOW};
 use crate::config::{HttpRoute, HttpRule};
+use crate::memory::{Reservation, Use};
 use crate::outbound::DialError;
 use crate::proxy::Proxy;
 use crate::relay::relay;
@@ -27,86 +32,129 @@ use crate::socket::Socket;
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time for each later request's head. It is longer than load balancers commonly keep idle connections.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(15);
-const MAX_HEAD_BYTES: u32 = 64 << 10;
 
-type Body = Either<Incoming, Full<Bytes>>;
+type Body = Either<Holding<(InProgress, Reservation, Arc<()>)>, Full<Bytes>>;
 
-/// One caller's connection.
-struct Session {
+/// What the connections of one listener share.
+pub(crate) struct Gateway {
     proxy: Arc<Proxy>,
-    routes: Vec<HttpRoute>,
-    /// One for each route.
-    pools: Vec<Pool>,
-    has_requests: AtomicBool,
+    targets: Vec<Target>,
+    builder: auto::Builder<TokioExecutor>,
 }
 
-pub(crate) async fn serve(proxy: Arc<Proxy>, routes: &[HttpRoute], stream: impl Socket) {
-    let pools = routes.iter().map(|_| Pool::default()).collect();
-    let session =
-        Arc::new(Session { proxy, routes: routes.to_vec(), pools, has_requests: AtomicBool::new(false) });
-    let service = service_fn(|request| {
-        let session = Arc::clone(&session);
-        session.has_requests.store(true, Ordering::Relaxed);
-        async move { Ok::<_, Infallible>(session.answer(request).await) }
-    });
+impl Gateway {
+    pub(crate) fn new(proxy: &Arc<Proxy>, routes: Vec<HttpRoute>) -> Self {
+        let mut builder = auto::Builder::new(TokioExecutor::new());
+        builder.http1().timer(TokioTimer::new()).header_read_timeout(IDLE_TIMEOUT).preserve_header_case(true);
+        builder.http1().max_buf_size(MAX_HEAD_BYTES as usize);
+        builder.http2().max_header_list_size(MAX_HEAD_BYTES).max_send_buf_size(MAX_HEAD_BYTES as usize);
+        builder.http2().initial_stream_window_size(STREAM_WINDOW);
 
-    let mut builder = auto::Builder::new(TokioExecutor::new());
-    builder.http1().timer(TokioTimer::new()).header_read_timeout(IDLE_TIMEOUT).preserve_header_case(true);
-    builder.http1().max_buf_size(MAX_HEAD_BYTES as usize).half_close(true);
-    builder.http2().max_header_list_size(MAX_HEAD_BYTES);
-
-    // Errors are the caller's, and hyper has answered those that can be.
-    let mut connection = pin!(builder.serve_connection_with_upgrades(TokioIo::new(stream), service));
-    let is_open = tokio::time::timeout(FIRST_REQUEST_TIMEOUT, &mut connection).await.is_err();
-    if is_open && session.has_requests.load(Ordering::Relaxed) {
-        connection.await.ok();
+        let targets = routes.into_iter().map(|route| Target::new(proxy, route)).collect();
+        Self { proxy: Arc::clone(proxy), targets, builder }
     }
 }
 
-impl Session {
-    async fn answer(&self, mut request: Request<Incoming>) -> Response<Body> {
-        let Some(position) =
-            find_route(&self.routes, &request).filter(|_| request.method() != Method::CONNECT)
-        else {
+/// One caller's connection.
+struct Visitor {
+    gateway: Arc<Gateway>,
+    address: Option<HeaderValue>,
+    /// Held until its first request.
+    setup: Mutex<Option<Reservation>>,
+    /// Has one more reference for each open request.
+    requests: Arc<()>,
+}
+
+pub(crate) async fn serve(gateway: Arc<Gateway>, stream: impl Socket, setup: Reservation) {
+    let visitor = Arc::new(Visitor {
+        gateway: Arc::clone(&gateway),
+        address: stream.peer().and_then(|address| address.to_string().try_into().ok()),
+        setup: Mutex::new(Some(setup)),
+        requests: Arc::default(),
+    });
+    let stream = DelayedEnd::new(stream, Arc::downgrade(&visitor.requests));
+    let service = service_fn(|request| {
+        let (visitor, open) = (Arc::clone(&visitor), Arc::clone(&visitor.requests));
+        // Boxed, so that an idle connection does not keep its memory.
+        Box::pin(async move { Ok::<_, Infallible>(visitor.answer(request, open).await) })
+    });
+    let stays_silent = async {
+        tokio::time::sleep(FIRST_REQUEST_TIMEOUT).await;
+        visitor.setup.lock().is_some()
+    };
+
+    // Errors are the caller's, and hyper has answered those that can be.
+    let mut connection = pin!(gateway.builder.serve_connection_with_upgrades(TokioIo::new(stream), service));
+    tokio::select! {
+        biased;
+        _ = &mut connection => return,
+        true = stays_silent => return,
+        () = gateway.proxy.work.stopping() => {}
+    }
+    connection.as_mut().graceful_shutdown();
+    connection.await.ok();
+}
+
+impl Visitor {
+    async fn answer(&self, mut request: Request<Incoming>, open: Arc<()>) -> Response<Body> {
+        let Gateway { proxy, targets, .. } = &*self.gateway;
+        proxy.work.counts().requests += 1;
+        let Some(reservation) = self.admit().await else {
+            proxy.memory.report("refused a request");
+            let mut response = refusal(StatusCode::SERVICE_UNAVAILABLE, "the gateway is overloaded");
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            return response;
+        };
+
+        let position = find_route(targets.iter().map(|target| &target.route.rule), &request);
+        let Some(position) = position.filter(|_| request.method() != Method::CONNECT) else {
             return refusal(StatusCode::NOT_FOUND, "no route matches this request");
         };
-        let route = &self.routes[position];
+        let (target, route) = (&targets[position], &targets[position].route);
 
         // After an upgrade no request is seen, so an exposed path would open all others.
-        let may_upgrade = matches!(route.rule, HttpRule::Ingress { .. })
-            && request.headers().get(UPGRADE).is_some_and(|protocol| protocol != "h2c");
+        let is_ingress = matches!(route.rule, HttpRule::Ingress { .. });
+        let may_upgrade =
+            is_ingress && request.headers().get(UPGRADE).is_some_and(|protocol| protocol != "h2c");
         let caller = may_upgrade.then(|| hyper::upgrade::on(&mut request));
-        adapt_request(&mut request, route, may_upgrade);
+        adapt_request(&mut request, route, self.address.as_ref().filter(|_| is_ingress), may_upgrade);
 
-        let mut response = match self.pools[position].send(&self.proxy, route, request).await {
-            Ok(response) => response,
+        let (mut response, in_progress) = match target.send(request).await {
+            Ok(sent) => sent,
             Err(DialError::Denied) => return refusal(StatusCode::FORBIDDEN, "denied by an intention"),
             Err(_) => return refusal(StatusCode::SERVICE_UNAVAILABLE, "the service is unavailable"),
         };
 
         let is_upgraded = response.status() == StatusCode::SWITCHING_PROTOCOLS;
-        match caller {
-            Some(caller) if is_upgraded => self.tunnel(caller, hyper::upgrade::on(&mut response)),
-            None if is_upgraded => {
-                return refusal(StatusCode::BAD_GATEWAY, "the service switched protocols unasked");
-            }
-            Some(_) | None => {}
-        }
         remove_hop_by_hop(response.headers_mut(), is_upgraded);
         edit(response.headers_mut(), &route.response_headers);
         *response.version_mut() = http::Version::default();
-        response.map(Either::Left)
+        if !is_upgraded {
+            return response
+                .map(|body| Either::Left(Holding { body, _held: (in_progress, reservation, open) }));
+        }
+
+        let Some(caller) = caller else {
+            return refusal(StatusCode::BAD_GATEWAY, "the service switched protocols unasked");
+        };
+        proxy.work.spawn(tunnel(caller, hyper::upgrade::on(&mut response), in_progress));
+        response.map(|_| Either::Right(Full::default()))
     }
 
-    fn tunnel(&self, caller: OnUpgrade, target: OnUpgrade) {
-        // The session's own place is given up with the upgrade.
-        let Ok(permit) = Arc::clone(&self.proxy.connections).try_acquire_owned() else { return };
-        tokio::spawn(async move {
-            if let Ok((caller, target)) = tokio::try_join!(caller, target) {
-                relay(&mut TokioIo::new(caller), &mut TokioIo::new(target)).await;
-            }
-            drop(permit);
-        });
+    /// Only a visitor who has been served may use the memory that is kept from newcomers, for one request at a time.
+    async fn admit(&self) -> Option<Reservation> {
+        let is_new = self.setup.lock().take().is_some() || Arc::strong_count(&self.requests) > 2;
+        self.gateway
+            .proxy
+            .memory
+            .reserve_request(if is_new { Use::NewRequest } else { Use::NextRequest })
+            .await
+    }
+}
+
+async fn tunnel(caller: OnUpgrade, target: OnUpgrade, _in_progress: InProgress) {
+    if let Ok((caller, target)) = tokio::try_join!(caller, target) {
+        relay(&mut TokioIo::new(caller), &mut TokioIo::new(target)).await;
     }
 }
 

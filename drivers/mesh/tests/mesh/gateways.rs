@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
+use std::sync::{Arc, Barrier};
 
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Bytes;
@@ -11,12 +12,13 @@ use mesh::config::{
     Backend, Destination, HeaderEdits, HttpRoute, HttpRule, LinkedService, LinkedTls, Purpose, Routes,
 };
 use mesh::fixture::{
-    Authority, RunningProxy, endpoint, free_port, inbound, listener, local, service, upstream,
+    Authority, RunningProxy, endpoint, free_port, gateway, inbound, listener, local, service, upstream,
 };
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::rig::{await_line, connect, deny, echo_server, echoes, server, start};
 
-fn read_head(reader: &mut BufReader<&TcpStream>) -> String {
+pub(crate) fn read_head(reader: &mut BufReader<&TcpStream>) -> String {
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") && reader.read_line(&mut head).is_ok_and(|length| length > 0) {}
     head
@@ -72,7 +74,7 @@ fn by_host(host: &str, name: &str) -> HttpRoute {
     route(HttpRule::Ingress { hosts: vec![host.to_owned()], destination: Destination::new(service(name)) })
 }
 
-fn sidecar(authority: &Authority, name: &str, target: u16) -> (RunningProxy, u16) {
+pub(crate) fn sidecar(authority: &Authority, name: &str, target: u16) -> (RunningProxy, u16) {
     let port = free_port();
     (start(name, vec![inbound(port, target)], &authority.issue(&[name]), Vec::new()), port)
 }
@@ -136,7 +138,9 @@ pub(crate) fn ingress() {
         "a kept connection follows the routes"
     );
     blog_proxy.directory.write_routes(&deny("edge", "blog")).unwrap();
-    assert_eq!(status(&connect(port), "/", "Host: any.example.test"), "403");
+    harness::wait_for("the denial to close the pooled connection", || {
+        status(&stream, "/", "Host: any.example.test") == "403"
+    });
 }
 
 pub(crate) fn other_protocols() {
@@ -213,4 +217,110 @@ pub(crate) fn terminating() {
 
     gateway.directory.write_routes(&Routes { endpoints, ..deny("web", "db") }).unwrap();
     assert_eq!([ports[0], ports[1]].map(|port| echoes(&connect(port))), [false, true]);
+}
+
+/// Starts a gateway whose instances of `api` have these ports.
+fn edge(authority: &Authority, hosts: &[&str], instances: &[u16]) -> (RunningProxy, u16) {
+    let (port, endpoints) = (free_port(), instances.iter().map(|port| endpoint("api", *port)).collect());
+    (start("edge", vec![gateway(port, hosts, false)], &authority.issue(&["edge"]), endpoints), port)
+}
+
+pub(crate) fn shared_connections() {
+    let authority = Authority::default();
+    let (api, instance) = sidecar(&authority, "api", web_server("api"));
+    let (gateway, port) = edge(&authority, &["*.p.test:8080"], &[instance, free_port()]);
+
+    let visitors: Vec<TcpStream> = (0..100).map(|_| connect(port)).collect();
+    for (number, visitor) in visitors.iter().enumerate() {
+        assert_eq!(status(visitor, "/", &format!("Host: v{number}.p.test:8080")), "200");
+    }
+    assert_eq!(status(&visitors[0], "/", "Host: v.p.test:8081"), "404");
+
+    let counts = |proxy: &RunningProxy| proxy.directory.counts().unwrap_or_default();
+    harness::wait_for("the counters", || counts(&gateway).requests == 101 && counts(&api).connections > 0);
+    assert!(
+        counts(&api).connections < 10 && counts(&gateway).open == 100,
+        "{:?}",
+        [&api, &gateway].map(counts)
+    );
+}
+
+pub(crate) fn draining() {
+    let (authority, steps) = (Authority::default(), Arc::new(Barrier::new(2)));
+    let in_server = Arc::clone(&steps);
+    let slow = server(move |mut stream| {
+        read_head(&mut BufReader::new(&stream));
+        in_server.wait();
+        in_server.wait();
+        stream.write_all(b"HTTP/1.1 204 Late\r\n\r\n")
+    });
+    let (_api, instance) = sidecar(&authority, "api", slow);
+    let (gateway, port) = edge(&authority, &["api"], &[instance]);
+    let pid = gateway.process.pid();
+    let signal = |signal| kill_process(Pid::from_raw(pid.cast_signed()).unwrap(), signal).unwrap();
+
+    [Signal::HUP, Signal::USR1, Signal::USR2].into_iter().for_each(signal);
+    let mut idle = connect(port);
+    assert_eq!(status(&idle, "/", "Host: other"), "404");
+    let request = std::thread::spawn(move || status(&connect(port), "/", "Host: api"));
+    steps.wait();
+
+    signal(Signal::INT);
+    assert_eq!(idle.read(&mut [0]).unwrap(), 0);
+    harness::wait_for("the port to close", || TcpStream::connect(local(port)).is_err());
+    steps.wait();
+    assert_eq!(request.join().unwrap(), "204");
+    harness::wait_for("its end", || {
+        std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap().contains(") Z ")
+    });
+}
+
+pub(crate) fn self_signed_service() {
+    let (authority, key) = (Authority::default(), rcgen::KeyPair::generate().unwrap());
+    // As `openssl req -x509` makes it.
+    let mut params = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    let certificate = params.self_signed(&key).unwrap();
+    let config = rustls::ServerConfig::builder().with_no_client_auth();
+    let config = Arc::new(config.with_single_cert(vec![certificate.der().clone()], key.into()).unwrap());
+    let outside = server(move |stream| {
+        let mut stream =
+            rustls::StreamOwned::new(rustls::ServerConnection::new(Arc::clone(&config)).unwrap(), stream);
+        stream.read_exact(&mut [0; 4]).and_then(|()| stream.write_all(b"ping"))
+    });
+
+    let tls = Some(LinkedTls { ca_file: Some("ca.pem".into()), identity: None, server_name: None });
+    let linked = Backend::Linked(vec![LinkedService { destination: Destination::new(service("db")), tls }]);
+    let (port, mesh_port) = (free_port(), free_port());
+    let gateway = start(
+        "out",
+        vec![listener(mesh_port, Purpose::Inbound(linked))],
+        &authority.issue(&["db"]),
+        vec![endpoint("db", outside)],
+    );
+    files::write_atomic_unsynced(&gateway.alloc_dir.join("ca.pem"), certificate.pem(), 0o644).unwrap();
+    let _web =
+        start("web", vec![upstream(port, "db")], &authority.issue(&["web"]), vec![endpoint("db", mesh_port)]);
+    assert!(echoes(&connect(port)), "{}", gateway.process.log());
+}
+
+pub(crate) fn departures() {
+    let (authority, (report, abandoned)) = (Authority::default(), std::sync::mpsc::channel());
+    let service = server(move |mut stream| {
+        if read_head(&mut BufReader::new(&stream)).contains("/quiet") {
+            return report.send(stream.read(&mut [0]).unwrap_or(0)).map_err(std::io::Error::other);
+        }
+        stream.write_all(b"HTTP/1.0 200 OK\r\n\r\nwhole")
+    });
+    let (_api, instance) = sidecar(&authority, "api", service);
+    let (_gateway, port) = edge(&authority, &["api"], &[instance]);
+
+    for (host, expected) in [("api", "whole\r\n0\r\n"), ("other", "no route")] {
+        let mut simple = connect(port);
+        simple.write_all(format!("GET / HTTP/1.1\r\nHost: {host}\r\n\r\n").as_bytes()).unwrap();
+        simple.shutdown(std::net::Shutdown::Write).unwrap();
+        assert!(std::io::read_to_string(simple).unwrap().contains(expected));
+    }
+    connect(port).write_all(b"GET /quiet HTTP/1.1\r\nHost: api\r\n\r\n").unwrap();
+    assert_eq!(abandoned.recv_timeout(std::time::Duration::from_mins(1)), Ok(0));
 }

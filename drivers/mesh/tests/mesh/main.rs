@@ -1,6 +1,7 @@
 //! Proxies as processes, between servers and callers in the test. The test's binary is the proxy too.
 #![expect(clippy::unwrap_used, reason = "without a harness clippy does not know that these are tests")]
 
+mod envoy;
 mod gateways;
 mod refusals;
 mod relaying;
@@ -15,6 +16,8 @@ const MANY_FILES: Need = Need::Host("a limit of 12,000 open files", || {
     getrlimit(Resource::Nofile).maximum.is_none_or(|limit| limit >= 12_000)
 });
 
+const ENVOY: Need = Need::Installed("Envoy", || mesh::fixture::envoy_program().exists());
+
 const TESTS: &[Test] = &[
     ("bytes_pass_both_ways_and_each_way_ends_alone", relaying::half_closed),
     ("a_broken_stream_does_not_look_complete", relaying::reset_is_passed_on),
@@ -28,6 +31,11 @@ const TESTS: &[Test] = &[
     ("ingress_routes_each_request_by_its_host", gateways::ingress),
     ("ingress_carries_upgrades_and_http2", gateways::other_protocols),
     ("a_terminating_gateway_speaks_for_each_linked_service", gateways::terminating),
+    ("a_terminating_gateway_trusts_a_self_signed_service", gateways::self_signed_service),
+    ("visitors_share_connections_to_the_instances_that_work", gateways::shared_connections),
+    ("a_gateway_ignores_reloads_and_finishes_requests_at_its_stop", gateways::draining),
+    ("a_half_closed_visitor_is_answered_and_one_who_left_is_forgotten", gateways::departures),
+    ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 
 fn main() -> ExitCode {
@@ -36,5 +44,6 @@ fn main() -> ExitCode {
     }
     sandbox::open_files::raise();
     let many: &[Test] = &[("ten_thousand_connections_keep_their_bytes_apart", relaying::many_connections)];
-    Suite::new(&[(&[], TESTS), (&[MANY_FILES], many)]).run().exit_code()
+    let compared: &[Test] = &[("generated_requests_arrive_as_through_envoy", envoy::compare)];
+    Suite::new(&[(&[], TESTS), (&[MANY_FILES], many), (&[ENVOY], compared)]).run().exit_code()
 }

@@ -3,6 +3,7 @@
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, SystemTime};
 
 use mesh::config::{Credentials, Routes};
 use mesh::fixture::{Authority, endpoint, free_port, inbound, upstream};
@@ -56,7 +57,7 @@ pub(crate) fn bad_callers() {
             "denied blog/web calling default/api, by default between namespaces".to_owned(),
         ),
         (
-            pair.authority.issue_until(&["web"], 2001),
+            pair.authority.issue_until(&["web"], SystemTime::now() - Duration::from_hours(1)),
             format!(
                 "{refused}: its certificate names default/web and is not valid (invalid peer certificate: certificate expired"
             ),
@@ -118,4 +119,15 @@ pub(crate) fn wrong_service() {
     assert!(!echoes(&connect(pair.port)));
     await_line(&pair.web, "default/web cannot call default/api: the instance is default/db");
     assert_eq!(received.load(Ordering::SeqCst), 0);
+}
+
+pub(crate) fn expired_session() {
+    let pair = Pair::to(echo_server());
+    let brief = pair.authority.issue_until(&["web"], SystemTime::now() + Duration::from_secs(4));
+    pair.web.directory.write_credentials(&brief).unwrap();
+    assert!(echoes(&connect(pair.port)));
+
+    // Each connection resumes the session of the one before.
+    harness::wait_for("a refusal", || !echoes(&connect(pair.port)));
+    await_line(&pair.api, "is not valid (invalid peer certificate: Expired)");
 }

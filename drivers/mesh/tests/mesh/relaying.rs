@@ -68,7 +68,12 @@ pub(crate) fn files_change() {
     let open = connect(pair.port);
     assert!(echoes(&open));
 
-    pair.web.directory.write_credentials(&pair.authority.issue_until(&["web"], 2001)).unwrap();
+    pair.web
+        .directory
+        .write_credentials(
+            &pair.authority.issue_until(&["web"], std::time::SystemTime::now() - Duration::from_hours(1)),
+        )
+        .unwrap();
     assert!(!echoes(&connect(pair.port)));
     pair.web.directory.write_credentials(&pair.authority.issue(&["web"])).unwrap();
     std::fs::write(pair.web.directory.path().join("routes.json"), "{").unwrap();
