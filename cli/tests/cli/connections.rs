@@ -66,6 +66,7 @@ async fn an_artifact_is_verified_with_a_ca_outside_of_its_sandbox() {
 
     let fetch = async |ca_locations| {
         let getter = Getter {
+            group: None,
             program: env!("CARGO_BIN_EXE_nomadctl").into(),
             identity: None,
             limits: Limits::default(),

@@ -8,7 +8,6 @@
 //! Limits: where Landlock is missing the user alone confines it; the network is open, since it is there to download.
 
 use std::fs;
-use std::ops::RangeInclusive;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
@@ -20,6 +19,7 @@ use rustix::thread::set_no_new_privs;
 use sandbox::own_limits::{self, Resource};
 
 use crate::error::FetchError;
+use crate::groups::SHARED;
 use crate::request::Request;
 
 /// Readable and executable paths: `git` and its helpers, libraries, and the files for name resolution and certificates.
@@ -49,8 +49,6 @@ const READABLE: [&str; 22] = [
 ];
 /// Candidate mount points for the staging directory; the first that hides no readable path is used.
 const PLACES: [&str; 3] = ["/tmp", "/mnt", "/srv"];
-/// Group ids that neither `useradd` nor systemd hands out, and that a container's user namespace still maps.
-const UNASSIGNED_GROUPS: RangeInclusive<u32> = 61_000..=61_183;
 /// Bytes of memory.
 const MAX_MEMORY: u64 = 4 << 30;
 
@@ -64,7 +62,7 @@ pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
 
     let failed = |what: &'static str| move |error: nix::Error| FetchError::io(what)(error.into());
     if let Some((uid, gid)) = request.identity {
-        let private = private_group()?;
+        let private = private_group(request.group)?;
         show_staging(&request.extra_paths, private)?;
         let (uid, gid) = (Uid::from_raw(uid), Gid::from_raw(gid));
         setgroups(&[gid]).map_err(failed("cannot leave groups"))?;
@@ -80,12 +78,10 @@ pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
 }
 
 /// Returns a group id that the host does not use.
-fn private_group() -> Result<Gid, FetchError> {
-    let mut candidates = UNASSIGNED_GROUPS.rev().map(Gid::from_raw);
+fn private_group(preferred: Option<u32>) -> Result<Gid, FetchError> {
+    let mut candidates = preferred.into_iter().chain(SHARED.rev()).map(Gid::from_raw);
     let unused = candidates.find(|gid| !matches!(Group::from_gid(*gid), Ok(Some(_))));
-    unused.ok_or_else(|| {
-        FetchError::Unusable(format!("downloads need an unused group id in {UNASSIGNED_GROUPS:?}"))
-    })
+    unused.ok_or_else(|| FetchError::Unusable(format!("downloads need an unused group id in {SHARED:?}")))
 }
 
 /// Shows the staging directory in a place that every user can reach, to this process alone. The directories above it

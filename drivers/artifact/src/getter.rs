@@ -25,6 +25,8 @@ pub struct Getter {
     pub program: PathBuf,
     /// User and supplementary group of the child; `None` when the agent has no rights to give up.
     pub identity: Option<(u32, u32)>,
+    /// The [`crate::tenant_group`] of the child, if it has one.
+    pub group: Option<u32>,
     /// Budgets.
     pub limits: Limits,
     /// Leaves Landlock out.
@@ -126,6 +128,7 @@ pub async fn fetch(
         insecure: artifact.insecure,
         limits: getter.limits.clone(),
         identity: getter.identity,
+        group: getter.group,
         unconfined: getter.unconfined,
         extra_paths: getter.extra_paths.clone(),
         ca_locations: getter.ca_locations.clone(),

@@ -24,6 +24,7 @@ mod error;
 mod escapes;
 mod fetch;
 mod getter;
+mod groups;
 mod install;
 mod progress;
 mod request;
@@ -33,6 +34,7 @@ mod unpack;
 use std::ffi::OsString;
 
 pub use getter::{Artifact, ArtifactError, Getter, Owner, Target, fetch};
+pub use groups::{GROUPS, tenant_group};
 pub use progress::Transfer;
 pub use request::{Limits, Mode};
 

@@ -59,6 +59,8 @@ impl Default for Limits {
 pub(crate) struct Request {
     /// The source address, in go-getter syntax.
     pub(crate) source: String,
+    /// The group to run as, unless the host uses it.
+    pub(crate) group: Option<u32>,
     /// Options beside those in the source.
     pub(crate) options: BTreeMap<String, String>,
     /// Headers of HTTP requests.

@@ -22,6 +22,7 @@ use crate::alloc_dir::FileEntry;
 use crate::message::{ControlError, Message};
 use crate::node::metadata::Metadata;
 use crate::node::{self};
+use crate::proxies::is_beside_own_tasks;
 use crate::services::consul;
 use crate::shared::checks::CheckResult;
 use crate::shared::{Shared, SharedAlloc, ShutdownDrain};
@@ -333,6 +334,11 @@ impl Client {
         }
     }
 
+    /// Reads the counters of its DNS server and its proxies.
+    pub async fn traffic(&self) -> crate::Traffic {
+        crate::traffic::read(&self.shared).await
+    }
+
     /// Sends a signal, such as `SIGHUP`, to one task or to all that run. Each task's driver interprets the name; if
     /// one refuses it, no task is signalled.
     ///
@@ -346,7 +352,8 @@ impl Client {
         {
             return Err(ControlError::UnknownTask(task.to_owned()));
         }
-        let wanted = |name: &str| task.is_none_or(|task| task == name);
+        let group = view.context.as_ref().and_then(|context| context.task_group());
+        let wanted = |name: &str| task.map_or(!is_beside_own_tasks(group, name), |task| task == name);
         let running: Vec<Name> = view
             .tasks
             .into_iter()

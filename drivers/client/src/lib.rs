@@ -68,6 +68,7 @@ mod stats;
 mod sweep;
 mod task;
 mod templates;
+mod traffic;
 mod usage;
 mod volumes;
 mod watchers;
@@ -82,6 +83,7 @@ pub use config::{
     FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus,
     SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
+pub use dataplane::Counts as TrafficCounts;
 pub use disk_store::{DeleteDiskError, DiskLabel, DiskOwner, DiskStore, LockedDisks, StoredDisk};
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
@@ -106,4 +108,5 @@ pub use start::StartError;
 pub use state_db::{NodeVolume, StateError};
 pub use stats::{AllocStats, CpuCore, DiskStats, HostMemory, HostStats, TaskUsage, UsageOfTask};
 pub use sweep::{Roots, sweep_leftovers};
+pub use traffic::Traffic;
 pub use volumes::{PluginError, VolumeError};

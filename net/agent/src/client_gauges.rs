@@ -1,20 +1,41 @@
 //! The gauges of a client, by Nomad's names: its node, its host and its tasks.
 
 use agent_config::TelemetrySection;
-use client::{AllocStats, AllocWait, Client, HostStats, LocalAlloc, TaskUsage};
-use model::{AllocId, GroupAsk, Job, Node, NodeStatus, RunState};
+use client::{AllocStats, AllocWait, Client, HostStats, LocalAlloc, TaskUsage, Traffic, TrafficCounts};
+use model::{AllocId, GroupAsk, Job, Node, NodeId, NodeStatus, RunState};
 use server::Server;
 use telemetry::metrics::{Gauge, Gauges};
 
 use crate::gauges::float;
 
 /// The gauges of a task that only grow.
-pub(crate) const TOTALS: [&str; 4] = [
+const TOTALS: [&str; 4] = [
     "nomad.client.allocs.restart",
     "nomad.client.allocs.oom_killed",
     "nomad.client.allocs.failed",
     "nomad.client.allocs.complete",
 ];
+
+/// Those of a proxy and of the DNS server, in the order of [`TrafficCounts::totals`].
+const PROXY_TOTALS: [&str; 5] = [
+    "nomad.client.mesh.connections",
+    "nomad.client.mesh.requests",
+    "nomad.client.mesh.overloaded",
+    "nomad.client.mesh.denied",
+    "nomad.client.mesh.failed",
+];
+const DNS_TOTALS: [&str; 5] = [
+    "nomad.client.dns.connections",
+    "nomad.client.dns.requests",
+    "nomad.client.dns.overloaded",
+    "nomad.client.dns.denied",
+    "nomad.client.dns.failed",
+];
+
+/// Whether a gauge only grows.
+pub(crate) fn is_total(name: &str) -> bool {
+    TOTALS.iter().chain(&PROXY_TOTALS).chain(&DNS_TOTALS).any(|total| *total == name)
+}
 
 /// Reads the gauges that the configuration wants.
 pub(crate) async fn gauges(
@@ -55,6 +76,7 @@ pub(crate) async fn gauges(
         of_host(&client.host_stats(), &mut all);
     }
     let mut found = all.into_vec();
+    found.extend(of_traffic(&client.traffic().await, &allocations, host, node.id));
     if telemetry.publish_allocation_metrics {
         let mut tasks = Gauges::with_labels(host.to_vec());
         for one in &allocations {
@@ -69,6 +91,35 @@ pub(crate) async fn gauges(
         found.extend(tasks.into_vec());
     }
     found
+}
+
+fn of_traffic(
+    traffic: &Traffic,
+    allocations: &[LocalAlloc],
+    host: &[(&'static str, String)],
+    node: NodeId,
+) -> Vec<Gauge> {
+    let mut all = Gauges::with_labels(host.to_vec());
+    let mut add =
+        |open, totals: [&'static str; 5], labels: &[(&'static str, &str)], counts: &TrafficCounts| {
+            for (name, count) in totals.into_iter().zip(counts.totals()).chain([(open, counts.open)]) {
+                all.add_of(name, labels, float(count));
+            }
+        };
+    if let Some(counts) = &traffic.dns {
+        add("nomad.client.dns.open", DNS_TOTALS, &[("node_id", &node.to_string())], counts);
+    }
+    for (id, task, counts) in &traffic.proxies {
+        if let Some(alloc) = allocations.iter().find(|alloc| alloc.id == *id) {
+            add(
+                "nomad.client.mesh.open",
+                PROXY_TOTALS,
+                &task_labels(&id.to_string(), &alloc.job, &alloc.group, task),
+                counts,
+            );
+        }
+    }
+    all.into_vec()
 }
 
 /// Adds the counts of allocations and tasks by state.

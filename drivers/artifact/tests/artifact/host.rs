@@ -21,6 +21,7 @@ impl Host {
         std::fs::create_dir_all(dir.path().join("alloc/web/local")).expect("directory");
         let is_root = rustix::process::getuid().is_root();
         let getter = Getter {
+            group: None,
             program: std::env::current_exe().expect("own binary"),
             identity: is_root.then_some((NOBODY, NOBODY)),
             limits: Limits { http_timeout: Duration::from_secs(60), ..Limits::default() },

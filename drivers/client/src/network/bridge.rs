@@ -69,10 +69,12 @@ impl Networks {
     /// Returns what the rules have to say; `None` if no network needs the bridge.
     pub(super) fn contents(&self) -> Option<Contents> {
         let known = self.known.lock();
-        let is_guarded = |network: &&Network| network.isolated || network.meshed;
         known.values().any(Network::needs_bridge).then(|| Contents {
             ports: known.values().flat_map(|network| network.ports.iter().cloned()).collect(),
-            guarded: known.values().filter(is_guarded).filter_map(|network| network.address).collect(),
+            guarded: known
+                .values()
+                .filter_map(|network| Some((network.guarded_address()?, network.team)))
+                .collect(),
             resolves: known.values().any(|network| network.resolves),
             detour: *self.dns_detour.lock(),
         })

@@ -22,6 +22,11 @@ use crate::task::{AllocContext, inner_port, published_ports};
 
 /// A table that is not there cannot be deleted.
 const REMOVAL: &str = "add table inet nomad_guard\ndelete table inet nomad_guard\n";
+/// Has the kernel track connections. A guard that comes later would otherwise drop the answers on those that are open.
+const TRACKING: &str = "table inet nomad_guard {
+  chain input { type filter hook input priority 0; policy accept; ct state established accept; }
+}
+";
 /// The age from which a guard may be lifted. Before that, the catalog may be older than the allocation.
 const SETTLED: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -101,7 +106,11 @@ pub(super) fn apply(shared: &Shared, alloc: AllocId, network: &Network) -> io::R
     let (Some(namespace), Some(context)) = (&network.namespace, shared.allocs.context(alloc)) else {
         return Ok(());
     };
-    let text = Guard::of(shared, &context, network).map_or_else(|| REMOVAL.to_owned(), |guard| guard.text());
+    let text = match Guard::of(shared, &context, network) {
+        Some(guard) => guard.text(),
+        None if network.address.is_some() => format!("{REMOVAL}{TRACKING}"),
+        None => REMOVAL.to_owned(),
+    };
     if shared.networks.guards.lock().get(&alloc).map_or(REMOVAL, |(applied, _)| applied) == text {
         return Ok(());
     }
@@ -138,7 +147,8 @@ impl Guard {
             "{REMOVAL}table inet nomad_guard {{
   chain input {{ type filter hook input priority 0; policy drop;
     iifname \"lo\" accept
-    ct state established,related accept
+    ct direction reply accept
+    ct state related accept
     icmpv6 type {{ nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert }} accept
 {}  }}
 }}

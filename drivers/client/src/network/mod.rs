@@ -23,6 +23,7 @@ mod repair;
 mod repair_files;
 mod request;
 mod rules;
+mod tenants;
 mod tools;
 
 pub(crate) use bridge::can_bridge;
@@ -32,3 +33,4 @@ pub(crate) use guard::keep_guards;
 pub(crate) use make::{has_vanished, is_isolated, is_lost, prepare, release, remove_leftovers};
 pub(crate) use repair::repair;
 pub(crate) use repair_files::repair_files;
+pub(crate) use tenants::{closed_to, team_of};

@@ -7,8 +7,8 @@ use model::{AllocId, Name, NetworkStatus, ProxyRole};
 use sandbox::network::INNER;
 
 use super::error::MakeError;
-use super::ipam;
 use super::request::{Mode, NetworkRequest};
+use super::{ipam, team_of};
 use crate::shared::Shared;
 use crate::state_db::Network;
 use crate::task::AllocContext;
@@ -52,10 +52,6 @@ pub(super) fn plan(
 
 /// Returns the number of the job's namespace on this bridge: that of its other networks, or the lowest free one.
 fn team(shared: &Shared, context: &AllocContext, known: &BTreeMap<AllocId, Network>) -> Option<u16> {
-    let is_peer = |alloc: AllocId| {
-        shared.allocs.context(alloc).is_some_and(|other| other.job.namespace == context.job.namespace)
-    };
-    let of_peers = known.iter().find_map(|(alloc, network)| network.team.filter(|_| is_peer(*alloc)));
     let taken: BTreeSet<u16> = known.values().filter_map(|network| network.team).collect();
-    of_peers.or_else(|| (1..=u16::MAX).find(|number| !taken.contains(number)))
+    team_of(shared, context).or_else(|| (1..=u16::MAX).find(|number| !taken.contains(number)))
 }

@@ -29,7 +29,7 @@ pub(super) struct NetworkRequest {
     pub(super) mode: Mode,
     pub(super) hostname: Option<String>,
     pub(super) dns: Option<Dns>,
-    /// Whether its tasks would use the client's DNS server: on the bridge or in containers, without a `dns` block.
+    /// Whether its tasks would use the client's DNS server: on the bridge or in containers, unless a `dns` block leaves it out.
     pub(super) takes_resolver: bool,
     /// Arguments for CNI plugins.
     pub(super) arguments: BTreeMap<String, String>,
@@ -74,7 +74,10 @@ impl NetworkRequest {
             arguments.map(|(key, value)| (key.clone(), scope.text(value))).collect();
         arguments.extend(workload_arguments(alloc, region));
         Ok(Self {
-            takes_resolver: dns.is_none() && (mode == Mode::Bridge || (mode == Mode::Host && has_containers)),
+            takes_resolver: dns
+                .as_ref()
+                .is_none_or(|dns| dns.servers.contains(&settings.resolver().to_string()))
+                && (mode == Mode::Bridge || (mode == Mode::Host && has_containers)),
             ports: if matches!(mode, Mode::Bridge | Mode::Cni(_)) {
                 ports(settings, alloc, mode == Mode::Bridge)?
             } else {

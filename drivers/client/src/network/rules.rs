@@ -1,6 +1,6 @@
 //! The rules of all networks of the bridge as one text, which takes the place of the one before at once.
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
@@ -31,8 +31,8 @@ impl PortMap {
 #[derive(Debug, Default)]
 pub(super) struct Contents {
     pub(super) ports: Vec<PortMap>,
-    /// The addresses of networks that have a guard.
-    pub(super) guarded: Vec<Ipv4Addr>,
+    /// The addresses of networks that have a guard, each with the number of its namespace.
+    pub(super) guarded: Vec<(Ipv4Addr, Option<u16>)>,
     /// Whether any task uses the client's DNS server.
     pub(super) resolves: bool,
     pub(super) detour: Option<DnsDetour>,
@@ -78,6 +78,8 @@ fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Optio
     }
     let Some(Contents { ports, guarded, resolves, detour }) = contents else { return text };
     text += &v6(settings, ports);
+    text += &keep_downloads_out(bridge, "ip", guarded, Some);
+    text += &keep_downloads_out(bridge, "ip6", guarded, |address| settings.v6_of(address));
     let subnet = format!("{}/{}", settings.subnet, settings.prefix);
     let mut put = |line: &str| writeln!(text, "{line}").expect("a text takes everything");
     put(&format!("table ip {bridge} {{"));
@@ -174,14 +176,42 @@ fn keep_private(bridge: &str, interfaces: &[&str], ports: &[PortMap]) -> String 
 }
 
 /// Drops what other networks of the host send straight to guarded addresses. Masquerading would make it look like the host's own.
-fn keep_guarded(bridge: &str, guarded: &[Ipv4Addr]) -> String {
-    let addresses = guarded.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+fn keep_guarded(bridge: &str, guarded: &[(Ipv4Addr, Option<u16>)]) -> String {
+    let addresses = guarded.iter().map(|(address, _)| address.to_string()).collect::<Vec<_>>().join(", ");
     format!(
         "  chain guarded {{ type filter hook forward priority 0; policy accept;
     ct state established,related accept
     ct status dnat accept
     iifname != \"{bridge}\" ip daddr {{ {addresses} }} drop
   }}"
+    )
+}
+
+/// Keeps the downloads of artifacts, which run on the host, from the guarded addresses of other namespaces.
+fn keep_downloads_out<A: Display>(
+    bridge: &str,
+    family: &str,
+    guarded: &[(Ipv4Addr, Option<u16>)],
+    in_family: impl Fn(Ipv4Addr) -> Option<A>,
+) -> String {
+    let rule = |(address, team): &(Ipv4Addr, Option<u16>)| {
+        let others = team.and_then(artifact::tenant_group).map(|own| format!("meta skgid != {own}"));
+        Some(format!("    {family} daddr {} {} reject\n", in_family(*address)?, others.unwrap_or_default()))
+    };
+    let rules: String = guarded.iter().filter_map(rule).collect();
+    if rules.is_empty() {
+        return rules;
+    }
+
+    let (first, last) = artifact::GROUPS.into_inner();
+    format!(
+        "table {family} {bridge} {{
+  chain downloads {{
+    ct status dnat accept
+{rules}  }}
+  chain from_host {{ type filter hook output priority 0; policy accept; meta skgid {first}-{last} jump downloads; }}
+}}
+"
     )
 }
 

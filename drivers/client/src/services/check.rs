@@ -4,16 +4,16 @@
 
 use std::time::Duration;
 
-use connector::{ConnectError, Tls};
+use connector::{ConnectError, Connector, Endpoint, Tls};
 use hyper::StatusCode;
 use model::{AllocId, Name};
 use text::with_causes;
-use tokio::net::TcpStream;
 
 use super::digest::digest;
 use super::redirect::Step;
 use super::script::{self, Script};
 use super::{grpc, http};
+use crate::network::closed_to;
 use crate::shared::Shared;
 
 /// Bytes of an answer that are kept.
@@ -142,36 +142,46 @@ pub(super) async fn make(shared: &Shared, alloc: AllocId, spec: &CheckSpec) -> O
     let made = async {
         match &spec.kind {
             CheckKind::Script(script) => script::run(shared, alloc, script).await,
-            asking => ask_for(asking).await,
+            asking => ask_for(&connector().forbidding(closed_to(shared, alloc)), asking).await,
         }
     };
     let late = |_| Outcome::failed(format!("timeout: no answer within {} ms", spec.timeout.as_millis()));
     tokio::time::timeout(spec.timeout, made).await.unwrap_or_else(late)
 }
 
+/// A check never goes through a proxy: it is about the task.
+pub(super) fn connector() -> Connector {
+    Connector::global().without_proxies()
+}
+
 /// Makes a check that is a question to somebody who listens.
-async fn ask_for(kind: &CheckKind) -> Outcome {
+async fn ask_for(connector: &Connector, kind: &CheckKind) -> Outcome {
     let passed = |what: &str| Outcome::passed(&format!("nomad: {what} ok"));
     match kind {
-        CheckKind::Tcp(address) => match TcpStream::connect(address).await {
+        CheckKind::Tcp(address) => match connector.connect(&Endpoint::Tcp(address.clone()), None).await {
             Ok(_) => passed("tcp"),
-            Err(error) => Outcome::failed(format!("dial tcp {address}: {error}")),
+            Err(ConnectError::Dial(error) | ConnectError::Lookup(error)) => {
+                Outcome::failed(format!("dial tcp {address}: {error}"))
+            }
+            Err(error) => Outcome::failed(with_causes(&error)),
         },
-        CheckKind::Http { address, .. } => match ask(kind, address).await {
+        CheckKind::Http { address, .. } => match ask(connector, kind, address).await {
             Ok(outcome) => outcome,
             Err(error) => Outcome::failed(format!("http {address}: {}", with_causes(&error))),
         },
-        CheckKind::Grpc { address, service, tls } => match grpc::ask(address, service, tls.as_ref()).await {
-            Ok(None) => passed("grpc"),
-            Ok(Some(reason)) => Outcome::failed(reason),
-            Err(error) => Outcome::failed(format!("grpc {address}: {}", error.message)),
-        },
+        CheckKind::Grpc { address, service, tls } => {
+            match grpc::ask(connector, address, service, tls.as_ref()).await {
+                Ok(None) => passed("grpc"),
+                Ok(Some(reason)) => Outcome::failed(reason),
+                Err(error) => Outcome::failed(format!("grpc {address}: {}", error.message)),
+            }
+        }
         CheckKind::Script(_) => Outcome::failed("not a question".to_owned()),
         CheckKind::Unsupported(reason) => Outcome::failed(reason.clone()),
     }
 }
 
-async fn ask(kind: &CheckKind, address: &str) -> Result<Outcome, ConnectError> {
+async fn ask(connector: &Connector, kind: &CheckKind, address: &str) -> Result<Outcome, ConnectError> {
     let CheckKind::Http { method, path, headers, body, tls, warning_passes, .. } = kind else {
         return Ok(Outcome::failed("not an HTTP check".to_owned()));
     };
@@ -187,7 +197,7 @@ async fn ask(kind: &CheckKind, address: &str) -> Result<Outcome, ConnectError> {
     let kept = |status: StatusCode| if status.is_success() { 0 } else { MAX_OUTPUT };
     let mut left = MAX_REDIRECTS;
     let answer = loop {
-        let answer = http::ask(&step.address, step.tls.as_ref(), step.request()?, kept).await?;
+        let answer = http::ask(connector, &step.address, step.tls.as_ref(), step.request()?, kept).await?;
         match step.after(&answer).filter(|_| left > 0) {
             None => break answer,
             Some(next) => (step, left) = (next, left - 1),
@@ -239,7 +249,7 @@ mod tests {
     /// Makes a check that needs no client.
     async fn made(spec: CheckSpec) -> Outcome {
         let late = |_| Outcome::failed("late".to_owned());
-        tokio::time::timeout(spec.timeout, ask_for(&spec.kind)).await.unwrap_or_else(late)
+        tokio::time::timeout(spec.timeout, ask_for(&connector(), &spec.kind)).await.unwrap_or_else(late)
     }
 
     fn http(address: String) -> CheckKind {

@@ -12,16 +12,17 @@ const LONGEST: Duration = Duration::from_secs(3600);
 ///
 /// # Errors
 /// There is no connection. Otherwise the result is nothing when the service works, or why it does not.
-pub(super) async fn ask(address: &str, service: &str, tls: Option<&Tls>) -> Result<Option<String>, Status> {
-    let channel = match tls {
-        None => Channel::tcp(address).await?,
-        Some(tls) => {
-            let stream = connect_tls(address, tls).await;
-            let stream =
-                stream.map_err(|error| Status::new(Code::Unavailable, format!("cannot connect: {error}")))?;
-            Channel::over(stream, &format!("https://{address}")).await?
-        }
-    };
+pub(super) async fn ask(
+    connector: &Connector,
+    address: &str,
+    service: &str,
+    tls: Option<&Tls>,
+) -> Result<Option<String>, Status> {
+    let stream = connect(connector, address, tls).await;
+    let stream =
+        stream.map_err(|error| Status::new(Code::Unavailable, format!("cannot connect: {error}")))?;
+    let scheme = if tls.is_some() { "https" } else { "http" };
+    let channel = Channel::over(stream, &format!("{scheme}://{address}")).await?;
     Ok(match health::check(&channel, service, LONGEST).await {
         Ok(health::SERVING) => None,
         Ok(0) => Some("the service does not know".to_owned()),
@@ -30,10 +31,16 @@ pub(super) async fn ask(address: &str, service: &str, tls: Option<&Tls>) -> Resu
     })
 }
 
-async fn connect_tls(address: &str, tls: &Tls) -> Result<Box<dyn Stream>, ConnectError> {
-    let connector = Connector::global().without_proxies();
-    let tls = connector.load_tls(tls).await?.for_http2();
-    connector.connect(&Endpoint::Tcp(address.to_owned()), Some(&tls)).await
+async fn connect(
+    connector: &Connector,
+    address: &str,
+    tls: Option<&Tls>,
+) -> Result<Box<dyn Stream>, ConnectError> {
+    let tls = match tls {
+        Some(tls) => Some(connector.load_tls(tls).await?.for_http2()),
+        None => None,
+    };
+    connector.connect(&Endpoint::Tcp(address.to_owned()), tls.as_ref()).await
 }
 
 #[cfg(test)]
@@ -77,12 +84,15 @@ mod tests {
     #[tokio::test]
     async fn a_service_works_when_it_says_that_it_is_serving() {
         let (address, asked) = answering(&[0, 0, 0, 0, 2, 0x08, 1], "0").await;
-        assert_eq!(ask(&address, "db", None).await.expect("answer"), None);
+        assert_eq!(ask(&Connector::default(), &address, "db", None).await.expect("answer"), None);
         assert_eq!(asked.await.expect("server"), [0, 0, 0, 0, 4, 0x0a, 2, b'd', b'b']);
         let (address, _asked) = answering(&[0, 0, 0, 0, 2, 0x08, 2], "0").await;
-        let why = ask(&address, "", None).await.expect("answer");
+        let why = ask(&Connector::default(), &address, "", None).await.expect("answer");
         assert_eq!(why.as_deref(), Some("the service says 2, not SERVING"));
         let (address, _asked) = answering(&[], "5").await;
-        assert_eq!(ask(&address, "no", None).await.expect("answer").as_deref(), Some("status 5: "));
+        assert_eq!(
+            ask(&Connector::default(), &address, "no", None).await.expect("answer").as_deref(),
+            Some("status 5: ")
+        );
     }
 }

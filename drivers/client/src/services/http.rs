@@ -1,4 +1,4 @@
-//! One request of an HTTP check. It never goes through a proxy: the check is about the task.
+//! One request of an HTTP check.
 
 use connector::{ConnectError, Connector, Endpoint, Tls};
 use http_body_util::{BodyExt, Full};
@@ -17,12 +17,12 @@ pub(super) struct HttpAnswer {
 
 /// Sends a request to `host:port`; `body_limit` says how much of the body is read for a status.
 pub(super) async fn ask(
+    connector: &Connector,
     address: &str,
     tls: Option<&Tls>,
     request: Request<Full<Bytes>>,
     body_limit: fn(StatusCode) -> usize,
 ) -> Result<HttpAnswer, ConnectError> {
-    let connector = Connector::global().without_proxies();
     let (response, _connection) = connector.send(&Endpoint::Tcp(address.to_owned()), tls, request).await?;
 
     let status = response.status();
@@ -62,6 +62,9 @@ mod tests {
         let (proxied, _) =
             Connector::global().send(&Endpoint::Tcp(address.clone()), None, request()).await.unwrap();
         assert_eq!(proxied.status(), 502);
-        assert_eq!(ask(&address, None, request(), |_| 0).await.unwrap().status, 200);
+        assert_eq!(
+            ask(&crate::services::check::connector(), &address, None, request(), |_| 0).await.unwrap().status,
+            200
+        );
     }
 }

@@ -24,7 +24,7 @@ pub(super) async fn fetch(
     let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return Ok(()) };
     let scene = Scene::of(shared, context, task).map_err(|error| SetupError::new(&error, false))?;
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
-    let getter = getter(shared);
+    let getter = getter(shared, context);
     for wanted in &spec.artifacts {
         let failed = |error: &dyn std::error::Error, recoverable| {
             let message = format!(
@@ -65,13 +65,14 @@ pub(super) async fn fetch(
     Ok(())
 }
 
-fn getter(shared: &Shared) -> Getter {
+fn getter(shared: &Shared, context: &AllocContext) -> Getter {
     let settings = &shared.config.artifacts;
     // An agent that is not root has nothing to give up.
     let identity = sandbox::user::lookup(&settings.user).ok().filter(|_| sandbox::user::current().uid == 0);
     Getter {
         program: shared.config.executor.path.clone(),
         identity: identity.map(|identity| (identity.uid, identity.gid)),
+        group: crate::network::team_of(shared, context).and_then(artifact::tenant_group),
         limits: settings.limits.clone(),
         unconfined: settings.unconfined,
         extra_paths: settings.extra_paths.clone(),

@@ -45,6 +45,11 @@ pub(crate) struct Network {
 }
 
 impl Network {
+    /// Returns its address on the bridge, if it has a guard.
+    pub(crate) fn guarded_address(&self) -> Option<Ipv4Addr> {
+        self.address.filter(|_| self.isolated || self.meshed)
+    }
+
     /// Whether it needs the bridge, for its link or for the address of the DNS server.
     pub(crate) const fn needs_bridge(&self) -> bool {
         self.address.is_some() || self.resolves

@@ -11,7 +11,7 @@ use tokio::time::MissedTickBehavior;
 
 use super::sink::Sink;
 use crate::backend::AgentBackend;
-use crate::client_gauges::TOTALS;
+use crate::client_gauges::is_total;
 use crate::gauges::host_label;
 
 /// The pause after each send, in which samples gather to fill packets.
@@ -64,11 +64,13 @@ impl Totals {
         let current = self.0.insert(HashMap::new());
 
         let convert = |Gauge { series, value }| {
-            if !TOTALS.contains(&&*series.name) {
+            if !is_total(&series.name) {
                 return Some(Sample { series, kind: SampleKind::Gauge, value });
             }
             current.insert(series.clone(), value);
-            let increase = value - previous.as_ref()?.get(&series).unwrap_or(&0.0);
+            // A proxy that has restarted counts from zero.
+            let increase =
+                value - previous.as_ref()?.get(&series).filter(|last| **last <= value).unwrap_or(&0.0);
             (increase > 0.0).then_some(Sample { series, kind: SampleKind::Counter, value: increase })
         };
         gauges.into_iter().filter_map(convert).collect()
