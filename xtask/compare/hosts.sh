@@ -56,3 +56,20 @@ answers() { request --max-time 1 "http://$1/"; }
 in_task() { nomad alloc exec -i=false -t=false -task t "$(alloc_id "$1")" "${@:2}"; }
 
 has_condition() { api "node/$(node_id c1)" | jq -e ".Conditions // [] | any(.Kind == \"$1\")"; }
+
+sidecar() {
+  echo "service {
+    name     = \"$1\"
+    provider = \"nomad\"
+    port     = \"8000\"
+    connect {
+      sidecar_service {
+        proxy {"
+  [ -z "${2:-}" ] || printf 'upstreams {\n destination_name = "%s"\n local_bind_port = 8080\n}\n' "$2"
+  printf '}\n}\n}\n}\n'
+}
+
+meshed() {
+  echo 'network { mode = "bridge" }'
+  sidecar "$@"
+}

@@ -11,8 +11,8 @@ use driver::config::{Field, Kind};
 
 const DRIVERS: [&str; 3] = ["docker", "exec", "raw_exec"];
 
-/// Blocks that count as one key: Connect is unsupported as a whole, and `mounts` is another spelling of `mount`.
-const OPAQUE_BLOCKS: [&str; 2] = ["service.connect", "docker.mounts"];
+/// Blocks that count as one key: the mesh refuses the first three as a whole, and `mounts` is another spelling of `mount`.
+const OPAQUE_BLOCKS: [&str; 4] = ["proxy.transparent_proxy", "gateway.mesh", "tls.sds", "docker.mounts"];
 
 /// A statement that some keys are covered.
 struct Claim {
