@@ -1,8 +1,12 @@
 /* A library with the functions of NVIDIA's driver that the fingerprint of GPUs calls, and a host full of cards:
  * two alike, of which the second is idle, one that is divided in two, and one that has fallen off the bus.
- * Tests build it with `cc -shared`. */
+ * Tests build it with `cc -shared`. With `-DAILING=1` the second has memory errors, and the divided one no parts. */
 
 #include <string.h>
+
+#ifndef AILING
+#define AILING 0
+#endif
 
 enum { OK = 0, NOT_FOUND = 6, NOT_SUPPORTED = 3, LOST = 15 };
 
@@ -84,7 +88,7 @@ int nvmlDeviceGetMaxMigDeviceCount(struct card *card, unsigned *count) { *count 
 
 int nvmlDeviceGetMigDeviceHandleByIndex(struct card *card, unsigned index, struct card **part) {
     *part = &cards[3 + index % 2];
-    return index < 2 ? OK : NOT_FOUND;
+    return index < 2 && !AILING ? OK : NOT_FOUND;
 }
 
 int nvmlDeviceGetUtilizationRates(struct card *card, struct busy *busy) {
@@ -94,3 +98,8 @@ int nvmlDeviceGetUtilizationRates(struct card *card, struct busy *busy) {
 }
 
 int nvmlDeviceGetTemperature(struct card *card, unsigned sensor, unsigned *degrees) { *degrees = 34; return OK; }
+
+int nvmlDeviceGetTotalEccErrors(struct card *card, unsigned uncorrected, unsigned counter, unsigned long long *count) {
+    *count = uncorrected ? AILING && card == &cards[1] : 3;
+    return OK;
+}

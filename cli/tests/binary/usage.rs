@@ -87,10 +87,11 @@ pub(crate) fn tells_busy_gpus_from_idle_ones() {
 
     let jobs = ["train", "serve"];
     for id in jobs {
-        let task = "resources {\n device \"nvidia/gpu/NVIDIA H200\" {}\n}";
-        let file = cluster
-            .dir
-            .write("job.hcl", &shell_job(id, "exec sleep 900", Lines { task, ..Lines::default() }));
+        let task = "resources {\n device \"nvidia/gpu/NVIDIA H200\" {}\n}\n\
+                    template {\n data = \"NVIDIA_VISIBLE_DEVICES=all\"\n destination = \"local/env\"\n env = true\n}";
+        // A template cannot widen the task's cards.
+        let script = "test $NVIDIA_VISIBLE_DEVICES != all && exec sleep 900";
+        let file = cluster.dir.write("job.hcl", &shell_job(id, script, Lines { task, ..Lines::default() }));
         cluster.nomadctl(&["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
     }
 

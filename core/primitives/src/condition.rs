@@ -32,6 +32,8 @@ pub enum ConditionKind {
     Consul,
     /// A task's identity, certificate or token cannot be renewed.
     Credentials,
+    /// A GPU or another device is unhealthy.
+    Device,
     /// The node has no room for allocations.
     Disk,
     /// The DNS server for tasks does not work.
@@ -70,6 +72,7 @@ impl ConditionKind {
             Self::Clock => "clock",
             Self::Consul => "consul",
             Self::Credentials => "credentials",
+            Self::Device => "device",
             Self::Disk => "disk",
             Self::Dns => "dns",
             Self::Driver => "driver",
@@ -102,6 +105,9 @@ impl ConditionKind {
             Self::Consul => "Check the Consul agent and the consul block's token; see 'nomadctl help consul'",
             Self::Credentials => {
                 "Check the issuer that the message names; 'nomadctl alloc status' has the task's events"
+            }
+            Self::Device => {
+                "Repair or reset the device, and stop its allocations to move them; see 'nomadctl help gpus'"
             }
             Self::Disk => "Free disk space, for example with 'nomadctl system gc'",
             Self::Dns => "See 'nomadctl help hosts' for what tasks need in order to resolve names",

@@ -19,8 +19,8 @@ use crate::drivers::Drivers;
 /// A device that a task was given and cannot use.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum DeviceError {
-    /// It is not there any more.
-    #[error("device {0} is not on this node any more")]
+    /// It does not work, or is not there any more.
+    #[error("device {0} is unhealthy or not on this node any more")]
     Gone(Name),
     /// A part of a GPU, to which no file leads.
     #[error("device {0} is a part of a GPU, which only containers can use: take the driver docker")]
@@ -181,7 +181,7 @@ fn is_gpu(known: &[Gpu], device: &AssignedDevice) -> bool {
 }
 
 /// The variable by which CUDA selects cards.
-pub(crate) const CUDA_DEVICES: &str = "CUDA_VISIBLE_DEVICES";
+const CUDA_DEVICES: &str = "CUDA_VISIBLE_DEVICES";
 
 /// Returns the variables that tell a task, its GPU libraries and its container runtime which devices it holds.
 ///
@@ -200,6 +200,17 @@ pub(crate) fn variables(assigned: &Assigned, task: &str) -> BTreeMap<String, Str
         }
     }
     lists.into_iter().map(|(name, values)| (name.to_owned(), values.join(","))).collect()
+}
+
+/// Returns those [`variables`] that a job may not change. An isolated task sees only its own cards, and may choose among them.
+pub(crate) fn fixed_variables(
+    assigned: &Assigned,
+    task: &str,
+    isolation: FsIsolation,
+) -> BTreeMap<String, String> {
+    let mut fixed = variables(assigned, task);
+    fixed.retain(|name, _| name != CUDA_DEVICES || isolation == FsIsolation::None);
+    fixed
 }
 
 /// Returns the names of the variables by which the software of a device's vendor selects cards.
@@ -305,6 +316,9 @@ mod tests {
         let left = devices.learn(vec![gpu("MIG-2", &[])], None, &node).expect("changed");
         let health: Vec<bool> = left[0].instances.iter().map(|instance| instance.healthy).collect();
         assert_eq!(health, [true, false]);
-        assert_eq!(files("GPU-1", FsIsolation::Chroot), "device GPU-1 is not on this node any more");
+        assert_eq!(
+            files("GPU-1", FsIsolation::Chroot),
+            "device GPU-1 is unhealthy or not on this node any more"
+        );
     }
 }

@@ -34,10 +34,10 @@ impl Host {
         fs::write(path, text).expect("file");
     }
 
-    fn build_library(&self) {
+    fn build_library(&self, flags: &[&str]) {
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/nvml/fake.c");
         let mut build = Command::new("cc");
-        build.args(["-shared", "-fPIC", "-o"]).arg(self.sources().nvml).arg(source);
+        build.args(["-shared", "-fPIC", "-o"]).arg(self.sources().nvml).arg(source).args(flags);
         assert!(build.status().expect("cc, which linking needs, too").success());
     }
 
@@ -109,7 +109,7 @@ fn check(host: &Host, nvidia: GpuSettings, expected: &Expect) {
 #[test]
 fn nvidias_are_told_by_their_driver_and_divided_ones_come_in_parts() {
     let host = Host::new();
-    host.build_library();
+    host.build_library(&[]);
     host.write("bus/pci/devices/0000:3b:00.0/numa_node", "0\n");
     host.write("bus/pci/devices/0000:5e:00.0/numa_node", "1\n");
     host.write("bus/pci/devices/0000:af:00.0/numa_node", "1\n");
@@ -175,4 +175,24 @@ fn amds_are_read_from_the_kernel() {
 #[test]
 fn a_host_without_any_has_none() {
     check(&Host::new(), GpuSettings::default(), &expect![""]);
+}
+
+#[test]
+fn cards_that_cannot_work_are_unhealthy() {
+    let host = Host::new();
+    host.build_library(&["-DAILING=1"]);
+    let found = Gpus::new(GpuSettings::default(), GpuSettings::default(), host.sources()).find();
+    let troubles: Vec<_> = found.iter().map(|gpu| &gpu.trouble).collect();
+    assert_eq!(
+        troubles,
+        ["", "its memory has uncorrectable ECC errors", "it is in MIG mode without instances"]
+    );
+}
+
+#[test]
+fn the_parts_of_an_ignored_card_are_ignored() {
+    let host = Host::new();
+    host.build_library(&[]);
+    let nvidia = GpuSettings { ignored: vec!["GPU-".to_owned()], ..GpuSettings::default() };
+    assert_eq!(Gpus::new(nvidia, GpuSettings::default(), host.sources()).find(), []);
 }

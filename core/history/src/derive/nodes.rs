@@ -52,7 +52,7 @@ impl Records<'_> {
             (_, status) if status == old.status => match (old.eligible, new.eligible) {
                 (false, true) => (Action::NodeChanged, "marked eligible"),
                 (true, false) => (Action::NodeChanged, "marked ineligible"),
-                _ => return None,
+                _ => return Some((Action::NodeChanged, device_news(old, new)?)),
             },
             (_, NodeStatus::Down) => (Action::NodeDown, "is down: it has missed its heartbeats, or has left"),
             (_, NodeStatus::Disconnected) => (Action::NodeDisconnected, "does not answer"),
@@ -60,6 +60,23 @@ impl Records<'_> {
         };
         Some((action, message.to_owned()))
     }
+}
+
+/// Names the devices whose health has changed.
+fn device_news(old: &Node, new: &Node) -> Option<String> {
+    let [before, after] =
+        [old, new].map(|node| node.resources.devices.iter().flat_map(|group| &group.instances));
+    let unhealthy: Vec<_> = before.filter(|device| !device.healthy).map(|device| &device.id).collect();
+    let news: Vec<_> = after
+        .filter_map(|device| match (unhealthy.contains(&&device.id), device.healthy) {
+            (false, false) => {
+                Some(format!("device {} is unhealthy: {}", device.id, device.health_description))
+            }
+            (true, true) => Some(format!("device {} is healthy again", device.id)),
+            _ => None,
+        })
+        .collect();
+    (!news.is_empty()).then(|| news.join("; "))
 }
 
 fn subject(node: &Node) -> Subject {

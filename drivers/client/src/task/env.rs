@@ -15,7 +15,7 @@ use super::interpolate::{NO_SECRETS, Scope, clean};
 use super::ports::{known_ports, own_ports};
 use super::upstream_env::upstream_variables;
 use super::{AllocContext, gang_env};
-use crate::devices::{CUDA_DEVICES, variables};
+use crate::devices::{fixed_variables, variables};
 
 type Env = BTreeMap<String, String>;
 
@@ -86,18 +86,12 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
         inherited.extend(env);
         env = inherited;
     }
-    let mut devices = variables(&inputs.alloc.assigned, &inputs.task.name);
-    env.extend(devices.clone());
+    env.extend(variables(&inputs.alloc.assigned, &inputs.task.name));
     let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
     let scope = Scope::new(inputs.node, inputs.region, &env, &secrets);
     let own = scope.block(inputs.task.env.iter());
     env.extend(own);
-
-    // A job does not choose devices that others hold. An isolated task sees only its own, and may choose among them.
-    if inputs.isolation != FsIsolation::None {
-        devices.remove(CUDA_DEVICES);
-    }
-    env.extend(devices);
+    env.extend(fixed_variables(&inputs.alloc.assigned, &inputs.task.name, inputs.isolation));
     env
 }
 

@@ -17,6 +17,7 @@ use super::interpolate::Scope;
 use super::long_metadata::take_long;
 use super::ports::{known_ports, publish_own_ports};
 use super::{AllocContext, TemplateError};
+use crate::devices::fixed_variables;
 use crate::shared::Shared;
 use crate::shared::credentials::TaskCredentials;
 use crate::shared::csi_mounts::Mounts;
@@ -188,6 +189,7 @@ pub(crate) fn resolve(
     let mut env = job_environment(config, node, alloc, name, driver.capabilities().fs_isolation, network)?;
     let rendered = rendered_environment(config, node, alloc, task, network)?;
     env.extend(rendered.clone());
+    env.extend(fixed_variables(&alloc.assigned, name, driver.capabilities().fs_isolation));
     let secrets = alloc.credentials.secrets(name);
     let scope = Scope::new(node, &config.region, &env, &secrets);
     let mut block = match &task.config {

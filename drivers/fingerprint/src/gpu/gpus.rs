@@ -32,7 +32,7 @@ impl Gpus {
         if self.nvidia.enabled
             && let Some(library) = self.library()
         {
-            found.extend(nvidia::find(&library, &self.sources));
+            found.extend(nvidia::find(&library, &self.sources, &self.nvidia));
         }
         if self.amd.enabled {
             found.extend(amd::find(&self.sources));

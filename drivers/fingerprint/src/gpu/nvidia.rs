@@ -13,7 +13,7 @@ use nvml_wrapper::{Device, Nvml};
 use primitives::{Name, TypedValue};
 
 use super::card::numa_node;
-use super::{Gpu, MAX_GPUS, Reading, Vendor};
+use super::{Gpu, GpuSettings, MAX_GPUS, Reading, Vendor};
 use crate::sources::{Sources, read};
 
 /// Files that every program needs beside that of its GPU, where they exist.
@@ -22,13 +22,14 @@ const SHARED_FILES: [&str; 3] = ["/dev/nvidiactl", "/dev/nvidia-uvm", "/dev/nvid
 const LANE_MB: [i64; 6] = [250, 500, 985, 1_969, 3_938, 7_563];
 
 /// Returns every GPU that the driver shows, and the parts of divided ones in their place.
-pub(super) fn find(nvml: &Nvml, sources: &Sources) -> Vec<Gpu> {
+pub(super) fn find(nvml: &Nvml, sources: &Sources, settings: &GpuSettings) -> Vec<Gpu> {
     let count = nvml.device_count().unwrap_or(0).min(u32::try_from(MAX_GPUS).unwrap_or(u32::MAX));
     let driver = nvml.sys_driver_version().unwrap_or_default();
     let mut found = Vec::new();
     for index in 0..count {
         let described = nvml.device_by_index(index).and_then(|device| whole(&device, &driver, sources));
         match described {
+            Ok((gpu, _)) if !settings.offers(&gpu.id) => {}
             Ok((_, parts)) if !parts.is_empty() => found.extend(parts),
             Ok((gpu, _)) => found.push(gpu),
             // One that was known before is shown as unhealthy by whoever remembers it.
@@ -47,20 +48,29 @@ fn whole(device: &Device<'_>, driver: &str, sources: &Sources) -> Result<(Gpu, V
         let shared = SHARED_FILES.into_iter().filter(|file| std::path::Path::new(file).exists());
         [format!("/dev/nvidia{minor}")].into_iter().chain(shared.map(str::to_owned)).collect()
     });
-    let gpu = Gpu {
+    let mut gpu = Gpu {
         vendor: Vendor::Nvidia,
         model: device.name()?,
         id: device.uuid()?,
         pci_bus: bus,
         attributes,
         files: files.unwrap_or_default(),
-        trouble: String::new(),
+        trouble: memory_trouble(device).unwrap_or_default(),
     };
     let divided = device.mig_mode().is_ok_and(|mode| mode.current == 1);
     let count = if divided { device.mig_device_count().unwrap_or(0) } else { 0 };
     let parts = (0..count).filter_map(|index| part(&device.mig_device_by_index(index).ok()?, &gpu).ok());
-    let parts = parts.collect();
+    let parts: Vec<Gpu> = parts.collect();
+    if divided && parts.is_empty() {
+        "it is in MIG mode without instances".clone_into(&mut gpu.trouble);
+    }
     Ok((gpu, parts))
+}
+
+/// The driver counts these errors until the card is reset.
+fn memory_trouble(device: &Device<'_>) -> Option<String> {
+    let errors = device.total_ecc_errors(MemoryError::Uncorrected, EccCounter::Volatile).ok()?;
+    (errors > 0).then(|| "its memory has uncorrectable ECC errors".to_owned())
 }
 
 /// Describes a part of a GPU: it has memory of its own, and shares the rest.
