@@ -21,6 +21,8 @@ pub(crate) const PORT: u16 = 8653;
 const DEFAULT_ON_FILE: &str = "service-dns";
 /// The time after which a server that has died is started again.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The unanswered queries in a row that one broken domain no longer explains.
+const MAX_UNANSWERED: u64 = 10;
 
 /// Whether tasks get the server. Those of an upgraded client keep their resolvers until its operator says otherwise.
 pub(crate) fn is_enabled(config: &Config, is_new: bool) -> bool {
@@ -60,6 +62,8 @@ pub(crate) async fn run(shared: Arc<Shared>) {
                 .err()
                 .map(|error| format!("the DNS server for tasks cannot be kept up to date: {error}"));
             shared.conditions.report(model::ConditionKind::Dns, "", failure.filter(|_| is_needed));
+            let silence = silent_resolvers(&shared).await.filter(|_| is_needed);
+            shared.conditions.report(model::ConditionKind::Dns, "outside", silence);
         }
         was_needed = is_needed;
 
@@ -69,6 +73,13 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             () = tokio::time::sleep(LOOK_EVERY), if is_needed => {}
         }
     }
+}
+
+async fn silent_resolvers(shared: &Arc<Shared>) -> Option<&'static str> {
+    let owned = Arc::clone(shared);
+    let counts = shared.block(move || owned.dns.directory.counts()).await??;
+    (counts.failed_in_a_row >= MAX_UNANSWERED)
+        .then_some("the host's resolvers do not answer, so tasks cannot resolve outside names")
 }
 
 /// Writes what has changed, and starts the server if tasks need it.

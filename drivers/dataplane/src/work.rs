@@ -23,6 +23,8 @@ pub struct Counts {
     pub denied: u64,
     /// Those that it could not pass on.
     pub failed: u64,
+    /// The DNS queries among those since the last one that was answered.
+    pub failed_in_a_row: u64,
 }
 
 impl Counts {

@@ -181,7 +181,9 @@ impl Server {
 
     async fn forward(&self, query: &[u8], transport: Transport) -> Option<Vec<u8>> {
         let answer = self.forwarder.forward(query, &self.sources.upstreams(), transport).await;
-        self.work.counts().failed += u64::from(answer.is_none());
+        let mut counts = self.work.counts();
+        counts.failed += u64::from(answer.is_none());
+        counts.failed_in_a_row = if answer.is_none() { counts.failed_in_a_row + 1 } else { 0 };
         answer
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agent_config::addresses::advertise;
-use agent_config::{AgentConfig, ConfigError, ServerSection, addresses};
+use agent_config::{AgentConfig, ConfigError, ServerSection};
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
 use futures::FutureExt as _;
@@ -32,6 +32,7 @@ use crate::discovery::{Advertisement, AutoJoin};
 use crate::error::AgentError;
 use crate::host::{HostError, names};
 use crate::new_hosts::NewHosts;
+use crate::own_conditions::watch_address;
 use crate::reload::{Certificates, Reload};
 use crate::server_link::{Link, QuicLink};
 use crate::tokens::Tokens;
@@ -117,7 +118,7 @@ impl Agent {
             if let Some(trust) = &trust {
                 certificates::keep_current(&mut tasks, trust, server.as_ref());
             }
-            tasks.spawn(addresses::watch(rpc_address.clone()).boxed());
+            tasks.spawn(watch_address(rpc_address.clone(), server.as_ref()).boxed());
             let known = (server.as_ref(), trust.clone());
             let gossip = start_gossip(&mut tasks, &parts.config, known, &endpoint, &rpc_address, neighbours)?;
             let uses_own = parts.servers.is_empty() && server.is_some();

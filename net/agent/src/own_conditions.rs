@@ -31,3 +31,16 @@ impl AgentBackend {
         own.chain(server.peer_conditions()).collect()
     }
 }
+
+/// Follows the advertised address. Its loss is a condition only for a server, since nobody dials a client.
+pub(crate) fn watch_address(
+    address: String,
+    server: Option<&server::Server>,
+) -> impl Future<Output = ()> + use<> {
+    let conditions = server.map(|server| server.conditions().clone());
+    agent_config::addresses::watch(address, move |failure| {
+        if let Some(conditions) = &conditions {
+            conditions.report(ConditionKind::Address, "advertised", failure);
+        }
+    })
+}

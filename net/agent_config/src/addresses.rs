@@ -71,9 +71,10 @@ pub fn advertise(config: &AgentConfig, listener: &str, bound: SocketAddr) -> Res
 }
 
 /// Says when the host has lost the address that others were told: they learn of a new one when the agent starts.
-pub async fn watch(told: String) {
+/// After each look, `report` gets the failure or none.
+pub async fn watch(told: String, report: impl Fn(Option<String>)) {
     let Ok(ip) = told.parse::<SocketAddr>().map(|address| address.ip()) else { return };
-    let mut was_here = is_here(ip);
+    let (mut was_here, mut is_lost) = (is_here(ip), false);
     loop {
         tokio::time::sleep(LOOK).await;
         // One that is never here belongs to whatever leads to this host.
@@ -84,7 +85,10 @@ pub async fn watch(told: String) {
                 "this host has lost the address at which others reach this agent: restart the agent once it has another"
             );
         }
-        was_here = here;
+        (was_here, is_lost) = (here, !here && (was_here || is_lost));
+        report(is_lost.then(|| {
+            format!("this agent advertises {told}, which its host has lost, until it is restarted")
+        }));
     }
 }
 

@@ -60,7 +60,7 @@ impl Local {
 
         let date = self.store.snapshot().now;
         let failure = (date.since(now()) > model::CLOCK_SKEW).then(|| {
-            format!("the cluster has writes dated {date}, so deadlines wait; its leader corrects that once all servers run 0.4 or later")
+            format!("the cluster has writes dated {date}, so deadlines wait; its leader corrects that if its own clock is right and all servers run 0.4 or later")
         });
         self.conditions.report(ConditionKind::Clock, "state", failure);
     }

@@ -39,7 +39,7 @@ pub(super) fn open(settings: &NetworkSettings, resolves: bool) -> Vec<String> {
         if table == FIREWALLD {
             let trusted = if chain.names(&quoted) { Ok(()) } else { trust(&settings.bridge, "change") };
             obstacles.extend(trusted.err().map(|error| error.to_string()));
-        } else if *drops && !chain.is_of_iptables() && !chain.names(&quoted) {
+        } else if !chain.is_of_iptables() && (*drops || chain.has_final_drop()) && !chain.names(&quoted) {
             obstacles.push(format!(
                 "chain {name} of table {family} {table} drops what it does not know; add to it: iifname {quoted} accept; oifname {quoted} accept"
             ));
@@ -183,6 +183,10 @@ impl Chain {
         matches!(&*self.family, "ip" | "ip6") && self.table == "filter" && self.name == FORWARD
     }
 
+    fn has_final_drop(&self) -> bool {
+        drops_the_rest(&nft(&["-j", "list", "chain", &self.family, &self.table, &self.name]))
+    }
+
     /// Whether it has a rule with such a text; firewalld spreads its rules over its table.
     fn names(&self, text: &str) -> bool {
         let (family, table) = (&*self.family, &*self.table);
@@ -191,6 +195,22 @@ impl Chain {
         let words = if table == FIREWALLD { &whole[..] } else { &one[..] };
         nft(words).contains(text)
     }
+}
+
+/// Whether the answer to `nft -j list chain` has a rule that drops or rejects without any condition.
+fn drops_the_rest(listed: &str) -> bool {
+    let listed: Value = serde_json::from_str(listed).unwrap_or_default();
+    let is_one_of =
+        |statement: &Value, kinds: [&str; 2]| kinds.iter().any(|kind| statement.get(kind).is_some());
+    let mut rules = listed["nftables"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(|item| item["rule"]["expr"].as_array());
+    rules.any(|rule| {
+        let first = rule.iter().find(|statement| !is_one_of(statement, ["counter", "log"]));
+        first.is_some_and(|statement| is_one_of(statement, ["drop", "reject"]))
+    })
 }
 
 /// Runs `nft` and returns its output; empty when it fails.
@@ -250,6 +270,16 @@ mod tests {
         assert_eq!(missing("nomad", &beside_docker), expected);
         let done = Rules::of(FORWARD, "-A FORWARD -o nomad -j ACCEPT\n-A FORWARD -i nomad -j ACCEPT\n");
         assert!(missing("nomad", &[done]).is_empty());
+    }
+
+    #[test]
+    fn a_rule_without_a_condition_is_as_good_as_a_policy() {
+        let check = |statements: &str| {
+            drops_the_rest(&format!(r#"{{"nftables": [{{"rule": {{"expr": [{statements}]}}}}]}}"#))
+        };
+        assert!(check(r#"{"drop": null}"#));
+        assert!(check(r#"{"counter": {}}, {"reject": {"type": "icmpx"}}"#));
+        assert!(!check(r#"{"match": {}}, {"drop": null}"#));
     }
 
     #[test]

@@ -131,6 +131,10 @@ async fn conditions_of_agent(context: &Context<'_>, api: ClientConfig) -> Option
         .ok()?;
     if reply.as_ref().is_err_and(|error| error.status() == Some(403)) {
         context.ui.warn("The agent's conditions are left out: they need a token with agent:read.");
+    } else if let Err(error) = &reply
+        && error.status().is_some_and(|status| status >= 500)
+    {
+        context.ui.warn(&format!("The agent's conditions are left out, but its log has them: {error}"));
     }
     Some(reply.ok()?.value)
 }
