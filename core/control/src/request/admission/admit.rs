@@ -87,6 +87,7 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
     let stored = state.job(&job.key()).map(|stored| &**stored);
     let warnings = match operation {
         Operation::Register(submitter) | Operation::Plan(submitter) => {
+            extensions::keep_on_start(&mut job, stored);
             let mut warnings = check(state, &mut job, submitter)?;
             warnings.extend(extensions::warn_of_loss(&job, stored));
             check_canaries(&job)?;

@@ -170,7 +170,7 @@ mod tests {
         let task = crate::Task { name: "t".to_owned(), templates, ..crate::Task::default() };
         let group = TaskGroup { name: "g".to_owned(), tasks: vec![task], ..TaskGroup::default() };
         let mut warnings = Vec::new();
-        doubts(&group, false, &mut warnings);
+        doubts(&group, &Integrations { consul: false, ..Integrations::default() }, &mut warnings);
         let reads = |warning: &String| {
             warning.split_once(" reads ").map(|(_, rest)| rest.to_owned()).unwrap_or_default()
         };
