@@ -5,10 +5,14 @@ use sim::combined::{Clocks, Coverage, run};
 #[test]
 fn the_first_seeds_keep_every_promise_and_reach_every_pair() {
     let mut coverage = Coverage::default();
-    for seed in 1..=300 {
+    for seed in 1..=1_000 {
         let outcome = run(seed, Clocks::Right, false);
         assert_eq!(outcome.violation, None, "repeat with: cargo xtask sim --world combined --seed {seed}");
         coverage.extend(&outcome.coverage);
+        // The rarest pairs come once in hundreds of seeds, and any change of a decision deals them anew.
+        if seed >= 300 && coverage.unreached().is_empty() {
+            break;
+        }
     }
     assert_eq!(coverage.unreached(), []);
 }

@@ -351,7 +351,10 @@ fn body(path: &str) -> Value {
 pub(super) async fn first_of(answer: axum::response::Response) -> String {
     let mut body = answer.into_body().into_data_stream();
     let mut text = String::new();
-    while let Ok(Some(Ok(bytes))) = tokio::time::timeout(Duration::from_millis(20), body.next()).await {
+    // Events follow the first heartbeat from another thread.
+    let patience =
+        |text: &str| Duration::from_millis(if matches!(text.trim(), "" | "{}") { 500 } else { 20 });
+    while let Ok(Some(Ok(bytes))) = tokio::time::timeout(patience(&text), body.next()).await {
         text += &String::from_utf8_lossy(&bytes);
     }
     text

@@ -63,9 +63,14 @@ async fn of_two_simultaneous_claims_one_wins() {
 
     let answers =
         tokio::join!(cluster.send(&cluster.root, &requests[0]), cluster.send(&cluster.root, &requests[1]));
-    let mut statuses = [answers.0.status, answers.1.status];
-    statuses.sort_unstable();
-    assert_eq!(statuses, [200, 403]);
+    let mut answers = <[_; 2]>::from(answers);
+    answers.sort_by_key(|answer| answer.status);
+    assert_eq!(answers[0].status, 200);
+    assert!(
+        answers[1].status != 200 && answers[1].text.contains("of another namespace"),
+        "{}",
+        answers[1].text
+    );
 }
 
 #[tokio::test]
