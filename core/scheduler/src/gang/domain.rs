@@ -24,10 +24,20 @@ pub(crate) struct Domain {
     pub(crate) may_fit_now: bool,
     /// False if they could not fit on empty nodes either.
     pub(crate) may_fit_empty: bool,
+    /// No allocation on its nodes has a lower priority.
+    pub(crate) lowest_priority: i64,
+    /// The members whose data is there.
+    pub(crate) homes: u64,
 }
 
 impl Domain {
-    const EVERYWHERE: Self = Self { constraint: None, may_fit_now: true, may_fit_empty: true };
+    const EVERYWHERE: Self = Self {
+        constraint: None,
+        may_fit_now: true,
+        may_fit_empty: true,
+        lowest_priority: i64::MIN,
+        homes: 0,
+    };
 
     pub(crate) const fn is_everywhere(&self) -> bool {
         self.constraint.is_none()
@@ -56,6 +66,7 @@ struct Places {
     empty: u64,
     /// The members of the whole gang whose data is there.
     homes: u64,
+    lowest_priority: Option<i16>,
 }
 
 /// Returns at least one domain: first those with the data of the most members, then those that take all members, the tightest
@@ -82,6 +93,8 @@ pub(crate) fn domains(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Vec<Do
         constraint: Some(Constraint { ltarget: same.clone(), rtarget: value, operand: "=".to_owned() }),
         may_fit_now: places.free >= required,
         may_fit_empty: places.empty >= required,
+        lowest_priority: places.lowest_priority.map_or(i64::MIN, i64::from),
+        homes: places.homes,
     };
     if values.is_empty() {
         // No node is left, and the metrics will say why.
@@ -120,6 +133,8 @@ fn survey(
         }
 
         let places: &mut Places = values.entry(value.into_owned()).or_default();
+        let floor = cluster.priority_floor(row);
+        places.lowest_priority = Some(places.lowest_priority.map_or(floor, |lowest| lowest.min(floor)));
         let (free_devices, all_devices) = devices_of(cluster, row);
         let has = cluster.has(row);
         places.empty += times(has, ask, all_devices, devices).min(per_node);

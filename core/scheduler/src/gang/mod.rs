@@ -1,6 +1,7 @@
 //! All-or-nothing placement: the members are tried on a copy of the plan, which replaces the plan if enough of them fit.
 //!
-//! Limits: members are placed greedily, first those that return to their data and then the largest, so a gang of unlike groups may miss a packing that exists.
+//! Limits: members are placed greedily, first those that return to their data and then the largest. A group that finds no room goes first
+//! in the next of up to [`MAX_ORDERS`] tries, so a gang of unlike groups may still miss a packing that exists.
 
 mod domain;
 
@@ -14,6 +15,8 @@ use crate::place::{Placed, Placer, Request};
 
 /// Most values of `same` that are tried, among those that seem to have the room.
 const MAX_DOMAINS: usize = 256;
+/// Most orders of its groups in which a gang is tried.
+const MAX_ORDERS: usize = 8;
 
 /// One allocation of a gang.
 #[derive(Debug, Clone)]
@@ -49,6 +52,28 @@ impl GangRequest<'_> {
         order
     }
 
+    /// Repeats an attempt, each time beginning with the group of the required member at which the last was `stuck`. Returns the
+    /// first that places them all, or else the very first.
+    pub(crate) fn in_some_order<T>(
+        &self,
+        attempt: impl Fn(&[usize]) -> T,
+        stuck: impl Fn(&T) -> Option<usize>,
+    ) -> T {
+        let mut order = self.order();
+        let first = attempt(&order);
+        let (mut tried, mut last) = (Vec::new(), None);
+        while let Some(member) = stuck(last.as_ref().unwrap_or(&first)).filter(|rank| *rank < self.required) {
+            tried.push(order.clone());
+            order[..self.required]
+                .sort_by_key(|other| self.members[*other].group != self.members[member].group);
+            if tried.len() == MAX_ORDERS || tried.contains(&order) {
+                return first;
+            }
+            last = Some(attempt(&order));
+        }
+        last.unwrap_or(first)
+    }
+
     /// Returns the positions of its groups.
     fn groups(&self) -> impl Iterator<Item = usize> {
         self.members.chunk_by(|one, next| one.group == next.group).map(|of_group| of_group[0].group)
@@ -75,16 +100,28 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
 
     let domains = domains(&mut base, gang);
     let mut closest: Option<Trial<'_>> = None;
+    // By the data that stays in reach, then by the most important victim.
+    let mut cheapest: Option<((Reverse<u64>, i64), Trial<'_>)> = None;
     for (domain, preempts) in attempts(&domains, placer.preempts()) {
+        let to_beat = cheapest.as_ref().map_or((Reverse(0), i64::MAX), |(cost, _)| *cost);
+        if (Reverse(domain.homes), domain.lowest_priority) >= to_beat {
+            continue;
+        }
         let trial = Trial::best(&base, gang, domain, preempts);
         if trial.placed.len() >= gang.required {
-            return trial.accept(placer, gang);
-        }
-        if closest.as_ref().is_none_or(|closest| closest.placed.len() < trial.placed.len()) {
+            let Some(highest) = trial.highest_victim() else { return trial.accept(placer, gang) };
+            let cost = (Reverse(domain.homes), highest);
+            if cost < to_beat {
+                cheapest = Some((cost, trial));
+            }
+        } else if closest.as_ref().is_none_or(|closest| closest.placed.len() < trial.placed.len()) {
             closest = Some(trial);
         }
     }
-    (Vec::new(), closest.and_then(|trial| trial.refuse(gang)))
+    match cheapest {
+        Some((_, trial)) => trial.accept(placer, gang),
+        None => (Vec::new(), closest.and_then(|trial| trial.refuse(gang))),
+    }
 }
 
 /// Lists the domains to try: first those with free room, then those in which others could be evicted. If there is none, the
@@ -118,12 +155,18 @@ impl<'a> Trial<'a> {
         let mut returning = if has_data { vec![gang.members.len(), gang.required] } else { Vec::new() };
         returning.dedup();
 
+        let run = |returning| {
+            gang.in_some_order(
+                |order| Self::run(base, gang, domain, preempts, returning, order),
+                |trial| trial.stuck,
+            )
+        };
         let has_lowest_ranks = |trial: &Self| trial.placed.iter().all(|(rank, _)| *rank < trial.placed.len());
         returning
             .into_iter()
-            .map(|returning| Self::run(base, gang, domain, preempts, returning))
+            .map(run)
             .find(|trial| trial.placed.len() >= gang.required && has_lowest_ranks(trial))
-            .unwrap_or_else(|| Self::run(base, gang, domain, preempts, 0))
+            .unwrap_or_else(|| run(0))
     }
 
     /// The first `returning` members are placed ahead of all others if they fit where their data is.
@@ -133,13 +176,14 @@ impl<'a> Trial<'a> {
         domain: &Domain,
         preempts: bool,
         returning: usize,
+        order: &[usize],
     ) -> Self {
         let mut trial =
             Self { placer: base.clone(), job: domain.restrict(gang.job), placed: Vec::new(), stuck: None };
         trial.placer.set_preemption(preempts);
         trial.placer.expect(gang.members.len());
 
-        let mut order = gang.order();
+        let mut order = order.to_vec();
         order.retain(|&position| {
             let Member { group, request } = &gang.members[position];
             let at_home = || trial.placer.place_at_home(&trial.job, *group, &mut request.clone());
@@ -157,6 +201,12 @@ impl<'a> Trial<'a> {
             trial.placed.push((position, placed));
         }
         trial
+    }
+
+    /// Returns the priority of the most important allocation that it evicts.
+    fn highest_victim(&self) -> Option<i64> {
+        let victims = self.placed.iter().flat_map(|(_, placed)| &placed.evicted);
+        victims.filter_map(|id| self.placer.snapshot().alloc(*id)).map(|alloc| alloc.job.priority).max()
     }
 
     fn failure(&mut self, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {

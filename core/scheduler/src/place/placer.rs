@@ -360,8 +360,11 @@ impl<'a> Placer<'a> {
             return None;
         }
         let evicted = std::mem::take(&mut self.evicted);
+        // The holder counts on the room of those victims.
+        let passes_holds = self.holds.exempt(&job.task_groups[group].name, request.index);
+        let held = if passes_holds { BTreeSet::new() } else { self.held_rows() };
         let (pass, cluster) = self.pass(job, group, request.index);
-        let rows = only.map_or(0..cluster.len(), |row| row..row + 1);
+        let rows = only.map_or(0..cluster.len(), |row| row..row + 1).filter(|row| !held.contains(row));
         let chosen = pass.select_preempting(cluster, request, &evicted, rows);
         self.evicted = evicted;
         chosen

@@ -1,10 +1,11 @@
 //! Preemption: which allocations of lower priority would have to go so that another fits on a node.
 //!
-//! Lowest priority first; among equals the one whose size is closest to what is still needed. Afterwards those
+//! The most important victim decides between nodes, then the score. On a node, the lowest priority goes first; among
+//! equals the one whose size is closest to what is still needed. Afterwards those
 //! that turn out not to be needed are spared. A member of a gang costs as much as all of them, and between equal choices the
 //! youngest job goes.
 
-use std::cmp::Ordering;
+use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -88,8 +89,13 @@ pub(crate) struct PreemptingSelection {
     pub(crate) evicted: Vec<Arc<Alloc>>,
 }
 
+/// The best that a row can offer: the priority of its most important victim, and its score. Better ones are greater.
+type Bound = (Reverse<i64>, f64);
+
 /// A way to make room on one row.
 struct Eviction {
+    /// The priority of the most important victim.
+    highest: i64,
     key: Key,
     terms: Terms,
     victims: Vec<Arc<Alloc>>,
@@ -100,8 +106,8 @@ impl Eviction {
     /// The order in which better ones are greater.
     fn order(&self, other: &Self) -> Ordering {
         let oldest = |eviction: &Self| eviction.victims.iter().map(|alloc| alloc.job.job_modify_index).min();
-        let by_score = self.key.score.total_cmp(&other.key.score);
-        by_score.then_with(|| oldest(self).cmp(&oldest(other))).then_with(|| self.key.order(&other.key))
+        let by_merit = other.highest.cmp(&self.highest).then(self.key.score.total_cmp(&other.key.score));
+        by_merit.then_with(|| oldest(self).cmp(&oldest(other))).then_with(|| self.key.order(&other.key))
     }
 }
 
@@ -112,9 +118,9 @@ impl GroupPass {
         cluster: &Cluster<'_>,
         request: &Request,
         evicted: &Evicted,
-        rows: std::ops::Range<usize>,
+        rows: impl Iterator<Item = usize>,
     ) -> Option<PreemptingSelection> {
-        let evaluate = |&(_, row): &(f64, usize)| {
+        let evaluate = |&(_, row): &(Bound, usize)| {
             let (victims, after) = self.victims(cluster, row, request, evicted)?;
             let priorities = evicted.priorities(&victims);
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
@@ -123,7 +129,7 @@ impl GroupPass {
                 tie: self.preemption_tie(cluster, row, after.used),
                 row: index(row),
             };
-            Some(Box::new(Eviction { key, terms, victims, after }))
+            Some(Box::new(Eviction { highest: highest_priority(&victims), key, terms, victims, after }))
         };
 
         // Branch and bound, in batches that double in size.
@@ -136,8 +142,8 @@ impl GroupPass {
             best.sort_unstable_by(|left, right| right.order(left));
             best.truncate(NAMED);
 
-            let to_reach = best.get(NAMED - 1).map_or(f64::NEG_INFINITY, |last| last.key.score);
-            remaining = &rest[..rest.partition_point(|(bound, _)| *bound >= to_reach)];
+            let to_reach = best.get(NAMED - 1).map(|last| (Reverse(last.highest), last.key.score));
+            remaining = &rest[..rest.partition_point(|(bound, _)| Some(*bound) >= to_reach)];
             batch_size *= 2;
         }
 
@@ -152,15 +158,15 @@ impl GroupPass {
         Some(PreemptingSelection { selection, evicted: victims })
     }
 
-    /// Returns the full rows that may have victims, each with an upper bound on its score, highest first.
+    /// Returns the full rows that may have victims, each with its bound, best first.
     ///
     /// The bound assumes the best devices and a single victim of the lowest priority, so it needs no allocation to be read.
     fn preemptible_rows(
         &self,
         cluster: &Cluster<'_>,
         request: &Request,
-        rows: std::ops::Range<usize>,
-    ) -> Vec<(f64, usize)> {
+        rows: impl Iterator<Item = usize>,
+    ) -> Vec<(Bound, usize)> {
         let asks = || self.task_group().device_asks();
         let has_affinity = asks().flat_map(|ask| &ask.affinities).any(|affinity| affinity.weight != 0);
         let devices = DeviceTerms {
@@ -187,9 +193,9 @@ impl GroupPass {
             .filter(|&row| i64::from(cluster.priority_floor(row)) <= highest_victim)
             .filter(|&row| matches!(self.verdict(row), Verdict::Exhausted(_)))
             .filter(|&row| amounts_fit(cluster.has(row), self.plain_amounts()).is_ok())
-            .map(|row| (bound(row), row))
+            .map(|row| ((Reverse(i64::from(cluster.priority_floor(row))), bound(row)), row))
             .collect();
-        bounded.sort_by(|left, right| right.0.total_cmp(&left.0));
+        bounded.sort_by(|(left, _), (right, _)| right.0.cmp(&left.0).then(right.1.total_cmp(&left.1)));
         bounded
     }
 
@@ -219,18 +225,36 @@ impl GroupPass {
         request: &Request,
         evicted: &Evicted,
     ) -> Option<(Vec<Arc<Alloc>>, After)> {
+        let mut candidates = self.candidates(cluster, row, evicted);
+        let mut best = None;
+        // Each kind of resource is freed greedily, so several less important allocations may do instead of one.
+        while let Some((victims, after)) = self.victims_among(cluster, row, request, evicted, &candidates) {
+            let highest = highest_priority(&victims);
+            candidates.retain(|alloc| alloc.job.priority < highest);
+            best = Some((victims, after));
+        }
+        best
+    }
+
+    fn victims_among(
+        &self,
+        cluster: &Cluster<'_>,
+        row: usize,
+        request: &Request,
+        evicted: &Evicted,
+        candidates: &[Arc<Alloc>],
+    ) -> Option<(Vec<Arc<Alloc>>, After)> {
         let node = Arc::clone(cluster.node(row));
-        let candidates = self.candidates(cluster, row, evicted);
         if candidates.is_empty() {
             return None;
         }
         let mut used = cluster.host_use(row);
-        let mut victims = free_devices(&node, &mut used, self.task_group(), &candidates)?;
+        let mut victims = free_devices(&node, &mut used, self.task_group(), candidates)?;
         let picked = loop {
             match pick(&node, &used, self.task_group(), request.id) {
                 Ok(picked) => break picked,
                 Err(_) => {
-                    let next = self.holder(&node, &used, &candidates, &victims, request)?;
+                    let next = self.holder(&node, &used, candidates, &victims, request)?;
                     used.remove(&Claim::of(&next));
                     victims.push(next);
                 }
@@ -242,8 +266,9 @@ impl GroupPass {
         let max = node.resources.max_allocs;
         let room = Room { has: cluster.has(row), ask, max_allocs: if max == 0 { u32::MAX } else { max } };
         let rest: Vec<Arc<Alloc>> = candidates
-            .into_iter()
+            .iter()
             .filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id))
+            .cloned()
             .collect();
         victims.extend(free_bandwidth(room.has, ask.mbits, &mut used, rest.clone())?);
         let rest = rest.into_iter().filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id));
@@ -314,6 +339,10 @@ impl GroupPass {
         });
         solves.or_else(|| open().next()).cloned()
     }
+}
+
+fn highest_priority(victims: &[Arc<Alloc>]) -> i64 {
+    victims.iter().map(|alloc| alloc.job.priority).max().unwrap_or(i64::MIN)
 }
 
 fn priority(alloc: &Alloc) -> i32 {

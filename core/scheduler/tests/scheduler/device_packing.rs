@@ -251,11 +251,16 @@ fn preemption_finds_the_best_of_all_nodes() {
             let constraints = job("batch", 1, &json!({"Constraints": rules})).constraints;
             let job = Job { constraints, ..job_requesting("batch", 1, &device(5_000, "gpu", None)) };
             let plan = register(&with_job(&full, &job), &job).plan;
-            plan.placements.first().map(|run| run.placements[0].scores[0].score)
+            let highest =
+                plan.preemptions.iter().map(|victim| full.alloc(victim.id).unwrap().job.priority).max()?;
+            Some((-highest, plan.placements[0].placements[0].scores[0].score))
         };
 
         let only = |name: &str| json!([{"LTarget": "${node.unique.name}", "Operand": "=", "RTarget": name}]);
-        let best = full.nodes().filter_map(|node| score_with(only(&node.name))).reduce(f64::max);
+        let best = full
+            .nodes()
+            .filter_map(|node| score_with(only(&node.name)))
+            .max_by(|left, right| left.partial_cmp(right).unwrap());
         assert_eq!(score_with(json!([])), Some(best.unwrap()), "seed {seed}");
     }
 }

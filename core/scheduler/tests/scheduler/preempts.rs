@@ -106,7 +106,7 @@ fn the_holder_of_a_device_is_evicted() {
 }
 
 #[test]
-fn holders_of_the_device_group_that_costs_least_are_evicted() {
+fn the_device_group_with_the_least_important_holders_is_freed() {
     check(
         r##"
         node a device.nvidia/gpu/T4=2 device.nvidia/gpu/H200=2
@@ -121,7 +121,7 @@ fn holders_of_the_device_group_that_costs_least_are_evicted() {
         eval sums job-register
         "##,
         &expect![[r#"
-            place g[0] on a nvidia/gpu/H200=["H200-0", "H200-1"] evicts big/0
+            place g[0] on a nvidia/gpu/T4=["T4-0", "T4-1"] evicts one/0 evicts two/0
         "#]],
     );
 }
