@@ -163,8 +163,10 @@ impl DeploymentWatcher {
 
     /// Only a deployment that runs has a deadline, and of its groups those that nobody has to promote first.
     fn progress_deadline(&self, state: &State, deployment: &Deployment) -> Option<Timestamp> {
-        let groups = deployment.groups.values().filter(|_| deployment.status == DeploymentStatus::Running);
+        let groups = deployment.groups.iter().filter(|_| deployment.status == DeploymentStatus::Running);
         groups
+            .filter(|(name, _)| !is_healthy_below_count(state, deployment, name))
+            .map(|(_, group)| group)
             .filter(|group| !complete(group) && !awaits_promotion(state, group))
             .filter(|group| !group.require_progress_by.is_never())
             .map(|group| {
@@ -268,6 +270,19 @@ const fn complete(group: &DeploymentGroup) -> bool {
         group.desired_canaries
     };
     promoted && group.healthy >= wanted
+}
+
+/// Whether a group belongs to a gang with `min`, and all its members that found room are healthy.
+fn is_healthy_below_count(state: &State, deployment: &Deployment, group: &str) -> bool {
+    let gang = state.job(&deployment.job).and_then(|job| job.gang_of(group));
+    let members = || {
+        state
+            .allocs_of_deployment(deployment.id)
+            .filter(|alloc| *alloc.group == *group && !alloc.is_terminal())
+    };
+    gang.is_some_and(|gang| gang.min() < gang.size())
+        && members().next().is_some()
+        && members().all(|alloc| alloc.health.is_some_and(|health| health.healthy == Some(true)))
 }
 
 /// Waits for a person to promote canaries that are all healthy: no deadline counts meanwhile.

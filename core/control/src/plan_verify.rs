@@ -79,6 +79,10 @@ fn repeats_finished_work(state: &State, plan: &Plan) -> bool {
 /// takes nothing new, but of one that is away only what its absence means can be recorded.
 fn may_update(state: &State, update: &InPlaceUpdate) -> bool {
     let Some(alloc) = state.alloc(update.id) else { return false };
+    // A finished member follows its gang to a new version, and needs no node for that.
+    if alloc.client == ClientStatus::Complete && alloc.gang().is_some() {
+        return true;
+    }
     let Some(node) = state.node(alloc.node) else { return false };
     match node.status {
         NodeStatus::Ready | NodeStatus::Init => true,

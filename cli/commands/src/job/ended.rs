@@ -30,7 +30,38 @@ pub(super) fn last_attempts<'a>(job: &JobView, allocs: &'a [AllocStub]) -> Vec<&
             *known = alloc;
         }
     }
-    last.into_values().collect()
+
+    // An earlier start of a gang may have had more members than the last.
+    let began = starts_of_gangs(job, allocs);
+    let is_left_over = |alloc: &AllocStub| {
+        gang_with_min(job, &alloc.task_group)
+            .and_then(|gang| began.get(gang))
+            .is_some_and(|began| alloc.create_index < *began)
+    };
+    last.into_values().filter(|alloc| !is_left_over(alloc)).collect()
+}
+
+/// Names the gang of a group, if that may run below its count.
+fn gang_with_min<'a>(job: &'a JobView, group: &str) -> Option<&'a str> {
+    if let Some(gang) = &job.gang {
+        return gang.min.map(|_| job.id.as_str());
+    }
+    let group = job.task_groups.iter().find(|known| known.name == group)?;
+    group.gang.as_ref()?.min.map(|_| group.name.as_str())
+}
+
+/// Returns the index at which the current version of each such gang last started.
+fn starts_of_gangs<'a>(job: &'a JobView, allocs: &[AllocStub]) -> BTreeMap<&'a str, u64> {
+    let mut began = BTreeMap::new();
+    for alloc in
+        allocs.iter().filter(|alloc| alloc.desired_status == "run" && alloc.job_version == job.version)
+    {
+        if let Some(gang) = gang_with_min(job, &alloc.task_group) {
+            let index = began.entry(gang).or_insert(u64::MAX);
+            *index = alloc.create_index.min(*index);
+        }
+    }
+    began
 }
 
 /// The last exit of a task that has failed.
@@ -86,7 +117,16 @@ impl Ended {
     /// Looks at all allocations of a job.
     pub(super) fn of(job: &JobView, allocs: &[AllocStub]) -> Self {
         let last = last_attempts(job, allocs);
-        let count = job.task_groups.iter().map(|group| group.count).sum::<i64>();
+        let began = starts_of_gangs(job, allocs);
+        let counts = job.task_groups.iter().map(|group| {
+            let has_started = gang_with_min(job, &group.name).is_some_and(|gang| began.contains_key(gang));
+            if has_started {
+                last.iter().map(|alloc| i64::from(alloc.task_group == group.name)).sum()
+            } else {
+                group.count
+            }
+        });
+        let count: i64 = counts.sum();
         let found = i64::try_from(last.len()).unwrap_or(i64::MAX);
         let mut ended = Self { wanted: count.max(found), ..Self::default() };
         for alloc in last {
@@ -118,12 +158,15 @@ impl Ended {
 
 #[cfg(test)]
 mod tests {
-    use api::view::TaskGroupView;
+    use api::view::{GangView, TaskGroupView};
 
     use super::*;
 
     fn check(kind: &str, count: i64, allocs: &[(&str, &str, &str, &str)]) -> String {
-        let group = TaskGroupView { count, ..TaskGroupView::default() };
+        check_group(kind, TaskGroupView { count, ..TaskGroupView::default() }, allocs)
+    }
+
+    fn check_group(kind: &str, group: TaskGroupView, allocs: &[(&str, &str, &str, &str)]) -> String {
         let job = JobView { job_type: kind.to_owned(), task_groups: vec![group], ..JobView::default() };
         let alloc =
             |(create_index, (name, node, desired, client)): (u64, &(&str, &str, &str, &str))| AllocStub {
@@ -136,6 +179,16 @@ mod tests {
             };
         let allocs: Vec<AllocStub> = (1..).zip(allocs).map(alloc).collect();
         Ended::of(&job, &allocs).shortfall().unwrap_or_else(|| "success".to_owned())
+    }
+
+    #[test]
+    fn a_gang_with_a_minimum_is_judged_by_its_last_members() {
+        let group =
+            || TaskGroupView { count: 4, gang: Some(GangView { min: Some(1) }), ..TaskGroupView::default() };
+        let (done, lost) = (("j.g[0]", "n1", "run", "complete"), ("j.g[1]", "n2", "stop", "lost"));
+        assert_eq!(check_group("batch", group(), &[lost, done]), "success");
+        assert_eq!(check_group("batch", group(), &[done, lost]), "1 failed of 2 wanted");
+        assert_eq!(check_group("batch", group(), &[]), "4 never placed of 4 wanted");
     }
 
     #[test]

@@ -222,7 +222,7 @@ impl Target<'_> {
     fn wanted(&self, state: &State, group: &TaskGroup, progress: &GroupProgress) -> u64 {
         let count = u64::try_from(group.count).unwrap_or(0);
         match self.job.kind() {
-            JobKind::Service | JobKind::Batch => count,
+            JobKind::Service | JobKind::Batch => progress.members.unwrap_or(count),
             JobKind::System => progress.viable.max(count),
             JobKind::Sysbatch => {
                 let summary =

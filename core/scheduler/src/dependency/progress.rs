@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 
 use model::{
-    Alloc, AllocId, ClientStatus, DependencyCondition, DesiredStatus, Job, JobKind, Name, RunState,
-    TaskEventKind, TaskState,
+    Alloc, AllocId, ClientStatus, DependencyCondition, DesiredStatus, GangGroups, Job, JobKind, Name,
+    RunState, TaskEventKind, TaskState,
 };
 use state::State;
 
-use crate::reconcile::will_be_rescheduled;
+use crate::reconcile::{GangRun, will_be_rescheduled};
 
 /// The allocations of a group by the conditions that they meet.
 #[derive(Debug, Clone, Copy, Default)]
@@ -22,6 +22,8 @@ pub(super) struct GroupProgress {
     succeeded: u64,
     /// One that ended without success and will not be replaced.
     pub(super) failure: Option<AllocFailure>,
+    /// In a gang that has started, the group's members. With `min` they may be fewer than its count.
+    pub(super) members: Option<u64>,
 }
 
 /// The final end of an allocation that did not succeed.
@@ -54,7 +56,34 @@ impl GroupProgress {
                 progress.viable += 1;
             }
         }
+
+        let in_gangs = job.task_groups.iter().filter(|group| job.is_in_gang(group));
+        for gang in
+            in_gangs.filter_map(|group| job.gang_of(&group.name).filter(|gang| gang.name() == group.name))
+        {
+            let run = GangRun::of(state, job, gang);
+            if run.members().any(|alloc| alloc.job.version == version) {
+                Self::follow_run(&mut groups, gang, &run);
+            }
+        }
         groups
+    }
+
+    /// Counts the members of a gang, and fails all its groups that have not succeeded if one has failed for good.
+    fn follow_run(groups: &mut BTreeMap<Name, Self>, gang: GangGroups<'_>, run: &GangRun<'_>) {
+        for member in run.members() {
+            *groups.entry(Name::clone(&member.group)).or_default().members.get_or_insert(0) += 1;
+        }
+        let failure = run.final_failure().map(AllocFailure::Failed);
+        let has_succeeded =
+            run.members().all(|alloc| alloc.desired == DesiredStatus::Run && alloc.ran_successfully());
+        for group in gang.groups {
+            let progress = groups.entry(Name::from(group.name.as_str())).or_default();
+            progress.members = progress.members.or(has_succeeded.then_some(0));
+            if failure.is_some() {
+                (progress.failure, progress.viable) = (failure, progress.succeeded);
+            }
+        }
     }
 
     /// Returns the number of allocations that meet a condition.
@@ -111,7 +140,7 @@ impl GroupProgress {
     fn add_failed(&mut self, state: &State, kind: JobKind, alloc: &Alloc) {
         if kind == JobKind::System {
             self.viable += u64::from(state.node(alloc.node).is_some_and(|node| node.is_ready()));
-        } else if kind != JobKind::Sysbatch && will_be_rescheduled(alloc) {
+        } else if alloc.gang().is_some() || (kind != JobKind::Sysbatch && will_be_rescheduled(alloc)) {
             self.viable += 1;
         } else {
             self.failure = Some(AllocFailure::Failed(alloc.id));

@@ -1,5 +1,5 @@
 //! Checks of an update in place: the node may still be used, the allocation keeps its distance from others as the job
-//! demands, and it still fits.
+//! demands, it still fits, and it does not work on stale inputs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,6 +8,7 @@ use model::{Alloc, GroupAsk, Job, Name, Node, TaskGroup};
 use state::State;
 
 use crate::cluster::asks_own_volume;
+use crate::dependency::has_stale_inputs;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, in_scope};
 use crate::fits::fits;
 use crate::lazy_use::LazyUse;
@@ -26,6 +27,8 @@ pub(super) struct Stay<'a> {
     ruled_out: RuledOut,
     /// By the target of a `distinct_property`; counted when first needed.
     by_target: BTreeMap<String, ByValue>,
+    /// By the group of an allocation and the index of its placement.
+    stale: BTreeMap<(Name, u64), bool>,
 }
 
 impl<'a> Stay<'a> {
@@ -36,6 +39,7 @@ impl<'a> Stay<'a> {
             filters: BTreeMap::new(),
             ruled_out: RuledOut::new(),
             by_target: BTreeMap::new(),
+            stale: BTreeMap::new(),
         }
     }
 
@@ -47,7 +51,7 @@ impl<'a> Stay<'a> {
     /// Whether `alloc` could take the job's group where it is.
     pub(super) fn can_stay(&mut self, alloc: &Alloc, group: &TaskGroup) -> bool {
         let Some(node) = self.snapshot.node(alloc.node) else { return false };
-        if !in_scope(self.job, node) {
+        if !in_scope(self.job, node) || self.is_stale(alloc) {
             return false;
         }
         let filter =
@@ -79,6 +83,13 @@ impl<'a> Stay<'a> {
             }
         }
         fits(node, used).is_ok()
+    }
+
+    fn is_stale(&mut self, alloc: &Alloc) -> bool {
+        let check = || has_stale_inputs(self.snapshot, self.job, alloc);
+        self.job.kind().is_batch()
+            && self.job.is_dependent(&alloc.group)
+            && *self.stale.entry((alloc.group.clone(), alloc.create_index)).or_insert_with(check)
     }
 
     /// Whether others of the job or group are where this one could not join them.

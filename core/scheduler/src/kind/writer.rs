@@ -253,18 +253,19 @@ impl Writer<'_, '_> {
             place_gang(self.placer, &gang)
         };
 
-        if !placed.is_empty() {
-            self.builder.plan.all_at_once = true;
-            start.replaced.iter().for_each(|stop| self.builder.stop(stop));
-        }
-
-        let reschedule = start.failed.as_ref().map(|failed| next_tracker(failed, self.now));
         let unplaced = &start.members[placed.len()..];
-        for (member, placed) in placed {
-            let (group, place) = &start.members[member];
-            let rare = PlacementRare { reschedule: reschedule.clone(), ..self.rare(place) };
-            let extras = Extras { index: place.index, canary: false, rare };
-            self.builder.place(job, &job.task_groups[*group].name, self.deployment_of(job), placed, extras);
+        match start.fallback.as_ref().filter(|_| placed.is_empty() && !self.yields) {
+            Some(fallback) => {
+                let (placed, _) = place_gang(self.placer, &gang_request(self.snapshot, fallback));
+                // An evaluation that waits for a quota would sleep through the room that the old version needs.
+                if placed.is_empty()
+                    && failure.as_ref().is_some_and(|(_, metric)| !metric.pass.quota_exhausted.is_empty())
+                {
+                    return self.start_gang(fallback);
+                }
+                self.record_gang(fallback, placed);
+            }
+            None => self.record_gang(start, placed),
         }
 
         // The group that did not fit has the counts of the nodes; the others only wait with it.
@@ -277,6 +278,22 @@ impl Writer<'_, '_> {
             for _ in of_group {
                 self.builder.fail(&job.task_groups[group].name, metric.take());
             }
+        }
+    }
+
+    fn record_gang(&mut self, start: &GangStart, placed: Vec<(usize, Placed)>) {
+        let job = start.job();
+        if !placed.is_empty() {
+            self.builder.plan.all_at_once = true;
+            start.replaced.iter().for_each(|stop| self.builder.stop(stop));
+        }
+
+        let reschedule = start.failed.as_ref().map(|failed| next_tracker(failed, self.now));
+        for (member, placed) in placed {
+            let (group, place) = &start.members[member];
+            let rare = PlacementRare { reschedule: reschedule.clone(), ..self.rare(place) };
+            let extras = Extras { index: place.index, canary: false, rare };
+            self.builder.place(job, &job.task_groups[*group].name, self.deployment_of(job), placed, extras);
         }
     }
 

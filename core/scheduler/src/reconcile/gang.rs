@@ -11,11 +11,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, GangGroups, StopReason, TaskGroup};
+use model::{Alloc, ClientStatus, DesiredStatus, GangGroups, Job, StopReason, TaskGroup};
 
-use super::delay::ended_at;
+use super::delay::will_be_rescheduled;
 use super::difference::needs_replacement;
 use super::followup::Followups;
+use super::gang_run::GangRun;
 use super::group::{deployment_state, note_later};
 use super::outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 use super::reschedule::{is_held_back, sort};
@@ -43,6 +44,9 @@ pub(crate) fn reconcile_gang(
 
     if reconciler.members.is_empty() || (is_outdated && (is_broken || !(scope.paused() || scope.failed()))) {
         reconciler.start(None);
+        if is_broken || reconciler.members.is_empty() {
+            reconciler.prepare_fallback(followups);
+        }
     } else if is_broken {
         reconciler.restart(followups);
     } else if !is_outdated {
@@ -62,16 +66,20 @@ struct Reconciler<'a> {
     outcomes: Vec<GroupOutcome>,
 }
 
-impl Reconciler<'_> {
-    /// Whether some member cannot go on under the job's current version. Every version of a batch job runs anew.
+impl<'a> Reconciler<'a> {
+    /// Whether some member cannot go on under the job's current version. Batch work that has ended runs anew.
     fn is_outdated(&self, can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool) -> bool {
         let scope = self.scope;
         let mut older = self.members.iter().filter(|alloc| !scope.held && !scope.is_current(alloc));
+        let is_running = self.members.iter().any(|alloc| !alloc.is_terminal()) && !self.is_broken();
         older.any(|alloc| {
-            (scope.batch && alloc.is_terminal())
+            (scope.batch && alloc.is_terminal() && !is_running)
                 || scope.failed_before_stop(alloc)
                 || needs_replacement(&alloc.job, scope.job, &alloc.group)
-                || scope.job.group(&alloc.group).is_none_or(|group| !can_stay(alloc, group))
+                || scope
+                    .job
+                    .group(&alloc.group)
+                    .is_none_or(|group| !(scope.batch && alloc.is_terminal() || can_stay(alloc, group)))
         })
     }
 
@@ -114,17 +122,53 @@ impl Reconciler<'_> {
 
     /// Starts a broken gang again. The member that failed first decides when, and whether at all.
     fn restart(&mut self, followups: &mut Followups<'_>) {
-        let failed = self.members.iter().copied().filter(|alloc| alloc.client == ClientStatus::Failed);
-        let Some(failed) = failed.min_by_key(|alloc| (ended_at(alloc), alloc.id)) else {
-            return self.start(None);
-        };
+        let run = GangRun::of(self.scope.snapshot, self.scope.job, self.gang);
+        let Some(failed) = run.first_failure() else { return self.start(None) };
+        if !will_be_rescheduled(&failed) && run.is_open() {
+            self.outcomes[0].wait = Some("the members of a failed gang to end".to_owned());
+        }
 
-        let sorted = sort(self.scope, vec![Arc::clone(failed)]);
+        let sorted = sort(self.scope, vec![Arc::clone(&failed)]);
         if sorted.now.is_empty() {
             note_later(self.outcome_of(&failed.group), followups, sorted.later);
-        } else if !is_held_back(self.scope, failed) {
-            self.start(Some(Arc::clone(failed)));
+        } else if !is_held_back(self.scope, &failed) {
+            self.start(Some(failed));
         }
+    }
+
+    /// Has a service that is down go back to the version that ran last, for as long as the current one does not fit.
+    fn prepare_fallback(&mut self, followups: &mut Followups<'_>) {
+        let scope = self.scope;
+        let Some(last) = self.allocs.iter().max_by_key(|alloc| alloc.create_index) else { return };
+        let Some(job) = self.version_to_resume(last) else { return };
+        let is_within =
+            |gang: &GangGroups<'_>| gang.groups.iter().all(|group| self.gang.contains(&group.name));
+        let Some(gang) = job.gang_of(&last.group).filter(is_within) else { return };
+
+        let allocs: Vec<_> =
+            self.allocs.iter().copied().filter(|alloc| gang.contains(&alloc.group)).cloned().collect();
+        let earlier = Scope { job, held: true, deployment: None, ..scope.clone() };
+        for outcome in reconcile_gang(&earlier, gang, &allocs, followups, &mut |_, _| true) {
+            self.outcome_of(&outcome.group).notes.extend(outcome.notes);
+            if let Some((start, fallback)) = self.outcomes[0].gang.as_mut().zip(outcome.gang) {
+                start.fallback = Some(fallback);
+            }
+        }
+    }
+
+    /// Returns the earlier version of a service that a member had, unless the gang was stopped since.
+    fn version_to_resume(&self, member: &Alloc) -> Option<&'a Arc<Job>> {
+        let scope = self.scope;
+        let mut later =
+            scope.snapshot.job_versions(&scope.eval.job).filter(|job| job.version > member.job.version);
+        let was_stopped =
+            later.any(|job| job.stop || job.group(&member.group).is_none_or(|group| group.count == 0));
+        let is_earlier =
+            member.job.create_index == scope.job.create_index && member.job.version < scope.job.version;
+        scope
+            .snapshot
+            .job_version(&scope.eval.job, member.job.version)
+            .filter(|_| !scope.batch && is_earlier && !was_stopped)
     }
 
     fn start(&mut self, failed: Option<Arc<Alloc>>) {
@@ -141,6 +185,7 @@ impl Reconciler<'_> {
             replaced: replaced.collect(),
             failed,
             beside: None,
+            fallback: None,
         };
         self.request(start);
     }
@@ -157,7 +202,14 @@ impl Reconciler<'_> {
 
         if !members.is_empty() && !self.members.iter().any(|alloc| alloc.is_terminal()) {
             let beside = self.members.first().map(|alloc| alloc.node);
-            self.request(GangStart { members, required: 1, replaced: Vec::new(), failed: None, beside });
+            self.request(GangStart {
+                members,
+                required: 1,
+                replaced: Vec::new(),
+                failed: None,
+                beside,
+                fallback: None,
+            });
         }
     }
 
@@ -217,16 +269,18 @@ impl Reconciler<'_> {
         }
     }
 
-    /// Has a new version begin a deployment, which is complete once all members are healthy.
+    /// Has a new version begin a deployment, which is complete once all members that found room are healthy.
     fn follow_deployment(&mut self, is_unsettled: bool) {
         let scope = self.scope;
-        let is_quiet = !is_unsettled && self.outcomes[0].gang.is_none();
+        let is_quiet =
+            !is_unsettled && self.outcomes[0].gang.as_ref().is_none_or(|start| start.beside.is_some());
         let has_version = self.allocs.iter().any(|alloc| scope.is_current(alloc));
 
         for (group, outcome) in self.gang.groups.iter().zip(&mut self.outcomes) {
             let state = deployment_state(scope, group);
-            outcome.complete =
-                is_quiet && outcome.in_place.is_empty() && state.healthy >= state.desired_total;
+            let placed = self.members.iter().filter(|alloc| *alloc.group == *group.name).count();
+            let is_healthy = state.healthy >= state.desired_total || state.healthy as usize >= placed;
+            outcome.complete = is_quiet && outcome.in_place.is_empty() && is_healthy;
 
             let deploys = !scope.batch && update_of(group).is_some() && state.desired_total > 0;
             outcome.deployment = (deploys && scope.deployment.is_none() && !has_version).then_some(state);

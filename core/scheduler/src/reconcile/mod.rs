@@ -11,6 +11,7 @@ mod doubles;
 mod excess;
 mod followup;
 mod gang;
+mod gang_run;
 mod group;
 mod held;
 mod names;
@@ -28,6 +29,7 @@ pub(crate) use deployments::{Deployments, awaits_group, describe, is_joining, jo
 pub(crate) use difference::needs_replacement;
 pub(crate) use followup::Followups;
 pub(crate) use gang::reconcile_gang;
+pub(crate) use gang_run::GangRun;
 pub(crate) use group::reconcile_group;
 pub(crate) use held::{reconcile_held, reconcile_held_gang};
 pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};

@@ -55,6 +55,8 @@ pub(crate) struct GangStart {
     pub(crate) failed: Option<Arc<Alloc>>,
     /// The node of a running member that they join.
     pub(crate) beside: Option<NodeId>,
+    /// The start of the version that ran last, should this one not fit.
+    pub(crate) fallback: Option<Box<Self>>,
 }
 
 impl GangStart {

@@ -49,7 +49,11 @@ impl<'a> Availability<'a> {
             by_group.entry(Name::clone(&alloc.group)).or_default().push(alloc);
         }
 
-        let count = |name: &str| {
+        let count = |name: &str, allocs: &[&Arc<Alloc>]| {
+            // A gang that runs is whole, also with only its `min` or as an earlier version.
+            if allocs.iter().any(|alloc| !alloc.is_terminal() && alloc.gang().is_some()) {
+                return 0;
+            }
             // The count of a version that waits for dependencies is not in force yet.
             let version = state.serving_version(&key, name).map_or(job, AsRef::as_ref);
             let group = version.group(name).filter(|_| job.kind() == JobKind::Service);
@@ -58,7 +62,7 @@ impl<'a> Availability<'a> {
         let mut groups: BTreeMap<Name, Self> = by_group
             .into_iter()
             .map(|(name, allocs)| {
-                (Name::clone(&name), Self::new(state, now, count(&name), allocs.into_iter()))
+                (Name::clone(&name), Self::new(state, now, count(&name, &allocs), allocs.into_iter()))
             })
             .collect();
 

@@ -75,6 +75,8 @@ view! {
         dispatch_idempotency_token: String,
         /// Groups.
         task_groups: Vec<TaskGroupView>,
+        /// Present if all groups are one gang.
+        gang: Option<GangView>,
         /// Version.
         version: u64,
         /// Whether this version was deployed well.
@@ -137,6 +139,14 @@ view! {
         tasks: Vec<TaskView>,
         /// The policy for replacing failed allocations.
         reschedule_policy: Option<ReschedulePolicyView>,
+        /// Present if the group is a gang by itself.
+        gang: Option<GangView>,
+    }
+
+    /// The rules of a gang.
+    GangView {
+        /// The fewest members to start with; all if unset.
+        min: Option<i64>,
     }
 
     /// The policy for replacing failed allocations.

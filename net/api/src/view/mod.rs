@@ -68,10 +68,10 @@ pub use history::{
     Amounts, HistoryAlloc, HistoryRecord, JobUsage, RestartView, SuggestedAmounts, TaskUsageView, UsedView,
 };
 pub use job::{
-    ActionView, ChildrenSummary, DispatchResponse, GroupScaleView, GroupSummary, JobStub, JobSummary,
-    JobView, LifecycleView, ParameterizedView, PeriodicView, RegisterResponse, ReschedulePolicyView,
-    ScaleStatusView, ScalingEventView, TaskGroupView, TaskView, ValidateResponse, VersionTagView,
-    VersionsView,
+    ActionView, ChildrenSummary, DispatchResponse, GangView, GroupScaleView, GroupSummary, JobStub,
+    JobSummary, JobView, LifecycleView, ParameterizedView, PeriodicView, RegisterResponse,
+    ReschedulePolicyView, ScaleStatusView, ScalingEventView, TaskGroupView, TaskView, ValidateResponse,
+    VersionTagView, VersionsView,
 };
 pub use metric::{AskedResources, Metric, NearMiss, NodeScore};
 pub use node::{
