@@ -66,6 +66,12 @@ impl DependencyWatcher {
         (has_work && self.proposed.is_empty()).then(|| self.paused_until.max(now))
     }
 
+    /// Whether a job waits, and a change that may end its wait has yet to be acted on.
+    pub(crate) fn may_release(&self, key: &JobKey) -> bool {
+        let is_behind = !self.due.is_empty() || !self.changed.is_empty();
+        self.waiting.contains(key) && (is_behind || self.proposed.contains(key))
+    }
+
     /// Runs a round if one is due, and returns what to propose.
     pub(crate) fn check(&mut self, state: &State, now: Timestamp, ids: &mut EvalIds) -> Option<Command> {
         self.next_deadline(now).filter(|deadline| *deadline <= now)?;

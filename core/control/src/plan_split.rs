@@ -39,7 +39,7 @@ pub fn size(commit: &PlanCommit) -> usize {
 }
 
 fn held_size(room: &model::HeldRoom) -> usize {
-    150 + 80 * room.devices.len() + 3 * room.cores.len() + 130 * room.ports.len()
+    150 + 80 * room.devices.len() + 3 * room.cores.len() + 130 * room.ports.len() + 18 * room.awaited.len()
 }
 
 fn run_size(run: &PlacementRun) -> usize {

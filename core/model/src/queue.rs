@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, Share, TaskGroup, Timestamp, splitmix,
+    AllocId, Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, Share, TaskGroup, Timestamp,
+    splitmix,
 };
 
 /// A job's place in the queue, fair shares apart. The smallest goes first.
@@ -111,6 +112,9 @@ pub struct HeldRoom {
     /// Static ports.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<AssignedPort>,
+    /// Allocations that have to end before the job can start here. What they return need not be kept free meanwhile.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub awaited: Vec<AllocId>,
 }
 
 impl HeldRoom {
@@ -138,6 +142,16 @@ impl HeldRoom {
                 }
             }
         }
+    }
+
+    /// Whether an allocation has one of its ports, cores or devices.
+    #[must_use]
+    pub fn overlaps(&self, assigned: &Assigned) -> bool {
+        let tasks = || assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
+        let mut devices = tasks().flat_map(|task| &task.devices).flat_map(|device| &device.ids);
+        devices.any(|id| self.devices.contains_key(id))
+            || tasks().flat_map(|task| &task.cores).any(|core| self.cores.contains(core))
+            || assigned.ports.iter().any(|port| self.ports.iter().any(|held| held.value == port.value))
     }
 
     /// Returns the part of a device instance that is held.

@@ -1,7 +1,7 @@
 //! The holds that bind a job, as claims on nodes.
 //!
-//! A hold names all that its job will take on a node. The part of that which is free counts as in use for the jobs behind it,
-//! so they get only what the holder can do without.
+//! A hold names all that its job will take on a node. The part of that which is free, and which the awaited work will not return,
+//! counts as in use for the jobs behind it. So they get only what the holder can do without.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,6 +40,17 @@ impl BindingHolds {
         Self(binding.map(|held| Arc::clone(held.hold)).collect())
     }
 
+    /// Finds the holds that the job may pass, but whose jobs it would delay.
+    pub(crate) fn passed_by(state: &State, job: &Job, priority: u8, now: Timestamp) -> Self {
+        let binding = Self::of(state, job, priority, now);
+        let passed = state.holds().filter(|held| {
+            (held.job.id != job.id || held.job.namespace != job.namespace)
+                && !held.hold.allows_backfill(now, job.max_run_duration())
+                && !binding.0.iter().any(|hold| Arc::ptr_eq(hold, held.hold))
+        });
+        Self(passed.map(|held| Arc::clone(held.hold)).collect())
+    }
+
     pub(crate) const fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -69,12 +80,13 @@ impl KeptFree {
         let mut lazy = LazyUse::of(state, room.node, false);
         let used = lazy.without_holders(state);
         let free = has.minus(used.amounts);
+        let [cpu_mhz, memory_mb, disk_mb, mbits] = state.beyond_awaited(room);
         let ask = GroupAsk {
-            cpu_mhz: room.cpu_mhz.min(free.cpu_mhz),
+            cpu_mhz: cpu_mhz.min(free.cpu_mhz),
             cores: 0,
-            memory_mb: room.memory_mb.min(free.memory_mb),
-            disk_mb: room.disk_mb.min(free.disk_mb),
-            mbits: room.mbits.min(free.mbits),
+            memory_mb: memory_mb.min(free.memory_mb),
+            disk_mb: disk_mb.min(free.disk_mb),
+            mbits: mbits.min(free.mbits),
         };
 
         let devices = room.devices.iter().filter_map(|(id, share)| {

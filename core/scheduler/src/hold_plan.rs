@@ -10,13 +10,14 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, GroupAsk, HeldRoom, Hold, Job, NodeId, Share, TaskGroup, Timestamp};
+use state::State;
 use state::columns::FreeGroup;
 
 use crate::assign::pick;
 use crate::cluster::Cluster;
-use crate::fits::fits;
+use crate::fits::{amounts_fit, fits};
 use crate::gang::{Domain, GangRequest, Member, domains};
-use crate::place::{Placed, Placer, Verdict};
+use crate::place::{Placed, Placer, Verdict, may_evict};
 use crate::usage::{Amounts, Claim, NodeUse};
 
 /// Nodes that are compared beyond one for each allocation.
@@ -41,12 +42,16 @@ pub(crate) fn plan_hold(
     domains.sort_by_key(|domain| !held_node.is_some_and(|node| domain.contains(node)));
 
     let (tried, compared) = DOMAINS;
-    let plans =
-        domains.iter().take(tried).filter_map(|domain| Planner::run(placer, request, domain, earlier));
+    let plans = domains.iter().take(tried).map(|domain| {
+        request
+            .in_some_order(|order| Planner::run(placer, request, domain, earlier, order), |plan| plan.stuck)
+    });
+    let plans = plans.filter(|plan| plan.stuck.is_none_or(|rank| rank >= request.required));
     let best = plans.take(compared).min_by_key(|plan| (plan.start, plan.gone.len()))?;
 
     let latest_start = Some(best.start).filter(|start| *start != UNKNOWN && !start.is_never());
-    Some(Hold { latest_start, nodes: best.rooms.into_values().collect(), ..Hold::default() })
+    let nodes = best.rooms.values().map(|room| HeldRoom { awaited: best.unavoidable(room), ..room.clone() });
+    Some(Hold { latest_start, nodes: nodes.collect(), ..Hold::default() })
 }
 
 /// The wait for one more allocation on a row. The smallest is the best.
@@ -71,6 +76,8 @@ struct Planner<'a, 'p> {
     gone: BTreeSet<AllocId>,
     start: Timestamp,
     rooms: BTreeMap<NodeId, HeldRoom>,
+    /// The member that found no node.
+    stuck: Option<usize>,
 }
 
 impl<'a, 'p> Planner<'a, 'p> {
@@ -79,7 +86,8 @@ impl<'a, 'p> Planner<'a, 'p> {
         request: &GangRequest<'_>,
         domain: &Domain,
         earlier: Option<&'p Hold>,
-    ) -> Option<Self> {
+        order: &[usize],
+    ) -> Self {
         let mut planner = Self {
             placer: placer.clone(),
             job: domain.restrict(request.job),
@@ -87,15 +95,60 @@ impl<'a, 'p> Planner<'a, 'p> {
             gone: request.replaced.iter().map(|alloc| alloc.id).collect(),
             start: Timestamp::NEVER,
             rooms: BTreeMap::new(),
+            stuck: None,
         };
 
-        let members: Vec<&Member> =
-            request.order().into_iter().map(|position| &request.members[position]).collect();
-        let placed: usize = members
-            .chunk_by(|one, next| one.group == next.group)
-            .map(|of_group| planner.place(of_group))
-            .sum();
-        (placed >= request.required).then_some(planner)
+        let mut groups =
+            order.chunk_by(|left, right| request.members[*left].group == request.members[*right].group);
+        planner.stuck = groups.find_map(|ranks| {
+            let members: Vec<&Member> = ranks.iter().map(|rank| &request.members[*rank]).collect();
+            ranks.get(planner.place(&members)).copied()
+        });
+        planner
+    }
+
+    /// Returns the allocations beside which the job could never have this room. If a hold counted on the end of any other,
+    /// the job would miss an earlier start.
+    fn unavoidable(&self, room: &HeldRoom) -> Vec<AllocId> {
+        let state = self.placer.snapshot();
+        let has = state.node(room.node).map(|node| Amounts::of_node(node)).unwrap_or_default();
+        let live = state.allocs_on_node(room.node).filter(|alloc| !alloc.client_terminal());
+        let (gone, others): (Vec<_>, Vec<_>) = live.partition(|alloc| self.gone.contains(&alloc.id));
+
+        let HeldRoom { cpu_mhz, memory_mb, disk_mb, mbits, .. } = *room;
+        let lasting = others.into_iter().filter(|alloc| self.expected_end(alloc).is_none());
+        let taken = lasting
+            .map(|alloc| Claim::of(alloc).amounts())
+            .fold(Amounts { cpu_mhz, memory_mb, disk_mb, mbits }, Amounts::plus);
+        let in_the_way = gone.into_iter().filter(|alloc| {
+            room.overlaps(&alloc.assigned)
+                || amounts_fit(has, taken.plus(Claim::of(alloc).amounts())).is_err()
+        });
+        in_the_way.map(|alloc| alloc.id).collect()
+    }
+
+    /// Returns the time by which the job can have the room of an allocation; none for a service that is there to stay.
+    fn expected_end(&self, alloc: &Alloc) -> Option<Timestamp> {
+        let state = self.placer.snapshot();
+        if alloc.desired.is_terminal() {
+            return Some(alloc.modify_time);
+        }
+        if may_evict(&state.config, self.job.kind(), self.job.priority, alloc.job.priority)
+            && !self.is_sibling(alloc)
+        {
+            return Some(Timestamp::NEVER);
+        }
+        if !alloc.job.kind().is_batch() {
+            let is_held = self.earlier.is_some_and(|hold| hold.on(alloc.node).is_some());
+            return (is_held && is_doubled_by_canaries(state, alloc)).then_some(UNKNOWN);
+        }
+
+        let limit = alloc.task_group()?.max_run_duration;
+        Some(limit.and_then(|limit| alloc.create_time.0.checked_add(limit.0)).map_or(UNKNOWN, Timestamp))
+    }
+
+    fn is_sibling(&self, alloc: &Alloc) -> bool {
+        !alloc.is_terminal() && alloc.job.id == self.job.id && alloc.job.namespace == self.job.namespace
     }
 
     /// Places members of one group until one finds no node, and returns their number.
@@ -153,8 +206,13 @@ impl<'a, 'p> Planner<'a, 'p> {
         let devices: Share = pass.task_group().total_devices();
         let is_held = |row: usize| self.earlier.is_some_and(|hold| hold.on(cluster.id(row)).is_some());
 
+        let has_victims = |row: usize| {
+            let lowest = cluster.priority_floor(row).into();
+            may_evict(&cluster.snapshot().config, self.job.kind(), self.job.priority, lowest)
+        };
+
         let full = (0..cluster.len()).filter(|row| {
-            cluster.has_batch_work(*row)
+            (cluster.has_batch_work(*row) || is_held(*row) || has_victims(*row))
                 && !held_ahead.contains(row)
                 && matches!(pass.verdict(*row), Verdict::Exhausted(_))
         });
@@ -175,11 +233,8 @@ impl<'a, 'p> Planner<'a, 'p> {
             .snapshot()
             .allocs_on_node(node.id)
             .filter(|alloc| !alloc.client_terminal() && !self.gone.contains(&alloc.id));
-        let mut ending: Vec<_> = live.filter_map(|alloc| Some((expected_end(alloc)?, alloc))).collect();
-        let is_sibling = |alloc: &Alloc| {
-            !alloc.is_terminal() && alloc.job.id == self.job.id && alloc.job.namespace == self.job.namespace
-        };
-        ending.sort_by_key(|(end, alloc)| (is_sibling(alloc), *end, alloc.create_index, alloc.id));
+        let mut ending: Vec<_> = live.filter_map(|alloc| Some((self.expected_end(alloc)?, alloc))).collect();
+        ending.sort_by_key(|(end, alloc)| (self.is_sibling(alloc), *end, alloc.create_index, alloc.id));
 
         let mut used = cluster.host_use(row);
         let mut ending = ending.into_iter();
@@ -202,7 +257,7 @@ impl<'a, 'p> Planner<'a, 'p> {
         }
 
         Some(Wait {
-            awaits_sibling: awaited.last().is_some_and(|(_, alloc)| is_sibling(alloc)),
+            awaits_sibling: awaited.last().is_some_and(|(_, alloc)| self.is_sibling(alloc)),
             until: awaited.iter().map(|(end, _)| *end).max().unwrap_or(Timestamp::NEVER),
             count: awaited.len(),
             adds_node: !self.rooms.contains_key(&node.id),
@@ -213,15 +268,13 @@ impl<'a, 'p> Planner<'a, 'p> {
     }
 }
 
-/// Returns the time by which an allocation will have ended; none for a service that nobody has stopped.
-fn expected_end(alloc: &Alloc) -> Option<Timestamp> {
-    if alloc.desired.is_terminal() {
-        return Some(alloc.modify_time);
-    }
-
-    let limit =
-        alloc.task_group()?.max_run_duration.and_then(|limit| alloc.create_time.0.checked_add(limit.0));
-    alloc.job.kind().is_batch().then(|| limit.map_or(UNKNOWN, Timestamp))
+/// Whether it is a canary or one of the allocations that canaries may replace. One of the two will end.
+fn is_doubled_by_canaries(state: &State, alloc: &Alloc) -> bool {
+    state.latest_deployment(&alloc.job_key()).is_some_and(|deployment| {
+        deployment.status.is_active()
+            && deployment.groups.get(&alloc.group).is_some_and(|group| group.desired_canaries > 0)
+            && (alloc.is_canary() || alloc.job.version < deployment.job_version)
+    })
 }
 
 fn has_room(node: &model::Node, used: &mut NodeUse, group: &TaskGroup) -> bool {

@@ -64,6 +64,9 @@ impl Leader {
         for change in fresh.flat_map(|applied| &applied.changes) {
             self.note(&mut touched, change);
             self.dependencies.note(&snapshot, change);
+            if let Change::Alloc { alloc, by_client: true } = change {
+                self.successors.note(&snapshot, now, alloc);
+            }
         }
         if touched.config {
             self.pause_or_resume_broker();

@@ -13,6 +13,7 @@ use super::ended_services::services_with_complete_allocs;
 use super::majority::Majority;
 use super::proposals::{Proposals, Purpose};
 use super::retries::Retries;
+use super::successors::Successors;
 use super::update_pause::UpdatePause;
 use super::updates::Report;
 use super::workers::ServedKinds;
@@ -63,6 +64,7 @@ pub(crate) struct Leader {
     pub(super) majority: Majority,
     pub(super) heartbeats: Heartbeats,
     pub(super) watcher: DeploymentWatcher,
+    pub(super) successors: Successors,
     pub(super) dependencies: DependencyWatcher,
     pub(super) drainer: Drainer,
     pub(super) restarter: Restarter,
@@ -102,6 +104,7 @@ impl Leader {
         Self {
             committed_index: snapshot.index,
             since: snapshot.index,
+            successors: Successors::default(),
             dependencies: DependencyWatcher::new(&snapshot),
             snapshot,
             seed,
@@ -309,6 +312,7 @@ impl Leader {
             self.has_disruptions().then(|| next_poll(now)),
             self.launcher.next_deadline(),
             self.dependencies.next_deadline(now),
+            self.successors.next_deadline(),
             self.retries.next_deadline(),
             self.update_pause.deadline(),
             self.rewind.deadline(),

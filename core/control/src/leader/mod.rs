@@ -13,6 +13,7 @@ mod proposals;
 mod purged;
 mod retries;
 mod stranded;
+mod successors;
 mod system_jobs;
 mod timers;
 mod update_pause;

@@ -8,7 +8,9 @@ use state::{Entry, Snapshot};
 
 use super::Leader;
 use super::proposals::Purpose;
+use super::successors::Successors;
 use super::workers::{AtWork, ServedKinds};
+use crate::dependencies::DependencyWatcher;
 use crate::disruptions::updates_instances;
 use crate::eval_broker::{EvalBroker, Progress};
 use crate::plan_apply::{Gate, PlanAnswer};
@@ -27,6 +29,8 @@ struct OrderGate<'a> {
     broker: &'a mut EvalBroker,
     served: &'a ServedKinds,
     queue: &'a mut Queue,
+    successors: &'a Successors,
+    dependencies: &'a DependencyWatcher,
     /// Whether a drain or a rolling restart is taking instances that `snapshot` shows as available.
     is_disrupting: bool,
 }
@@ -47,7 +51,12 @@ impl Gate for OrderGate<'_> {
         }
 
         let workers = AtWork { now: self.now, broker: self.broker, served: self.served };
-        match self.queue.judge(self.snapshot, self.now, &workers, plan) {
+        let mut judgement = self.queue.judge(self.snapshot, self.now, &workers, plan);
+        if !eval.kind.is_system() && (queued.turn.is_from_queue() || takes_last_room(plan)) {
+            judgement =
+                judgement.max(self.successors.judge(self.snapshot, self.broker, self.dependencies, plan));
+        }
+        match judgement {
             Judgement::SendBack if !self.broker.postpone(plan.eval) => Judgement::Go,
             judgement @ (Judgement::Go | Judgement::Wait | Judgement::SendBack) => judgement,
         }
@@ -99,9 +108,10 @@ impl Leader {
     /// Verifies what is queued and proposes it.
     pub(super) fn advance_plans(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         let is_disrupting = self.disruptions_open > 0;
-        let Self { applier, proposals, snapshot, broker, served, queue, .. } = self;
+        let Self { applier, proposals, snapshot, broker, served, queue, successors, dependencies, .. } = self;
         let snapshot: &Snapshot = snapshot;
-        let mut gate = OrderGate { now, snapshot, broker, served, queue, is_disrupting };
+        let mut gate =
+            OrderGate { now, snapshot, broker, served, queue, successors, dependencies, is_disrupting };
         let next_proposal = || proposals.open(Purpose::Plans);
         let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut gate);
         actions.extend(

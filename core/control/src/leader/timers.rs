@@ -35,6 +35,7 @@ impl Leader {
 
         self.retry_due(now, actions);
         self.broker.tick(now);
+        self.successors.expire(now);
         self.queue.tick(now);
         self.clean_broker(now, actions);
         for pulse in self.heartbeats.tick(confirmed) {

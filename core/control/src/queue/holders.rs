@@ -20,6 +20,7 @@ pub(super) struct Holder {
     pub(super) hold: Arc<Hold>,
     /// The computed classes of its nodes.
     classes: BTreeSet<u64>,
+    is_queued: bool,
 }
 
 /// All holders of one state.
@@ -34,7 +35,13 @@ impl Holders {
         let all = state.holds().map(|held| {
             let nodes = held.hold.nodes.iter().filter_map(|room| state.columns().node(room.node));
             let classes = nodes.map(|node| node.class).collect();
-            Holder { job: held.job.key(), precedence: held.precedence, hold: Arc::clone(held.hold), classes }
+            Holder {
+                job: held.job.key(),
+                precedence: held.precedence,
+                hold: Arc::clone(held.hold),
+                classes,
+                is_queued: held.is_queued,
+            }
         });
         Self { all: all.collect(), sticky: state.config.queue().fair_share }
     }
@@ -78,7 +85,7 @@ impl Holders {
         let usable =
             eval.failed.values().map(|metric| metric.pass.nodes_exhausted).max().unwrap_or(0) as usize;
         let (mut holds, mut nodes) = (0, 0);
-        self.ahead_of(eval, precedence).all(|holder| {
+        self.ahead_of(eval, precedence).filter(|holder| holder.is_queued).all(|holder| {
             (holds, nodes) = (holds + 1, nodes + holder.hold.nodes.len());
             holds < MAX_HEADS && nodes < usable / HELD_FRACTION
         })

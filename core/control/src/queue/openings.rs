@@ -108,8 +108,7 @@ impl Vacancy {
             let used = |id: &str| columns.held(node).map_or(Share::ZERO, |used| used.device_used(id));
             let groups = devices
                 .map(|devices| devices.recount(|id| Share::WHOLE.saturating_sub(used(id) + held.device(id))));
-            let left =
-                room.minus(&Room::of_amounts([held.cpu_mhz, held.memory_mb, held.disk_mb, held.mbits]));
+            let left = room.minus(&Room::of_amounts(state.beyond_awaited(held)));
             Supply::new(left, &groups.unwrap_or_default()).combine(&Supply::default(), Ord::max)
         };
         let holds = holders

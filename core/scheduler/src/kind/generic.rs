@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole};
+use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup};
 use state::Snapshot;
 
-use super::hold::next_hold;
+use super::hold::{hold_through_delays, next_hold};
 use super::stay::Stay;
 use super::writer::Writer;
 use crate::cluster::Cluster;
+use crate::held_room::BindingHolds;
 use crate::options::Options;
 use crate::place::{Placer, RuledOut};
 use crate::plan_builder::PlanBuilder;
@@ -23,6 +24,38 @@ pub(super) const FOLLOWUP_SALT: u128 = 0x666f_6c6c_6f77_7570 << 64;
 
 /// Runs the whole scheduler for a service or batch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch: bool) -> Outcome {
+    let outcome = plan(snapshot, eval, options, batch, &BindingHolds::default());
+    let Some(job) = snapshot.job(&eval.job) else { return outcome };
+
+    // Held room is the last choice even for a job that may take it, unless its data is there.
+    let passed = BindingHolds::passed_by(snapshot, job, eval.priority, options.now);
+    let placements = || outcome.plan.placements.iter().flat_map(|run| &run.placements);
+    let may_return_to_data = || {
+        job.task_groups.iter().any(TaskGroup::is_stateful)
+            && snapshot.allocs_of_job(&eval.job).next().is_some()
+    };
+    if passed.is_empty()
+        || placements().all(|placement| passed.on(placement.node).next().is_none())
+        || may_return_to_data()
+    {
+        return outcome;
+    }
+    let elsewhere = plan(snapshot, eval, options, batch, &passed);
+    if elsewhere.eval.queued == outcome.eval.queued && elsewhere.plan.preemptions.is_empty() {
+        elsewhere
+    } else {
+        outcome
+    }
+}
+
+/// Makes one plan, which also respects the holds in `spared`.
+fn plan(
+    snapshot: &Snapshot,
+    eval: &Eval,
+    options: &Options<'_>,
+    batch: bool,
+    spared: &BindingHolds,
+) -> Outcome {
     let stored = snapshot.job(&eval.job).cloned();
     let gone = stored.is_none();
     let job = stored.unwrap_or_else(|| Arc::new(Job { stop: true, ..Job::default() }));
@@ -53,9 +86,6 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let places = |outcome: &GroupOutcome| {
-        !outcome.place.is_empty() || !outcome.destructive.is_empty() || outcome.gang.is_some()
-    };
     let cluster = if outcomes.iter().any(places) {
         Cluster::new(snapshot, &job)
     } else {
@@ -67,7 +97,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         placer.reserve(plans);
     }
     if !job.stop {
-        placer.respect_holds(&job, options.now);
+        placer.respect_holds_and(spared, &job, options.now);
     }
     let mut writer = Writer {
         snapshot,
@@ -82,9 +112,14 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     writer.write(&outcomes);
 
     builder.hold = next_hold(&scope, &builder, &outcomes);
+    hold_through_delays(&scope, &outcomes, &mut followups);
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
     outcome.eval.deployment = deployment.or(submitted).unwrap_or(eval.deployment);
     outcome
+}
+
+fn places(outcome: &GroupOutcome) -> bool {
+    !outcome.place.is_empty() || !outcome.destructive.is_empty() || outcome.gang.is_some()
 }
 
 /// Reconciles every group of the job, and groups that only its allocations have. Outcomes are in the order of the job's groups.
@@ -111,7 +146,7 @@ fn reconcile(
         let is_held = held.is_some_and(|held| held.contains(&name));
         let joins = scope.deployment.as_ref().is_some_and(|current| is_joining(current, scope.job, &name));
         let scope = if joins && !is_held { &before_deployment } else { scope };
-        let mut can_stay = |alloc: &Alloc, group: &model::TaskGroup| stay.can_stay(alloc, group);
+        let mut can_stay = |alloc: &Alloc, group: &TaskGroup| stay.can_stay(alloc, group);
 
         let version =
             if is_held { scope.snapshot.serving_version(&scope.eval.job, &name) } else { Some(scope.job) };

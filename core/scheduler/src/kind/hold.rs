@@ -1,8 +1,9 @@
 //! The hold of a job that goes on waiting: whether it has one after an evaluation, and for which allocations.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{EvalStatus, Hold, QueueRole};
+use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Nanos, QueueRole};
 
 use super::writer::gang_request;
 use crate::cluster::Cluster;
@@ -10,10 +11,12 @@ use crate::gang::{GangRequest, Member};
 use crate::hold_plan::plan_hold;
 use crate::place::{Placer, Request};
 use crate::plan_builder::PlanBuilder;
-use crate::reconcile::{GroupOutcome, Scope};
+use crate::reconcile::{Followups, GangRun, GroupOutcome, Scope};
 
 /// Most allocations of a batch job that room is held for, unless they are a gang. The others follow as those start.
 const MAX_BATCH_ALLOCS: usize = 32;
+/// The longest reschedule delay for which a gang keeps its room idle.
+const MAX_DELAY: Nanos = Nanos::from_mins(2);
 
 /// Returns the hold that the job has once the plan is committed.
 pub(super) fn next_hold(
@@ -53,6 +56,34 @@ pub(super) fn next_hold(
     }))
 }
 
+/// Gives each evaluation that will restart a failed gang a hold on the room of its members.
+pub(super) fn hold_through_delays(
+    scope: &Scope<'_>,
+    outcomes: &[GroupOutcome],
+    followups: &mut Followups<'_>,
+) {
+    let Scope { snapshot, job, now, .. } = *scope;
+    let notes = outcomes.iter().flat_map(|outcome| &outcome.notes).filter(|_| snapshot.config.queue().holds);
+    for note in notes.filter(|note| note.alloc.client == ClientStatus::Failed) {
+        let Some(gang) = note.alloc.gang() else { continue };
+        let restart = followups.created.iter_mut().find(|eval| eval.id == note.followup);
+        let Some(restart) = restart.filter(|eval| eval.wait_until.since(now) <= MAX_DELAY) else { continue };
+
+        let mut rooms = BTreeMap::new();
+        for member in GangRun::of(snapshot, job, gang).members() {
+            let room = rooms.entry(member.node).or_insert_with(|| HeldRoom::empty(member.node));
+            member.task_group().into_iter().for_each(|group| room.add(group, &member.assigned));
+            room.awaited.push(member.id);
+        }
+        restart.hold = Some(Arc::new(Hold {
+            since: now,
+            job_modify_index: job.job_modify_index,
+            latest_start: Some(restart.wait_until),
+            nodes: rooms.into_values().collect(),
+        }));
+    }
+}
+
 /// Returns the missing allocations of the first gang or group that waits.
 fn wanted<'a>(
     scope: &Scope<'_>,
@@ -63,7 +94,8 @@ fn wanted<'a>(
         |outcome: &&GroupOutcome| builder.failed.contains_key(&outcome.group) && !outcome.place.is_empty();
     let outcome = outcomes.iter().find(|outcome| outcome.gang.is_some() || waits(outcome))?;
     if let Some(start) = &outcome.gang {
-        let mut gang = gang_request(scope.snapshot, start);
+        // A service that is down needs room for the version that is known to fit.
+        let mut gang = gang_request(scope.snapshot, start.fallback.as_ref().unwrap_or(start));
         gang.members.truncate(gang.required);
         return Some(gang);
     }

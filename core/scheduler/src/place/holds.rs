@@ -26,10 +26,16 @@ impl Holds {
 impl Placer<'_> {
     /// Counts the free room that is held for jobs ahead of `job` as taken.
     pub(crate) fn respect_holds(&mut self, job: &Job, now: Timestamp) {
+        self.respect_holds_and(&BindingHolds::default(), job, now);
+    }
+
+    /// Like [`Self::respect_holds`], with some that the job could pass.
+    pub(crate) fn respect_holds_and(&mut self, further: &BindingHolds, job: &Job, now: Timestamp) {
         let snapshot = self.snapshot();
         let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
         let rows = binding
             .rooms()
+            .chain(further.rooms())
             .filter_map(|room| Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room)?)));
         let rows: Vec<_> = rows.collect();
         if !rows.is_empty() {

@@ -1,10 +1,11 @@
-//! Holds: the room that blocked evaluations keep from jobs behind them in the queue.
+//! Holds: the room that blocked or delayed evaluations keep from jobs behind them in the queue.
 
 use std::sync::Arc;
 
-use model::{Eval, EvalStatus, Hold, Job, Precedence};
+use model::{Eval, EvalStatus, HeldRoom, Hold, Job, Precedence};
 
 use crate::State;
+use crate::columns::Room;
 
 /// A hold that is in force.
 #[derive(Debug, Clone, Copy)]
@@ -15,6 +16,8 @@ pub struct ActiveHold<'a> {
     pub precedence: Precedence,
     /// The room.
     pub hold: &'a Arc<Hold>,
+    /// False for a gang that keeps its room until it is rescheduled.
+    pub is_queued: bool,
 }
 
 impl State {
@@ -29,14 +32,30 @@ impl State {
                 job,
                 precedence,
                 hold,
+                is_queued: eval.status == EvalStatus::Blocked,
             })
         })
     }
 
+    /// Returns the CPU, memory, disk and bandwidth of held room beyond what the allocations that it awaits will return.
+    #[must_use]
+    pub fn beyond_awaited(&self, room: &HeldRoom) -> [u64; 4] {
+        let awaited =
+            room.awaited.iter().filter_map(|id| self.alloc(*id)).filter(|alloc| !alloc.client_terminal());
+        let returned = awaited.fold(Room::default(), |sum, alloc| sum.plus(&Room::of_alloc(alloc)));
+        [
+            (room.cpu_mhz, returned.cpu_mhz),
+            (room.memory_mb, returned.memory_mb),
+            (room.disk_mb, returned.disk_mb),
+            (room.mbits, returned.mbits),
+        ]
+        .map(|(held, returned)| held.saturating_sub(returned.unsigned_abs().into()))
+    }
+
     /// Updates the index of holds for an evaluation that is stored.
     pub(super) fn index_hold(&mut self, eval: &Eval) {
-        let holds = eval.status == EvalStatus::Blocked
-            && eval.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty());
+        let holds =
+            !eval.status.is_terminal() && eval.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty());
         if holds {
             self.holding_evals.insert(eval.id);
         } else if self.holding_evals.contains(&eval.id) {
