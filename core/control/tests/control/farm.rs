@@ -6,8 +6,8 @@ use std::sync::Arc;
 use control::queue::queues;
 use control::{EvalIds, request};
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, Gang, Job, Namespace, Nanos, Node, QueueConfig,
-    SchedulerConfig,
+    Alloc, AllocUpdate, ClientStatus, Constraint, DesiredStatus, Gang, Job, Namespace, Nanos, Node,
+    QueueConfig, SchedulerConfig,
 };
 use state::Command;
 use testkit::{asking_gpu, big_node, with_gpus};
@@ -45,6 +45,21 @@ pub(crate) fn as_service(mut job: Job) -> Job {
 
 pub(crate) fn lasting(mut job: Job, minutes: i64) -> Job {
     job.task_groups[0].max_run_duration = Some(Nanos::from_mins(minutes));
+    job
+}
+
+pub(crate) fn with_cpu(mut job: Job, mhz: i64) -> Job {
+    job.task_groups[0].tasks[0].resources.as_mut().expect("set by the testkit").cpu = mhz;
+    job
+}
+
+/// Ties the first group to the node of this number.
+pub(crate) fn pinned(mut job: Job, node: u64) -> Job {
+    job.task_groups[0].constraints.push(Constraint {
+        ltarget: "${node.unique.name}".to_owned(),
+        rtarget: format!("node-{node}"),
+        operand: "=".to_owned(),
+    });
     job
 }
 
@@ -136,7 +151,8 @@ impl Farm {
         }
     }
 
-    fn report(&mut self, allocs: &[Arc<Alloc>], status: ClientStatus) {
+    /// Reports a status without obeying what follows from it.
+    pub(crate) fn report(&mut self, allocs: &[Arc<Alloc>], status: ClientStatus) {
         let mut by_node = BTreeMap::<_, Vec<AllocUpdate>>::new();
         for alloc in allocs {
             by_node.entry(alloc.node).or_default().push(testkit::update(alloc.id, status));

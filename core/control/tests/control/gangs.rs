@@ -12,12 +12,12 @@ use crate::cluster::Cluster;
 use crate::farm::{Farm, as_service, gang, gpu_job};
 use crate::servers::register;
 
-fn with_rules(mut job: Job, min: Option<i64>, same: &str) -> Job {
+pub(crate) fn with_rules(mut job: Job, min: Option<i64>, same: &str) -> Job {
     job.task_groups[0].gang = Some(Gang { min, same: same.to_owned() });
     job
 }
 
-fn preempting(cards: &[u32]) -> Farm {
+pub(crate) fn preempting(cards: &[u32]) -> Farm {
     let mut farm = Farm::new(cards);
     farm.configure(|config| config.preemption.batch = true);
     farm
