@@ -7,6 +7,7 @@ use std::io::{self, ErrorKind, IoSlice};
 use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -53,7 +54,7 @@ pub(crate) struct Link {
     /// Runs from a write until all is acknowledged.
     next_look: Option<Pin<Box<Sleep>>>,
     /// Whether it was allowed a backlog. Its buffers stay that large, so it need not ask again.
-    may_stall: bool,
+    may_stall: Arc<AtomicBool>,
     broken: Option<ErrorKind>,
 }
 
@@ -72,7 +73,14 @@ impl Link {
         if !memory.allows(Use::LargeBuffer) {
             socket.set_recv_buffer_size(SMALL_BUFFER_BYTES).ok();
         }
-        Self { stream, peer, memory: Arc::clone(memory), next_look: None, may_stall: false, broken: None }
+        Self {
+            stream,
+            peer,
+            memory: Arc::clone(memory),
+            next_look: None,
+            may_stall: Arc::default(),
+            broken: None,
+        }
     }
 
     pub(crate) async fn connect(
@@ -132,9 +140,9 @@ impl Link {
     ) -> Poll<io::Result<usize>> {
         self.before_sending(cx)?;
         let sent = send(Pin::new(&mut self.stream), cx);
-        if sent.is_pending() && !self.may_stall {
+        if sent.is_pending() && !self.may_stall.load(Ordering::Relaxed) {
             self.afford(cx, Use::Backlog)?;
-            self.may_stall = true;
+            self.may_stall.store(true, Ordering::Relaxed);
         }
         sent
     }
@@ -144,6 +152,10 @@ impl Socket for Link {
     fn reset(&self) {
         // It fails only for a socket that is broken already.
         SockRef::from(&self.stream).set_linger(Some(Duration::ZERO)).ok();
+    }
+
+    fn may_stall(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.may_stall)
     }
 
     fn peer(&self) -> Option<IpAddr> {

@@ -53,6 +53,8 @@ struct Ledger {
     released_at: Instant,
     /// The connections that are being set up.
     connections: u64,
+    downloads: u64,
+    in_reserve: u64,
     period: u128,
     /// The open requests of this period, and of the one before.
     requests: [u64; 2],
@@ -61,8 +63,17 @@ struct Ledger {
 /// Memory that is promised, but may not show in the measurement yet.
 pub(crate) struct Reservation {
     memory: Arc<Memory>,
-    /// That of a request; `None` for a connection.
-    period: Option<u128>,
+    purpose: Purpose,
+}
+
+enum Purpose {
+    Connection,
+    Request {
+        period: u128,
+    },
+    /// A request in the memory that is kept from newcomers. So near the limit, it counts until it ends.
+    RequestInReserve,
+    Download,
 }
 
 impl Memory {
@@ -73,6 +84,8 @@ impl Memory {
             measured_at: now,
             released_at: now,
             connections: 0,
+            downloads: 0,
+            in_reserve: 0,
             period: 0,
             requests: [0; 2],
         };
@@ -87,7 +100,16 @@ impl Memory {
         let mut ledger = self.ledger.lock();
         (self.left_for(wanted, &mut ledger) > ledger.connections * CONNECTION_BYTES).then(|| {
             ledger.connections += 1;
-            Reservation { memory: Arc::clone(self), period: None }
+            Reservation { memory: Arc::clone(self), purpose: Purpose::Connection }
+        })
+    }
+
+    /// Promises a long answer its backlog, however late that builds up.
+    pub(crate) fn reserve_download(self: &Arc<Self>) -> Option<Reservation> {
+        let mut ledger = self.ledger.lock();
+        (self.left_for(Use::Backlog, &mut ledger) > ledger.downloads * REQUEST_BYTES).then(|| {
+            ledger.downloads += 1;
+            Reservation { memory: Arc::clone(self), purpose: Purpose::Download }
         })
     }
 
@@ -98,10 +120,21 @@ impl Memory {
             {
                 let mut ledger = self.ledger.lock();
                 ledger.advance(self.started.elapsed().as_millis() / PERIOD.as_millis());
-                let left = self.left_for(wanted, &mut ledger);
-                if left > ledger.requests.iter().sum::<u64>() * REQUEST_BYTES {
+                let promised = (ledger.requests.iter().sum::<u64>() + ledger.in_reserve) * REQUEST_BYTES;
+                if self.left_for(Use::NewRequest, &mut ledger) > promised {
                     ledger.requests[0] += 1;
-                    return Some(Reservation { memory: Arc::clone(self), period: Some(ledger.period) });
+                    return Some(Reservation {
+                        memory: Arc::clone(self),
+                        purpose: Purpose::Request { period: ledger.period },
+                    });
+                }
+                let left = self.left_for(wanted, &mut ledger);
+                if left > promised {
+                    ledger.in_reserve += 1;
+                    return Some(Reservation {
+                        memory: Arc::clone(self),
+                        purpose: Purpose::RequestInReserve,
+                    });
                 }
                 if left == 0 || began.elapsed() > MAX_WAIT {
                     return None;
@@ -152,11 +185,15 @@ impl Ledger {
 impl Drop for Reservation {
     fn drop(&mut self) {
         let mut ledger = self.memory.ledger.lock();
-        match self.period.map(|period| ledger.period - period) {
-            None => ledger.connections -= 1,
-            Some(0) => ledger.requests[0] -= 1,
-            Some(1) => ledger.requests[1] -= 1,
-            Some(_) => {}
+        match self.purpose {
+            Purpose::Connection => ledger.connections -= 1,
+            Purpose::RequestInReserve => ledger.in_reserve -= 1,
+            Purpose::Download => ledger.downloads -= 1,
+            Purpose::Request { period } => match ledger.period - period {
+                0 => ledger.requests[0] -= 1,
+                1 => ledger.requests[1] -= 1,
+                _ => {}
+            },
         }
     }
 }

@@ -3,6 +3,8 @@
 use std::io;
 use std::net::IpAddr;
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -14,6 +16,11 @@ const READ_AHEAD_BYTES: usize = 64 << 10;
 pub(crate) trait Socket: AsyncRead + AsyncWrite + Unpin + Send + 'static {
     /// Makes the close a reset, so that the peer does not take a broken stream for a complete one.
     fn reset(&self);
+
+    /// Returns the flag which, once set, keeps it from being cut for a slow receiver.
+    fn may_stall(&self) -> Arc<AtomicBool> {
+        Arc::default()
+    }
 
     fn peer(&self) -> Option<IpAddr> {
         None

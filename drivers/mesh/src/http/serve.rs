@@ -3,13 +3,14 @@
 use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use http::header::{CONNECTION, UPGRADE};
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body_util::{Either, Full};
-use hyper::body::Incoming;
+use hyper::body::{Body as _, Incoming};
 use hyper::service::service_fn;
 use hyper::upgrade::{OnUpgrade, Upgraded};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -32,6 +33,8 @@ use crate::socket::Socket;
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time for each later request's head. It is longer than load balancers commonly keep idle connections.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(15);
+/// The announced length from which an answer is a download.
+const DOWNLOAD_BYTES: u64 = 1 << 20;
 
 type Body = Either<Holding<(InProgress, Reservation, Arc<()>)>, Full<Bytes>>;
 
@@ -63,6 +66,7 @@ struct Visitor {
     setup: Mutex<Option<Reservation>>,
     /// Has one more reference for each open request.
     requests: Arc<()>,
+    may_stall: Arc<AtomicBool>,
 }
 
 pub(crate) async fn serve(gateway: Arc<Gateway>, stream: impl Socket, setup: Reservation) {
@@ -71,6 +75,7 @@ pub(crate) async fn serve(gateway: Arc<Gateway>, stream: impl Socket, setup: Res
         address: stream.peer().and_then(|address| address.to_string().try_into().ok()),
         setup: Mutex::new(Some(setup)),
         requests: Arc::default(),
+        may_stall: stream.may_stall(),
     });
     let stream = DelayedEnd::new(stream, Arc::downgrade(&visitor.requests));
     let service = service_fn(|request| {
@@ -99,12 +104,8 @@ impl Visitor {
     async fn answer(&self, mut request: Request<Incoming>, open: Arc<()>) -> Response<Body> {
         let Gateway { proxy, targets, .. } = &*self.gateway;
         proxy.work.counts().requests += 1;
-        let Some(reservation) = self.admit().await else {
-            proxy.memory.report("refused a request");
-            let mut response = refusal(StatusCode::SERVICE_UNAVAILABLE, "the gateway is overloaded");
-            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-            return response;
-        };
+        let Some(mut reservation) = self.admit().await else { return overloaded(proxy) };
+        let is_get = request.method() == Method::GET;
 
         let position = find_route(targets.iter().map(|target| &target.route.rule), &request);
         let Some(position) = position.filter(|_| request.method() != Method::CONNECT) else {
@@ -124,6 +125,13 @@ impl Visitor {
             Err(DialError::Denied) => return refusal(StatusCode::FORBIDDEN, "denied by an intention"),
             Err(_) => return refusal(StatusCode::SERVICE_UNAVAILABLE, "the service is unavailable"),
         };
+
+        // Better refused now than cut halfway.
+        if is_get && response.body().size_hint().lower() >= DOWNLOAD_BYTES {
+            let Some(download) = proxy.memory.reserve_download() else { return overloaded(proxy) };
+            reservation = download;
+            self.may_stall.store(true, Ordering::Relaxed);
+        }
 
         let is_upgraded = response.status() == StatusCode::SWITCHING_PROTOCOLS;
         remove_hop_by_hop(response.headers_mut(), is_upgraded);
@@ -160,6 +168,13 @@ async fn tunnel(caller: OnUpgrade, target: OnUpgrade, _in_progress: InProgress) 
 
 impl Socket for TokioIo<Upgraded> {
     fn reset(&self) {}
+}
+
+fn overloaded(proxy: &Proxy) -> Response<Body> {
+    proxy.memory.report("refused a request");
+    let mut response = refusal(StatusCode::SERVICE_UNAVAILABLE, "the gateway is overloaded");
+    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    response
 }
 
 fn refusal(status: StatusCode, reason: &str) -> Response<Body> {
