@@ -86,11 +86,12 @@ impl Ledger {
     fn release_lost_disks(&mut self, scene: &Scene<'_>, storage: &Storage) {
         for host in scene.hosts.iter().filter(|host| is_lost(scene.state, host.node.id)) {
             let has_shut_down = matches!(host.status, Status::Away(Absence::Shutdown, _));
+            let is_alone = scene.state.nodes().all(|node| node.id == host.node.id);
             self.promised.retain(|owner, last| {
                 let is_here = |(place, data): (&Place, &Data)| {
                     matches!(place, Place::Disk(node, _) if *node == host.node.id) && data.contains(last.data)
                 };
-                let could_move = has_shut_down && last.migrates && owner.node.is_none();
+                let could_move = has_shut_down && !is_alone && last.migrates && owner.node.is_none();
                 owner.kind != Kind::Disk || could_move || !storage.iter().any(is_here)
             });
         }
