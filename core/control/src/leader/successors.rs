@@ -1,7 +1,7 @@
 //! The first try for work that follows from an ended allocation: its replacement, or the next step of its pipeline.
 //!
 //! That work reaches the queue a commit or two after the room became free. Until then, plans of less important jobs give way on
-//! that node. Limits: a plan does so for [`PATIENCE`] at most, and to [`MAX_DEPENDENTS`] jobs for each allocation.
+//! that node. Limits: a plan does so for [`MAX_WAIT`] at most, and to [`MAX_DEPENDENTS`] jobs for each allocation.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,7 +12,7 @@ use crate::dependencies::DependencyWatcher;
 use crate::eval_broker::{EvalBroker, Progress};
 use crate::queue::Judgement;
 
-const PATIENCE: Nanos = Nanos::from_secs(2);
+const MAX_WAIT: Nanos = Nanos::from_secs(2);
 const MAX_DEPENDENTS: usize = 16;
 
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ impl Successors {
             state.dependents(&key).take(MAX_DEPENDENTS).filter(|job| state.awaits_dependencies(job));
         for job in dependents.chain(goes_on.then_some(&key)) {
             self.by_node.entry(alloc.node).or_default().push_back((alloc.modify_index, job.clone()));
-            self.deadlines.push_back((now + PATIENCE, alloc.node));
+            self.deadlines.push_back((now + MAX_WAIT, alloc.node));
         }
     }
 

@@ -38,8 +38,8 @@ pub(crate) fn reconcile_gang(
     let outcomes = gang.groups.iter().map(|group| GroupOutcome::new(group.name.as_str().into())).collect();
     let mut reconciler = Reconciler { scope, gang, allocs, members, outcomes };
 
-    let is_outdated = reconciler.is_outdated(can_stay);
     let is_broken = reconciler.is_broken();
+    let is_outdated = reconciler.is_outdated(is_broken, can_stay);
     reconciler.stop_members(is_broken);
 
     if reconciler.members.is_empty() || (is_outdated && (is_broken || !(scope.paused() || scope.failed()))) {
@@ -68,10 +68,10 @@ struct Reconciler<'a> {
 
 impl<'a> Reconciler<'a> {
     /// Whether some member cannot go on under the job's current version. Batch work that has ended runs anew.
-    fn is_outdated(&self, can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool) -> bool {
+    fn is_outdated(&self, is_broken: bool, can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool) -> bool {
         let scope = self.scope;
         let mut older = self.members.iter().filter(|alloc| !scope.held && !scope.is_current(alloc));
-        let is_running = self.members.iter().any(|alloc| !alloc.is_terminal()) && !self.is_broken();
+        let is_running = self.members.iter().any(|alloc| !alloc.is_terminal()) && !is_broken;
         older.any(|alloc| {
             (scope.batch && alloc.is_terminal() && !is_running)
                 || scope.failed_before_stop(alloc)

@@ -1,6 +1,6 @@
 //! The keys that Nomad does not have. Its tools drop them from a job that they read and write back.
 
-use model::{Job, TaskGroup};
+use model::Job;
 
 /// Gives them back to a stopped job that was read and is written back only to start it: `nomad job start` shows no warning.
 pub(super) fn keep_on_start(job: &mut Job, stored: Option<&Job>) {
@@ -42,13 +42,10 @@ pub(super) fn warn_of_loss(job: &Job, stored: Option<&Job>) -> Option<String> {
 }
 
 fn used(job: &Job) -> Vec<&'static str> {
-    let any_group = |has: fn(&TaskGroup) -> bool| job.task_groups.iter().any(has);
-    let tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
-    let mut devices = tasks.flat_map(|task| &task.resources).flat_map(|resources| &resources.devices);
     let keys = [
-        ("gang", job.gang.is_some() || any_group(|group| group.gang.is_some())),
-        ("share", devices.any(|device| device.share.is_some())),
-        ("depends_on", !job.depends_on.is_empty() || any_group(|group| !group.depends_on.is_empty())),
+        ("gang", job.has_gangs()),
+        ("share", job.has_device_shares()),
+        ("depends_on", job.has_dependencies()),
         ("max_concurrent", job.parameterized.as_ref().is_some_and(|block| block.max_concurrent.is_some())),
     ];
     keys.into_iter().filter_map(|(key, is_used)| is_used.then_some(key)).collect()
