@@ -12,6 +12,8 @@ use crate::work_dir::WorkDir;
 
 /// The timeout for a cluster to become ready, on a loaded machine.
 const READY: Duration = Duration::from_secs(30);
+/// The start of the line by which a dev cluster says that it is ready.
+pub(crate) const READY_LINE: &str = "The cluster is ready";
 /// The timeout for a job to reach its expected state.
 pub(crate) const SETTLE: Duration = Duration::from_secs(40);
 
@@ -59,7 +61,7 @@ impl DevCluster {
         let (dir, port, binary) = (WorkDir::new(name), free_port().to_string(), binary());
         let all = [&[option, binary.to_str().unwrap(), "dev", "-http-port", &port], args].concat();
         let mut process = Running::start_program(Path::new("env"), dir.path(), &all);
-        process.await_line("ready", READY);
+        process.await_line(READY_LINE, READY);
         Self { process, address: format!("http://127.0.0.1:{port}"), dir }
     }
 
@@ -100,7 +102,7 @@ fn start_dev(dir: &WorkDir, port: &str, args: &[&str]) -> Running {
     let mut all = vec!["dev", "-http-port", port];
     all.extend(args);
     let mut process = Running::start(dir.path(), &all);
-    process.await_line("ready", READY);
+    process.await_line(READY_LINE, READY);
     process
 }
 

@@ -159,7 +159,7 @@ fn await_ready(lines: &Receiver<Line>, started: Instant) -> Result<Duration> {
                 bail!("the cluster {problem}; its last lines:\n{}", output.join("\n"));
             }
         };
-        if line.source == Source::Stdout && line.text.contains("ready") {
+        if line.source == Source::Stdout && line.text.contains("The cluster is ready") {
             return Ok(line.at - started);
         }
         if seen.len() == KEPT_LINES {

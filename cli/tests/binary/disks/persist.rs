@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::{counting_job, next_counts, on_client};
-use crate::cluster::{DevCluster, SETTLE, free_port};
+use crate::cluster::{DevCluster, READY_LINE, SETTLE, free_port};
 use crate::process::{Finished, Running, binary, eventually};
 use crate::work_dir::WorkDir;
 
@@ -19,7 +19,7 @@ fn start(dir: WorkDir, launcher: &[&str], flags: &[&str]) -> DevCluster {
     let port = free_port().to_string();
     let args = [&launcher[1..], &["dev", "-http-port", &port], &KEPT, flags].concat();
     let mut process = Running::start_program(Path::new(launcher[0]), dir.path(), &args);
-    process.await_line("ready", SETTLE);
+    process.await_line(READY_LINE, SETTLE);
     DevCluster { process, address: format!("http://127.0.0.1:{port}"), dir }
 }
 

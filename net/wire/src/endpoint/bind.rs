@@ -221,7 +221,8 @@ fn open(
     gate: Option<Gate>,
 ) -> Result<(quinn::Endpoint, SocketAddr), BindError> {
     let failed = |source| BindError::Socket { addr, source };
-    let socket = socket::bind(addr).map_err(failed)?;
+    let bind = if server.is_some() { socket::bind_for_both_carriers } else { socket::bind };
+    let socket = bind(addr).map_err(failed)?;
     let bound = socket.local_addr().map_err(failed)?;
     let runtime = Arc::new(QuicRuntime);
     let socket = runtime.wrap_udp_socket(socket).map_err(failed)?;

@@ -43,6 +43,22 @@ pub(super) fn bind(addr: SocketAddr) -> io::Result<UdpSocket> {
     Ok(socket.into())
 }
 
+/// Like [`bind`]. If the system chooses the port, it is one that is free for TCP as well.
+pub(super) fn bind_for_both_carriers(addr: SocketAddr) -> io::Result<UdpSocket> {
+    const ATTEMPTS: usize = 16;
+    if addr.port() == 0 {
+        for _ in 0..ATTEMPTS {
+            let socket = bind(addr)?;
+            let probe = Socket::new(Domain::for_address(addr), Type::STREAM, None)?;
+            probe.set_reuse_address(true)?;
+            if probe.bind(&socket.local_addr()?.into()).is_ok() {
+                return Ok(socket);
+            }
+        }
+    }
+    bind(addr)
+}
+
 /// A socket that may drop packets in either direction.
 #[derive(Debug)]
 pub(super) struct FilteredSocket {

@@ -159,3 +159,18 @@ async fn random_and_silent_streams_are_closed_and_harm_nobody() {
         .await
         .unwrap();
 }
+
+#[tokio::test]
+async fn a_port_that_the_system_chooses_is_free_for_tcp_too() {
+    // With so many ephemeral ports taken, one of 200 endpoints would all but certainly meet one.
+    let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
+    let raised = rustix::process::Rlimit { current: limit.maximum, ..limit };
+    rustix::process::setrlimit(rustix::process::Resource::Nofile, raised).unwrap();
+    let _taken: Vec<_> = (0..2_000).map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
+
+    let cluster = Cluster::new();
+    for _ in 0..200 {
+        let mut server = cluster.agent(Role::Server, "global");
+        server.listener.listen_on_tcp(server.addr).unwrap();
+    }
+}
