@@ -73,7 +73,6 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
     limits::allow(&mut host, settings, config, task, connection)?;
     let (exposed, networking_config) = network::set(&mut host, settings, config, task)?;
     let unchecked = config.block("healthchecks").and_then(|checks| checks.bool("disable")) == Some(true);
-    let env: Vec<String> = task.env.iter().map(|(key, value)| format!("{key}={value}")).collect();
     // In the allocation's namespace, the name comes from the container that holds it.
     let group_hostname = network::inherited(config, task)
         .filter(|group| group.namespace.is_none())
@@ -84,7 +83,7 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
         "User": task.user,
         "Tty": config.bool("tty"),
         "OpenStdin": config.bool("interactive"),
-        "Env": env,
+        "Env": limits::environment(settings, task, connection),
         "Entrypoint": config.list("entrypoint"),
         "Cmd": command(config),
         "WorkingDir": config.filled("work_dir"),

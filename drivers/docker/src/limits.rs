@@ -126,7 +126,7 @@ pub(crate) fn allow(
     // A job may set the variable itself, and must then run on a node without GPUs too.
     let nvidia = &settings.nvidia_runtime;
     let is_available = connection.info.runtimes.contains(nvidia) && settings.allow_runtimes.contains(nvidia);
-    let gpus = (task.resources.has_devices || is_available)
+    let gpus = (task.resources.has_nvidia_gpus || (is_available && settings.allow_unreserved_gpus))
         && task.env.get(GPUS).is_some_and(|ids| !matches!(ids.as_str(), "" | "none" | "void"));
     let wanted = config.filled("runtime").or_else(|| gpus.then(|| settings.nvidia_runtime.clone()));
     if let Some(runtime) = &wanted {
@@ -141,6 +141,19 @@ pub(crate) fn allow(
     }
     host["Runtime"] = wanted.into();
     Ok(())
+}
+
+/// Returns the container's environment. NVIDIA's runtime shows whatever cards it names, or those that the image names.
+pub(crate) fn environment(settings: &DockerSettings, task: &TaskConfig, connection: &Connection) -> Vec<String> {
+    let mut env = task.env.clone();
+    let is_nvidia = |runtime: &String| *runtime == settings.nvidia_runtime || runtime.contains("nvidia");
+    if !task.resources.has_nvidia_gpus
+        && !settings.allow_unreserved_gpus
+        && connection.info.runtimes.iter().any(is_nvidia)
+    {
+        env.insert(GPUS.to_owned(), "void".to_owned());
+    }
+    env.iter().map(|(key, value)| format!("{key}={value}")).collect()
 }
 
 /// Returns Docker's default without what is dropped, and what is added, as far as the agent allows them.

@@ -21,6 +21,7 @@ pub(crate) const FIELDS: &[Field] = &[
     Field::optional("allow_privileged", Kind::Bool),
     Field::optional("allow_caps", Kind::TextList),
     Field::optional("allow_runtimes", Kind::TextList),
+    Field::optional("allow_unreserved_gpus", Kind::Bool),
     Field::optional("nvidia_runtime", Kind::Text),
     Field::optional("image_pull_timeout", Kind::Duration),
     Field::optional("pull_activity_timeout", Kind::Duration),
@@ -94,6 +95,8 @@ pub struct DockerSettings {
     pub(crate) allow_privileged: bool,
     pub(crate) allow_caps: CapabilitySet,
     pub(crate) allow_runtimes: Vec<String>,
+    /// Whether a container that holds no card may choose some by `NVIDIA_VISIBLE_DEVICES`.
+    pub(crate) allow_unreserved_gpus: bool,
     pub(crate) nvidia_runtime: String,
     pub(crate) pull_timeout: Duration,
     pub(crate) pull_activity_timeout: Duration,
@@ -142,6 +145,7 @@ impl Default for DockerSettings {
             allow_privileged: false,
             allow_caps: CapabilitySet::of_tasks(),
             allow_runtimes: texts(&["runc", "nvidia"]),
+            allow_unreserved_gpus: false,
             nvidia_runtime: "nvidia".to_owned(),
             pull_timeout: 5 * MINUTE,
             pull_activity_timeout: 2 * MINUTE,
@@ -196,6 +200,7 @@ impl DockerSettings {
             self.selinux_label = text(&volumes, "selinuxlabel");
         }
         self.allow_privileged = decoded.bool("allow_privileged").unwrap_or(false);
+        self.allow_unreserved_gpus = decoded.bool("allow_unreserved_gpus").unwrap_or(self.allow_privileged);
         self.allow_runtimes =
             decoded.text_list("allow_runtimes").unwrap_or(std::mem::take(&mut self.allow_runtimes));
         self.nvidia_runtime =

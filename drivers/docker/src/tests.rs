@@ -342,19 +342,30 @@ fn a_container_is_created_from_the_name_of_its_image() {
     }
 }
 
+/// Returns the runtime and the environment of a container whose job asks for all cards. The daemon has only `runc`.
+fn asking_for_all_cards(has_nvidia_gpus: bool, settings: Value) -> Result<Value, String> {
+    let change = |task: &mut TaskConfig| {
+        task.env = [("NVIDIA_VISIBLE_DEVICES".to_owned(), "all".to_owned())].into();
+        task.resources.has_nvidia_gpus = has_nvidia_gpus;
+    };
+    let body = made_after(change, settings, json!({ "image": "x" }))?;
+    Ok(json!([body["HostConfig"]["Runtime"], body["Env"][0]]))
+}
+
 #[test]
 fn only_a_task_with_devices_fails_without_the_nvidia_runtime() {
-    let runtime = |has_devices: bool, nvidia_runtime: &str| {
-        let change = |task: &mut TaskConfig| {
-            task.env.insert("NVIDIA_VISIBLE_DEVICES".to_owned(), "all".to_owned());
-            task.resources.has_devices = has_devices;
-        };
-        let body = made_after(change, json!({ "nvidia_runtime": nvidia_runtime }), json!({ "image": "x" }));
-        body.map(|mut body| body["HostConfig"]["Runtime"].take())
-    };
-    assert_eq!(runtime(false, "runc"), Ok(json!("runc")));
-    assert_eq!(runtime(false, "nvidia"), Ok(Value::Null));
-    assert!(runtime(true, "nvidia").is_err());
+    assert_eq!(asking_for_all_cards(false, json!({})), Ok(json!([null, "NVIDIA_VISIBLE_DEVICES=all"])));
+    assert!(asking_for_all_cards(true, json!({})).is_err());
+}
+
+#[test]
+fn a_container_without_cards_sees_none_unless_the_node_allows_it() {
+    let closed = asking_for_all_cards(false, json!({ "nvidia_runtime": "runc" }));
+    assert_eq!(closed, Ok(json!([null, "NVIDIA_VISIBLE_DEVICES=void"])));
+    for key in ["allow_unreserved_gpus", "allow_privileged"] {
+        let open = asking_for_all_cards(false, json!({ "nvidia_runtime": "runc", key: true }));
+        assert_eq!(open, Ok(json!(["runc", "NVIDIA_VISIBLE_DEVICES=all"])), "{key}");
+    }
 }
 
 #[test]

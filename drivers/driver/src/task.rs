@@ -162,8 +162,8 @@ pub struct Resources {
     pub memory_mb: u64,
     /// Memory that it may grow to, in MiB.
     pub memory_max_mb: Option<u64>,
-    /// Whether its job asks for devices.
-    pub has_devices: bool,
+    /// Whether it has been assigned cards of NVIDIA.
+    pub has_nvidia_gpus: bool,
 }
 
 /// The cores for tasks that have none of their own, in the kernel's notation.

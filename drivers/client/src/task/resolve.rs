@@ -319,13 +319,14 @@ pub(crate) fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resou
     let Some(requested) = &task.resources else { return Resources::default() };
     let exclusive = alloc.assigned.exclusive.as_deref();
     let own = exclusive.and_then(|exclusive| exclusive.tasks.iter().find(|own| *own.task == *task.name));
+    let has_nvidia_gpus = own.is_some_and(|own| own.devices.iter().any(|device| &*device.vendor == "nvidia"));
     let own = own.filter(|own| !own.cores.is_empty());
     let list = |cores: &[u16]| cores.iter().map(u16::to_string).collect::<Vec<_>>().join(",");
     Resources {
         cpu_mhz: own.map_or_else(|| positive(requested.cpu), |own| u64::from(own.cpu_shares)),
         cores: own.map(|own| list(&own.cores)),
         core_mhz: core_mhz(node),
-        has_devices: !requested.devices.is_empty(),
+        has_nvidia_gpus,
         memory_mb: positive(requested.memory_mb),
         memory_max_mb: match requested.memory_max_mb {
             _ if !alloc.assigned.memory_max => None,
