@@ -211,6 +211,13 @@ fn image_name(text: &str) -> String {
     if tagged { plain.to_owned() } else { format!("{plain}:latest") }
 }
 
+/// Returns the `host` or `host:port` of the registry that an image names; `None` for Docker Hub.
+#[must_use]
+pub fn registry_of(image: &str) -> Option<String> {
+    let name = image_name(image);
+    Some(crate::auth::server_of(&name)).filter(|server| name.starts_with(server)).map(str::to_owned)
+}
+
 /// Whether a name is the id of an image, which has no tag.
 fn is_id(name: &str) -> bool {
     name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit())

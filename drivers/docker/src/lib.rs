@@ -51,6 +51,7 @@ mod tasks;
 mod tests;
 
 pub use self::driver::Docker;
+pub use config::registry_of;
 pub use leftovers::remove_leftovers;
 pub use settings::DockerSettings;
 

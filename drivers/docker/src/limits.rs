@@ -144,7 +144,11 @@ pub(crate) fn allow(
 }
 
 /// Returns the container's environment. NVIDIA's runtime shows whatever cards it names, or those that the image names.
-pub(crate) fn environment(settings: &DockerSettings, task: &TaskConfig, connection: &Connection) -> Vec<String> {
+pub(crate) fn environment(
+    settings: &DockerSettings,
+    task: &TaskConfig,
+    connection: &Connection,
+) -> Vec<String> {
     let mut env = task.env.clone();
     let is_nvidia = |runtime: &String| *runtime == settings.nvidia_runtime || runtime.contains("nvidia");
     if !task.resources.has_nvidia_gpus

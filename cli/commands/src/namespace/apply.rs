@@ -64,7 +64,10 @@ impl ApplyArgs {
             context.ui.warn(r#"Warning: jobs reach the denied node pools through the pool "all", unless it is denied too"#);
         }
         let response = client.namespaces().apply(namespace.clone()).await;
-        response.map_err(|error| CommandError::request("applying namespace", &error))?;
+        let response = response.map_err(|error| CommandError::request("applying namespace", &error))?;
+        if let Some(applied) = response.value.filter(|applied| !applied.warnings.is_empty()) {
+            context.ui.warn(&format!("Warning: {}", applied.warnings));
+        }
         context.ui.report(&format!("Successfully applied namespace {name:?}!"), &namespace);
         Ok(Exit::OK)
     }

@@ -19,7 +19,7 @@ mod scale;
 mod suspend;
 mod volume;
 
-pub use admission::{AdmittedJob, Operation, Submitter, admit, apply_namespace_defaults};
+pub use admission::{AdmittedJob, Operation, Submitter, admit, apply_namespace_defaults, unconfined_jobs};
 pub use adopt::{AdoptError, ForeignJob};
 pub use alloc::{StopAlloc, stop_alloc, update_allocs};
 pub use deployment::{fail_deployment, pause_deployment, promote_deployment, set_alloc_health};

@@ -10,11 +10,18 @@ impl TaskGroup {
             return self.networks.first().is_none_or(|network| matches!(&*network.mode, "" | "host"));
         }
 
-        let mode = task.config.as_ref().and_then(|config| config.entries()?.get("network_mode")?.as_str());
         // The others join any network of the host, or connect through a process in it.
         let ways = ["container:", "ns:", "slirp4netns", "pasta"];
-        mode.is_some_and(|mode| {
+        task.network_mode().is_some_and(|mode| {
             mode == "host" || mode.contains("${") || ways.iter().any(|way| mode.starts_with(way))
         })
+    }
+}
+
+impl Task {
+    /// Returns the `network_mode` that a container's `config` names.
+    #[must_use]
+    pub fn network_mode(&self) -> Option<&str> {
+        self.config.as_ref()?.entries()?.get("network_mode")?.as_str().filter(|mode| !mode.is_empty())
     }
 }

@@ -130,11 +130,8 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         return failed("the allocation's network was lost with the client's state".to_owned(), false);
     }
     if !driver.is_reachable().await {
-        notes
-            .note(TaskEventKind::Driver {
-                message: format!("Waiting for the daemon of driver {wanted}").into(),
-            })
-            .await;
+        let message = format!("Waiting for the daemon of driver {wanted}").into();
+        notes.note(TaskEventKind::Driver { message }).await;
         await_daemon(shared, context.id, &*driver).await;
     }
     if network::has_vanished(shared, context.id) {
@@ -146,6 +143,10 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         Ok(config) => config,
         Err(error) => return failed(with_causes(&error), false),
     };
+    if let Some(registry) = network::closed_registry(shared, context.id, &config).await {
+        let message = format!("the registry {registry} is in the closed network of another namespace");
+        return failed(message, false);
+    }
     let isolation = driver.capabilities().fs_isolation;
     let attached =
         devices::attach(&shared.devices, &shared.drivers, &context.assigned, config, isolation).await;

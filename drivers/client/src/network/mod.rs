@@ -33,4 +33,4 @@ pub(crate) use guard::keep_guards;
 pub(crate) use make::{has_vanished, is_isolated, is_lost, prepare, release, remove_leftovers};
 pub(crate) use repair::repair;
 pub(crate) use repair_files::repair_files;
-pub(crate) use tenants::{closed_to, team_of};
+pub(crate) use tenants::{closed_registry, closed_to, team_of};

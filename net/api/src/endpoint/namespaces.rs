@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::view::NamespaceView;
+use crate::view::{NamespaceApplied, NamespaceView};
 use crate::{ApiError, Client, Method, Reply, Request};
 
 /// Requests about namespaces.
@@ -33,7 +33,7 @@ impl NamespacesApi<'_> {
     }
 
     /// Creates or replaces a namespace.
-    pub async fn apply(&self, namespace: Value) -> Result<Reply<Value>, ApiError> {
+    pub async fn apply(&self, namespace: Value) -> Result<Reply<Option<NamespaceApplied>>, ApiError> {
         self.client.json(Request::put("/v1/namespace", Query::default(), namespace)).await
     }
 

@@ -23,6 +23,12 @@ view! {
         meta: BTreeMap<String, String>,
     }
 
+    /// The answer to a namespace that was stored. It has no body unless there are warnings.
+    NamespaceApplied {
+        /// Warnings, one text.
+        warnings: String,
+    }
+
     /// Drivers and network modes that a namespace may use.
     NamespaceCapabilitiesView {
         /// Only these drivers.

@@ -47,8 +47,8 @@ pub use alloc::{
 };
 pub use autopilot::{AutopilotConfigView, AutopilotHealth, LeadershipTransfer, ServerHealthView};
 pub use cluster::{
-    NamespaceCapabilitiesView, NamespaceNodePoolView, NamespaceView, NodePoolSchedulerView, NodePoolView,
-    PreemptionView, QueueConfigView, SchedulerAnswer, SchedulerConfigView,
+    NamespaceApplied, NamespaceCapabilitiesView, NamespaceNodePoolView, NamespaceView, NodePoolSchedulerView,
+    NodePoolView, PreemptionView, QueueConfigView, SchedulerAnswer, SchedulerConfigView,
 };
 pub use condition::ConditionView;
 pub use csi::{

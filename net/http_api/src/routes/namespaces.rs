@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use api::view::NamespaceApplied;
+use control::request::unconfined_jobs;
 use model::{Name, Namespace, errors_occurred};
 use state::{Command, State, Table};
 
@@ -94,7 +96,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Json<HashedNamespace>, ApiErro
 /// `PUT /v1/namespace`
 async fn upsert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let namespace = take_namespace(&mut call).await?;
-    commit(&call, Command::UpsertNamespace(Box::new(namespace))).await
+    store(&call, namespace).await
 }
 
 /// `PUT /v1/namespace/:name`
@@ -103,7 +105,27 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
     if namespace.name != call.param("name") {
         return Err(ApiError::bad_request("Namespace name does not match request path"));
     }
-    commit(&call, Command::UpsertNamespace(Box::new(namespace))).await
+    store(&call, namespace).await
+}
+
+/// Answers without a body, as Nomad does, unless there is something to warn of.
+async fn store<C: Cluster>(call: &Call<C>, namespace: Namespace) -> Result<Reply, ApiError> {
+    const NAMED: usize = 20;
+    let meta = commit(call, Command::UpsertNamespace(Box::new(namespace))).await?;
+
+    let state = call.backend.snapshot();
+    let jobs = call.account.urgent_scan(|| Ok(unconfined_jobs(&state))).await?;
+    if jobs.is_empty() {
+        return Ok(Reply::empty().with_meta(meta));
+    }
+    let names: Vec<_> = jobs.iter().take(NAMED).map(|job| job.key().to_string()).collect();
+    let warnings = format!(
+        "{} job(s) were registered before isolation held, and can reach isolated namespaces from the host's network \
+         until they are updated or stopped: {}",
+        jobs.len(),
+        names.join(", ")
+    );
+    Ok(Json::new(&NamespaceApplied { warnings })?.with_meta(meta).into())
 }
 
 async fn take_namespace<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {
@@ -142,7 +164,7 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if !uses.is_empty() {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
-    commit(&call, Command::DeleteNamespace(Name::from(name))).await
+    Ok(Reply::empty().with_meta(commit(&call, Command::DeleteNamespace(Name::from(name))).await?))
 }
 
 /// Asks the other regions, which would keep the namespace for their jobs with no way to delete it.
@@ -212,8 +234,8 @@ fn uses(state: &State, name: &str, region: &str) -> Vec<String> {
     found.into_iter().filter(|(uses, _)| *uses).map(|(_, what)| text(what)).collect()
 }
 
-async fn commit<C: Cluster>(call: &Call<C>, command: Command) -> Result<Reply, ApiError> {
+async fn commit<C: Cluster>(call: &Call<C>, command: Command) -> Result<Meta, ApiError> {
     let applied = call.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
-    Ok(Reply::empty().with_meta(Meta::write(applied.index)))
+    Ok(Meta::write(applied.index))
 }

@@ -7,11 +7,13 @@
 mod admit;
 mod dependencies;
 mod extensions;
+mod isolation;
 mod namespace_defaults;
 mod namespace_rules;
 mod server_fields;
 mod submitter;
 
 pub use admit::{AdmittedJob, Operation, admit};
+pub use isolation::unconfined_jobs;
 pub use namespace_defaults::apply_namespace_defaults;
 pub use submitter::Submitter;

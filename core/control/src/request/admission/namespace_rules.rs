@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use model::{Job, Namespace, NamespaceCapabilities, Task, TaskGroup, errors_occurred};
 use state::State;
 
+use super::isolation::Confinement;
 use crate::request::RequestError;
 
 /// The name of the one Vault and the one Consul that an agent can be configured with.
@@ -20,18 +21,8 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
         (namespace.node_pools(), namespace.vault_clusters(), namespace.consul_clusters());
     let forbidden = |what: String| format!("{what} is not allowed in namespace {name:?}");
 
-    let mut problems = Vec::new();
-    if let Some(rules) = &namespace.capabilities
-        && is_refused(&rules.enabled_network_modes, &rules.disabled_network_modes, "host")
-        && state.namespaces().any(|other| other.isolate_network && other.name != *name)
-    {
-        for group in job.task_groups.iter().filter(|group| !network_modes(group).contains(&"host")) {
-            problems.extend(group.tasks.iter().filter(|task| group.is_in_host_network(task)).map(|task| {
-                let refusal = forbidden(format!("the host's network, which task {:?} would use,", task.name));
-                format!("{refusal}; give group {:?} a network with mode = \"bridge\", and its containers no network_mode", group.name)
-            }));
-        }
-    }
+    let breaches = Confinement::of(state, namespace).map(|confinement| confinement.breaches(job));
+    let mut problems: Vec<String> = breaches.iter().flatten().map(ToString::to_string).collect();
     if !pools.allows(&job.node_pool) {
         problems.push(forbidden(format!("node pool {:?}", job.node_pool)));
     }
@@ -85,12 +76,17 @@ fn missing_capabilities(rules: &NamespaceCapabilities, group: &TaskGroup) -> Vec
     drivers.chain(modes).collect()
 }
 
+pub(super) fn forbids_host_mode(namespace: &Namespace) -> bool {
+    let rules = namespace.capabilities.as_ref();
+    rules.is_some_and(|rules| is_refused(&rules.enabled_network_modes, &rules.disabled_network_modes, "host"))
+}
+
 fn is_refused(enabled: &[String], disabled: &[String], name: &str) -> bool {
     let is_in = |list: &[String]| list.iter().any(|entry| entry == name);
     (!enabled.is_empty() && !is_in(enabled)) || is_in(disabled)
 }
 
-fn network_modes(group: &TaskGroup) -> Vec<&str> {
+pub(super) fn network_modes(group: &TaskGroup) -> Vec<&str> {
     // Clients ignore the mode of a task's own network: it runs in the group's network, or else in the host's.
     if group.networks.is_empty() && group.tasks.iter().any(|task| task.own_network().is_some()) {
         return vec!["host"];

@@ -187,6 +187,35 @@ async fn a_network_without_a_mode_is_the_hosts() {
 }
 
 #[tokio::test]
+async fn beside_an_isolated_namespace_nothing_connects_from_the_host() {
+    let world = World::one_node();
+    let mut node = testkit::node(2);
+    node.attributes.insert("consul.version".into(), "1.22.0".into());
+    world.fake.apply(state::Command::RegisterNode { node: Box::new(node), evals: Vec::new() });
+    set_rules(&world, "Capabilities", json!({ "DisabledNetworkModes": ["host"] })).await;
+    accepted(world.put("/v1/jobs", &job_with(json!({ "ID": "earlier" }))).await);
+
+    let isolated =
+        accepted(world.put("/v1/namespace", &json!({ "Name": "bank", "IsolateNetwork": true })).await);
+    assert!(isolated.json()["Warnings"].as_str().unwrap().contains("earlier"), "{}", isolated.text);
+
+    let bridge = json!({ "Networks": [{ "Mode": "bridge", "DynamicPorts": [{ "Label": "p" }] }] });
+    let podman = |mode: &str| json!({ "Driver": "podman", "Config": { "image": "x", "network_mode": mode } });
+    for job in [task_with(podman("")), job(Value::Null, bridge.clone(), podman("bridge"))] {
+        refused_everywhere(&world, &job, r#"the host's network, which task "t" would use"#).await;
+    }
+    accepted(world.put("/v1/jobs", &job(Value::Null, bridge.clone(), podman(""))).await);
+
+    let checked_by = |provider: &str| {
+        let check = json!({ "Type": "tcp", "Interval": 10_000_000_000_u64, "Timeout": 1_000_000_000 });
+        let service = json!({ "Name": "web", "Provider": provider, "PortLabel": "p", "Checks": [check] });
+        job(Value::Null, bridge.clone(), json!({ "Services": [service] }))
+    };
+    refused_everywhere(&world, &checked_by("consul"), r#"from which Consul would check service "web""#).await;
+    accepted(world.put("/v1/jobs", &checked_by("nomad")).await);
+}
+
+#[tokio::test]
 async fn a_namespace_limits_vault_and_consul_clusters() {
     let world = World::one_node();
     let service = json!({ "Services": [{ "Name": "web" }] });

@@ -1,0 +1,93 @@
+//! Protection of isolated namespaces from the host's network, which their guards let in.
+//!
+//! While any namespace is isolated, those that forbid the network mode `host` get no other way into that network either.
+
+use model::{Job, JobStatus, Namespace, Service, Task, TaskGroup};
+use state::State;
+
+use super::namespace_rules::{forbids_host_mode, network_modes};
+
+/// A way in which a job would connect from the host's network.
+#[derive(Debug, Clone, Copy, thiserror::Error)]
+pub(super) enum HostAccess<'a> {
+    #[error(
+        "the host's network, which task {task:?} would use, is not allowed in namespace {namespace:?}; \
+         give group {group:?} a network with mode = \"bridge\", and its containers no network_mode"
+    )]
+    Task { namespace: &'a str, group: &'a str, task: &'a str },
+    #[error(
+        "the host's network, from which Consul would check service {service:?}, is not allowed in namespace {namespace:?}; \
+         use a script check, or provider = \"nomad\""
+    )]
+    ConsulCheck { namespace: &'a str, service: &'a str },
+}
+
+/// The rule for the jobs of one namespace.
+pub(super) struct Confinement {
+    has_consul: bool,
+}
+
+impl Confinement {
+    /// Returns the rule if it holds in a namespace.
+    pub(super) fn of(state: &State, namespace: &Namespace) -> Option<Self> {
+        let protects =
+            || state.namespaces().any(|other| other.isolate_network && other.name != namespace.name);
+        (forbids_host_mode(namespace) && protects()).then(|| Self {
+            has_consul: state.nodes().any(|node| node.attributes.contains_key("consul.version")),
+        })
+    }
+
+    /// Lists a job's ways around the rule. A group that names the mode `host` is refused for that already.
+    pub(super) fn breaches<'a>(&self, job: &'a Job) -> Vec<HostAccess<'a>> {
+        let namespace = job.namespace.as_str();
+        let mut breaches = Vec::new();
+        for group in job.task_groups.iter().filter(|group| !network_modes(group).contains(&"host")) {
+            let tasks = group.tasks.iter().filter(|task| may_connect_from_host(group, task));
+            breaches.extend(tasks.map(|task| HostAccess::Task {
+                namespace,
+                group: &group.name,
+                task: &task.name,
+            }));
+
+            let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
+            let checked = services.filter(|service| self.has_consul && is_probed_by_consul(service));
+            breaches
+                .extend(checked.map(|service| HostAccess::ConsulCheck { namespace, service: &service.name }));
+        }
+        breaches
+    }
+}
+
+/// A rootless Podman connects through a process on the host in every network but its group's, and any node's may be rootless.
+fn may_connect_from_host(group: &TaskGroup, task: &Task) -> bool {
+    let stays_in_group = || match task.network_mode() {
+        Some(mode) => mode == "none" || mode.starts_with("task:"),
+        None => group.networks.first().is_some_and(|network| !matches!(&*network.mode, "" | "host")),
+    };
+    group.is_in_host_network(task) || (task.driver == "podman" && !stays_in_group())
+}
+
+/// Consul resolves any name, follows redirects, and shows what it got.
+fn is_probed_by_consul(service: &Service) -> bool {
+    service.provider != "nomad"
+        && service.checks.iter().any(|check| !check.check_type.eq_ignore_ascii_case("script"))
+}
+
+/// Returns the stored jobs that could reach isolated namespaces although their own namespace's rules are against it.
+/// They were registered before those rules held, and keep running.
+#[must_use]
+pub fn unconfined_jobs(state: &State) -> Vec<&Job> {
+    let mut jobs = Vec::new();
+    for namespace in state.namespaces() {
+        let Some(confinement) = Confinement::of(state, namespace) else { continue };
+        let is_unconfined = |job: &&Job| {
+            job.task_groups.iter().any(|group| network_modes(group).contains(&"host"))
+                || !confinement.breaches(job).is_empty()
+        };
+        let live = state
+            .jobs()
+            .filter(|job| job.namespace == namespace.name && job.status != JobStatus::Dead.as_str());
+        jobs.extend(live.map(AsRef::as_ref).filter(is_unconfined));
+    }
+    jobs
+}
