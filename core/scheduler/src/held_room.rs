@@ -8,10 +8,12 @@ use std::sync::Arc;
 
 use model::{
     AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, Name, NodeId,
-    Precedence, Share, StopReason, Timestamp,
+    Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 
+use crate::feasible::{GroupFilter, in_scope};
+use crate::fits::amounts_fit;
 use crate::lazy_use::LazyUse;
 use crate::usage::{Amounts, Claim};
 
@@ -25,6 +27,15 @@ pub(crate) struct BindingHolds(Vec<Arc<Hold>>);
 impl BindingHolds {
     /// Finds the holds of jobs that are ahead, except those that the job can backfill.
     pub(crate) fn of(state: &State, job: &Job, priority: u8, now: Timestamp) -> Self {
+        Self::ahead_or_behind(state, job, priority, now, true)
+    }
+
+    /// Finds the holds that the job may pass, but whose jobs it would delay.
+    pub(crate) fn passed_by(state: &State, job: &Job, priority: u8, now: Timestamp) -> Self {
+        Self::ahead_or_behind(state, job, priority, now, false)
+    }
+
+    fn ahead_or_behind(state: &State, job: &Job, priority: u8, now: Timestamp, is_ahead: bool) -> Self {
         if job.kind().is_system() || state.holds().next().is_none() {
             return Self::default();
         }
@@ -32,23 +43,12 @@ impl BindingHolds {
         let own = Precedence::of(job, priority);
         let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
         let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
-        let binding = state.holds().filter(|held| {
+        let holds = state.holds().filter(|held| {
             !is_own(held.job)
-                && held.precedence.binds(&own, sticky)
+                && held.precedence.binds(&own, sticky) == is_ahead
                 && !held.hold.allows_backfill(now, job.max_run_duration())
         });
-        Self(binding.map(|held| Arc::clone(held.hold)).collect())
-    }
-
-    /// Finds the holds that the job may pass, but whose jobs it would delay.
-    pub(crate) fn passed_by(state: &State, job: &Job, priority: u8, now: Timestamp) -> Self {
-        let binding = Self::of(state, job, priority, now);
-        let passed = state.holds().filter(|held| {
-            (held.job.id != job.id || held.job.namespace != job.namespace)
-                && !held.hold.allows_backfill(now, job.max_run_duration())
-                && !binding.0.iter().any(|hold| Arc::ptr_eq(hold, held.hold))
-        });
-        Self(passed.map(|held| Arc::clone(held.hold)).collect())
+        Self(holds.map(|held| Arc::clone(held.hold)).collect())
     }
 
     pub(crate) const fn is_empty(&self) -> bool {
@@ -124,6 +124,19 @@ impl KeptFree {
     pub(crate) const fn claim(&self) -> Claim<'_> {
         Claim { id: HOLDER, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
     }
+}
+
+/// Whether an allocation of a group could start on a node now, if nothing was held there.
+#[must_use]
+pub fn fits_without_holds(state: &State, job: &Job, group: &TaskGroup, node: NodeId) -> bool {
+    let Some(node) = state.node(node).filter(|node| node.is_ready() && in_scope(job, node)) else {
+        return false;
+    };
+    let (mut lazy, ask) = (LazyUse::of(state, node.id, false), GroupAsk::of(group));
+    let wanted = lazy.without_holders(state).amounts.plus(Amounts::asked(&ask, ask.cpu_mhz));
+    amounts_fit(Amounts::of_node(node), wanted).is_ok()
+        && lazy.pick(state, node, group, HOLDER).is_ok()
+        && GroupFilter::new(job, group).reason_alone(node, 0).is_none()
 }
 
 /// The instances that a service has had. Holds never keep those from being replaced; they only keep a service from growing.

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, JobKey, Name, PlacementRun, Plan, Quota, QuotaUse, TaskGroup};
+use model::{Alloc, JobKey, LimitKind, Name, PlacementRun, Plan, Quota, QuotaUse, TaskGroup};
 use state::State;
 
 use crate::DispatchLimit;
@@ -23,6 +23,13 @@ pub(crate) struct QuotaLedger<'a> {
 struct QuotaWithUse<'a> {
     quota: &'a Arc<Quota>,
     used: QuotaUse,
+}
+
+/// The limits that a placement would exceed, each with its figures.
+#[derive(Debug, Clone)]
+pub(crate) struct Overrun {
+    pub(crate) kind: LimitKind,
+    pub(crate) limits: Vec<Name>,
 }
 
 impl<'a> QuotaLedger<'a> {
@@ -45,26 +52,27 @@ impl<'a> QuotaLedger<'a> {
         Name::from(self.held.as_ref().map_or("", |held| held.quota.spec.name.as_str()))
     }
 
-    /// Returns the limits that one more allocation of a group would exceed; empty if it may be placed.
-    pub(crate) fn exceeded(&self, group: &TaskGroup) -> Vec<Name> {
+    /// Returns the limits that one more allocation of a group would exceed; none if it may be placed.
+    pub(crate) fn exceeded(&self, group: &TaskGroup) -> Option<Overrun> {
         if let Some(limit) = self.reached_limit() {
-            return vec![limit.reason()];
+            return Some(Overrun { kind: LimitKind::Concurrency, limits: vec![limit.reason()] });
         }
-        let Some(held) = &self.held else { return Vec::new() };
-        held.quota.exceeded(&held.used, &QuotaUse::of(group))
+        let held = self.held.as_ref()?;
+        let limits = held.quota.exceeded(&held.used, &QuotaUse::of(group));
+        (!limits.is_empty()).then_some(Overrun { kind: LimitKind::Quota, limits })
     }
 
     /// Returns the limits that one more allocation of each of these groups would exceed.
-    pub(crate) fn exceeded_by_all<'g>(&self, groups: impl Iterator<Item = &'g TaskGroup>) -> Vec<Name> {
+    pub(crate) fn exceeded_by_all<'g>(
+        &self,
+        mut groups: impl Iterator<Item = &'g TaskGroup>,
+    ) -> Option<Overrun> {
         let mut ledger = self.clone();
-        for group in groups {
-            let exceeded = ledger.exceeded(group);
-            if !exceeded.is_empty() {
-                return exceeded;
-            }
+        groups.find_map(|group| {
+            let overrun = ledger.exceeded(group);
             ledger.take(group);
-        }
-        Vec::new()
+            overrun
+        })
     }
 
     /// Takes what a new allocation of a group counts.

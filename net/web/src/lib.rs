@@ -35,7 +35,7 @@ pub use question::Question;
 pub use reader::{Account, Expression, Reader, Record, Right};
 pub use shell::shell;
 pub use terminal::Screen;
-pub use why::{near_miss, reason_for_waiting};
+pub use why::{brief_reason, near_miss, reason_for_waiting};
 
 /// Rows of a list on one page, unless the reader asks for more.
 pub const ROWS: usize = 50;

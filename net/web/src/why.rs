@@ -2,8 +2,8 @@
 
 use api::view::{Metric, NearMiss as NearMissView};
 use api::words;
-use control::queue::Waiting;
-use model::{AllocMetric, JobKey, Lack, NearMiss, Obstacle};
+use control::queue::{Waiting, failed_group};
+use model::{AllocMetric, JobKey, Lack, NearMiss, WaitReason};
 use state::State;
 
 use crate::look::with_clients;
@@ -18,29 +18,34 @@ pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
 
 /// Returns the main reason why a group was not placed.
 pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
-    with_clients(&main_reason(group, failed))
+    with_clients(&sentence(failed.pass.wait_reason(), Some((group, failed))))
 }
 
-/// Returns the main reason why a job of the queue has not started.
+/// Returns the main reason why a job of the queue has not started, as a sentence.
 #[must_use]
 pub fn reason_for_waiting(waiting: &Waiting<'_>) -> String {
-    let own =
-        waiting.eval.failed.iter().find(|(_, failed)| failed.pass.obstacle != Some(Obstacle::RestOfGang));
-
-    // Only the first of a line is tried again, so the last try of the others may be older than the hold.
-    if waiting.is_behind_hold
-        && waiting.hold.is_none()
-        && own.is_none_or(|(_, failed)| failed.pass.obstacle.is_none())
-    {
-        return format!("It waits: {}", Obstacle::Hold);
-    }
-    own.map_or_else(
-        || "Its plans collided with those of other jobs".to_owned(),
-        |(group, failed)| main_reason(group, failed),
-    )
+    sentence(waiting.reason, failed_group(waiting.eval).map(|(group, failed)| (&**group, failed)))
 }
 
-fn main_reason(group: &str, failed: &AllocMetric) -> String {
+/// A reason that lies in the nodes is told with their numbers, and with the one that came closest.
+fn sentence(reason: WaitReason<'_>, failed: Option<(&str, &AllocMetric)>) -> String {
+    match failed.filter(|_| is_about_nodes(reason)) {
+        Some((group, failed)) => about_nodes(group, failed),
+        None => format!("It waits: {reason}"),
+    }
+}
+
+/// Like [`reason_for_waiting`], for a column that is headed "Reason".
+#[must_use]
+pub fn brief_reason(waiting: &Waiting<'_>) -> String {
+    if is_about_nodes(waiting.reason) { reason_for_waiting(waiting) } else { waiting.reason.to_string() }
+}
+
+const fn is_about_nodes(reason: WaitReason<'_>) -> bool {
+    matches!(reason, WaitReason::Capacity(_) | WaitReason::Constraint(_) | WaitReason::NoNodes)
+}
+
+fn about_nodes(group: &str, failed: &AllocMetric) -> String {
     let pass = &failed.pass;
     let trimmed =
         |miss: &NearMiss| NearMissView { reason: miss.reason.trim_end().to_owned(), ..near_miss(miss) };
@@ -50,9 +55,7 @@ fn main_reason(group: &str, failed: &AllocMetric) -> String {
         nodes_exhausted: pass.nodes_exhausted.into(),
         nodes_in_pool: pass.nodes_in_pool.into(),
         node_pool: pass.node_pool.to_string(),
-        quota_exhausted: pass.quota_exhausted.iter().map(ToString::to_string).collect(),
         nearest_miss: pass.near_misses.iter().map(trimmed).collect(),
-        obstacle: pass.obstacle.map(|obstacle| obstacle.to_string()).unwrap_or_default(),
         ..Metric::default()
     };
     let reason = words::main_reason(&metric);

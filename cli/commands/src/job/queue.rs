@@ -69,8 +69,9 @@ fn job_table(jobs: &[QueuedJob], clock: &Clock) -> String {
     let mut table = Table::new(&["Position", "ID", "Namespace", "Priority", "Waiting", "For", "Reason"]);
     for job in jobs {
         let position = if job.position == 0 { "-".to_owned() } else { job.position.to_string() };
-        let reason = job.reason.strip_prefix("It waits: ").unwrap_or(&job.reason);
-        let reason = if reason.is_empty() { "-" } else { reason };
+        // Agents of 0.3 have only the sentence.
+        let reasons = [job.brief_reason.as_str(), job.reason.as_str()];
+        let reason = reasons.into_iter().find(|reason| !reason.is_empty()).unwrap_or("-");
         table.row([
             &position,
             &job.job_id,

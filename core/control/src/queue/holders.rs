@@ -80,6 +80,15 @@ impl Holders {
         self.ahead_of(eval, precedence).next().is_some()
     }
 
+    /// Returns the nodes on which those jobs hold it.
+    pub(super) fn nodes_ahead<'a>(
+        &'a self,
+        eval: &'a Eval,
+        precedence: Precedence,
+    ) -> impl Iterator<Item = NodeId> {
+        self.ahead_of(eval, precedence).flat_map(|holder| &holder.hold.nodes).map(|room| room.node)
+    }
+
     /// Whether the jobs ahead of an evaluation hold so little of what it could use that it may have a hold too.
     pub(super) fn leave_room_for(&self, eval: &Eval, precedence: Precedence) -> bool {
         let usable =

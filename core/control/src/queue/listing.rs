@@ -4,7 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Eval, EvalStatus, Hold, Job, Precedence, Timestamp};
+use model::{AllocMetric, Eval, EvalStatus, Hold, Job, Name, Obstacle, Precedence, Timestamp, WaitReason};
+use scheduler::{DependencyChecker, UnmetDependency};
 use state::State;
 use state::tables::Weighed;
 
@@ -43,8 +44,58 @@ pub struct Waiting<'a> {
     pub precedence: Precedence,
     /// The room that is held for it.
     pub hold: Option<&'a Hold>,
-    /// Whether room that it could use is held for a job ahead of it.
-    pub is_behind_hold: bool,
+    /// The main reason why it has not started.
+    pub reason: WaitReason<'a>,
+}
+
+/// Returns the first group of a job that failed for a reason of its own, with the metrics of that try.
+#[must_use]
+pub fn failed_group(eval: &Eval) -> Option<(&Name, &AllocMetric)> {
+    let mut failed = eval.failed.iter();
+    failed
+        .find(|(_, metric)| metric.pass.obstacle != Some(Obstacle::RestOfGang))
+        .or(eval.failed.first_key_value())
+}
+
+fn wait_reason<'a>(
+    state: &State,
+    holders: &Holders,
+    job: &Job,
+    eval: &'a Eval,
+    precedence: Precedence,
+) -> WaitReason<'a> {
+    let Some((group, metric)) = failed_group(eval) else { return WaitReason::Conflict };
+    let reason = metric.pass.wait_reason();
+
+    // A job is not tried again for room that is held, so its last try may be older than that room.
+    let fits =
+        |node| job.group(group).is_some_and(|group| scheduler::fits_without_holds(state, job, group, node));
+    if matches!(reason, WaitReason::Capacity(_)) && holders.nodes_ahead(eval, precedence).any(fits) {
+        return WaitReason::Obstacle(Obstacle::Hold);
+    }
+    reason
+}
+
+/// A job that waits for a dependency, and so is in no queue.
+#[derive(Debug, Clone)]
+pub struct Dependent<'a> {
+    /// The job.
+    pub job: &'a Job,
+    /// The first dependency that it waits for.
+    pub awaited: UnmetDependency,
+}
+
+/// Lists those among the jobs that wait for a dependency which are to be shown, oldest first.
+#[must_use]
+pub fn dependents<'a>(state: &'a State, is_shown: &dyn Fn(&Job) -> bool) -> Vec<Dependent<'a>> {
+    let jobs = state.jobs_awaiting_dependencies().filter_map(|key| state.job(key));
+    let mut jobs: Vec<_> = jobs.filter(|job| is_shown(job)).collect();
+    jobs.sort_by_key(|job| job.job_modify_index);
+
+    let mut checker = DependencyChecker::new(state);
+    let mut awaited =
+        |job: &Job| checker.unmet_of_job(&job.key()).into_iter().find(|dependency| !dependency.failed);
+    jobs.into_iter().filter_map(|job| Some(Dependent { awaited: awaited(job)?, job })).collect()
 }
 
 /// Every queue with its jobs, the next one first.
@@ -55,7 +106,13 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
         let job = state.job(&eval.job).filter(|job| !job.stop)?;
         let precedence = Precedence::of(job, eval.priority);
         let hold = eval.hold.as_deref().filter(|_| has_hold(eval) && state.config.queue().holds);
-        Some(Waiting { job, eval, precedence, hold, is_behind_hold: holders.is_behind(eval, precedence) })
+        Some(Waiting {
+            job,
+            eval,
+            precedence,
+            hold,
+            reason: wait_reason(state, &holders, job, eval, precedence),
+        })
     });
 
     // A system job may have an evaluation for each node.

@@ -29,6 +29,13 @@ pub(crate) fn gpu_job(id: &str, count: i64, gpus: u64) -> Job {
     job
 }
 
+/// A batch job of `count` allocations without cards.
+pub(crate) fn cpu_only(id: &str, count: i64) -> Job {
+    let mut job = testkit::batch_job(id);
+    job.task_groups[0].count = count;
+    job
+}
+
 /// Like [`gpu_job`], as a gang.
 pub(crate) fn gang(id: &str, count: i64, gpus: u64) -> Job {
     let mut job = gpu_job(id, count, gpus);

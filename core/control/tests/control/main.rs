@@ -50,5 +50,6 @@ mod tracked_versions;
 mod turns;
 mod twins;
 mod volumes;
+mod wait_reasons;
 mod what_if;
 mod workers;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{AllocMetric, Eval, EvalStatus, EvalTrigger, Job, JobKey, JobStatus};
+use model::{Eval, EvalStatus, EvalTrigger, Job, JobKey, JobStatus};
 use state::apply::RestartCommand;
 use state::tables::{Outcome, RestartStatus};
 use state::{Change, Command};
@@ -147,21 +147,9 @@ impl Records<'_> {
             if let Some((group, metric)) = eval.failed.first_key_value()
                 && let Some(job) = self.state.job(&eval.job)
             {
-                let message = format!("group {group:?} cannot be placed: {}", obstacle(metric));
+                let message = format!("group {group:?} cannot be placed: {}", metric.pass.wait_reason());
                 self.add(Record::new(Subject::job(job), Action::JobBlocked, message));
             }
         }
-    }
-}
-
-fn obstacle(metric: &AllocMetric) -> String {
-    let pass = &metric.pass;
-    let miss = pass.near_misses.iter().max_by_key(|miss| (miss.exhausted, miss.only > 0, miss.nodes));
-    match (pass.obstacle, pass.quota_exhausted.first(), miss) {
-        (Some(obstacle), ..) => obstacle.to_string(),
-        (None, Some(limit), _) => format!("its quota is used up ({limit})"),
-        (None, None, Some(miss)) if miss.exhausted => format!("no node has room ({})", miss.reason.trim()),
-        (None, None, Some(miss)) => format!("no node is suitable ({})", miss.reason.trim()),
-        (None, None, None) => "no node is ready in its node pool and datacenters".to_owned(),
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ExhaustedAsk, NearMiss};
+use super::{ExhaustedAsk, LimitKind, NearMiss};
 use crate::{Name, NodeId};
 
 /// Counts and filters shared by the placements of one pass.
@@ -38,6 +38,9 @@ pub struct PassMetrics {
     pub near_misses: Vec<NearMiss>,
     /// The exceeded limits of the namespace's quota; only for failed placements.
     pub quota_exhausted: Vec<Name>,
+    /// The kind of those limits.
+    #[serde(skip_serializing_if = "LimitKind::is_default")]
+    pub limit: LimitKind,
     /// A reason for a failed placement that the counts do not show.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<Obstacle>,

@@ -12,6 +12,7 @@ mod task_event;
 mod task_state;
 mod task_states;
 mod update;
+mod wait_reason;
 
 pub use alloc_record::{Alloc, AllocRare, AllocRestart, AllocState, DeploymentHealth, NetworkStatus};
 pub use metrics::{AllocMetric, NodeScore, Obstacle, PassMetrics, ScorePart};
@@ -23,3 +24,4 @@ pub use task_event::{TaskEvent, TaskEventKind};
 pub use task_state::{RunState, TaskState};
 pub use task_states::TaskStates;
 pub use update::AllocUpdate;
+pub use wait_reason::{LimitKind, WaitReason};

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId, Share, Task, TaskGroup, Timestamp,
+    Alloc, AllocUpdate, ClientStatus, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId, Share,
+    Task, TaskGroup, Timestamp,
 };
 use state::{Command, Entry, Snapshot, State};
 
@@ -87,9 +88,19 @@ impl Trial<'_> {
                 true
             }),
             Change::Free { stopping, .. } => {
-                let ended = stopping.iter().filter_map(|id| self.snapshot.alloc(*id));
-                let gone: Vec<Arc<Alloc>> = self.gone.iter().chain(ended).cloned().collect();
-                Trial { gone: &gone, ..*self }.open_nodes()
+                // They end on a copy of the state, since a hold takes what becomes free on its nodes.
+                let ended =
+                    stopping.iter().filter_map(|id| self.snapshot.alloc(*id)).map(|alloc| AllocUpdate {
+                        id: alloc.id,
+                        status: ClientStatus::Complete,
+                        description: Name::default(),
+                        tasks: Arc::clone(&alloc.tasks),
+                        healthy: None,
+                        network: None,
+                        services: Vec::new(),
+                        restart: None,
+                    });
+                self.with_state(vec![Command::UpdateAllocs { updates: ended.collect(), evals: Vec::new() }])
             }
             Change::Provide { volume, name, node } => {
                 self.with_state(provide(self.snapshot, *node, *volume, name))

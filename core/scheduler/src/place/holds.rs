@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, Job, Timestamp};
+use model::{Alloc, AllocMetric, Job, Lack, Obstacle, Timestamp};
 
 use super::placer::Placer;
 use super::tally::Verdict;
@@ -57,14 +57,38 @@ impl Placer<'_> {
         result
     }
 
+    /// Adds to the metrics of a group that found no node what the holds have to do with that.
+    pub(super) fn account_for_holds(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        index: u32,
+        metric: &mut AllocMetric,
+    ) {
+        if self.holds.rows.is_empty() {
+            return;
+        }
+
+        let pass = Arc::make_mut(&mut metric.pass);
+        if self.is_kept_from_held_room(job, group, index) {
+            pass.obstacle = Some(Obstacle::Hold);
+        }
+        // What is freed on a held node goes to its holder first, so the shortfall there is not all that is in the way.
+        let held = self.held_rows();
+        for miss in pass.near_misses.iter_mut().filter(|miss| matches!(miss.lack, Lack::Short { .. })) {
+            if self.cluster.row(miss.node).is_some_and(|row| held.contains(&row)) {
+                miss.only = 0;
+            }
+        }
+    }
+
     /// Whether a group that found no node would find one without the holds.
-    pub(super) fn is_kept_from_held_room(&mut self, job: &Arc<Job>, group: usize, index: u32) -> bool {
+    fn is_kept_from_held_room(&mut self, job: &Arc<Job>, group: usize, index: u32) -> bool {
         let rows = Arc::clone(&self.holds.rows);
-        !rows.is_empty()
-            && self.without_holds(|placer| {
-                let (pass, _) = placer.pass(job, group, index);
-                rows.iter().any(|(row, _)| pass.verdict(*row) == Verdict::Open)
-            })
+        self.without_holds(|placer| {
+            let (pass, _) = placer.pass(job, group, index);
+            rows.iter().any(|(row, _)| pass.verdict(*row) == Verdict::Open)
+        })
     }
 
     /// Frees the room of any job's allocation, as if it had ended.

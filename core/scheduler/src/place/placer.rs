@@ -19,7 +19,7 @@ use super::tally::Verdict;
 use crate::cluster::Cluster;
 use crate::feasible::Feasibility;
 use crate::in_flight::InFlightPlans;
-use crate::quota::QuotaLedger;
+use crate::quota::{Overrun, QuotaLedger};
 use crate::rank::Algorithm;
 use crate::usage::Claim;
 
@@ -267,7 +267,7 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Option<Placed> {
-        if !self.quota.exceeded(&job.task_groups[group]).is_empty() {
+        if self.quota.exceeded(&job.task_groups[group]).is_some() {
             return None;
         }
 
@@ -296,9 +296,7 @@ impl<'a> Placer<'a> {
     pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Box<AllocMetric> {
         self.over_quota(&job.task_groups[group]).unwrap_or_else(|| {
             let mut metric = self.failure(job, group, index);
-            if self.is_kept_from_held_room(job, group, index) {
-                Arc::make_mut(&mut metric.pass).obstacle = Some(Obstacle::Hold);
-            }
+            self.account_for_holds(job, group, index, &mut metric);
             Box::new(metric)
         })
     }
@@ -332,10 +330,8 @@ impl<'a> Placer<'a> {
         self.quota_failure(self.quota.exceeded_by_all(groups))
     }
 
-    fn quota_failure(&self, quota_exhausted: Vec<Name>) -> Option<Box<AllocMetric>> {
-        if quota_exhausted.is_empty() {
-            return None;
-        }
+    fn quota_failure(&self, overrun: Option<Overrun>) -> Option<Box<AllocMetric>> {
+        let Overrun { kind: limit, limits: quota_exhausted } = overrun?;
         let candidate_set = self.cluster.candidate_set();
         let nodes = u32::try_from(candidate_set.len()).unwrap_or(u32::MAX);
         let pass = PassMetrics {
@@ -343,6 +339,7 @@ impl<'a> Placer<'a> {
             nodes_in_pool: nodes,
             nodes_available: candidate_set.available.clone(),
             quota_exhausted,
+            limit,
             ..PassMetrics::default()
         };
         Some(Box::new(AllocMetric { pass: Arc::new(pass), ..AllocMetric::default() }))

@@ -244,7 +244,7 @@ impl<'a> Verifier<'a> {
             }
             let ask = GroupAsk::of(group);
             for placement in &run.placements {
-                if !self.quota.exceeded(group).is_empty() {
+                if self.quota.exceeded(group).is_some() {
                     return false;
                 }
                 self.quota.take(group);
@@ -272,7 +272,7 @@ impl<'a> Verifier<'a> {
     /// Large plans get here only if [`Self::takes_all`] says no. A new check of a node belongs in [`Self::has_room`], which
     /// both ask; any other also needs a line in `takes_all`, and a case in `seeded` of the tests.
     fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
-        if !self.quota.exceeded(task_group).is_empty() {
+        if self.quota.exceeded(task_group).is_some() {
             return Ruling::Rejected;
         }
         let ruling = self.find_room(job, task_group, placement);

@@ -21,8 +21,13 @@ view! {
         position: u64,
         /// The number of those jobs.
         length: u64,
+        /// The kind of its reason: `capacity`, `constraint`, `no-nodes`, `gang`, `hold`, `queue`, `quota`, `concurrency`,
+        /// `conflict` or `dependency`.
+        cause: String,
         /// The result of its last try, as a sentence.
         reason: String,
+        /// The same, for a table.
+        brief_reason: String,
         /// The room that is held for it.
         hold: Option<HoldView>,
     }

@@ -4,9 +4,8 @@
 //! Jobs that wait for a dependency are in no queue: they come last, with position 0.
 
 use api::view::{HeldRoomView, HoldView, NamespaceShareView, QueuedJob};
-use control::queue::{self, Awaited, NamespaceShare, Waiting};
-use model::{HeldRoom, Hold, Job};
-use scheduler::DependencyChecker;
+use control::queue::{self, Awaited, Dependent, NamespaceShare, Waiting};
+use model::{HeldRoom, Hold, Job, WaitReason};
 use state::{State, Table};
 
 use super::reading::in_namespace;
@@ -47,7 +46,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<QueuedJob>>, ApiErro
             );
         }
 
-        entries.extend(awaiting_dependencies(state, &is_shown));
+        entries.extend(queue::dependents(state, &is_shown).into_iter().map(dependent_entry));
         Json::new(&entries)
     })
     .await
@@ -69,7 +68,9 @@ fn entry(
         waits_for: awaited.describe(state),
         position,
         length: length as u64,
+        cause: waiting.reason.kind().to_owned(),
         reason: web::reason_for_waiting(waiting),
+        brief_reason: web::brief_reason(waiting),
         hold: waiting.hold.map(|hold| hold_view(state, hold)),
     }
 }
@@ -108,25 +109,14 @@ async fn shares<C: Cluster>(call: Call<C>) -> Result<Json<Vec<NamespaceShareView
     .await
 }
 
-/// Lists the jobs that wait for a dependency, oldest first, each with its first one.
-fn awaiting_dependencies(state: &State, is_shown: &dyn Fn(&Job) -> bool) -> Vec<QueuedJob> {
-    let jobs = state.jobs_awaiting_dependencies().filter_map(|key| state.job(key));
-    let mut jobs: Vec<_> = jobs.filter(|job| is_shown(job)).collect();
-    jobs.sort_by_key(|job| job.job_modify_index);
-
-    let mut checker = DependencyChecker::new(state);
-    jobs.into_iter()
-        .filter_map(|job| {
-            let awaited =
-                checker.unmet_of_job(&job.key()).into_iter().find(|dependency| !dependency.failed)?;
-            Some(QueuedJob {
-                job_id: job.id.clone(),
-                namespace: job.namespace.clone(),
-                priority: job.priority,
-                since: job.submit_time.unwrap_or(0),
-                waits_for: awaited.reason.to_string(),
-                ..QueuedJob::default()
-            })
-        })
-        .collect()
+fn dependent_entry(Dependent { job, awaited }: Dependent<'_>) -> QueuedJob {
+    QueuedJob {
+        job_id: job.id.clone(),
+        namespace: job.namespace.clone(),
+        priority: job.priority,
+        since: job.submit_time.unwrap_or(0),
+        waits_for: awaited.reason.to_string(),
+        cause: WaitReason::Dependency.kind().to_owned(),
+        ..QueuedJob::default()
+    }
 }

@@ -1,6 +1,6 @@
 //! The queue: the jobs that wait in their order, the room that is held, and the fair shares of namespaces.
 
-use control::queue::{Awaited, Waiting, queues, shares};
+use control::queue::{Awaited, Waiting, dependents, queues, shares};
 use maud::{Markup, html};
 use model::Hold;
 use state::State;
@@ -12,6 +12,8 @@ use crate::{Page, Question, Reader, Right};
 
 /// The clients of a hold that are listed.
 const MAX_NODES: usize = 20;
+/// The jobs that are listed as waiting for a dependency.
+const MAX_DEPENDENTS: usize = 100;
 
 struct Row<'a> {
     position: usize,
@@ -50,6 +52,7 @@ pub fn queue(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
         }
         (share_card(state, reader))
         (list)
+        (dependency_card(state, reader))
     };
     page(state, reader, Section::Queue, "Queue", &main)
 }
@@ -84,6 +87,29 @@ fn hold_card(state: &State, reader: &Reader<'_>, waiting: &Waiting<'_>, hold: &H
             }
             (table(&["Client", "#Allocations", "#CPU", "#Memory", "#GPUs"], rows))
             @if hold.nodes.len() > MAX_NODES { p .muted { "… and " (many((hold.nodes.len() - MAX_NODES) as u64, "more client")) } }
+        }
+    }
+}
+
+fn dependency_card(state: &State, reader: &Reader<'_>) -> Markup {
+    let dependents = dependents(state, &|job| reader.shows_jobs(&job.namespace));
+    if dependents.is_empty() {
+        return html! {};
+    }
+
+    let rows = html! {
+        @for dependent in dependents.iter().take(MAX_DEPENDENTS) {
+            tr {
+                td { (job_link(&dependent.job.key(), &dependent.job.id)) }
+                td { (dependent.awaited.reason.to_string()) }
+            }
+        }
+    };
+    html! {
+        section .card aria-label="Waiting for dependencies" {
+            h2 { "Waiting for dependencies" }
+            (table(&["Job", "Waits for"], rows))
+            @if dependents.len() > MAX_DEPENDENTS { p .muted { "… and " (many((dependents.len() - MAX_DEPENDENTS) as u64, "more job")) } }
         }
     }
 }

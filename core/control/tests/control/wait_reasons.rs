@@ -1,0 +1,68 @@
+//! The reason that the queue gives for each job, and the remedies of `explain` beside holds.
+
+use control::queue::queues;
+use model::{Eval, EvalId, EvalTrigger, Job, NetworkAsk, PortAsk};
+use scheduler::{Change, Question, explain_group};
+
+use crate::farm::{Farm, cpu_only, gpu_job, pinned, with_cpu};
+
+fn reasons(farm: &Farm) -> String {
+    let waiting = queues(&farm.cluster.state, farm.cluster.now).into_values().flatten();
+    waiting
+        .map(|waiting| format!("{}: {}", waiting.job.id, waiting.reason.kind()))
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+fn on_port_80(mut job: Job) -> Job {
+    let port = PortAsk {
+        label: "http".to_owned(),
+        value: 80,
+        host_network: "default".to_owned(),
+        ..PortAsk::default()
+    };
+    job.task_groups[0].networks = vec![NetworkAsk { reserved_ports: vec![port], ..NetworkAsk::default() }];
+    job
+}
+
+#[test]
+fn a_hold_is_blamed_only_by_jobs_that_would_start_without_it() {
+    let mut farm = Farm::new(&[2, 1]);
+    farm.submit(pinned(gpu_job("first", 1, 1), 1));
+    farm.submit(on_port_80(pinned(gpu_job("second", 1, 1), 1)));
+    farm.submit(gpu_job("third", 1, 1));
+    farm.submit(gpu_job("large", 1, 2));
+    farm.submit(gpu_job("small", 1, 1));
+    farm.submit(pinned(gpu_job("elsewhere", 1, 1), 2));
+    farm.submit(on_port_80(pinned(gpu_job("listener", 1, 1), 1)));
+
+    farm.finish("first");
+    assert_eq!(reasons(&farm), "large: capacity, small: hold, elsewhere: capacity, listener: capacity");
+}
+
+#[test]
+fn freeing_room_is_no_remedy_where_a_hold_would_take_it() {
+    let mut farm = Farm::new(&[1]);
+    let node = farm.cluster.state.columns().in_order().next().expect("there is one node");
+    let quarter = i64::from(node.capacity.cpu_mhz) / 4;
+    let cpu_job = |id: &str, mhz| with_cpu(cpu_only(id, 1), mhz);
+    for id in ["a", "b", "c", "d"] {
+        farm.submit(cpu_job(id, quarter));
+    }
+    farm.submit(cpu_job("large", 4 * quarter));
+    farm.submit(cpu_job("small", 100));
+    farm.expect("a b c d", "large(1) small");
+
+    let state = &farm.cluster.state;
+    let job = state.jobs().find(|job| job.id == "small").expect("it was submitted");
+    let eval = Eval::new(EvalId::NONE, job.key(), job.kind(), 50, EvalTrigger::QueuedAllocs);
+    let question =
+        Question { job, group: &job.task_groups[0].name, eval: &eval, index: 0, without: None, penalty: &[] };
+    let explained = explain_group(state, &question).expect("the group exists");
+    assert!(
+        !explained.changes.iter().any(|change| matches!(change, Change::Free { .. })),
+        "{:?}",
+        explained.changes
+    );
+    assert!(explained.pass.near_misses.iter().all(|miss| miss.only == 0), "{:?}", explained.pass.near_misses);
+}
