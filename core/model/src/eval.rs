@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::word::words;
 use crate::{
-    AllocMetric, DeploymentId, EvalId, Hold, JobKey, JobKind, Name, NodeId, NodeSet, QueueRole, Timestamp,
+    AllocMetric, DeploymentId, EvalId, Hold, JobKey, JobKind, Name, NodeId, NodeSet, QueueRole, QuotaHold,
+    Timestamp,
 };
 
 words! {
@@ -125,6 +126,9 @@ pub struct Eval {
     /// The room that is held for it while it is blocked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<Arc<Hold>>,
+    /// The part of its namespace's quota that is held for it while it is blocked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quota_hold: Option<Arc<QuotaHold>>,
     /// Its part in the queue; set only on the way to a worker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<QueueRole>,
@@ -175,6 +179,7 @@ impl Eval {
             quota: Name::from(""),
             awaits_csi: false,
             hold: None,
+            quota_hold: None,
             role: None,
             escaped: false,
             queued: BTreeMap::new(),

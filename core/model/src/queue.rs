@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AllocId, Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, Share, TaskGroup, Timestamp,
-    splitmix,
+    Alloc, AllocId, Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, QuotaUse, Share, TaskGroup,
+    Timestamp, splitmix,
 };
 
 /// A job's place in the queue, fair shares apart. The smallest goes first.
@@ -83,8 +83,46 @@ impl Hold {
     /// Whether work that begins `now` and lasts `duration` at most ends before the room is needed.
     #[must_use]
     pub fn allows_backfill(&self, now: Timestamp, duration: Option<Nanos>) -> bool {
-        self.latest_start.zip(duration).is_some_and(|(start, duration)| duration <= start.since(now))
+        ends_before(self.latest_start, now, duration)
     }
+}
+
+/// The part of a quota that other jobs have to leave to a waiting one as it becomes free.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct QuotaHold {
+    /// The time at which it began.
+    pub since: Timestamp,
+    /// The `job_modify_index` of the version that it is for.
+    pub job_modify_index: u64,
+    /// The time by which enough work has reached its `max_run_duration`; none if some of that has no such limit.
+    pub latest_start: Option<Timestamp>,
+    /// The amounts that the job needs to start; none once the hold has expired.
+    pub wanted: Option<QuotaUse>,
+}
+
+impl QuotaHold {
+    /// Returns the time at which it expires.
+    #[must_use]
+    pub fn expires(&self, limit: Nanos) -> Timestamp {
+        self.since + limit
+    }
+
+    /// Returns the time from which its job may have another.
+    #[must_use]
+    pub fn renewable(&self, limit: Nanos) -> Timestamp {
+        self.expires(limit) + limit
+    }
+
+    /// Whether work that begins `now` and lasts `duration` at most ends before the quota is needed.
+    #[must_use]
+    pub fn allows_backfill(&self, now: Timestamp, duration: Option<Nanos>) -> bool {
+        ends_before(self.latest_start, now, duration)
+    }
+}
+
+fn ends_before(start: Option<Timestamp>, now: Timestamp, duration: Option<Nanos>) -> bool {
+    start.zip(duration).is_some_and(|(start, duration)| duration <= start.since(now))
 }
 
 /// The resources that a waiting job will take on one node.
@@ -164,6 +202,14 @@ impl HeldRoom {
     #[must_use]
     pub fn total_devices(&self) -> Share {
         self.devices.values().copied().sum()
+    }
+}
+
+impl Alloc {
+    /// Returns the time at which it reaches its `max_run_duration`, if it has one.
+    #[must_use]
+    pub fn latest_end(&self) -> Option<Timestamp> {
+        self.create_time.0.checked_add(self.task_group()?.max_run_duration?.0).map(Timestamp)
     }
 }
 

@@ -25,7 +25,7 @@ const CANDIDATES: usize = 32;
 /// Values of `same` that are tried, and the possible ones among them that are compared.
 const DOMAINS: (usize, usize) = (64, 8);
 /// The end of work that has no time limit.
-const UNKNOWN: Timestamp = Timestamp(i64::MAX);
+pub(crate) const UNKNOWN: Timestamp = Timestamp(i64::MAX);
 
 /// Returns the room and the start for a request; none if its required members would not fit after all batch work has ended.
 pub(crate) fn plan_hold(
@@ -143,8 +143,7 @@ impl<'a, 'p> Planner<'a, 'p> {
             return (is_held && is_doubled_by_canaries(state, alloc)).then_some(UNKNOWN);
         }
 
-        let limit = alloc.task_group()?.max_run_duration;
-        Some(limit.and_then(|limit| alloc.create_time.0.checked_add(limit.0)).map_or(UNKNOWN, Timestamp))
+        alloc.task_group().map(|_| alloc.latest_end().unwrap_or(UNKNOWN))
     }
 
     fn is_sibling(&self, alloc: &Alloc) -> bool {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::{
     Alloc, AllocMetric, AllocStop, ClientStatus, DeploymentId, DesiredStatus, DesiredUpdates, Eval, EvalId,
     EvalStatus, EvalTrigger, Hold, InPlaceUpdate, Job, Name, NodeId, Outcome, PassMetrics, Placement,
-    PlacementRare, PlacementRun, Plan, PlanAnnotations, Preemption, QueueRole,
+    PlacementRare, PlacementRun, Plan, PlanAnnotations, Preemption, QueueRole, QuotaHold,
 };
 use state::State;
 
@@ -27,6 +27,8 @@ pub(crate) struct PlanBuilder<'a> {
     pub(crate) desired: BTreeMap<Name, DesiredUpdates>,
     /// The room to hold for what could not be placed.
     pub(crate) hold: Option<Arc<Hold>>,
+    /// The same of its quota.
+    pub(crate) quota_hold: Option<Arc<QuotaHold>>,
     /// Quota of the job's namespace; empty without one.
     quota: Name,
     /// Whether the job asks for volumes of storage plugins, or sticky ones: either can become free without a change of a node.
@@ -60,6 +62,7 @@ impl<'a> PlanBuilder<'a> {
             queued,
             desired: BTreeMap::new(),
             hold: None,
+            quota_hold: None,
             quota,
             asks_csi,
             last_runs: BTreeMap::new(),
@@ -260,6 +263,7 @@ impl<'a> PlanBuilder<'a> {
             eval.quota = quota;
             eval.awaits_csi = awaits_csi;
             eval.hold = self.hold;
+            eval.quota_hold = self.quota_hold;
         } else {
             eval.status = EvalStatus::Complete;
             eval.status_description = Name::from("");
@@ -275,6 +279,7 @@ impl<'a> PlanBuilder<'a> {
                 blocked.quota = quota;
                 blocked.awaits_csi = awaits_csi;
                 blocked.hold = self.hold;
+                blocked.quota_hold = self.quota_hold;
                 // One that yielded has not looked for room, so any room that there is will wake it.
                 let has_looked = self.eval.role != Some(QueueRole::Yield);
                 blocked.snapshot_index = if has_looked { self.plan.snapshot_index } else { 0 };

@@ -5,8 +5,12 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, JobKey, LimitKind, Name, PlacementRun, Plan, Quota, QuotaUse, TaskGroup};
+use model::{
+    Alloc, Job, JobKey, LimitKind, Name, PlacementRun, Plan, Precedence, Quota, QuotaUse, TaskGroup,
+    Timestamp,
+};
 use state::State;
+use state::tables::ActiveQuotaHold;
 
 use crate::DispatchLimit;
 
@@ -23,6 +27,8 @@ pub(crate) struct QuotaLedger<'a> {
 struct QuotaWithUse<'a> {
     quota: &'a Arc<Quota>,
     used: QuotaUse,
+    /// The sum of the holds that the job has to respect, if there are any.
+    reserved: Option<QuotaUse>,
 }
 
 /// The limits that a placement would exceed, each with its figures.
@@ -36,8 +42,20 @@ impl<'a> QuotaLedger<'a> {
     /// The quota of a job's namespace as the state has it.
     pub(crate) fn of(state: &'a State, job: &JobKey) -> Self {
         let held = state.quota_of(&job.namespace).filter(|quota| quota.limit().is_some());
-        let held = held.map(|quota| QuotaWithUse { quota, used: state.quota_use(&quota.spec.name) });
+        let held =
+            held.map(|quota| QuotaWithUse { quota, used: state.quota_use(&quota.spec.name), reserved: None });
         Self { state, held, dispatches: DispatchLimit::awaited_by(state, job) }
+    }
+
+    /// Leaves to the jobs that are ahead of `job` what is held for them, unless it can backfill.
+    pub(crate) fn respect_holds(&mut self, job: &Job, priority: u8, now: Timestamp) {
+        let state = self.state;
+        let Some(held) = self.held.as_mut().filter(|_| is_queued_for_quota(state, job)) else { return };
+        for ahead in holds_ahead(state, job, priority) {
+            if !ahead.hold.allows_backfill(now, job.max_run_duration()) {
+                held.reserved.get_or_insert_default().add(ahead.wanted);
+            }
+        }
     }
 
     fn reached_limit(&self) -> Option<&DispatchLimit> {
@@ -58,8 +76,18 @@ impl<'a> QuotaLedger<'a> {
             return Some(Overrun { kind: LimitKind::Concurrency, limits: vec![limit.reason()] });
         }
         let held = self.held.as_ref()?;
-        let limits = held.quota.exceeded(&held.used, &QuotaUse::of(group));
-        (!limits.is_empty()).then_some(Overrun { kind: LimitKind::Quota, limits })
+        let ask = QuotaUse::of(group);
+        let limits = held.quota.exceeded(&held.used, &ask);
+        if !limits.is_empty() {
+            return Some(Overrun { kind: LimitKind::Quota, limits });
+        }
+
+        let mut taken = held.reserved.clone()?;
+        taken.add(&held.used);
+        let limits = held.quota.exceeded(&taken, &ask).into_iter();
+        let limits: Vec<Name> =
+            limits.map(|limit| format!("{limit}, counting what is held for a job ahead").into()).collect();
+        (!limits.is_empty()).then_some(Overrun { kind: LimitKind::HeldQuota, limits })
     }
 
     /// Returns the limits that one more allocation of each of these groups would exceed.
@@ -125,4 +153,26 @@ impl<'a> QuotaLedger<'a> {
         let Some(held) = &self.held else { return false };
         self.state.quota_of(namespace).is_some_and(|quota| Arc::ptr_eq(quota, held.quota))
     }
+}
+
+/// Whether a job takes its turn for its quota. System jobs do not, nor do services that have to stay up.
+pub(crate) fn is_queued_for_quota(state: &State, job: &Job) -> bool {
+    let is_up = || state.allocs_of_job(&job.key()).any(|alloc| alloc.reason != model::StopReason::NotNeeded);
+    state.config.queue().holds && !job.kind().is_system() && (job.kind().is_batch() || !is_up())
+}
+
+/// Returns the holds that other jobs have on a job's quota, and that it may not pass.
+pub(crate) fn holds_ahead<'s>(
+    state: &'s State,
+    job: &'s Job,
+    priority: u8,
+) -> impl Iterator<Item = ActiveQuotaHold<'s>> {
+    let (own, quota) = (Precedence::of(job, priority), state.quota_of(&job.namespace));
+    let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
+    let sticky = state.config.queue().fair_share && !state.quota_holds().any(|held| is_own(held.job));
+    state.quota_holds().filter(move |held| {
+        quota.is_some_and(|quota| quota.spec.name == held.quota)
+            && !is_own(held.job)
+            && held.precedence.binds(&own, sticky)
+    })
 }

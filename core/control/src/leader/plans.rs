@@ -21,6 +21,9 @@ use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
 use crate::turn::Turn;
 
+/// The feature level from which on servers store the holds on quotas, and their schedulers respect them.
+const QUOTA_HOLDS: u8 = 3;
+
 /// The order of the queue and the broker.
 struct OrderGate<'a> {
     now: Timestamp,
@@ -85,9 +88,14 @@ impl Leader {
         now: Timestamp,
         call: CallId,
         token: Token,
-        outcome: Box<Outcome>,
+        mut outcome: Box<Outcome>,
         actions: &mut Vec<Action>,
     ) {
+        if self.known.max(self.snapshot.level) < QUOTA_HOLDS {
+            outcome.eval.quota_hold = None;
+            outcome.created.iter_mut().for_each(|eval| eval.quota_hold = None);
+        }
+
         let eval = outcome.eval.id;
         let queued = match self.broker.check(eval, token) {
             Ok(()) => {

@@ -145,7 +145,12 @@ impl Demand {
             .hold
             .as_ref()
             .map(|hold| if hold.nodes.is_empty() { hold.renewable(limit) } else { hold.expires(limit) });
-        of_hold.into_iter().chain(self.conflict_retry()).min()
+        [of_hold, self.quota_hold_expiry(state), self.conflict_retry()].into_iter().flatten().min()
+    }
+
+    fn quota_hold_expiry(&self, state: &State) -> Option<Timestamp> {
+        let hold = self.eval.quota_hold.as_ref().filter(|hold| hold.wanted.is_some())?;
+        Some(hold.expires(state.config.queue().hold_limit))
     }
 
     fn conflict_retry(&self) -> Option<Timestamp> {
@@ -176,6 +181,7 @@ impl Demand {
         self.has_open_limit(openings)
             || (self.eval.awaits_csi && openings.csi > self.tried)
             || self.conflict_retry().is_some_and(|at| now >= at)
+            || self.quota_hold_expiry(state).is_some_and(|at| now >= at)
             || (has_hold(&self.eval) && hold_is_stale())
     }
 

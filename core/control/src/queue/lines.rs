@@ -69,6 +69,7 @@ fn is_unique(state: &State, job: &Job, eval: &Eval) -> bool {
 
     eval.kind.is_system()
         || eval.hold.is_some()
+        || eval.quota_hold.is_some()
         || eval.trigger == EvalTrigger::MaxPlanAttempts
         || job.task_groups.iter().any(|group| !group.volumes.is_empty())
         || (state.allocs_of_job(&eval.job).next().is_some() && depends_on_allocs())

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Eval, EvalId, Job, JobKey, JobKind, NodeId, Precedence, QueueRole, Timestamp};
+use model::{Eval, EvalId, Job, JobKey, JobKind, Name, NodeId, Precedence, QueueRole, QuotaHold, Timestamp};
 use state::tables::Weighed;
 use state::{State, Table};
 
@@ -82,6 +82,8 @@ pub struct Queue {
     results: usize,
     pub(super) openings: Openings,
     pub(super) holders: Holders,
+    /// The holds on quotas that are in force, each with the name of its quota.
+    quota_holds: Vec<(Name, Arc<QuotaHold>)>,
     /// With the index of the nodes that it was counted at.
     capacity: (u64, Capacity),
     deadlines: BTreeSet<(Timestamp, EvalId)>,
@@ -98,6 +100,12 @@ impl Queue {
             opened.nodes.extend(self.holders.released_by(&holders));
             self.holders = holders;
         }
+        let quota_holds: Vec<_> =
+            state.quota_holds().map(|held| (Name::from(held.quota), Arc::clone(held.hold))).collect();
+        let released = self.quota_holds.iter().filter(|earlier| !quota_holds.contains(earlier));
+        opened.limits.extend(released.map(|(quota, _)| Name::clone(quota)));
+        self.quota_holds = quota_holds;
+
         if self.openings.advance(now, index, opened) || has_other_holds {
             self.lines.rewind();
         }

@@ -34,6 +34,7 @@ mod notices;
 mod outages;
 mod plans;
 mod publications;
+mod quota_order;
 mod quotas;
 mod reference;
 mod repairs;

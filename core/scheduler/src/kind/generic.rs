@@ -7,6 +7,7 @@ use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup}
 use state::Snapshot;
 
 use super::hold::{hold_through_delays, next_hold};
+use super::quota_hold::next_quota_hold;
 use super::stay::Stay;
 use super::writer::Writer;
 use crate::cluster::Cluster;
@@ -112,6 +113,7 @@ fn plan(
     writer.write(&outcomes);
 
     builder.hold = next_hold(&scope, &builder, &outcomes);
+    builder.quota_hold = next_quota_hold(&scope, &builder, &outcomes);
     hold_through_delays(&scope, &outcomes, &mut followups);
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
     outcome.eval.deployment = deployment.or(submitted).unwrap_or(eval.deployment);

@@ -85,7 +85,7 @@ pub(super) fn hold_through_delays(
 }
 
 /// Returns the missing allocations of the first gang or group that waits.
-fn wanted<'a>(
+pub(super) fn wanted<'a>(
     scope: &Scope<'_>,
     builder: &PlanBuilder<'_>,
     outcomes: &'a [GroupOutcome],

@@ -3,6 +3,7 @@
 mod batch;
 mod generic;
 mod hold;
+mod quota_hold;
 mod service;
 mod stay;
 mod sysbatch;

@@ -32,6 +32,7 @@ impl Placer<'_> {
     /// Like [`Self::respect_holds`], with some that the job could pass.
     pub(crate) fn respect_holds_and(&mut self, further: &BindingHolds, job: &Job, now: Timestamp) {
         let snapshot = self.snapshot();
+        self.quota.respect_holds(job, self.eval.priority, now);
         let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
         let rows = binding
             .rooms()

@@ -72,7 +72,7 @@ pub(crate) struct Placer<'a> {
     /// Whether tasks may go beyond their memory up to `memory_max`.
     oversubscribes: bool,
     evicted: Evicted,
-    quota: QuotaLedger<'a>,
+    pub(super) quota: QuotaLedger<'a>,
     pub(super) holds: Holds,
     pub(super) eval: &'a Eval,
     seed: u64,

@@ -195,6 +195,9 @@ impl<'a> Verifier<'a> {
         let each: BTreeSet<AllocId> = leaving.collect();
         let mut quota = QuotaLedger::of(state, &plan.job);
         quota.expect(&plan.job, in_flight);
+        if let Some(job) = state.job(&plan.job) {
+            quota.respect_holds(job, plan.priority, state.now);
+        }
         let mut leaving: BTreeMap<NodeId, Vec<&Alloc>> = BTreeMap::new();
         for alloc in each.into_iter().filter_map(|id| state.alloc(id)) {
             quota.stop(alloc);

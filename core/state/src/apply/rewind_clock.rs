@@ -89,6 +89,9 @@ impl State {
                 // Without a latest start nothing is backfilled, until the next try has worked it out again.
                 (hold.since, hold.latest_start) = (hold.since.min(now), None);
             }
+            if let Some(hold) = eval.quota_hold.as_mut().map(Arc::make_mut) {
+                (hold.since, hold.latest_start) = (hold.since.min(now), None);
+            }
             self.put_eval(eval);
         }
     }

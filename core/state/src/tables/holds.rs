@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Eval, EvalStatus, HeldRoom, Hold, Job, Precedence};
+use model::{Eval, EvalStatus, HeldRoom, Hold, Job, Precedence, QuotaHold, QuotaUse};
 
 use crate::State;
 use crate::columns::Room;
@@ -20,13 +20,45 @@ pub struct ActiveHold<'a> {
     pub is_queued: bool,
 }
 
+/// A hold on a quota that is in force.
+#[derive(Debug, Clone, Copy)]
+pub struct ActiveQuotaHold<'a> {
+    /// The job that it is for.
+    pub job: &'a Job,
+    /// That job's place in the queue.
+    pub precedence: Precedence,
+    /// The name of the quota.
+    pub quota: &'a str,
+    /// The hold.
+    pub hold: &'a Arc<QuotaHold>,
+    /// Its amounts.
+    pub wanted: &'a QuotaUse,
+}
+
 impl State {
+    /// Returns the holds on quotas that are in force.
+    pub fn quota_holds(&self) -> impl Iterator<Item = ActiveQuotaHold<'_>> {
+        let evals = self.holding_evals.iter().filter(|_| self.config.queue().holds);
+        evals.filter_map(|id| {
+            let eval = self.eval(*id)?;
+            let (hold, job) = (eval.quota_hold.as_ref()?, self.job(&eval.job)?);
+            (hold.job_modify_index == job.job_modify_index && !job.stop).then_some(ActiveQuotaHold {
+                job,
+                precedence: Precedence::of(job, eval.priority),
+                quota: &self.quota_of(&job.namespace)?.spec.name,
+                hold,
+                wanted: hold.wanted.as_ref()?,
+            })
+        })
+    }
+
     /// Returns the holds that are in force. One for an earlier version of its job is not.
     pub fn holds(&self) -> impl Iterator<Item = ActiveHold<'_>> {
         let evals = self.holding_evals.iter().filter(|_| self.config.queue().holds);
         evals.filter_map(|id| {
             let eval = self.eval(*id)?;
-            let (job, hold) = (self.job(&eval.job)?, eval.hold.as_ref()?);
+            let (job, hold) =
+                (self.job(&eval.job)?, eval.hold.as_ref().filter(|hold| !hold.nodes.is_empty())?);
             let precedence = Precedence::of(job, eval.priority);
             (hold.job_modify_index == job.job_modify_index && !job.stop).then_some(ActiveHold {
                 job,
@@ -54,9 +86,9 @@ impl State {
 
     /// Updates the index of holds for an evaluation that is stored.
     pub(super) fn index_hold(&mut self, eval: &Eval) {
-        let holds =
-            !eval.status.is_terminal() && eval.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty());
-        if holds {
+        let holds = eval.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty())
+            || eval.quota_hold.as_ref().is_some_and(|hold| hold.wanted.is_some());
+        if holds && !eval.status.is_terminal() {
             self.holding_evals.insert(eval.id);
         } else if self.holding_evals.contains(&eval.id) {
             self.holding_evals.remove(&eval.id);

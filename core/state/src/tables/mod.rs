@@ -41,7 +41,7 @@ pub use csi::{CsiDetails, CsiKey, CsiTable, CsiUse};
 pub use dependencies::HeldGroups;
 pub use device_demand::{DeviceDemand, DeviceSelector, ShapeTotals, TaskShape};
 pub use group_counts::GroupCounts;
-pub use holds::ActiveHold;
+pub use holds::{ActiveHold, ActiveQuotaHold};
 pub(crate) use job::parent_of;
 pub use job_record::{JobRecord, KEPT_SCALING_EVENTS, ScalingEvent};
 pub use job_work::JobWork;

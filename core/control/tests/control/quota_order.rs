@@ -1,0 +1,106 @@
+//! The order of the queue within a quota.
+
+use model::{Job, Nanos};
+
+use crate::farm::{Farm, as_service, cpu_only, lasting};
+use crate::quotas::{allow, hold};
+
+/// The memory of one allocation.
+const UNIT_MB: i64 = 256;
+
+/// Starts a cluster with ample room, whose quota allows four allocations.
+fn farm() -> Farm {
+    let mut farm = Farm::new(&[1, 1]);
+    allow(&mut farm.cluster, 4 * UNIT_MB);
+    hold(&mut farm.cluster, "team");
+    farm
+}
+
+/// A batch job of one allocation that counts as `units` of them.
+fn sized(id: &str, units: i64) -> Job {
+    let mut job = cpu_only(id, 1);
+    job.task_groups[0].tasks[0].resources.as_mut().expect("set by the testkit").memory_mb = units * UNIT_MB;
+    job
+}
+
+fn gang(id: &str, count: i64) -> Job {
+    Job { gang: Some(model::Gang::default()), ..cpu_only(id, count) }
+}
+
+#[test]
+fn younger_jobs_leave_the_quota_to_the_first_that_waits() {
+    for large in [sized("large", 3), gang("large", 3)] {
+        let mut farm = farm();
+        ["a", "b", "c", "d"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+        farm.submit(large);
+        farm.submit(sized("small", 1));
+
+        farm.finish("a");
+        farm.submit(sized("late", 1));
+        farm.finish("b");
+        farm.expect("c d", "large small late");
+        farm.finish("c");
+        assert_eq!((farm.live("large").is_empty(), farm.waiting().as_str()), (false, "small late"));
+    }
+}
+
+#[test]
+fn no_quota_is_held_while_a_server_would_not_know_of_it() {
+    let mut farm = farm();
+    farm.cluster.send(control::Event::AllKnow { level: 2 });
+    ["a", "b", "c"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+    farm.submit(sized("large", 3));
+    farm.submit(sized("small", 1));
+    farm.expect("a b c small", "large");
+}
+
+#[test]
+fn the_next_in_line_takes_over_the_hold() {
+    let mut farm = farm();
+    ["a", "b", "c"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+    farm.submit(sized("first", 4));
+    farm.submit(sized("second", 3));
+    farm.submit(sized("small", 1));
+
+    farm.stop("first");
+    farm.expect("a b c", "second small");
+    farm.stop("second");
+    farm.expect("a b c small", "");
+}
+
+#[test]
+fn a_higher_priority_and_backfill_pass_a_hold() {
+    let mut farm = farm();
+    farm.submit(lasting(sized("a", 1), 60));
+    farm.submit(sized("large", 4));
+    farm.submit(lasting(sized("long", 1), 90));
+    farm.submit(lasting(sized("short", 1), 30));
+    farm.submit(Job { priority: 70, ..sized("urgent", 1) });
+    farm.expect("a short urgent", "large long");
+}
+
+#[test]
+fn nothing_is_held_for_a_job_that_services_keep_out() {
+    let mut farm = farm();
+    farm.submit(as_service(sized("web", 2)));
+    farm.submit(sized("large", 3));
+    farm.submit(sized("small", 1));
+    farm.expect("small web", "large");
+}
+
+#[test]
+fn a_hold_ends_at_its_limit_and_when_holds_are_switched_off() {
+    let ends: [fn(&mut Farm); 2] =
+        [|farm| farm.pass(Nanos::from_mins(61)), |farm| farm.configure_queue(|queue| queue.holds = false)];
+    for end in ends {
+        let mut farm = farm();
+        farm.configure_queue(|queue| queue.hold_limit = Nanos::from_mins(60));
+        farm.submit(sized("a", 1));
+        farm.submit(sized("large", 4));
+        farm.submit(sized("small", 1));
+        farm.expect("a", "large small");
+
+        end(&mut farm);
+        farm.expect("a small", "large");
+    }
+}

@@ -1,0 +1,89 @@
+//! The hold on a quota, which keeps a large job from being passed for ever by smaller ones of its team.
+//!
+//! Limits: working one out takes a look at the batch work of the quota's namespaces, so only the first job that waits does.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use model::{Alloc, EvalStatus, JobKey, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp};
+use state::State;
+
+use super::hold::wanted;
+use crate::hold_plan::UNKNOWN;
+use crate::plan_builder::PlanBuilder;
+use crate::quota::{holds_ahead, is_queued_for_quota};
+use crate::reconcile::{GroupOutcome, Scope};
+
+/// Returns the hold that the job has on its quota once the plan is committed.
+pub(super) fn next_quota_hold(
+    scope: &Scope<'_>,
+    builder: &PlanBuilder<'_>,
+    outcomes: &[GroupOutcome],
+) -> Option<Arc<QuotaHold>> {
+    let Scope { snapshot, eval, job, now, .. } = *scope;
+    let quota = snapshot.quota_of(&job.namespace).filter(|quota| quota.limit().is_some())?;
+    let mut limits = builder.failed.values().filter(|metric| !metric.pass.quota_exhausted.is_empty());
+    let lacks_quota = limits.any(|metric| metric.pass.limit != LimitKind::Concurrency);
+    // Without its quota, a job that has a hold on nodes would lose that too.
+    let holds_nodes = builder.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty());
+    if !(lacks_quota || holds_nodes) || !is_queued_for_quota(snapshot, job) {
+        return None;
+    }
+
+    let limit = snapshot.config.queue().hold_limit;
+    let blocked = snapshot.open_evals_of_job(&eval.job).filter(|eval| eval.status == EvalStatus::Blocked);
+    let earlier = blocked
+        .filter_map(|eval| eval.quota_hold.as_ref())
+        .find(|hold| hold.job_modify_index == job.job_modify_index && now < hold.renewable(limit))
+        .filter(|_| builder.plan.placements.is_empty());
+    match earlier {
+        Some(hold) if hold.wanted.is_none() || now >= hold.expires(limit) => {
+            return Some(Arc::new(QuotaHold { wanted: None, latest_start: None, ..QuotaHold::clone(hold) }));
+        }
+        None if holds_ahead(snapshot, job, eval.priority).next().is_some() => return None,
+        Some(_) | None => {}
+    }
+
+    let request = wanted(scope, builder, outcomes)?;
+    let unplaced = builder.failed.values().map(|metric| metric.coalesced_failures as usize + 1).sum();
+    let mut amounts = QuotaUse::default();
+    for member in request.members.iter().take(request.required.min(unplaced)) {
+        amounts.add(&QuotaUse::of(&request.job.task_groups[member.group]));
+    }
+
+    let start = latest_start(snapshot, quota, &amounts, now)?;
+    Some(Arc::new(QuotaHold {
+        since: earlier.map_or(now, |hold| hold.since),
+        job_modify_index: job.job_modify_index,
+        latest_start: Some(start).filter(|start| *start != UNKNOWN && *start > now),
+        wanted: Some(amounts),
+    }))
+}
+
+/// Returns the time by which enough batch work has ended for some amounts to fit a quota; none if they never would.
+fn latest_start(state: &State, quota: &Quota, wanted: &QuotaUse, now: Timestamp) -> Option<Timestamp> {
+    let mut used = state.quota_use(&quota.spec.name);
+    let fits = |used: &QuotaUse| quota.exceeded(used, wanted).is_empty();
+    if fits(&used) {
+        return Some(now);
+    }
+
+    let mut work: Vec<_> = batch_work(state, &quota.spec.name)
+        .filter_map(|alloc| Some((alloc.latest_end().unwrap_or(UNKNOWN), alloc.task_group()?)))
+        .collect();
+    work.sort_by_key(|(end, _)| *end);
+    work.into_iter().find_map(|(end, group)| {
+        used.remove(&QuotaUse::of(group));
+        fits(&used).then_some(end)
+    })
+}
+
+fn batch_work<'s>(state: &'s State, quota: &'s str) -> impl Iterator<Item = &'s Arc<Alloc>> {
+    let jobs = state.namespaces_of_quota(quota).flat_map(|namespace| {
+        let from_first = (Bound::Included(JobKey::new(namespace, "")), Bound::Unbounded);
+        state.jobs_in(from_first).take_while(move |job| job.namespace == namespace)
+    });
+    jobs.filter(|job| job.kind().is_batch())
+        .flat_map(|job| state.allocs_of_job(&job.key()))
+        .filter(|alloc| !alloc.client_terminal())
+}
