@@ -27,6 +27,18 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "bool", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     isolate_network: Option<bool>,
 
+    /// Run time of batch work that sets no max_run_duration; 0 removes it
+    #[arg(long, value_name = "duration", value_parser = duration)]
+    default_run_duration: Option<i64>,
+
+    /// Longest run time of batch work; 0 removes the limit
+    #[arg(long, value_name = "duration", value_parser = duration)]
+    max_run_duration: Option<i64>,
+
+    /// Highest priority of jobs; 0 removes the limit
+    #[arg(long, value_name = "priority")]
+    max_priority: Option<u32>,
+
     /// Read the file as JSON
     #[arg(long = "json", id = "json_input")]
     json: bool,
@@ -59,6 +71,8 @@ impl ApplyArgs {
         if let Some(isolate) = self.isolate_network {
             namespace["IsolateNetwork"] = isolate.into();
         }
+        let limits = [self.default_run_duration, self.max_run_duration, self.max_priority.map(i64::from)];
+        set_limits(&mut namespace, limits);
         let name = namespace.get("Name").and_then(Value::as_str).unwrap_or_default().to_owned();
         if pool_all_escapes(&namespace["NodePoolConfiguration"]) {
             context.ui.warn(r#"Warning: jobs reach the denied node pools through the pool "all", unless it is denied too"#);
@@ -77,7 +91,15 @@ impl ApplyArgs {
 fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
     let file = Spec::parse(file, text)?;
     file.check_names(
-        &["name", "description", "quota", "isolate_network"],
+        &[
+            "name",
+            "description",
+            "quota",
+            "isolate_network",
+            "default_run_duration",
+            "max_run_duration",
+            "max_priority",
+        ],
         &["meta", "capabilities", "node_pool_config", "vault", "consul"],
     )?;
     let capabilities = file.block("capabilities")?.map(|block| {
@@ -107,7 +129,29 @@ fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
     if let Some(isolate) = file.flag("isolate_network")? {
         namespace["IsolateNetwork"] = isolate.into();
     }
+    let span = |key: &str| {
+        file.text(key)?.map(|text| duration(&text).map_err(|error| file.wrong(key, &error))).transpose()
+    };
+    set_limits(
+        &mut namespace,
+        [span("default_run_duration")?, span("max_run_duration")?, file.signed("max_priority")?],
+    );
     Ok(namespace)
+}
+
+/// Sets the limits that are given. The server keeps the others.
+fn set_limits(namespace: &mut Value, limits: [Option<i64>; 3]) {
+    for (field, limit) in ["DefaultRunDuration", "MaxRunDuration", "MaxPriority"].into_iter().zip(limits) {
+        if let Some(limit) = limit {
+            namespace[field] = limit.into();
+        }
+    }
+}
+
+/// Reads a duration as nanoseconds.
+fn duration(text: &str) -> Result<i64, &'static str> {
+    let nanos = frontend::span(text).and_then(|span| i64::try_from(span.as_nanos()).ok());
+    nanos.ok_or("must be a duration such as 90m or 24h")
 }
 
 /// Reads a block with `default`, `allowed` and `denied`; null if the file has none.

@@ -12,6 +12,9 @@ description = "The jobs of one team"
 
 # quota = "example" # see: nomadctl quota init
 # isolate_network = true # see: nomadctl help networking
+# default_run_duration = "4h" # this and the next two: see nomadctl help queue
+# max_run_duration = "72h"
+# max_priority = 60
 
 meta {
   owner = "team@example.com"

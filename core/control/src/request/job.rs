@@ -4,10 +4,11 @@ use model::{Eval, EvalId, EvalTrigger, Job, JobKey, JobKind, JobSubmission, Time
 use state::apply::JobRegistration;
 use state::{Command, State};
 
+use super::admission::check_namespace_priority;
 use super::{AdmittedJob, RequestError};
 
 /// Priority of an evaluation whose job says none.
-const DEFAULT_PRIORITY: u8 = 50;
+pub(super) const DEFAULT_PRIORITY: u8 = 50;
 
 /// A job to register.
 #[derive(Debug, Clone)]
@@ -62,6 +63,7 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
     let RegisterJob { job, submission, enforce_index, eval_priority, eval, .. } = request;
     let mut job = job.into_job();
     check_priority(eval_priority)?;
+    check_namespace_priority(state, &job.namespace, eval_priority.map(i64::from))?;
     let key = job.key();
     let existing = state.job(&key);
     if let Some(wanted) = enforce_index {

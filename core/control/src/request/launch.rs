@@ -141,6 +141,7 @@ pub fn dispatch_job(state: &State, now: Timestamp, request: DispatchJob) -> Resu
         return Err(LaunchError::Stopped(parent.id.clone()).into());
     }
     check_dispatch(rules, &request)?;
+    super::admission::check_namespace_priority(state, &parent.namespace, request.priority)?;
 
     let (eval, management) = (request.eval, request.management);
     let child = admit(state, dispatched_child(now, parent, request), Operation::Dispatch { management })?;

@@ -52,6 +52,7 @@ impl Command {
             | Self::Restart(RestartCommand::Begin { .. } | RestartCommand::Cancel(_)) => 2,
             Self::Restart(RestartCommand::BeginPaced { .. } | RestartCommand::Step { .. })
             | Self::RewindClock { .. } => 3,
+            Self::UpsertNamespace(namespace) if namespace.has_job_limits() => 3,
             Self::UpsertNamespace(namespace) if namespace.isolate_network => 2,
             Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
             Self::InitCluster { .. }

@@ -15,6 +15,12 @@ view! {
         quota: String,
         /// Whether bridge traffic from other namespaces is dropped.
         isolate_network: bool,
+        /// The `max_run_duration` of batch work that names none, in nanoseconds.
+        default_run_duration: Option<i64>,
+        /// The longest `max_run_duration` of batch work, in nanoseconds.
+        max_run_duration: Option<i64>,
+        /// The highest priority of its jobs.
+        max_priority: Option<i64>,
         /// Drivers and network modes that it may use.
         capabilities: Option<NamespaceCapabilitiesView>,
         /// Node pools that it may use.

@@ -134,10 +134,13 @@ async fn take_namespace<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, Api
     let draft = draft.unwrap_or_default();
     let isolates = draft.isolate_network;
     let mut namespace = draft.into_namespace();
-    // Nomad's tools do not know the field, and write a namespace back without it.
-    let was_isolated =
-        call.backend.snapshot().namespace(&namespace.name).is_some_and(|known| known.isolate_network);
-    namespace.isolate_network = isolates.unwrap_or(was_isolated);
+    // Nomad's tools do not know these fields, and write a namespace back without them.
+    let stored = call.backend.snapshot().namespace(&namespace.name).cloned();
+    namespace.isolate_network =
+        isolates.unwrap_or(stored.as_ref().is_some_and(|stored| stored.isolate_network));
+    namespace
+        .merge_job_limits(stored.as_deref())
+        .map_err(|error| ApiError::bad_request(error.to_string()))?;
     namespace.check_cluster_rules().map_err(|error| ApiError::bad_request(error.to_string()))?;
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if namespace.name.is_empty() || namespace.name.len() > 128 || !namespace.name.chars().all(fits) {

@@ -16,4 +16,5 @@ mod submitter;
 pub use admit::{AdmittedJob, Operation, admit};
 pub use isolation::unconfined_jobs;
 pub use namespace_defaults::apply_namespace_defaults;
+pub(super) use namespace_rules::check_priority as check_namespace_priority;
 pub use submitter::Submitter;

@@ -1,13 +1,24 @@
 //! The defaults that a namespace gives its jobs.
 
-use model::{JobDraft, Namespace, ServiceDraft};
+use model::{JobDraft, JobKind, Namespace, ServiceDraft};
 
-/// Fills in the namespace's node pool, Vault cluster and Consul cluster wherever the draft names none.
+use crate::request::job::DEFAULT_PRIORITY;
+
+/// Fills in the namespace's node pool, run time, Vault cluster and Consul cluster wherever the draft names none.
 pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace) {
     fill(&mut draft.node_pool, &namespace.node_pools().default);
+    let usual_priority = i64::from(DEFAULT_PRIORITY);
+    if draft.priority.is_none_or(|priority| priority == 0) {
+        draft.priority = namespace.max_priority.filter(|max| *max < usual_priority).or(draft.priority);
+    }
 
+    let is_batch = [JobKind::Batch, JobKind::Sysbatch]
+        .iter()
+        .any(|kind| draft.job_type.as_deref() == Some(kind.as_str()));
+    let run_duration = namespace.default_run_duration.or(namespace.max_run_duration).filter(|_| is_batch);
     let (vault, consul) = (namespace.vault_clusters().default, namespace.consul_clusters().default);
     for group in draft.task_groups.iter_mut().flatten() {
+        group.max_run_duration = group.max_run_duration.or(run_duration);
         if let Some(block) = &mut group.consul {
             fill(&mut block.cluster, &consul);
         }

@@ -1,4 +1,4 @@
-//! The limits that a namespace sets for its jobs: node pools, drivers, network modes, Vault and Consul clusters.
+//! The limits that a namespace sets for its jobs: priority, run time, node pools, drivers, network modes, Vault and Consul clusters.
 //!
 //! Limits: as in Nomad, a group without any `network` block has no mode, and a driver's `config` is not looked at, unless
 //! another namespace relies on isolation.
@@ -23,6 +23,7 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
 
     let breaches = Confinement::of(state, namespace).map(|confinement| confinement.breaches(job));
     let mut problems: Vec<String> = breaches.iter().flatten().map(ToString::to_string).collect();
+    problems.extend(exceeded_limits(namespace, job));
     if !pools.allows(&job.node_pool) {
         problems.push(forbidden(format!("node pool {:?}", job.node_pool)));
     }
@@ -59,6 +60,38 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
             .push(format!("node pool \"all\" includes the pools that namespace {name:?} denies: {denied}"));
     }
     Ok(warnings)
+}
+
+/// Describes the priority and the run times that are above what the namespace allows.
+fn exceeded_limits(namespace: &Namespace, job: &Job) -> Vec<String> {
+    let name = &namespace.name;
+    let mut problems = Vec::from_iter(priority_problem(namespace, job.priority));
+    if let Some(max) = namespace.max_run_duration.filter(|_| job.kind().is_batch()) {
+        let too_long =
+            job.task_groups.iter().filter(|group| group.max_run_duration.is_none_or(|own| own > max));
+        problems.extend(too_long.map(|group| {
+            format!("group {:?} needs a max_run_duration of at most {max} in namespace {name:?}", group.name)
+        }));
+    }
+    problems
+}
+
+fn priority_problem(namespace: &Namespace, priority: i64) -> Option<String> {
+    let max = namespace.max_priority.filter(|max| priority > *max)?;
+    Some(format!("priority {priority} is above {max}, the highest in namespace {:?}", namespace.name))
+}
+
+/// Checks a priority that a request names beside that of its job.
+pub(in crate::request) fn check_priority(
+    state: &State,
+    namespace: &str,
+    priority: Option<i64>,
+) -> Result<(), RequestError> {
+    let problem = state
+        .namespace(namespace)
+        .zip(priority)
+        .and_then(|(namespace, priority)| priority_problem(namespace, priority));
+    problem.map_or(Ok(()), |problem| Err(RequestError::InvalidJob(problem)))
 }
 
 /// Describes the drivers and network modes of a group that the namespace does not grant.

@@ -216,6 +216,32 @@ async fn beside_an_isolated_namespace_nothing_connects_from_the_host() {
 }
 
 #[tokio::test]
+async fn a_namespace_limits_run_time_and_priority() {
+    const HOUR: i64 = 3_600_000_000_000;
+    let world = World::one_node();
+    set_rules(&world, "DefaultRunDuration", json!(HOUR)).await;
+    set_rules(&world, "MaxRunDuration", json!(2 * HOUR)).await;
+    set_rules(&world, "MaxPriority", json!(30)).await;
+
+    accepted(world.put("/v1/jobs", &job_with(json!({ "ParameterizedJob": {} }))).await);
+    let stored = world.get("/v1/job/app").await.json();
+    assert_eq!((&stored["Priority"], &stored["TaskGroups"][0]["MaxRunDuration"]), (&json!(30), &json!(HOUR)));
+    refused(world.put("/v1/job/app/dispatch", &json!({ "Priority": 31 })).await, "priority 31 is above 30");
+
+    let too_long = group_with(json!({ "MaxRunDuration": 3 * HOUR }));
+    refused_everywhere(&world, &too_long, "max_run_duration of at most 2h0m0s").await;
+    refused_everywhere(&world, &job_with(json!({ "Priority": 31 })), "priority 31 is above 30").await;
+    let urgent = json!({ "Job": job_with(json!({ "ID": "other" }))["Job"], "EvalPriority": 90 });
+    refused(world.put("/v1/jobs", &urgent).await, "priority 90 is above 30");
+    accepted(world.put("/v1/jobs", &job_with(json!({ "ID": "web", "Type": "service" }))).await);
+
+    refused(world.put("/v1/namespace", &json!({ "Name": "default", "MaxRunDuration": 1 })).await, "is above");
+    set_rules(&world, "MaxRunDuration", json!(0)).await;
+    let namespace = world.get("/v1/namespace/default").await.json();
+    assert_eq!((namespace.get("MaxRunDuration"), &namespace["MaxPriority"]), (None, &json!(30)));
+}
+
+#[tokio::test]
 async fn a_namespace_limits_vault_and_consul_clusters() {
     let world = World::one_node();
     let service = json!({ "Services": [{ "Name": "web" }] });
