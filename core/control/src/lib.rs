@@ -10,6 +10,7 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
+pub mod accounting;
 pub mod alloc_watch;
 pub mod autopilot;
 pub mod catalog_watch;

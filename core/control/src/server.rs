@@ -16,6 +16,7 @@ use std::sync::Arc;
 use model::{GcOptions, JobLimits, JumpDetector, Name, Nanos, NodeId, Now, PlanResult, Timestamp, Uptime};
 use state::{Applied, Entry, FEATURE_LEVEL, Snapshot};
 
+use crate::accounting::Account;
 use crate::eval_broker::{BrokerOptions, Delivery, TokenError};
 use crate::heartbeat::HeartbeatOptions;
 use crate::leader::Leader;
@@ -312,6 +313,12 @@ impl Server {
     #[must_use]
     pub fn stats(&self) -> ServerStats {
         self.leader.as_ref().map(|leader| leader.stats()).unwrap_or_default()
+    }
+
+    /// Returns the use of each namespace during this term; nothing unless it leads.
+    #[must_use]
+    pub fn accounts(&self, now: Timestamp) -> Vec<(Name, Account)> {
+        self.leader.as_ref().map(|leader| leader.accounting.at(now)).unwrap_or_default()
     }
 
     /// Takes one event and says what to do.

@@ -34,7 +34,12 @@ const DNS_TOTALS: [&str; 5] = [
 
 /// Whether a gauge only grows.
 pub(crate) fn is_total(name: &str) -> bool {
-    TOTALS.iter().chain(&PROXY_TOTALS).chain(&DNS_TOTALS).any(|total| *total == name)
+    TOTALS
+        .iter()
+        .chain(&PROXY_TOTALS)
+        .chain(&DNS_TOTALS)
+        .chain(&crate::queue_gauges::SECONDS)
+        .any(|total| *total == name)
 }
 
 /// Reads the gauges that the configuration wants.

@@ -10,7 +10,7 @@ use state::State;
 use telemetry::metrics::{Gauge, Gauges};
 use wire::ca::Expiry;
 
-use crate::{alarm_gauges, client_gauges};
+use crate::{alarm_gauges, client_gauges, queue_gauges};
 
 /// Jobs without room that have gauges of their own; the sums cover all.
 const MAX_BLOCKED_JOBS: usize = 1_000;
@@ -108,6 +108,7 @@ async fn of_server(server: &Server, all: &mut Gauges) {
     all.count("nomad.nomad.plan.queue_depth", busy.queued_plans);
     all.count("nomad.nomad.heartbeat.active", busy.alive_nodes);
     all.count("nomad.nomad.deployment.active", busy.deployments);
+    queue_gauges::of_accounts(&server.accounts().await, all);
 }
 
 /// Adds the resources requested by allocations that cannot be placed.
@@ -163,6 +164,7 @@ fn of_services(state: &State, all: &mut Gauges) {
 /// Adds the counts of jobs and of their allocations by status.
 fn of_jobs(state: &State, telemetry: &TelemetrySection, all: &mut Gauges) {
     of_blocked(state, all);
+    queue_gauges::of_queue(state, all);
     of_services(state, all);
     for (status, name) in [
         ("pending", "nomad.nomad.job_status.pending"),

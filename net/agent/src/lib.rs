@@ -26,6 +26,7 @@ mod local_client;
 mod new_hosts;
 mod operations;
 mod own_conditions;
+mod queue_gauges;
 mod region_paths;
 mod reload;
 mod renewal;

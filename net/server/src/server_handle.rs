@@ -5,12 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use control::ServerStats;
+use control::accounting::Account;
 use control::autopilot::GroupHealth;
 use futures::FutureExt as _;
 use gossip::SharedKeys;
 use history_store::HistoryStore;
 use keyring::Keyring;
-use model::{NodeId, Timestamp};
+use model::{Name, NodeId, Timestamp};
 use raft::{Barrier, Consensus, Leadership, ProposeError, ReadError, RealDisk, Status};
 use state::watch::WatchKey;
 use state::{Applied, Command, Origin, Snapshot};
@@ -242,6 +243,13 @@ impl Server {
         let (answer, stats) = tokio::sync::oneshot::channel();
         let sent = self.inner.inputs.send(Input::Stats(answer)).await;
         if sent { stats.await.unwrap_or_default() } else { ServerStats::default() }
+    }
+
+    /// Returns the use of each namespace since this server began to lead; nothing on a follower.
+    pub async fn accounts(&self) -> Vec<(Name, Account)> {
+        let (answer, accounts) = tokio::sync::oneshot::channel();
+        let sent = self.inner.inputs.send(Input::Accounts(answer)).await;
+        if sent { accounts.await.unwrap_or_default() } else { Vec::new() }
     }
 
     /// The keys of its gossip, which change with those that it shares.

@@ -9,13 +9,14 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use control::accounting::Account;
 use control::notice::notices;
 use control::{
     Action, CallError, CallId, Delivery, Event, LeaderCall, PlanError, Proposal, ProposalOutcome,
     ServerStats, Start,
 };
 use futures::{FutureExt as _, StreamExt as _};
-use model::{Nanos, NodeId, PlanResult, Uptime};
+use model::{Name, Nanos, NodeId, PlanResult, Uptime};
 use raft::{Consensus, Encoded, Leadership, Sequencer, Turn};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use state::{Applied, Command, News, Snapshot, codec};
@@ -48,6 +49,7 @@ pub(crate) enum Input {
     ForceGc,
     ClocksCompared { is_outvoted: bool },
     Stats(oneshot::Sender<ServerStats>),
+    Accounts(oneshot::Sender<Vec<(Name, Account)>>),
 }
 
 pub(crate) type DequeueResult = Result<Option<Delivery>, CallError>;
@@ -251,6 +253,10 @@ impl Running {
             }
             Input::Pings(nodes) => Event::Pings(nodes),
             Input::Leaving { node, back_in } => Event::Leaving { node, back_in },
+            Input::Accounts(answer) => {
+                let _ = answer.send(self.machine.accounts(clocks().date));
+                return;
+            }
             Input::Stats(answer) => {
                 // Whoever asked may be gone.
                 let _ = answer.send(self.machine.stats());

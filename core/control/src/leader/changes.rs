@@ -61,6 +61,7 @@ impl Leader {
         let mut touched = Touched::default();
         let since = self.since;
         let fresh = applied.iter().filter(|applied| applied.index > since);
+        self.accounting.follow(now, (&before, &snapshot), fresh.clone());
         for change in fresh.flat_map(|applied| &applied.changes) {
             self.note(&mut touched, change);
             self.dependencies.note(&snapshot, change);

@@ -17,6 +17,7 @@ use super::successors::Successors;
 use super::update_pause::UpdatePause;
 use super::updates::Report;
 use super::workers::ServedKinds;
+use crate::accounting::Accounting;
 use crate::dependencies::DependencyWatcher;
 use crate::deployment::DeploymentWatcher;
 use crate::disruptions::next_poll;
@@ -60,6 +61,7 @@ pub(crate) struct Leader {
     pub(super) waiters: BTreeMap<CallId, Waiter>,
     pub(super) served: ServedKinds,
     pub(super) queue: Queue,
+    pub(crate) accounting: Accounting,
     pub(super) applier: PlanApplier,
     pub(super) majority: Majority,
     pub(super) heartbeats: Heartbeats,
@@ -104,6 +106,7 @@ impl Leader {
         Self {
             committed_index: snapshot.index,
             since: snapshot.index,
+            accounting: Accounting::new(&snapshot, now),
             successors: Successors::default(),
             dependencies: DependencyWatcher::new(&snapshot),
             snapshot,

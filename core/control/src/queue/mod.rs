@@ -29,3 +29,4 @@ pub use listing::{Awaited, Dependent, NamespaceShare, Waiting, dependents, faile
 pub use machine::{Blocked, Queue, Workers};
 pub use openings::Opened;
 pub use precedence::Judgement;
+pub use shares::wanted;

@@ -45,7 +45,8 @@ impl Capacity {
 }
 
 /// Returns the resources of the allocations that an evaluation could not place.
-pub(super) fn wanted(job: &Job, eval: &Eval) -> Weighed<u64> {
+#[must_use]
+pub fn wanted(job: &Job, eval: &Eval) -> Weighed<u64> {
     let groups = eval
         .failed
         .iter()

@@ -46,7 +46,7 @@ pub(crate) use job::parent_of;
 pub use job_record::{JobRecord, KEPT_SCALING_EVENTS, ScalingEvent};
 pub use job_work::JobWork;
 pub(crate) use links::JobLinks;
-pub use namespace_use::{NamespaceUse, Weighed};
+pub use namespace_use::{NamespaceUse, Weighed, held_by};
 pub(crate) use orders::Orders;
 pub use outcomes::{ChildOutcome, ChildOutcomes, Outcome};
 pub use ranges::Span;

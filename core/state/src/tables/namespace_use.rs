@@ -49,7 +49,8 @@ impl State {
     pub(super) fn follow_namespace_use(&mut self, old: Option<&Alloc>, new: Option<&Alloc>) {
         let config = self.config.queue();
         let Some(alloc) = old.or(new).filter(|_| config.fair_share) else { return };
-        let [before, after] = [old, new].map(|alloc| alloc.map(held_by).unwrap_or_default());
+        let [before, after] = [old, new]
+            .map(|alloc| alloc.filter(|alloc| !alloc.client_terminal()).map(held_by).unwrap_or_default());
         if before == after {
             return;
         }
@@ -93,11 +94,9 @@ impl State {
     }
 }
 
-fn held_by(alloc: &Alloc) -> Weighed<u64> {
-    if alloc.client_terminal() {
-        return [0; 3];
-    }
-
+/// Returns the resources that an allocation holds until its client has ended it.
+#[must_use]
+pub fn held_by(alloc: &Alloc) -> Weighed<u64> {
     let room = Room::of_alloc(alloc);
     let tasks = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
     let devices: Share = tasks
