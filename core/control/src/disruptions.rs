@@ -1,7 +1,7 @@
 //! The availability of groups while the leader chooses instances to drain or restart.
 //!
-//! Three parties stop instances, and each has to see what the others have decided but not yet committed. Drains and rolling restarts
-//! decide together, on one [`Disruptions`] that knows the plans in flight. A plan that updates instances waits until their commands
+//! Four parties stop instances, and each has to see what the others have decided but not yet committed. Drains, rolling restarts and
+//! rebalances decide together, on one [`Disruptions`] that knows the plans in flight. A plan that updates instances waits until their commands
 //! are applied, and is made anew if [`is_overtaken`].
 
 use std::collections::BTreeMap;

@@ -269,7 +269,7 @@ fn unfetched_disk<'a>(
     allocs.find(|alloc| retention.disk(alloc) == Some(DiskNeed::Remote)).map(AsRef::as_ref)
 }
 
-fn max_parallel(state: &State, alloc: &Alloc) -> usize {
+pub(crate) fn max_parallel(state: &State, alloc: &Alloc) -> usize {
     let key = alloc.job_key();
     // The rules of a version that waits for dependencies are not in force yet.
     let job = state.serving_version(&key, &alloc.group).or_else(|| state.job(&key));
@@ -278,7 +278,7 @@ fn max_parallel(state: &State, alloc: &Alloc) -> usize {
 }
 
 /// Words the cause of a wait by IDs alone: the right to read a node is no right to see the names of jobs.
-fn without_names(waiting: &Alloc, wait: Wait<'_>) -> String {
+pub(crate) fn without_names(waiting: &Alloc, wait: Wait<'_>) -> String {
     let waiting = waiting.id.short();
     match wait {
         Wait::Instance(alloc, condition) => {

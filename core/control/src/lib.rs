@@ -41,6 +41,7 @@ pub mod plan_queue;
 pub mod plan_split;
 pub mod plan_verify;
 pub mod queue;
+pub mod rebalance;
 pub mod request;
 mod restarter;
 pub mod server;

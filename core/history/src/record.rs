@@ -212,6 +212,7 @@ open_words! {
         BindingRule = "binding rule",
         RootKey = "root key",
         Snapshot = "snapshot",
+        Rebalance = "rebalance",
     }
 }
 
@@ -231,6 +232,8 @@ open_words! {
         JobBlocked = "job-blocked",
         RestartChanged = "restart-changed",
         RestartFailed = "restart-failed",
+        RebalanceChanged = "rebalance-changed",
+        RebalanceFailed = "rebalance-failed",
         DeploymentChanged = "deployment-changed",
         DeploymentFailed = "deployment-failed",
         AllocPlaced = "alloc-placed",
@@ -238,6 +241,7 @@ open_words! {
         AllocStopped = "alloc-stopped",
         AllocReplaced = "alloc-replaced",
         AllocMigrated = "alloc-migrated",
+        AllocRebalanced = "alloc-rebalanced",
         AllocPreempted = "alloc-preempted",
         AllocLost = "alloc-lost",
         AllocCompleted = "alloc-completed",
@@ -289,11 +293,13 @@ impl Action {
             | Self::AllocStopped
             | Self::AllocReplaced
             | Self::AllocMigrated
+            | Self::AllocRebalanced
             | Self::AllocCompleted
             | Self::CheckPassed => Severity::Routine,
             Self::JobFailed
             | Self::JobBlocked
             | Self::RestartFailed
+            | Self::RebalanceFailed
             | Self::DeploymentFailed
             | Self::AllocPreempted
             | Self::AllocLost

@@ -14,7 +14,7 @@
 //! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
 //! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `cluster`, `device_survey`
 //! 4. `place`, `gang`, `hold_plan`, `plan_builder`, `kind`
-//! 5. `schedule`, `explain`, `verify`
+//! 5. `schedule`, `explain`, `relocate`, `verify`
 //!
 //! Must never do: I/O, read a clock, draw random numbers, block; rayon runs loops over nodes, and nothing else.
 
@@ -48,6 +48,7 @@ mod quota;
 mod rank;
 mod reason;
 mod reconcile;
+mod relocate;
 mod schedule;
 mod shared_ports;
 mod sparse;
@@ -70,6 +71,7 @@ pub use place::{Distance, NodeVerdict, RUNNERS_UP, may_evict};
 pub use plain::is_plain;
 pub use rank::vector_level;
 pub use reason::Reason;
+pub use relocate::{Clearing, Destination, Gain, Opening, SpreadCount, relocate, spread_counts};
 pub use schedule::{ScheduleError, schedule};
 pub use usage::{Amounts, Claim, NodeUse};
 pub use verify::{Verified, verify};

@@ -48,7 +48,7 @@ mod tests {
         let fields = [Job::fields(), TaskGroup::fields(), Task::fields(), Resources::fields()];
         assert_eq!(
             fields.map(|fields| fields.len()),
-            [40, 25, 31, 10],
+            [40, 26, 31, 10],
             "if the scheduler checks the new field node by node, `is_plain` must look at it; then count it here"
         );
     }

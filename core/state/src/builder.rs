@@ -128,6 +128,12 @@ impl Builder {
         self
     }
 
+    /// The state with the summaries that it had, which is enough for scheduling on it.
+    #[must_use]
+    pub fn without_counting(self) -> State {
+        self.state
+    }
+
     /// The state, with a summary for every job, counted.
     #[must_use]
     pub fn build(mut self) -> State {

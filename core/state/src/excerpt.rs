@@ -63,6 +63,7 @@ impl State {
             | Change::Namespace(_)
             | Change::LockRenewed(_)
             | Change::RestartDue(_)
+            | Change::Rebalance
             | Change::Config => false,
         }
     }
@@ -103,6 +104,7 @@ impl State {
             | Change::Namespace(_)
             | Change::LockRenewed(_)
             | Change::RestartDue(_)
+            | Change::Rebalance
             | Change::Config => {}
         }
     }

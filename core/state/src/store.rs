@@ -16,7 +16,7 @@ use crate::apply::Restoring;
 use crate::columns::NodeColumns;
 use crate::tables::{
     AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, NamespaceUse, Orders,
-    Versions,
+    Rebalance, Versions,
 };
 use crate::texts::Texts;
 
@@ -90,6 +90,7 @@ pub struct State {
     pub(crate) orders: Orders,
     pub(crate) variables: OrdMap<VariableKey, Arc<Variable>>,
     pub(crate) root_keys: OrdMap<RootKeyId, Arc<RootKey>>,
+    pub(crate) rebalance: Option<Arc<Rebalance>>,
     pub(crate) columns: NodeColumns,
     pub(crate) device_demand: Arc<DeviceDemand>,
     /// Pieces of a saved state on their way.
@@ -200,6 +201,7 @@ impl State {
             orders: Orders::default(),
             variables: OrdMap::new(),
             root_keys: OrdMap::new(),
+            rebalance: None,
             columns: NodeColumns::default(),
             device_demand: Arc::default(),
             restoring: None,

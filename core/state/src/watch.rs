@@ -173,7 +173,7 @@ fn each_key(change: &Change, mut found: impl FnMut(WatchKey)) {
             found(WatchKey::Eval(*id));
             Table::Evals
         }
-        Change::Alloc { .. } | Change::AllocRemoved { .. } => Table::Allocs,
+        Change::Alloc { .. } | Change::AllocRemoved { .. } | Change::Rebalance => Table::Allocs,
         Change::Deployment(_) | Change::DeploymentRemoved(_) => Table::Deployments,
         Change::Service(_) => Table::Services,
         Change::Namespace(_) => Table::Namespaces,

@@ -165,6 +165,7 @@ impl Leader {
             Change::RestartDue(key) => {
                 touched.restarts.insert(key.clone());
             }
+            Change::Rebalance => touched.allocs = true,
             Change::Config => touched.config = true,
             Change::CsiVolume(_) | Change::Volume(_) | Change::Table(state::Table::VolumeClaims) => {
                 touched.opened.csi = true

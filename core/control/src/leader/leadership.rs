@@ -31,6 +31,7 @@ use crate::locks::Locks;
 use crate::plan_apply::PlanApplier;
 use crate::plan_queue::CallId;
 use crate::queue::{Blocked, Opened, Queue};
+use crate::rebalance::Mover;
 use crate::restarter::Restarter;
 use crate::server::{Action, CallError, Event, ServerOptions, ServerStats, Start};
 use crate::token::EvalIds;
@@ -70,6 +71,7 @@ pub(crate) struct Leader {
     pub(super) dependencies: DependencyWatcher,
     pub(super) drainer: Drainer,
     pub(super) restarter: Restarter,
+    pub(super) mover: Mover,
     pub(super) launcher: Launcher,
     pub(super) locks: Locks,
     pub(super) trust: DateTrust,
@@ -90,7 +92,7 @@ pub(crate) struct Leader {
     /// Nodes whose new status is proposed and not committed yet.
     pub(super) statuses_open: BTreeSet<NodeId>,
     pub(super) deployments_open: BTreeSet<DeploymentId>,
-    /// Commands of drains and rolling restarts that the snapshot does not hold yet.
+    /// Commands of drains, rolling restarts and rebalances that the snapshot does not hold yet.
     pub(super) disruptions_open: usize,
     pub(super) updates: VecDeque<Report>,
     pub(super) updates_queued: usize,
@@ -125,6 +127,7 @@ impl Leader {
             watcher: DeploymentWatcher::new(now, options.heartbeat.failover, trust),
             drainer: Drainer::new(trust),
             restarter: Restarter::default(),
+            mover: Mover::default(),
             launcher: Launcher::new(Name::clone(&options.local_zone)),
             locks: Locks::default(),
             trust,

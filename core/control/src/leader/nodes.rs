@@ -94,12 +94,12 @@ impl Leader {
         }
     }
 
-    /// Whether a node drains, or a rolling restart awaits a step.
+    /// Whether a node drains, a rolling restart awaits a step, or a rebalance is in progress.
     pub(super) fn has_disruptions(&self) -> bool {
-        !self.drainer.is_idle() || !self.restarter.is_idle()
+        !self.drainer.is_idle() || !self.restarter.is_idle() || self.snapshot.running_rebalance().is_some()
     }
 
-    /// Moves drains and rolling restarts on, once the state shows what they decided last.
+    /// Moves drains, rolling restarts and the rebalance on, once the state shows what they decided last.
     pub(super) fn look_at_disruptions(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         if self.disruptions_open > 0 || !self.has_disruptions() {
             return;
@@ -107,6 +107,7 @@ impl Leader {
         let mut disruptions = Disruptions::new(&self.snapshot, now, self.applier.plans_in_flight());
         let mut commands = self.drainer.look(&mut disruptions, &mut self.ids);
         commands.extend(self.restarter.look(&mut disruptions));
+        commands.extend(self.mover.look(&mut disruptions, &mut self.ids));
 
         self.disruptions_open = commands.len();
         for command in commands {

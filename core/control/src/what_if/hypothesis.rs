@@ -26,6 +26,8 @@ pub enum Hypothesis {
     },
     /// A job is registered.
     Run(Box<Job>),
+    /// A rebalance begins by this command.
+    Rebalance(Box<Command>),
     /// The count of a group changes.
     Scale {
         /// The job.
@@ -89,7 +91,7 @@ impl Hypothesis {
         match self {
             Self::Run(job) => Some(job.key()),
             Self::Scale { job, .. } => Some(job.clone()),
-            Self::Drain(_) | Self::Lose(_) | Self::Add { .. } => None,
+            Self::Drain(_) | Self::Lose(_) | Self::Add { .. } | Self::Rebalance(_) => None,
         }
     }
 
@@ -133,6 +135,7 @@ impl Hypothesis {
                 };
                 Ok(vec![request::register_job(state, now, request)?.into()])
             }
+            Self::Rebalance(command) => Ok(vec![Cause::Command(command.clone())]),
             Self::Scale { job, group, count } => scale(state, now, seed, job, group, *count),
         }
     }

@@ -37,6 +37,7 @@ mod plans;
 mod publications;
 mod quota_order;
 mod quotas;
+mod rebalancing;
 mod reference;
 mod repairs;
 mod requests;

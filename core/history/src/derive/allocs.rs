@@ -144,7 +144,8 @@ impl Records<'_> {
                 for plan in group.commits.iter().map(|commit| &commit.plan) {
                     for (alloc, stop) in plan.stops.iter().filter_map(|stop| Some((changed(stop.id)?, stop)))
                     {
-                        if let Some(fate) = stopped(alloc, stop.reason).filter(|_| stop.desired.is_terminal())
+                        if let Some(fate) =
+                            stopped(state, alloc, stop.reason).filter(|_| stop.desired.is_terminal())
                         {
                             fates.add(alloc, fate);
                         }
@@ -174,12 +175,15 @@ impl Records<'_> {
 }
 
 /// Returns the fate of an allocation that a plan stops; none for one that had ended by itself.
-fn stopped(alloc: &Alloc, reason: StopReason) -> Option<Fate> {
+fn stopped(state: &State, alloc: &Alloc, reason: StopReason) -> Option<Fate> {
     let (action, words) = match reason {
         _ if matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed) => return None,
         StopReason::Lost | StopReason::Unknown => (Action::AllocLost, "lost with its node"),
         StopReason::NotNeeded => (Action::AllocStopped, "stopped, since the job no longer needs it"),
         StopReason::Updating => (Action::AllocStopped, "stopped for a new version"),
+        StopReason::Migrating | StopReason::GangBroken if state.rebalance_destination(alloc.id).is_some() => {
+            (Action::AllocRebalanced, "stopped to be moved by a rebalance")
+        }
         StopReason::Migrating | StopReason::Tainted if alloc.transition().should_reschedule() => {
             (Action::AllocReplaced, "stopped on request")
         }

@@ -7,6 +7,7 @@ mod job_changes;
 mod jobs;
 mod nodes;
 mod objects;
+mod rebalance;
 
 use std::sync::Arc;
 
@@ -55,6 +56,7 @@ impl<'a> Observation<'a> {
         records.of_nodes(&self.nodes);
         records.of_objects(self.deleted);
         records.of_reports(&self.allocs, &self.checks);
+        records.of_rebalance();
         records.of_deployments();
         records.of_plans();
         records.of_jobs(self.job.as_deref());

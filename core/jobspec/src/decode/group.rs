@@ -44,6 +44,7 @@ pub(super) fn group(reader: &mut Reader<'_>, name: &str) -> TaskGroupDraft {
         stop_after_client_disconnect: reader.duration("stop_after_client_disconnect"),
         max_client_disconnect: reader.duration("max_client_disconnect"),
         max_run_duration: reader.duration("max_run_duration"),
+        rebalance: reader.flag("rebalance"),
         scaling: reader.single("scaling", scaling),
         consul: reader.single("consul", consul),
         prevent_reschedule_on_lost: reader.flag("prevent_reschedule_on_lost"),

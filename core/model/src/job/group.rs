@@ -56,6 +56,8 @@ document! {
         max_client_disconnect: Option<Nanos> = "MaxClientDisconnect" ptr show,
         /// Longest time that an allocation may run.
         max_run_duration: Option<Nanos> = "MaxRunDuration" ptr show,
+        /// Whether a rebalance may move its allocations; it may unless this says no.
+        rebalance: Option<bool> = "Rebalance" omit omit,
         /// Bounds between which autoscalers may move the count.
         scaling: Option<Scaling> = "Scaling" ptr show,
         /// Consul settings of the group.

@@ -101,6 +101,14 @@ impl Placer<'_> {
         }
     }
 
+    /// Takes back [`Self::vacate`] for an allocation of another job.
+    pub(crate) fn reoccupy(&mut self, alloc: &Alloc) {
+        self.cluster.unfree(alloc);
+        if let Some(row) = self.cluster.row(alloc.node) {
+            self.refresh(row);
+        }
+    }
+
     fn keep_free(&mut self, is_kept: bool) {
         for (row, kept) in &*Arc::clone(&self.holds.rows) {
             if is_kept {

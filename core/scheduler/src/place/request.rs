@@ -13,6 +13,6 @@ pub(crate) struct Request {
     pub(crate) index: u32,
     /// Nodes on which earlier attempts failed.
     pub(crate) penalty: BTreeSet<NodeId>,
-    /// Node that has its data; tried first.
+    /// Node that has its data, or to which a rebalance moves it; tried first.
     pub(crate) preferred: Option<NodeId>,
 }

@@ -46,7 +46,7 @@ impl NodeAffinity {
     }
 
     /// The term for a node: -1 to 1.
-    fn score(&self, node: &Node) -> f64 {
+    pub(crate) fn score(&self, node: &Node) -> f64 {
         let sum: f64 =
             self.rules.iter().filter(|(rule, _)| rule.matches(node)).map(|(_, weight)| weight).sum();
         if self.total == 0.0 { 0.0 } else { sum / self.total }

@@ -97,6 +97,7 @@ impl Txn<'_> {
             Command::Quota(command) => self.change_quotas(command),
             Command::Csi(command) => self.change_csi(command),
             Command::Intention(command) => self.change_intentions(command),
+            Command::Rebalance(command) => self.change_rebalance(command),
             Command::Restart(command) => self.change_restart(command),
             Command::UpsertNamespace(namespace) => self.upsert_namespace(namespace),
             _ => {
@@ -129,6 +130,7 @@ impl Txn<'_> {
             | Command::Quota(_)
             | Command::Intention(_)
             | Command::Restart(_)
+            | Command::Rebalance(_)
             | Command::Csi(_)
             | Command::UpsertNamespace(_)
             | Command::RegisterJobs(_)

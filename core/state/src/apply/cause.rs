@@ -40,7 +40,7 @@ impl Cause {
         match command {
             Command::ApplyPlans(_) => Self::Plan,
             Command::UpdateAllocs { .. } => Self::Reports,
-            Command::SetAllocTransitions { .. } => Self::Transitions,
+            Command::SetAllocTransitions { .. } | Command::Rebalance(_) => Self::Transitions,
             Command::RegisterJob(_) | Command::RegisterJobs(_) | Command::AdoptJob(_) => Self::Registration,
             Command::DeregisterJob { .. } => Self::Deregistration,
             Command::UpsertEvals(_) => Self::Evaluations,

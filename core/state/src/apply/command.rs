@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AclCommand, CsiCommand, DependencyResolution, IntentionCommand, JobAdoption, KeyringCommand, Piece,
-    QuotaCommand, RestartCommand, VariableCommand, VolumeCommand,
+    QuotaCommand, RebalanceCommand, RestartCommand, VariableCommand, VolumeCommand,
 };
 use crate::State;
 use crate::tables::ScalingEvent;
@@ -358,6 +358,8 @@ pub enum Command {
     Intention(IntentionCommand),
     /// Begins or cancels the rolling restart of a job.
     Restart(RestartCommand),
+    /// Begins, moves on or cancels the rebalance of the cluster.
+    Rebalance(Box<RebalanceCommand>),
 }
 
 /// A job to register.

@@ -51,7 +51,8 @@ impl Command {
             | Self::Intention(_)
             | Self::Restart(RestartCommand::Begin { .. } | RestartCommand::Cancel(_)) => 2,
             Self::Restart(RestartCommand::BeginPaced { .. } | RestartCommand::Step { .. })
-            | Self::RewindClock { .. } => 3,
+            | Self::RewindClock { .. }
+            | Self::Rebalance(_) => 3,
             Self::UpsertNamespace(namespace) if namespace.has_job_limits() => 3,
             Self::UpsertNamespace(namespace) if namespace.isolate_network => 2,
             Self::SetSchedulerConfig { config, .. } if config.queue.is_some() => 2,
@@ -99,7 +100,9 @@ impl JobRegistration {
 
 /// Returns the level that a server needs to store a job without losing any of it.
 fn job_level(job: &Job) -> u8 {
-    if job.has_device_shares() || job.has_dependencies() || job.has_gangs() || job.has_mesh_proxies() {
+    if job.task_groups.iter().any(|group| group.rebalance.is_some()) {
+        3
+    } else if job.has_device_shares() || job.has_dependencies() || job.has_gangs() || job.has_mesh_proxies() {
         2
     } else {
         u8::from(job.max_concurrent().is_some())

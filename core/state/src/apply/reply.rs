@@ -110,6 +110,12 @@ pub enum ApplyError {
     /// A job is not being restarted.
     #[error("no rolling restart of job {0} is in progress")]
     NoRestartInProgress(JobKey),
+    /// The cluster is being rebalanced already.
+    #[error("a rebalance is in progress")]
+    RebalanceInProgress,
+    /// The cluster is not being rebalanced.
+    #[error("no rebalance is in progress")]
+    NoRebalanceInProgress,
     /// A node does not exist.
     #[error("node {0} not found")]
     NodeNotFound(NodeId),
@@ -333,6 +339,8 @@ pub enum Change {
     LockRenewed(VariableKey),
     /// The rolling restart of a job awaits its next step.
     RestartDue(JobKey),
+    /// The rebalance. Whoever waits for allocations is woken by it.
+    Rebalance,
     /// The scheduler configuration.
     Config,
     /// An ACL object.

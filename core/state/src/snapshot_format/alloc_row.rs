@@ -46,6 +46,8 @@ pub(super) struct RootRow {
     pub(super) namespace_uses: Vec<(Name, crate::tables::NamespaceUse)>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) intentions: Vec<model::Intention>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) rebalance: Option<Arc<crate::tables::Rebalance>>,
 }
 
 /// A version of a job.

@@ -66,6 +66,7 @@ impl State {
                 .map(|(name, used)| (Name::clone(name), *used))
                 .collect(),
             intentions: self.intentions().cloned().collect(),
+            rebalance: self.rebalance.clone(),
             quotas: self.quotas().cloned().collect(),
             csi_volumes: self.csi().volumes().cloned().collect(),
             csi_details: self.csi().all_details().map(|(key, one)| (key.clone(), Arc::clone(one))).collect(),

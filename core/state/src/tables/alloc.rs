@@ -32,7 +32,7 @@ impl State {
     }
 
     /// The allocations of a job, by id.
-    pub fn allocs_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Alloc>> {
+    pub fn allocs_of_job<'s>(&'s self, key: &JobKey) -> impl Iterator<Item = &'s Arc<Alloc>> + use<'s> {
         let ids = self.job_links.get(key).map(|links| &links.allocs);
         ids.into_iter().flat_map(SortedSet::iter).filter_map(|id| self.allocs.get(&id))
     }

@@ -137,6 +137,7 @@ fn apply_kind(error: &ApplyError) -> ErrorKind {
         | ApplyError::TagNotFound { .. }
         | ApplyError::ServiceNotFound(..)
         | ApplyError::NoRestartInProgress(..)
+        | ApplyError::NoRebalanceInProgress
         | ApplyError::NodeNotFound(..)
         | ApplyError::AllocNotFound(..)
         | ApplyError::DeploymentNotFound(..)
@@ -157,6 +158,7 @@ fn apply_kind(error: &ApplyError) -> ErrorKind {
         | ApplyError::DispatchedAlready(..)
         | ApplyError::TagTaken { .. }
         | ApplyError::RestartInProgress(..)
+        | ApplyError::RebalanceInProgress
         | ApplyError::NodeDraining(..)
         | ApplyError::BrokerEnabled
         | ApplyError::PlansOvertaken

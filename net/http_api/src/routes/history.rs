@@ -61,7 +61,7 @@ pub(super) fn may_see(authorized: &Authorized, state: &State, subject: &Subject,
             authorized
                 .allows(Capability::Variables(capability), On::Variables { namespace, path: &subject.name })
         }),
-        SubjectKind::Node => authorized.allows(Capability::NodeRead, On::Cluster),
+        SubjectKind::Node | SubjectKind::Rebalance => authorized.allows(Capability::NodeRead, On::Cluster),
         SubjectKind::NodePool => authorized.allows(Capability::NodePool("read"), On::NodePool(&subject.name)),
         SubjectKind::Quota => quotas::is_name_visible(authorized, state, &subject.name),
         SubjectKind::Settings => authorized.allows(Capability::OperatorRead, On::Cluster),

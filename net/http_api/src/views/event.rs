@@ -109,6 +109,7 @@ impl<'a> Source<'a> {
             Change::Table(_)
             | Change::LockRenewed(_)
             | Change::RestartDue(_)
+            | Change::Rebalance
             | Change::Summary(_)
             | Change::EvalRemoved(_)
             | Change::AllocRemoved { .. }

@@ -87,6 +87,8 @@ pub enum Event {
     Purge,
     /// A node is drained.
     Drain,
+    /// A rebalance begins, or the one in progress is cancelled.
+    Rebalance,
     /// A node takes work again.
     Reopen,
     /// Servers and clients collect all garbage.
@@ -128,6 +130,7 @@ impl Event {
         (Self::Stop, 1),
         (Self::Purge, 1),
         (Self::Drain, 3),
+        (Self::Rebalance, 4),
         (Self::Reopen, 5),
         (Self::Collect, 3),
         (Self::Restore, 1),

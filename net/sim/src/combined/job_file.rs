@@ -140,6 +140,9 @@ impl JobFile {
                 format!(r#"unlimited = true; attempts = 0; delay = "{delay}s"; delay_function = "constant""#);
             self.of_group.push(block("reschedule", &policy));
         }
+        if !is_system && random.chance(1, 3) {
+            self.of_group.push(block("spread", r#"attribute = "${node.unique.name}""#));
+        }
         if !is_system && !is_batch {
             self.of_group.push(block("migrate", &format!("max_parallel = {}; {health}", random.pick(1..3))));
         }

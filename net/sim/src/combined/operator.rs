@@ -3,11 +3,14 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use control::rebalance::{self, Movable, RebalanceRequest};
 use control::request::{
     self, DeregisterJob, DrainNode, Operation, RegisterJob, RequestError, RestartJob, RevertJob, ScaleJob,
     StopAlloc, Submitter,
 };
-use model::{ClientGcOptions, DeploymentStatus, DrainNote, Job, JobLimits, Nanos};
+use model::{ClientGcOptions, DeploymentStatus, DrainNote, EvalStatus, Job, JobLimits, Nanos};
+use state::apply::RebalanceCommand;
+use state::tables::RebalanceGoal;
 use state::{Command, FEATURE_LEVEL, State};
 
 use super::Event;
@@ -113,6 +116,24 @@ impl World {
         let host = self.random.pick(0..self.hosts.len() as u64) as usize;
         let spec = (Nanos::from_secs(self.random.choose(DEADLINES)?), self.random.chance(1, 3));
         self.set_drain(state, host, Some(spec))
+    }
+
+    pub(super) fn rebalance(&mut self, state: &State) -> Option<Hit> {
+        let command = if state.running_rebalance().is_some() {
+            self.random.chance(1, 3).then_some(RebalanceCommand::Cancel)?
+        } else {
+            let waiting = state.evals().filter(|eval| eval.status == EvalStatus::Blocked);
+            let goals = waiting
+                .map(|eval| RebalanceGoal::Fit(eval.job.clone()))
+                .chain([RebalanceGoal::Pack, RebalanceGoal::Spread]);
+            let goal = self.random.choose(goals)?;
+            let movable = Movable { batch: self.random.chance(1, 2), gangs: self.random.chance(1, 2) };
+            let request = RebalanceRequest { goal: goal.clone(), movable, max_moves: None };
+            let (moves, _) = rebalance::search(state, self.date(), &request, &|| true).ok()?;
+            (!moves.is_empty()).then_some(RebalanceCommand::Begin { goal, moves })?
+        };
+        self.servers.propose(Command::Rebalance(Box::new(command)));
+        Some(Hit::Cluster)
     }
 
     pub(super) fn reopen(&mut self, state: &State) -> Option<Hit> {

@@ -272,6 +272,7 @@ impl World {
             Event::StopAlloc => self.stop_alloc(&state),
             Event::Stop | Event::Purge => self.stop(&state, event == Event::Purge),
             Event::Drain => self.drain(&state),
+            Event::Rebalance => self.rebalance(&state),
             Event::Reopen => self.reopen(&state),
             Event::Collect => Some(self.collect()),
             Event::Restore => self.restore(),

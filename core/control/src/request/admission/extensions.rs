@@ -16,6 +16,7 @@ pub(super) fn keep_on_start(job: &mut Job, stored: Option<&Job>) {
     for group in job.task_groups.iter_mut() {
         let Some(old) = stored.group(&group.name) else { continue };
         group.gang.clone_from(&old.gang);
+        group.rebalance = old.rebalance;
         group.depends_on.clone_from(&old.depends_on);
         for task in &mut group.tasks {
             let known = old
@@ -46,6 +47,7 @@ fn used(job: &Job) -> Vec<&'static str> {
         ("gang", job.has_gangs()),
         ("share", job.has_device_shares()),
         ("depends_on", job.has_dependencies()),
+        ("rebalance", job.task_groups.iter().any(|group| group.rebalance.is_some())),
         ("max_concurrent", job.parameterized.as_ref().is_some_and(|block| block.max_concurrent.is_some())),
     ];
     keys.into_iter().filter_map(|(key, is_used)| is_used.then_some(key)).collect()

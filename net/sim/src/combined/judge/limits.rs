@@ -1,4 +1,4 @@
-//! No deployment, drain or rolling restart stops a healthy instance beyond its limit (`help job-files`, "Staying available").
+//! No deployment, drain, rolling restart or rebalance stops a healthy instance beyond its limit (`help job-files`, "Staying available").
 //!
 //! The servers cannot know of a fault at once, so an instance counts as up for [`LAG`] longer, and for as long as they have not
 //! noticed the silence of its host or heard its first report. What these operations took themselves is down at once.
@@ -133,6 +133,8 @@ fn taken_by(commit: &Commit, alloc: &Alloc, was_forced: bool) -> Option<(&'stati
         Some(("rolling restart", commit.after.rolling_restart(&alloc.job_key())?.batch_size))
     } else if alloc.is_terminal() && alloc.reason == StopReason::Updating {
         Some(("deployment", usize::try_from(group.update.as_ref()?.max_parallel).ok()?))
+    } else if matches!(commit.command, Command::Rebalance(_)) {
+        Some(("rebalance", usize::try_from(group.migrate.as_ref()?.max_parallel).ok()?))
     } else if is_drain
         && !was_forced
         && !super::drains::is_overdue(&commit.before, commit.after.now, alloc.node)

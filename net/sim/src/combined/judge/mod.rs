@@ -1,10 +1,12 @@
 //! The promises of the manual as invariants, one subject a file. Each exception is one that the manual makes.
 
+mod contention;
 mod data;
 mod drains;
 mod limits;
 mod plain_search;
 mod progress;
+mod rebalancing;
 mod shortcuts;
 pub(super) mod timers;
 mod writers;
@@ -38,6 +40,7 @@ impl Judge {
     pub(super) fn decision(&mut self, decision: &Decision) -> Verdict {
         self.data.note_moves(decision);
         self.finished.check(decision)?;
+        contention::check_victims(decision)?;
         shortcuts::check(decision)
     }
 
@@ -46,6 +49,8 @@ impl Judge {
         self.writers.follow(commit);
         self.finished.follow(commit)?;
         self.limits.check(commit)?;
+        contention::check_quota_order(commit)?;
+        rebalancing::check(commit)?;
         drains::check(commit, hosts)
     }
 
@@ -59,6 +64,7 @@ impl Judge {
     /// Checks what has to hold some time after the last fault.
     pub(super) fn at_rest(scene: &Scene<'_>) -> Verdict {
         scene.state.check().0.into_iter().try_for_each(Err)?;
+        rebalancing::check_ended(scene.state)?;
         progress::check(scene)
     }
 }
