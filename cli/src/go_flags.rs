@@ -71,7 +71,10 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
 
 /// Tells whether flags may follow a command's arguments. Commands that scripts know from Nomad keep its rule.
 pub(crate) fn are_allowed_anywhere(path: &[&str]) -> bool {
-    matches!(path, ["context" | "dev" | "explain" | "history" | "whatif", ..] | ["job", "usage"])
+    matches!(
+        path,
+        ["context" | "dev" | "explain" | "history" | "rebalance" | "whatif", ..] | ["job", "usage"]
+    )
 }
 
 /// Tells whether the word after a flag is its value.

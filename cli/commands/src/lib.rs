@@ -28,6 +28,7 @@ mod node;
 mod operator;
 mod plugin;
 mod quota;
+mod rebalance;
 mod scaling;
 mod server;
 mod service;
@@ -157,6 +158,7 @@ subcommands! {
         /// Tools for cluster operators
         #[command(subcommand)]
         Operator(OperatorCommand),
+        Rebalance(rebalance::RebalanceArgs),
         /// Simulate a change to the cluster without making it
         #[command(subcommand)]
         Whatif(what_if::WhatIfCommand),

@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 27] = [
+pub(crate) const TOPICS: [Topic; 28] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -39,6 +39,11 @@ pub(crate) const TOPICS: [Topic; 27] = [
         name: "queue",
         about: "Who goes next: gangs, holds for large jobs, and fair shares between teams",
         text: include_str!("../../docs/queue.md"),
+    },
+    Topic {
+        name: "rebalancing",
+        about: "Moving what runs: to free nodes, repair spreads, or make room for a job",
+        text: include_str!("../../docs/rebalancing.md"),
     },
     Topic {
         name: "dependencies",

@@ -58,6 +58,7 @@ mod plugins;
 mod process;
 mod python_nomad;
 mod queue;
+mod rebalancing;
 mod recorded;
 #[path = "../cli/agent.rs"]
 mod recorded_agent;
@@ -158,6 +159,13 @@ const DRILL_GROUPS: &[Group] = &[
     (&[], DRILLS),
     (&[CSI, POSTGRES], drills::postgres::TESTS),
     (&[NETWORKS, PYTHON, Isolation, networking::PROGRAMS], networking::TESTS),
+    (
+        &[Program("busybox")],
+        &[(
+            "a_rebalance_loses_no_request_when_the_leader_dies",
+            rebalancing::loses_no_request_when_the_leader_dies,
+        )],
+    ),
     (&[Isolation], &[("a_night_is_told_after_gc_and_a_change_of_leader", night::is_told_in_the_morning)]),
     (
         &[PYTHON],

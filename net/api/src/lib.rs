@@ -28,9 +28,9 @@ pub use connector::Connector;
 pub use endpoint::{
     AclApi, ActionRequest, AgentApi, AllocsApi, ClientApi, CsiApi, CsiSecrets, DeploymentsApi,
     DispatchRequest, EvalsApi, ExecRequest, ExplainApi, IntentionsApi, JobsApi, LockAction, MonitorQuery,
-    NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi, RegisterRequest,
-    ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi, VersionDiff,
-    VolumesApi,
+    NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi, RebalanceApi,
+    RegisterRequest, ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi,
+    VersionDiff, VolumesApi,
 };
 pub use error::{ApiError, ConnectFailure};
 pub use http::Method;

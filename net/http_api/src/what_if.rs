@@ -78,10 +78,14 @@ impl WhatIfQuestion {
         seed: u128,
         is_wanted: &dyn Fn() -> bool,
     ) -> Result<WhatIf, ApiError> {
-        let deadline = Instant::now() + TIME_LIMIT;
-        what_if(state, now, region, &self.0, seed, &|| is_wanted() && Instant::now() < deadline)
-            .map_err(impossible)
+        what_if(state, now, region, &self.0, seed, &within_time_limit(is_wanted)).map_err(impossible)
     }
+}
+
+/// Returns whether to go on with an answer that is begun now.
+pub(crate) fn within_time_limit(is_wanted: &dyn Fn() -> bool) -> impl Fn() -> bool {
+    let deadline = Instant::now() + TIME_LIMIT;
+    move || is_wanted() && Instant::now() < deadline
 }
 
 fn impossible(error: WhatIfError) -> ApiError {

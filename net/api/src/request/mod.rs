@@ -15,6 +15,7 @@ mod job_action;
 mod job_statuses;
 mod lifetime;
 mod node;
+mod rebalance;
 mod search;
 mod secret_text;
 mod trust;
@@ -45,6 +46,7 @@ pub use job_action::{
 pub use job_statuses::{JobReference, JobStatusesRequest};
 pub use lifetime::Lifetime;
 pub use node::{DrainNodeRequest, DrainSpec, NodeEligibilityRequest};
+pub use rebalance::RebalanceRequest;
 pub use search::{FuzzySearchRequest, SearchRequest};
 pub use secret_text::SecretText;
 pub use trust::{HostCertificateRequest, JoinTokenRequest, RolloverRequest};

@@ -27,6 +27,7 @@ mod omitted;
 mod plan;
 mod queue;
 mod quota;
+mod rebalance;
 mod search;
 mod service;
 mod trust;
@@ -86,6 +87,7 @@ pub use queue::{HeldRoomView, HoldView, NamespaceShareView, QueuedJob, UnmetDepe
 pub use quota::{
     QuotaDeviceView, QuotaLimitView, QuotaResourcesView, QuotaStorageView, QuotaUsageView, QuotaView,
 };
+pub use rebalance::{RebalanceGain, RebalanceMove, RebalanceView, SpreadChangeView};
 pub use search::SearchResponse;
 pub use service::{
     IntentionCheckView, IntentionView, NamespaceServicesView, ServiceCheckView, ServiceStub, ServiceView,

@@ -103,7 +103,7 @@ async fn answer<C: Cluster>(call: Call<C>, subject: Subject) -> Result<Json<Expl
     EXPLANATIONS.run_scheduler(work).await?
 }
 
-fn may_read(authorized: &Authorized, namespace: &str) -> bool {
+pub(super) fn may_read(authorized: &Authorized, namespace: &str) -> bool {
     authorized.allows(READ[0], On::Namespace(namespace))
 }
 
@@ -203,15 +203,21 @@ pub(super) async fn simulate<C: Cluster, T: Send + 'static>(
     finish: fn(WhatIfView, u64) -> T,
 ) -> Result<T, ApiError> {
     let (backend, authorized) = (Arc::clone(&call.backend), call.authorized.clone());
+    in_simulation_lane(move |is_wanted| {
+        let state = backend.snapshot();
+        let what =
+            question.answer(&state, backend.now(), backend.region(), backend.random_id(), is_wanted)?;
+        Ok(finish(views::what_if(&what, &|namespace| may_read(&authorized, namespace)), state.index))
+    })
+    .await
+}
+
+/// Runs long work of the scheduler, which can ask whether its caller still waits.
+pub(super) async fn in_simulation_lane<T: Send + 'static>(
+    work: impl FnOnce(&dyn Fn() -> bool) -> Result<T, ApiError> + Send + 'static,
+) -> Result<T, ApiError> {
     // A caller who leaves drops this future, and with it the last strong reference.
     let presence = Arc::new(());
     let caller = Arc::downgrade(&presence);
-
-    let work = move || {
-        let (state, is_wanted) = (backend.snapshot(), || caller.strong_count() > 0);
-        let what =
-            question.answer(&state, backend.now(), backend.region(), backend.random_id(), &is_wanted)?;
-        Ok(finish(views::what_if(&what, &|namespace| may_read(&authorized, namespace)), state.index))
-    };
-    SIMULATIONS.run_scheduler(work).await?
+    SIMULATIONS.run_scheduler(move || work(&|| caller.strong_count() > 0)).await?
 }

@@ -70,6 +70,7 @@ mod operator_snapshot;
 mod pages;
 mod quotas;
 mod reading;
+mod rebalance;
 mod scaling;
 mod scheduler_workers;
 mod search;
@@ -125,6 +126,7 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         evaluations::routes(),
         deployments::routes(),
         explain::routes(),
+        rebalance::routes(),
         history::routes(),
         usage::routes(),
         search::routes(),

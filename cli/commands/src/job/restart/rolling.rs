@@ -1,18 +1,10 @@
 //! `job restart -rolling`: begins a restart on the servers, and follows it.
 
-use std::time::Duration;
-
 use api::view::RestartView;
-use api::{ApiError, Client, Query, Reply};
-use frontend::follow::say;
+use api::{Client, Reply};
+use frontend::follow::{next_step, say};
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Context, Exit};
-use tokio::time::{Instant, sleep};
-
-const WAIT: Duration = Duration::from_secs(30);
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// The time for which the servers may be unreachable, as during an election.
-const OUTAGE_TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(super) struct Rolling<'a> {
     pub(super) context: &'a Context<'a>,
@@ -67,24 +59,9 @@ impl Rolling<'_> {
 
     /// Waits for the next step.
     async fn next(&self, last: &RestartView) -> Result<Reply<RestartView>, CommandError> {
-        let mut heard = Instant::now();
-        loop {
-            let query = Query { index: last.modify_index, wait: Some(WAIT), ..Query::default() };
-            match self.client.jobs().last_restart(self.job, query).await {
-                Ok(reply) if reply.value.create_index != last.create_index => {
-                    return Err(CommandError::failed("The restart has ended, and another one has begun"));
-                }
-                Ok(reply) if reply.value.modify_index > last.modify_index => return Ok(reply),
-                Ok(_) => heard = Instant::now(),
-                Err(error)
-                    if matches!(error, ApiError::Status { status: 403 | 404, .. })
-                        || heard.elapsed() > OUTAGE_TIMEOUT =>
-                {
-                    return Err(CommandError::request("following the restart", &error));
-                }
-                Err(_) => sleep(RETRY_PAUSE).await,
-            }
-        }
+        let indexes = |view: &RestartView| (view.create_index, view.modify_index);
+        let read = async |query| self.client.jobs().last_restart(self.job, query).await;
+        next_step("restart", indexes(last), read, indexes).await
     }
 }
 

@@ -1,0 +1,62 @@
+//! Following a rebalance to its end.
+
+use api::view::RebalanceView;
+use api::{Client, Reply};
+use frontend::follow::{next_step, say};
+use frontend::{CommandError, CommandResult, Context, Exit};
+
+use super::show::{name, progress};
+
+pub(super) async fn follow(
+    context: &Context<'_>,
+    client: &Client,
+    mut reply: Reply<RebalanceView>,
+    detach: bool,
+) -> CommandResult {
+    context.ui.print("");
+    say(context, true, "The servers move the allocations. To end that, run 'nomadctl rebalance -cancel'");
+
+    let gain = reply.raw["Gain"].take();
+    while !detach && reply.value.status == "running" {
+        let last = reply.value;
+        let read = async |query| client.rebalance().last(query).await;
+        let indexes = |view: &RebalanceView| (view.create_index, view.modify_index);
+        reply = next_step("rebalance", indexes(&last), read, indexes).await?;
+        report_changes(context, &last, &reply.value);
+    }
+
+    reply.raw["Gain"] = gain;
+    context.ui.document(&reply.raw);
+    let RebalanceView { status, status_description, .. } = &reply.value;
+    let done = progress(&reply.value);
+    match status.as_str() {
+        "running" => {}
+        "successful" => say(context, true, &format!("Rebalance finished: {done}")),
+        "cancelled" => return Err(CommandError::failed(format!("Rebalance cancelled after {done}"))),
+        _ => {
+            return Err(CommandError::failed(format!(
+                "Rebalance {status} after {done}: {status_description}"
+            )));
+        }
+    }
+    Ok(Exit::OK)
+}
+
+fn report_changes(context: &Context<'_>, last: &RebalanceView, next: &RebalanceView) {
+    for (_, step) in last.moves.iter().zip(&next.moves).filter(|(before, after)| before.phase != after.phase)
+    {
+        let news = match step.phase.as_str() {
+            "moving" => format!("is moving from {} to {}", step.from.name, step.to.name),
+            "done" => format!("is healthy on {}", step.to.name),
+            "skipped" => "is skipped: it has ended, or something else has taken it".to_owned(),
+            _ => continue,
+        };
+        say(context, false, &format!("{} {news}", name(step)));
+    }
+    if next.status == "running"
+        && next.status_description != last.status_description
+        && !next.status_description.is_empty()
+    {
+        say(context, false, &format!("{} done; {}", progress(next), next.status_description));
+    }
+}
