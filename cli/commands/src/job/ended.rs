@@ -91,14 +91,11 @@ pub(super) fn task_exit<'a>(allocs: &[&'a AllocStub]) -> Option<TaskExit<'a>> {
 
 /// Returns the client's message about the first allocation that it cut off, or about the first task that failed.
 pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
-    // These follow every failure and name none.
-    const AFTERMATH: [&str; 4] = ["Not Restarting", "Alloc Unhealthy", "Killed", "Terminated"];
     if allocs.iter().any(|alloc| alloc.client_description == EXPIRED) {
         return Some(EXPIRED.to_owned());
     }
     let (task, state) = allocs.iter().flat_map(|alloc| &alloc.task_states).find(|(_, state)| state.failed)?;
-    let event = state.events.iter().rfind(|event| !AFTERMATH.contains(&event.kind.as_str()))?;
-    (event.kind != "Started").then(|| format!("task {task:?}: {}", event.display_message))
+    Some(format!("task {task:?}: {}", state.telling_event()?.display_message))
 }
 
 /// Whether its client killed a task although the work was not done, as a dev cluster does when it ends. Sidecars and the

@@ -2,14 +2,11 @@
 
 use std::fmt;
 
-use api::view::{TaskEventView, TaskStateView};
+use api::view::{FailureStage, TaskEventView, TaskStateView};
 use serde::Serialize;
 
 use crate::format::Length;
 
-/// Events of a task that could not be started.
-const START_FAILURES: [&str; 5] =
-    ["Driver Failure", "Failed Validation", "Setup Failure", "Failed Artifact Download", "Task hook failed"];
 /// Events of a task that is waiting for a download.
 const DOWNLOADS: [&str; 3] = ["Driver", "Downloading Artifacts", "Download Progress"];
 /// Characters of a line that are shown.
@@ -66,26 +63,13 @@ pub(super) fn download(task: &TaskStateView) -> Option<&TaskEventView> {
 
 /// Returns the latest failure of a task. An exit that somebody asked for is none.
 pub(super) fn failure(task: &TaskStateView) -> Option<(NewsKind, &TaskEventView)> {
-    let (mut latest, mut was_told_to_stop) = (None, false);
-    for (index, event) in task.events.iter().enumerate() {
-        match event.kind.as_str() {
-            "Started" => was_told_to_stop = false,
-            "Killing" | "Restart Signaled" => was_told_to_stop = true,
-            // What preceded the oldest event is not known.
-            "Terminated" if index > 0 && !was_told_to_stop => {
-                // A service fails by ending at all.
-                let next = task.events.get(index + 1).map(|next| next.kind.as_str());
-                let has_error_code = event.details.get("exit_code").is_some_and(|code| code != "0");
-                if has_error_code || matches!(next, Some("Restarting" | "Not Restarting")) {
-                    latest = Some((NewsKind::Exited, event));
-                }
-            }
-            "Alloc Unhealthy" => latest = latest.or(Some((NewsKind::Unhealthy, event))),
-            kind if START_FAILURES.contains(&kind) => latest = Some((NewsKind::StartFailed, event)),
-            _ => {}
-        }
-    }
-    latest
+    let (stage, event) = task.failure_event()?;
+    let kind = match stage {
+        FailureStage::Start => NewsKind::StartFailed,
+        FailureStage::Run => NewsKind::Exited,
+        FailureStage::Health => NewsKind::Unhealthy,
+    };
+    Some((kind, event))
 }
 
 /// Shortens a line, and removes colours and whatever else could control the terminal.

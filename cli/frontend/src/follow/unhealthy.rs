@@ -18,8 +18,6 @@ const MAX_REASON: usize = 300;
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The event with which a client declares an allocation unhealthy.
 const VERDICT: &str = "Alloc Unhealthy";
-/// Events that follow a problem and do not name it.
-const AFTERMATH: [&str; 5] = [VERDICT, "Restarting", "Not Restarting", "Started", "Killed"];
 
 /// The unhealthy allocations of one deployment that were explained so far.
 pub(super) struct UnhealthyAllocs {
@@ -108,8 +106,7 @@ fn task_problem(alloc: &AllocStub) -> Option<String> {
         .iter()
         .filter(|(_, task)| task.failed || task.restarts > 0 || task.state == "pending");
     let (name, task) = troubled.max_by_key(|(_, task)| (task.failed, task.restarts, task.events.len()))?;
-    let event = task.events.iter().rfind(|event| !AFTERMATH.contains(&event.kind.as_str()))?;
-    Some(format!("task {name:?}: {}", event.display_message))
+    Some(format!("task {name:?}: {}", task.telling_event()?.display_message))
 }
 
 async fn failing_check(client: &Client, alloc: &AllocStub) -> Option<String> {

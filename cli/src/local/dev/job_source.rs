@@ -142,7 +142,7 @@ impl FailureReporter {
 
     pub(super) async fn report(&mut self, client: &Client, mut allocs: Vec<AllocStub>) -> Vec<TaskNews> {
         for task in allocs.iter_mut().flat_map(|alloc| alloc.task_states.values_mut()) {
-            task.events.retain(|event| event.time >= self.since.0);
+            task.forget_before(self.since.0);
         }
         self.tasks.report(client, &allocs).await
     }

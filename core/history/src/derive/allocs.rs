@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, AllocUpdate, ClientStatus, JobKey, StopReason, TaskEventKind, TaskState};
+use model::{
+    Alloc, AllocUpdate, ClientStatus, Incident, JobKey, StopReason, TaskEventKind, TaskFailure, TaskState,
+};
 use state::{Change, Command, State};
 
 use super::Records;
@@ -209,37 +211,22 @@ fn empty_disk(event: &TaskEventKind) -> Option<&str> {
     (**kind == *TaskEventKind::EPHEMERAL_DISK).then_some(&**message)
 }
 
-/// Returns the failures and restarts that a report adds to a task. An exit that was asked for is no failure.
+/// Returns the failures and restarts that a report adds to a task.
 fn task_events(old: Option<&TaskState>, new: &TaskState) -> Vec<(Action, String)> {
-    let (mut found, mut is_requested, mut has_exited_well) = (Vec::new(), false, false);
-    for event in &new.events {
-        let news = match &event.kind {
-            TaskEventKind::Started | TaskEventKind::Killing { .. } => {
-                (is_requested, has_exited_well) = (event.kind != TaskEventKind::Started, false);
-                event.kind.failure().map(|words| (Action::TaskFailed, words))
-            }
-            TaskEventKind::RestartSignal { reason } => {
-                is_requested = true;
-                let action = if reason.starts_with("healthcheck") {
-                    Action::TaskFailed
-                } else {
-                    Action::TaskRestarted
-                };
-                Some((action, format!("was restarted: {reason}")))
-            }
-            // This verdict follows from a failure, which has its own record.
-            TaskEventKind::AllocUnhealthy { .. } if new.failed => None,
-            TaskEventKind::Terminated { .. } if is_requested => None,
-            TaskEventKind::Restarting { .. } if has_exited_well => {
-                Some((Action::TaskFailed, "exited with code 0, although it has to keep running".to_owned()))
-            }
-            kind => {
-                let failure = kind.failure();
-                has_exited_well = matches!(kind, TaskEventKind::Terminated { .. }) && failure.is_none();
-                failure.map(|words| (Action::TaskFailed, words))
-            }
-        };
-        found.extend(news.filter(|_| old.is_none_or(|old| !old.events.contains(event))));
-    }
-    found
+    let was_known = |position: usize, incident: Incident<'_>| {
+        // A clean exit turns into a failure only with the restart that follows it.
+        let deciding = position + usize::from(incident == Incident::Failed(TaskFailure::EndedEarly));
+        old.zip(new.events.get(deciding)).is_some_and(|(old, event)| old.events.contains(event))
+    };
+    let news = new.incidents().filter(|(position, incident)| !was_known(*position, *incident));
+    news.filter_map(|(_, incident)| match incident {
+        Incident::Restarted(reason) => Some((Action::TaskRestarted, format!("was restarted: {reason}"))),
+        // This verdict follows from a failure, which has its own record.
+        Incident::Failed(TaskFailure::Unhealthy(_)) if new.failed => None,
+        Incident::Failed(failure @ TaskFailure::EndedEarly) => {
+            Some((Action::TaskFailed, format!("{failure}, although it has to keep running")))
+        }
+        Incident::Failed(failure) => Some((Action::TaskFailed, failure.to_string())),
+    })
+    .collect()
 }

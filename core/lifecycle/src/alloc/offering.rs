@@ -80,7 +80,8 @@ impl AllocMachine {
         // A result that comes after the check was ended.
         let Some(track) = self.checks.get_mut(id) else { return };
         if track.note(now.uptime, started, restart.as_ref(), outcome) {
-            let reason = Name::from(format!("healthcheck: check {:?} unhealthy", &*name));
+            let reason =
+                Name::from(format!("{}: check {:?} unhealthy", model::TaskEventKind::FAILED_CHECK, &*name));
             for task in tasks {
                 self.tell_task(now, &task, task::Event::Unhealthy { reason: reason.clone() }, actions);
             }

@@ -15,6 +15,7 @@ mod update;
 mod wait_reason;
 
 pub use alloc_record::{Alloc, AllocRare, AllocRestart, AllocState, DeploymentHealth, NetworkStatus};
+pub use failure::{Incident, TaskFailure};
 pub use metrics::{AllocMetric, NodeScore, Obstacle, PassMetrics, ScorePart};
 pub use near_miss::{ExhaustedAsk, Lack, NearMiss};
 pub use reschedule::{RescheduleEvent, RescheduleTracker};

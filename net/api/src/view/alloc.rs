@@ -226,6 +226,8 @@ view! {
         finished_at: String,
         /// Its events, oldest first.
         events: Vec<TaskEventView>,
+        /// The last thing that went wrong with it. Nomad and agents before 0.4 do not say.
+        failure: Option<super::TaskFailureView>,
     }
 
     /// Something that happened to a task.

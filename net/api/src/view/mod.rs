@@ -30,6 +30,7 @@ mod quota;
 mod rebalance;
 mod search;
 mod service;
+mod task_failure;
 mod trust;
 mod variable;
 mod volume;
@@ -92,6 +93,7 @@ pub use search::SearchResponse;
 pub use service::{
     IntentionCheckView, IntentionView, NamespaceServicesView, ServiceCheckView, ServiceStub, ServiceView,
 };
+pub use task_failure::{FailureStage, TaskFailureView};
 pub use trust::{AuthorityView, HostCertificateView, JoinTokenSocket, JoinTokenView, RolloverView};
 pub use variable::{RootKeyView, RotationAnswer, VariableLockView, VariableView};
 pub use volume::{VolumeAnswer, VolumeCapabilityView, VolumeClaimView, VolumeView};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::view::TaskFailureView;
 use model::{TaskEvent, TaskState, TaskStates};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -19,6 +20,9 @@ pub(super) struct TaskStatesView<'a>(Option<BTreeMap<&'a str, Lazy<'a, TaskState
 struct TaskStateView<'a> {
     events: Vec<Lazy<'a, TaskEvent, TaskEventView<'a>>>,
     failed: bool,
+    /// Ours, not Nomad's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failure: Option<TaskFailureView>,
     finished_at: Time,
     last_restart: Time,
     paused: &'a str,
@@ -38,6 +42,11 @@ impl<'a> From<&'a TaskState> for TaskStateView<'a> {
         Self {
             events: state.events.iter().map(Lazy::new).collect(),
             failed: state.failed,
+            failure: state.last_failure().map(|(event, failure)| TaskFailureView {
+                kind: failure.kind().to_owned(),
+                description: failure.to_string(),
+                event,
+            }),
             finished_at: Time(state.finished_at),
             last_restart: Time(state.last_restart),
             paused: "",

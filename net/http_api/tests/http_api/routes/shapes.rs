@@ -56,6 +56,7 @@ const OPTIONAL: &[&str] = &[
     "[].FailedTGAllocs",
     "[].JobModifyIndex",
     "**.ClassEligibility",
+    "**.Failure",
     "**.FollowupEvalID",
     "**.NearestMiss",
     "**.NextAllocation",

@@ -1,0 +1,88 @@
+//! The failure of a task: as its agent has decided it, or else as its events suggest.
+
+use super::{TaskEventView, TaskStateView, view};
+
+/// Events of a task that could not be started.
+const START_FAILURES: [&str; 5] =
+    ["Driver Failure", "Failed Validation", "Setup Failure", "Failed Artifact Download", "Task hook failed"];
+/// Events that follow a problem and do not name it.
+const AFTERMATH: [&str; 5] = ["Alloc Unhealthy", "Restarting", "Not Restarting", "Started", "Killed"];
+
+view! {
+    /// The last thing that went wrong with a task.
+    TaskFailureView {
+        /// `start`, `exit`, `signal`, `out-of-memory`, `driver`, `killed`, `check` or `unhealthy`.
+        kind: String,
+        /// The same in words that follow the task's name.
+        description: String,
+        /// The position of its event among the task's.
+        event: usize,
+    }
+}
+
+/// The stage of a task's life at which it has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureStage {
+    /// It could not be started.
+    Start,
+    /// It ran, and has ended or was ended.
+    Run,
+    /// It runs, but did not become healthy.
+    Health,
+}
+
+impl TaskStateView {
+    /// Returns the event of its last failure. An exit that somebody asked for is none.
+    #[must_use]
+    pub fn failure_event(&self) -> Option<(FailureStage, &TaskEventView)> {
+        let Some(failure) = &self.failure else { return self.guess_failure() };
+        let stage = match failure.kind.as_str() {
+            "start" => FailureStage::Start,
+            "unhealthy" => FailureStage::Health,
+            _ => FailureStage::Run,
+        };
+        Some((stage, self.events.get(failure.event)?))
+    }
+
+    /// Returns the event that says most about why it does not run: its failure, or else what it last did.
+    #[must_use]
+    pub fn telling_event(&self) -> Option<&TaskEventView> {
+        let failure = self.failure_event().filter(|(stage, _)| *stage != FailureStage::Health);
+        failure
+            .map(|(_, event)| event)
+            .or_else(|| self.events.iter().rfind(|event| !AFTERMATH.contains(&event.kind.as_str())))
+    }
+
+    /// Drops the events before a time, and its failure if that is among them.
+    pub fn forget_before(&mut self, time: i64) {
+        let old = self.events.iter().take_while(|event| event.time < time).count();
+        self.events.drain(..old);
+        self.failure = self
+            .failure
+            .take()
+            .and_then(|failure| Some(TaskFailureView { event: failure.event.checked_sub(old)?, ..failure }));
+    }
+
+    fn guess_failure(&self) -> Option<(FailureStage, &TaskEventView)> {
+        let (mut latest, mut was_told_to_stop) = (None, false);
+        for (index, event) in self.events.iter().enumerate() {
+            match event.kind.as_str() {
+                "Started" => was_told_to_stop = false,
+                "Killing" | "Restart Signaled" => was_told_to_stop = true,
+                // What preceded the oldest event is not known.
+                "Terminated" if index > 0 && !was_told_to_stop => {
+                    // A service fails by ending at all.
+                    let next = self.events.get(index + 1).map(|next| next.kind.as_str());
+                    let has_error_code = event.details.get("exit_code").is_some_and(|code| code != "0");
+                    if has_error_code || matches!(next, Some("Restarting" | "Not Restarting")) {
+                        latest = Some((FailureStage::Run, event));
+                    }
+                }
+                "Alloc Unhealthy" => latest = latest.or(Some((FailureStage::Health, event))),
+                kind if START_FAILURES.contains(&kind) => latest = Some((FailureStage::Start, event)),
+                _ => {}
+            }
+        }
+        latest
+    }
+}
