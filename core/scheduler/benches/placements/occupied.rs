@@ -5,9 +5,10 @@
 
 use std::sync::Arc;
 
-use model::{HostVolume, Job, Node, SchedulerConfig};
+use model::{CsiNodePlugin, HostVolume, Job, Node, SchedulerConfig};
 use serde_json::{Value, json};
-use state::{Builder, Snapshot};
+use state::apply::CsiCommand;
+use state::{Builder, Command, Entry, Snapshot};
 
 use crate::cluster::{Random, cluster_of, committed, job, job_requesting, node, placed, register, with_job};
 use crate::measure::median;
@@ -60,6 +61,13 @@ fn probes() -> Vec<(&'static str, Job)> {
         ("static port", group(static_port(8_000))),
         ("bandwidth", group(bandwidth())),
         ("host volume", group(volume())),
+        ("NUMA", task(json!({"CPU": 0, "Cores": 2, "NUMA": {"Affinity": "require"}}))),
+        ("device ID", task(gpu_by_id())),
+        (
+            "distinct_property",
+            group(json!({"Constraints": [{"Operand": "distinct_property", "LTarget": "${meta.rack}"}]})),
+        ),
+        ("CSI volume", group(csi_volume())),
         ("plain, fits nowhere", task(json!({"CPU": 60_000}))),
         ("GPU, fits nowhere", task(too_large.clone())),
         ("plain, preempting", Job { priority: 90, ..task(json!({"CPU": 40_000})) }),
@@ -85,12 +93,17 @@ fn occupied_cluster(nodes: u32) -> Snapshot {
 
     let mut config = SchedulerConfig::initial();
     config.preemption.service = true;
-    Arc::new(Builder::from_state((*snapshot).clone()).config(config).build())
+    let mut state = Builder::from_state((*snapshot).clone()).config(config).build();
+    let volume = testkit::csi_volume("shared", &["multi-node-multi-writer"]);
+    let entry = Entry::new(state.now, Command::Csi(CsiCommand::Register(vec![volume])));
+    state.apply(state.index + 1, &entry).reply.unwrap();
+    Arc::new(state)
 }
 
 fn node_with_volume(number: u32) -> Node {
     let mut node = node(number);
     node.host_volumes.insert("data".into(), HostVolume { path: "/srv/data".into(), ..HostVolume::default() });
+    node.csi_plugins.insert("ebs".into(), CsiNodePlugin { healthy: true, ..CsiNodePlugin::default() });
     node
 }
 
@@ -127,6 +140,18 @@ fn job_with(count: u32, resources: &Value, group: &Value) -> Job {
 
 fn gpu(share: Option<f64>) -> Value {
     json!({"Devices": [{"Name": "nvidia/gpu", "Count": 1, "Share": share}]})
+}
+
+fn gpu_by_id() -> Value {
+    let mut resources = gpu(None);
+    resources["Devices"][0]["Constraints"] =
+        json!([{"LTarget": "${device.ids}", "Operand": "regexp", "RTarget": "-0$"}]);
+    resources
+}
+
+fn csi_volume() -> Value {
+    let access = ("multi-node-multi-writer", "file-system");
+    json!({"Volumes": {"data": {"Name": "data", "Type": "csi", "Source": "shared", "AccessMode": access.0, "AttachmentMode": access.1}}})
 }
 
 fn dynamic_ports() -> Value {
