@@ -281,6 +281,12 @@ impl<'a> Cluster<'a> {
         self.snapshot.columns().chunks()[slot / CHUNK].priority_floor[slot % CHUNK]
     }
 
+    /// Returns amounts that no allocation of a row exceeds.
+    pub(crate) fn largest_alloc(&self, row: usize) -> Amounts {
+        let slot = self.candidate_set.rows[row].slot as usize;
+        amounts(&self.snapshot.columns().chunks()[slot / CHUNK].largest.at(slot % CHUNK))
+    }
+
     /// The rows that changed or were looked at closely, with their ports, cores and devices where those were looked at.
     pub(crate) fn changed(&self) -> impl Iterator<Item = (usize, Option<&LazyUse<'a>>)> {
         self.changed.iter().map(|changed| (changed.row as usize, changed.detail.as_deref()))

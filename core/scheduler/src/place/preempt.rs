@@ -31,6 +31,8 @@ const PRIORITY_GAP: i64 = 10;
 const PARALLEL_PENALTY: f64 = 50.0;
 /// Members of an evicted gang that count toward the cost; it hardly grows beyond that.
 const COUNTED_MEMBERS: u32 = 256;
+/// Victims that count toward the bound of a row.
+const MOST_BOUND_VICTIMS: usize = 32;
 
 /// Whether jobs of a kind may preempt others.
 pub(super) const fn may_preempt(config: &SchedulerConfig, kind: JobKind) -> bool {
@@ -160,7 +162,8 @@ impl GroupPass {
 
     /// Returns the full rows that may have victims, each with its bound, best first.
     ///
-    /// The bound assumes the best devices and a single victim of the lowest priority, so it needs no allocation to be read.
+    /// The bound assumes the best devices, and victims that have the lowest priority and the largest size of the row, so it
+    /// needs no allocation to be read.
     fn preemptible_rows(
         &self,
         cluster: &Cluster<'_>,
@@ -185,7 +188,9 @@ impl GroupPass {
                 picked: Picked::default(),
                 devices,
             };
-            self.preempting_terms(cluster, row, &after, request, &[floor.into()]).mean()
+            let victims = fewest_victims(after.used.minus(cluster.has(row)), cluster.largest_alloc(row));
+            let priorities = &[floor.into(); MOST_BOUND_VICTIMS][..victims];
+            self.preempting_terms(cluster, row, &after, request, priorities).mean()
         };
 
         let highest_victim = self.job().priority - PRIORITY_GAP;
@@ -339,6 +344,13 @@ impl GroupPass {
         });
         solves.or_else(|| open().next()).cloned()
     }
+}
+
+/// Returns how many allocations must go at least to free the `missing` amounts, if none is beyond `largest`.
+fn fewest_victims(missing: Amounts, largest: Amounts) -> usize {
+    let for_cpu = missing.cpu_mhz.div_ceil(largest.cpu_mhz.max(1));
+    let for_memory = missing.memory_mb.div_ceil(largest.memory_mb.max(1));
+    usize::try_from(for_cpu.max(for_memory)).unwrap_or(usize::MAX).clamp(1, MOST_BOUND_VICTIMS)
 }
 
 fn highest_priority(victims: &[Arc<Alloc>]) -> i64 {

@@ -86,6 +86,8 @@ pub struct NodeChunk {
     pub ready: [u8; CHUNK],
     /// No allocation of the node has a lower priority. It rises only after the node was empty, so it may differ between servers.
     pub priority_floor: [i16; CHUNK],
+    /// No allocation of the node uses more of a quantity. Like the floor, it is reset only after the node was empty.
+    pub largest: RoomColumns,
     /// Ports, cores, devices and volumes.
     pub held: HeldColumns,
 }
@@ -104,6 +106,7 @@ impl NodeChunk {
             batch_allocs: [0; CHUNK],
             ready: [0; CHUNK],
             priority_floor: [0; CHUNK],
+            largest: RoomColumns::new(),
             held: HeldColumns::new(),
         }
     }

@@ -197,8 +197,12 @@ impl NodeColumns {
         chunk.batch_allocs[row] += u32::from(alloc.job.kind().is_batch());
 
         let priority = i16::try_from(alloc.job.priority).unwrap_or(i16::MIN);
-        if chunk.allocs[row] == 1 || priority < chunk.priority_floor[row] {
+        if chunk.allocs[row] == 1 {
             chunk.priority_floor[row] = priority;
+            chunk.largest.set(row, room);
+        } else {
+            chunk.priority_floor[row] = chunk.priority_floor[row].min(priority);
+            chunk.largest.set(row, chunk.largest.at(row).max(&room));
         }
 
         if ExclusiveResources::concerns(alloc) {

@@ -64,6 +64,17 @@ impl Room {
         }
     }
 
+    /// The larger of both in each quantity.
+    #[must_use]
+    pub fn max(&self, other: &Self) -> Self {
+        Self {
+            cpu_mhz: self.cpu_mhz.max(other.cpu_mhz),
+            memory_mb: self.memory_mb.max(other.memory_mb),
+            disk_mb: self.disk_mb.max(other.disk_mb),
+            mbits: self.mbits.max(other.mbits),
+        }
+    }
+
     /// Whether every quantity is at most that of `other`.
     #[must_use]
     pub const fn fits_in(&self, other: &Self) -> bool {
