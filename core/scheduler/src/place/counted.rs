@@ -65,7 +65,7 @@ impl Counted {
     }
 
     /// Whether nodes are kept off by how many allocations share a property with them.
-    pub(crate) const fn limits_properties(&self) -> bool {
+    const fn limits_properties(&self) -> bool {
         !self.properties.is_empty()
     }
 
@@ -166,6 +166,17 @@ impl Counted {
                 format!("distinct_property: {}={} used by {count} allocs", rule.text, property.name(value))
             };
             if full { reason(rule, text()) } else { None }
+        })
+    }
+
+    /// Returns the rows that a `distinct_property` keeps the group off; some of them several times.
+    pub(crate) fn rows_beyond_limits(&self) -> impl Iterator<Item = usize> {
+        self.properties.iter().flat_map(|(rule, property)| {
+            let is_closed = move |value: u32| {
+                rule.problem.is_some() || value == NO_VALUE || u64::from(property.count(value)) >= rule.limit
+            };
+            let rows = property.by_row.iter().enumerate();
+            rows.filter_map(move |(row, value)| is_closed(*value).then_some(row))
         })
     }
 

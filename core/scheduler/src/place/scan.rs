@@ -2,7 +2,7 @@
 //!
 //! Cohorts are scanned in single precision if they say all that matters to a group. Only rows that differ from their
 //! cohort are then looked at one by one: those that this plan or one in flight changed, those with allocations of the group,
-//! and those whose ports are contended. Other groups look at every row.
+//! those whose ports are contended, and those that a distinct rule or a CSI volume keeps the group off. Other groups look at every row.
 
 use std::ops::Range;
 
@@ -68,11 +68,7 @@ impl GroupPass {
 
     /// Builds the scan to run over the cohorts; none when they do not capture everything that matters.
     fn plain_scan(&self, terms: u8) -> Option<Scan> {
-        let closely = self.counted.limits_properties()
-            || !self.mounts.is_empty()
-            || self.volumes == HostVolumes::Own
-            || self.own_networks;
-        if closely {
+        if self.volumes == HostVolumes::Own || self.own_networks {
             return None;
         }
         let is_mean = self.counted.spreads.is_empty();
@@ -119,6 +115,11 @@ impl GroupPass {
     fn special_rows(&self, cluster: &Cluster<'_>) -> Vec<usize> {
         let mut rows = cluster.unstamped_rows();
         rows.extend(self.counted.rows());
+        rows.extend(self.counted.rows_beyond_limits());
+        if !self.mounts.is_empty() {
+            let cannot_mount = |row: &usize| self.mounts.reason(cluster.csi(), cluster.node(*row)).is_some();
+            rows.extend((0..cluster.len()).filter(cannot_mount));
+        }
         if self.volumes == HostVolumes::Shared {
             rows.extend(rows_where(cluster, |held, place| held.own_volume[place]));
             rows.extend(cluster.changed().map(|(row, _)| row));
