@@ -15,9 +15,10 @@ pub(crate) fn scheduler(wanted: &[&str]) -> Result<()> {
     stage("scheduler", &mut cargo(&args))
 }
 
-/// Replays the GPU trace in `dir`. `options` may name a number of seeds, workloads and a score.
+/// Replays the GPU trace in `dir`, and then again with tasks that end. `options` may name a number of seeds, workloads and a score.
 pub(crate) fn trace(dir: &str, options: &[&str]) -> Result<()> {
-    with_trace("scheduler", "trace", dir, options)
+    with_trace("scheduler", "trace", dir, options)?;
+    with_trace("control", "repack", dir, &[])
 }
 
 /// Runs the task shapes of the GPU trace in `dir` through the queue. `options` may name a number of seeds.
