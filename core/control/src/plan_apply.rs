@@ -12,14 +12,14 @@
 //! tells which groups it has; that their commit is reported may come before or after.
 //!
 //! Plans are looked at in the order of their evaluations, and only when no job that is ahead wants the same room
-//! ([`Gate`]).
+//! ([`Gate`]). Holds are read from the state, so nothing is placed while a new one is in flight.
 //!
 //! Limits: [`MAX_IN_FLIGHT`] groups before new plans have to wait, [`PIECES_IN_FLIGHT`] pieces of one large plan before
 //! its further ones do; [`GROUP_PLANS`] plans and [`ENTRY_BYTES`] estimated bytes in a group.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use model::{EvalId, Plan, PlanResult, Timestamp};
+use model::{Eval, EvalId, Plan, PlanResult, Timestamp};
 use state::apply::{PlanCommit, PlanGroup};
 use state::{Command, Snapshot};
 
@@ -105,6 +105,8 @@ pub struct PlanApplier {
     next: VecDeque<NextGroup>,
     /// The plans of all groups in flight and of the next ones, in their order and without scores.
     plans: Vec<Plan>,
+    /// The number of those plans up to and with the last one that changes a hold.
+    until_last_hold: usize,
     /// The waiting callers, by proposal.
     waiting: BTreeMap<u64, Vec<Waiting>>,
     /// Newest index at which a group was committed or refused.
@@ -127,6 +129,7 @@ impl PlanApplier {
         if let Some(last) = self.position(snapshot.last_plans) {
             let plans: usize = self.in_flight.drain(..=last).map(|group| group.plans).sum();
             self.plans.drain(..plans);
+            self.until_last_hold = self.until_last_hold.saturating_sub(plans);
         }
     }
 
@@ -172,6 +175,7 @@ impl PlanApplier {
         }
         self.in_flight.clear();
         self.plans.clear();
+        self.until_last_hold = 0;
         answers
     }
 
@@ -217,7 +221,8 @@ impl PlanApplier {
         answers: &mut Vec<PlanAnswer>,
     ) -> Option<QueuedPlan> {
         while let Some(plan) = self.queue.pop() {
-            match gate.admit(&plan) {
+            let awaits_hold = self.until_last_hold > 0 && !plan.outcome.plan.placements.is_empty();
+            match if awaits_hold { Judgement::Wait } else { gate.admit(&plan) } {
                 Judgement::Go => return Some(plan),
                 Judgement::Wait => later.push(plan),
                 Judgement::SendBack => {
@@ -259,6 +264,7 @@ impl PlanApplier {
             let plans: usize = self.in_flight.drain(first..).map(|group| group.plans).sum();
             let further: usize = next.iter().map(|group| group.commits.len()).sum();
             self.plans.truncate(self.plans.len() - plans - further);
+            self.until_last_hold = self.until_last_hold.min(self.plans.len());
         }
         next.into_iter().flat_map(|group| group.waiting)
     }
@@ -298,8 +304,12 @@ impl PlanApplier {
             // The log commits a large command whole or not at all, whereas a new leader would leave pieces half done.
             let is_gang = verified.commit.plan.all_at_once
                 && snapshot.job(&verified.commit.plan.job).is_some_and(|job| job.has_gangs());
+            let changes_hold = verified.commit.evals.iter().any(|eval| has_new_hold(snapshot, eval));
             let mut pieces = if is_gang { vec![verified.commit] } else { split(verified.commit) };
             self.plans.extend(pieces.iter().map(|piece| without_scores(&piece.plan)));
+            if changes_hold {
+                self.until_last_hold = self.plans.len();
+            }
             let last = pieces.pop();
             groups.extend(
                 pieces.into_iter().map(|piece| NextGroup { commits: vec![piece], waiting: Vec::new() }),
@@ -331,4 +341,11 @@ impl PlanApplier {
             waiting.answer(Ok(result))
         }));
     }
+}
+
+/// Whether an evaluation holds room or quota otherwise than the state has it.
+fn has_new_hold(snapshot: &Snapshot, eval: &Eval) -> bool {
+    let is_stored = |stored: &Eval| stored.hold == eval.hold && stored.quota_hold == eval.quota_hold;
+    (eval.hold.is_some() || eval.quota_hold.is_some())
+        && !snapshot.eval(eval.id).is_some_and(|stored| is_stored(stored))
 }

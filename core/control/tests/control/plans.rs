@@ -168,6 +168,25 @@ impl Log {
 }
 
 #[test]
+fn nothing_is_placed_while_a_new_hold_is_in_flight() {
+    for is_lost in [false, true] {
+        let mut log = Log::new();
+        let mut holding = outcome(&log.job, 1, &[1]);
+        holding.eval.hold = Some(Arc::new(model::Hold::default()));
+        submit(&mut log.applier, 1, holding);
+        let (proposal, command) = log.advance().expect("nothing is in flight");
+
+        assert!(log.propose(2, &[2]).is_none());
+        if is_lost {
+            log.applier.lost(proposal);
+        } else {
+            log.commit(command).expect("it is the first");
+        }
+        assert!(log.advance().is_some());
+    }
+}
+
+#[test]
 fn groups_that_the_state_has_hold_nobody_up_although_their_commit_is_not_reported_yet() {
     let mut log = Log::new();
     let groups = [log.propose(1, &[1]).expect("valid in a test"), log.propose(2, &[1]).unwrap()];
