@@ -55,6 +55,10 @@ impl<'a> Draft<'a> {
         self.steps.last().map_or(0, |step| step.moves)
     }
 
+    pub(super) fn is_full(&self) -> bool {
+        self.len() >= self.max_moves
+    }
+
     /// Moves an allocation to the node that is rated highest, and returns whether there was one.
     pub(super) fn relocate(&mut self, alloc: &Alloc, rate: impl Fn(&Destination) -> Option<f64>) -> bool {
         let is_original = self.original.alloc(alloc.id).is_some();

@@ -16,6 +16,8 @@ use state::availability::Condition;
 use state::tables::{MovePhase, PlannedMove, Rebalance, RebalanceStatus};
 use state::{Command, State};
 
+use super::draft::Draft;
+use super::gain::GroupKey;
 use super::movable::is_taken;
 use crate::disruptions::Disruptions;
 use crate::drainer::{max_parallel, without_names};
@@ -56,6 +58,10 @@ struct Look<'a, 'd> {
     phases: Vec<MovePhase>,
     /// The first move that waits, and its cause if that is out of the ordinary.
     waiting: Option<(&'a PlannedMove, Option<String>)>,
+    /// The groups that allow no further move now.
+    held_up: BTreeSet<GroupKey<'a>>,
+    /// The destinations of replacements that are not placed yet. The state shows more room there than is left.
+    being_filled: BTreeSet<NodeId>,
 }
 
 impl Mover {
@@ -67,8 +73,16 @@ impl Mover {
         self.progress.take_if(|(known, _)| *known != stage);
         let since = self.progress.get_or_insert((stage, now)).1;
 
-        let mut look =
-            Look { state, now, rebalance, disruptions, phases: rebalance.phases.clone(), waiting: None };
+        let mut look = Look {
+            state,
+            now,
+            rebalance,
+            disruptions,
+            phases: rebalance.phases.clone(),
+            waiting: None,
+            held_up: BTreeSet::new(),
+            being_filled: BTreeSet::new(),
+        };
         let outcome = look
             .finish_moves()
             .and_then(|()| look.begin_moves())
@@ -81,17 +95,19 @@ impl<'a> Look<'a, '_> {
     fn finish_moves(&mut self) -> Result<(), Failure> {
         for &(position, began) in self.rebalance.moving.values() {
             let planned = &self.rebalance.moves[position];
-            let phase = self.judge(planned, began);
+            let replacement = replacement(self.state, planned, began);
+            let phase = self.judge(planned, replacement);
             self.phases[position] = *phase.as_ref().unwrap_or(&MovePhase::Failed);
             if phase? == MovePhase::Moving {
                 self.waiting.get_or_insert((planned, None));
+                self.being_filled.extend(replacement.is_none().then_some(planned.to));
             }
         }
         Ok(())
     }
 
-    /// Returns the phase of a move that began at an index.
-    fn judge(&self, planned: &PlannedMove, began: u64) -> Result<MovePhase, Failure> {
+    /// Returns the phase of a move that has begun.
+    fn judge(&self, planned: &PlannedMove, replacement: Option<&Arc<Alloc>>) -> Result<MovePhase, Failure> {
         let Self { state, now, .. } = *self;
         let is_wanted = |old: &&Arc<Alloc>| {
             state
@@ -99,10 +115,7 @@ impl<'a> Look<'a, '_> {
                 .is_some_and(|job| !job.stop && job.job_modify_index == old.job.job_modify_index)
         };
         let Some(old) = state.alloc(planned.alloc) else { return Ok(MovePhase::Skipped) };
-        let of_instance = state.allocs_of_job(&planned.job).filter(|alloc| {
-            alloc.create_index > began && alloc.index == planned.index && alloc.group == planned.group
-        });
-        let Some(new) = of_instance.min_by_key(|alloc| alloc.create_index) else {
+        let Some(new) = replacement else {
             let has_finished =
                 old.job.kind().is_batch() && old.client_terminal() && !old.desired.is_terminal();
             return Ok(if is_wanted(&old) && !has_finished { MovePhase::Moving } else { MovePhase::Skipped });
@@ -189,8 +202,10 @@ impl<'a> Look<'a, '_> {
             let limit = if alloc.job.kind().is_batch() { MAX_MOVING } else { max_parallel(state, alloc) };
             let group = self.disruptions.group_of(alloc);
             if group.condition(alloc.id) != Condition::Available || !group.allows(alloc.id, limit) {
-                let cause =
-                    group.wait().filter(|wait| !wait.is_routine(now)).map(|wait| without_names(alloc, wait));
+                // Finding the cause walks the whole group, so it is done once.
+                let is_first = self.held_up.insert((&planned.job, &planned.group));
+                let wait = is_first.then(|| group.wait()).flatten().filter(|wait| !wait.is_routine(now));
+                let cause = wait.map(|wait| without_names(alloc, wait));
                 if self.waiting.as_ref().is_none_or(|(_, known)| known.is_none() && cause.is_some()) {
                     self.waiting = Some((planned, cause));
                 }
@@ -198,16 +213,18 @@ impl<'a> Look<'a, '_> {
             }
         }
 
-        // Members of a gang may take each other's places, so only the scheduler can tell whether they fit.
-        let (planned, alloc) = (&batch[0], allocs[0]);
-        let fits =
-            || scheduler::relocate(state, alloc, now, |to| (to.node == planned.to).then_some(0.0)).is_some();
-        let are_ready =
-            batch.iter().all(|planned| state.node(planned.to).is_some_and(|node| node.is_ready()));
-        if !are_ready || (batch.len() == 1 && !fits()) {
-            return if are_others_moving { Ok(MovePhase::Pending) } else { Err(Failure::NoRoom(alloc.id)) };
+        if batch.iter().any(|planned| self.being_filled.contains(&planned.to)) {
+            return Ok(MovePhase::Pending);
+        }
+        if !have_room(state, now, batch, &allocs) {
+            return if are_others_moving {
+                Ok(MovePhase::Pending)
+            } else {
+                Err(Failure::NoRoom(allocs[0].id))
+            };
         }
 
+        self.being_filled.extend(batch.iter().map(|planned| planned.to));
         allocs.iter().for_each(|alloc| self.disruptions.group_of(alloc).stop(alloc.id));
         Ok(MovePhase::Moving)
     }
@@ -263,4 +280,31 @@ impl<'a> Look<'a, '_> {
             description: description.into(),
         })
     }
+}
+
+/// Returns the first allocation that was placed for the instance of a move since it began at an index.
+fn replacement<'s>(state: &'s State, planned: &PlannedMove, began: u64) -> Option<&'s Arc<Alloc>> {
+    let of_instance = state.allocs_of_job(&planned.job).filter(|alloc| {
+        alloc.create_index > began && alloc.index == planned.index && alloc.group == planned.group
+    });
+    of_instance.min_by_key(|alloc| alloc.create_index)
+}
+
+/// Whether the destinations can take the allocations of some moves. Members of a gang may take each other's places.
+fn have_room(state: &State, now: Timestamp, moves: &[PlannedMove], allocs: &[&Arc<Alloc>]) -> bool {
+    if !moves.iter().all(|planned| state.node(planned.to).is_some_and(|node| node.is_ready())) {
+        return false;
+    }
+
+    let mut draft = Draft::new(state, now, BTreeSet::new(), usize::MAX);
+    let mut left: Vec<_> =
+        moves.iter().zip(allocs).filter(|(planned, _)| planned.from != planned.to).collect();
+    while !left.is_empty() {
+        let before = left.len();
+        left.retain(|(planned, alloc)| !draft.relocate(alloc, |to| (to.node == planned.to).then_some(0.0)));
+        if left.len() == before {
+            return false;
+        }
+    }
+    true
 }

@@ -23,6 +23,9 @@ pub(super) fn search(draft: &mut Draft<'_>, go_on: &dyn Fn() -> bool) {
         }
 
         for allocs in groups.into_values() {
+            if draft.is_full() {
+                return;
+            }
             repair(draft, allocs, go_on);
         }
         if draft.len() == before {
@@ -40,7 +43,7 @@ fn repair(draft: &mut Draft<'_>, allocs: Vec<Arc<Alloc>>, go_on: &dyn Fn() -> bo
         .collect();
     ranked.sort_by(|left, right| left.0.total_cmp(&right.0));
 
-    while let Some((known, alloc)) = ranked.pop().filter(|_| go_on()) {
+    while let Some((known, alloc)) = ranked.pop().filter(|_| go_on() && !draft.is_full()) {
         // Earlier moves may have lowered its gain.
         let Some(gain) = best_gain(draft, &alloc) else { continue };
         if gain < known && ranked.last().is_some_and(|(next, _)| gain < *next) {

@@ -134,7 +134,6 @@ fn a_group_moves_one_instance_at_a_time_through_a_change_of_leader() {
     let mut farm = lopsided();
     farm.begin(&farm.plan(RebalanceGoal::Spread));
     farm.obey();
-    farm.cluster.depose();
     farm.cluster.elect();
     farm.pass(Nanos::from_secs(30));
     assert_eq!((farm.outcome(), farm.by_node("web")[2]), ((RebalanceStatus::Running, 0), 1));
@@ -172,6 +171,36 @@ fn an_allocation_stays_up_if_its_destination_was_taken_meanwhile() {
 
     farm.begin(&plan);
     assert_eq!((farm.outcome(), farm.live("web")), ((RebalanceStatus::Failed, 0), before));
+}
+
+#[test]
+fn moves_to_one_node_do_not_count_on_the_same_room() {
+    let mut farm = Farm::new(&[2, 8]);
+    ["a", "b"].into_iter().for_each(|id| farm.start_on(&[1], service(id, 1, 1)));
+    farm.start_on(&[2], service("anchor", 1, 6));
+    let plan = farm.plan(RebalanceGoal::Pack);
+    assert_eq!(plan.moves.len(), 2);
+    farm.start_on(&[2], service("newcomer", 1, 1));
+
+    let second = plan.moves[1].alloc;
+    farm.begin(&plan);
+    while farm.judge_new(true) {}
+    assert_eq!(farm.outcome(), (RebalanceStatus::Failed, 1));
+    assert!(!farm.cluster.state.alloc(second).unwrap().is_terminal());
+}
+
+#[test]
+fn a_gang_keeps_running_if_a_destination_was_taken_meanwhile() {
+    let mut farm = Farm::new(&[2, 2, 4]);
+    farm.start_on(&[1, 2], gang("ring", 2, 2));
+    let mut anchor = service("anchor", 1, 2);
+    anchor.task_groups[0].rebalance = Some(false);
+    farm.start_on(&[3], anchor);
+    let (plan, before) = (farm.plan(RebalanceGoal::Pack), farm.live("ring"));
+    farm.start_on(&[3], service("newcomer", 1, 1));
+
+    farm.begin(&plan);
+    assert_eq!((farm.outcome().0, farm.live("ring")), (RebalanceStatus::Failed, before));
 }
 
 #[test]
