@@ -37,12 +37,13 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         reach: Reach::AuthoritativeRegion,
         handler,
     };
+    let storing = |handler: Handler<C>| handler.takes::<Sent<Namespace>>().may_answer::<NamespaceApplied>();
     vec![
         get("/v1/namespaces", Scope::Open, Filter::Entries, handler(list::<C>).paged()),
         get("/v1/namespace/:name", Scope::Object, Filter::None, handler(one::<C>)),
-        write(Method::Write, "/v1/namespace", handler(upsert::<C>).takes::<Sent<Namespace>>()),
-        write(Method::Write, "/v1/namespaces", handler(upsert::<C>).takes::<Sent<Namespace>>()),
-        write(Method::Write, "/v1/namespace/:name", handler(upsert_named::<C>).takes::<Sent<Namespace>>()),
+        write(Method::Write, "/v1/namespace", storing(handler(upsert::<C>))),
+        write(Method::Write, "/v1/namespaces", storing(handler(upsert::<C>))),
+        write(Method::Write, "/v1/namespace/:name", storing(handler(upsert_named::<C>))),
         write(Method::Delete, "/v1/namespace/:name", handler(delete::<C>)),
     ]
 }

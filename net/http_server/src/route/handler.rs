@@ -74,6 +74,12 @@ impl<B: ?Sized> Handler<B> {
         Self { request: Some(Content::Other(media_type)), ..self }
     }
 
+    /// Declares the type of an answer that has a body only at times.
+    #[must_use]
+    pub fn may_answer<T: JsonSchema>(self) -> Self {
+        Self { answer: Some(Content::Json(SchemaGenerator::subschema_for::<T>)), ..self }
+    }
+
     /// Declares the media type of an answer that is not JSON.
     #[must_use]
     pub fn produces(self, media_type: &'static str) -> Self {
