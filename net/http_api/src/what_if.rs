@@ -37,6 +37,7 @@ impl WhatIfQuestion {
     pub fn parse(
         request: WhatIfRequest,
         namespace: DraftNamespace<'_>,
+        state: &State,
         region: &str,
     ) -> Result<WhatIfQuestion, ApiError> {
         let WhatIfRequest { drain, lose, add, run, scale } = request;
@@ -46,7 +47,9 @@ impl WhatIfQuestion {
             (None, None, Some(add), None, None) => {
                 Hypothesis::Add { count: add.count.try_into().unwrap_or(0), like: add.like }
             }
-            (None, None, None, Some(run), None) => Hypothesis::Run(Box::new(job(run, namespace, region)?)),
+            (None, None, None, Some(run), None) => {
+                Hypothesis::Run(Box::new(job(run, namespace, state, region)?))
+            }
             (None, None, None, None, Some(scale)) => {
                 let count = scale.count.ok_or_else(|| ApiError::bad_request("Count must be a number"))?;
                 let job = JobKey::new(namespace.name, scale.job_id.as_str());
@@ -110,10 +113,22 @@ fn impossible(error: WhatIfError) -> ApiError {
 }
 
 /// The job of a question, with its defaults filled in and checked.
-fn job(run: WhatIfRun<Value>, namespace: DraftNamespace<'_>, region: &str) -> Result<model::Job, ApiError> {
+fn job(
+    run: WhatIfRun<Value>,
+    namespace: DraftNamespace<'_>,
+    state: &State,
+    region: &str,
+) -> Result<model::Job, ApiError> {
     let mut draft = crate::routes::draft_with_id(run.job.map(Into::into).as_ref())?;
     if namespace.given || draft.namespace.as_deref().unwrap_or("").is_empty() {
         draft.namespace = Some(namespace.name.to_owned());
+    }
+    if let Some(namespace) = draft.namespace.as_deref().and_then(|name| state.namespace(name)) {
+        control::request::apply_namespace_defaults(
+            &mut draft,
+            namespace,
+            JobLimits::default().default_priority,
+        );
     }
     crate::job_growth::check_defaults(&draft)?;
     let job = draft.into_job(region);

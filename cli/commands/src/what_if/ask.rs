@@ -70,7 +70,7 @@ impl AskArgs {
             CommandError::invalid(format!("Error asking what would happen: {}", error.text()))
         };
         let request = http_api::body::typed(question.clone()).map_err(failed)?;
-        let question = WhatIfQuestion::parse(request, namespace, &region).map_err(failed)?;
+        let question = WhatIfQuestion::parse(request, namespace, &state, &region).map_err(failed)?;
         let what = question.answer(&state, state.now, &region, SEED, &|| true).map_err(failed)?;
         let value = http_api::views::what_if(&what, &|_| true);
         Ok(Reply { raw: serde_json::json!(value), value, meta: Meta::default() })

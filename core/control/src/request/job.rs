@@ -8,7 +8,7 @@ use super::admission::check_namespace_priority;
 use super::{AdmittedJob, RequestError};
 
 /// Priority of an evaluation whose job says none.
-pub(super) const DEFAULT_PRIORITY: u8 = 50;
+const DEFAULT_PRIORITY: u8 = 50;
 
 /// A job to register.
 #[derive(Debug, Clone)]

@@ -189,7 +189,8 @@ fn shown<C: Cluster>(call: &Call<C>) -> Result<Shown, ApiError> {
 async fn would_happen<C: Cluster>(mut call: Call<C>) -> Result<Json<WhatIfView>, ApiError> {
     let request = call.take::<WhatIfRequest>().await?;
     let namespace = DraftNamespace { name: &call.query.namespace, given: call.query.namespace_given };
-    let question = WhatIfQuestion::parse(request, namespace, call.backend.region())?;
+    let question =
+        WhatIfQuestion::parse(request, namespace, &call.backend.snapshot(), call.backend.region())?;
     let encode = |view, index| {
         Ok(Json::new(&WhatIfView { index: Some(index), ..view })?.with_meta(Meta::write(index)))
     };

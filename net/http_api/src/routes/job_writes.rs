@@ -184,11 +184,11 @@ pub(super) fn with_defaults<C: Cluster>(call: &Call<C>, mut draft: JobDraft) -> 
         draft.namespace = Some(call.query.namespace.clone());
     }
     let limits = call.backend.job_limits();
-    draft.priority = draft.priority.filter(|priority| *priority != 0).or(Some(limits.default_priority));
     let state = call.backend.snapshot();
     if let Some(namespace) = draft.namespace.as_deref().and_then(|name| state.namespace(name)) {
-        request::apply_namespace_defaults(&mut draft, namespace);
+        request::apply_namespace_defaults(&mut draft, namespace, limits.default_priority);
     }
+    draft.priority = draft.priority.filter(|priority| *priority != 0).or(Some(limits.default_priority));
     crate::job_growth::check_defaults(&draft)?;
     let mut job = draft.into_job(call.backend.region());
     job.integrate(&limits.integrations);

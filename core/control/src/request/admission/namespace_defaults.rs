@@ -2,12 +2,10 @@
 
 use model::{JobDraft, JobKind, Namespace, ServiceDraft};
 
-use crate::request::job::DEFAULT_PRIORITY;
-
 /// Fills in the namespace's node pool, run time, Vault cluster and Consul cluster wherever the draft names none.
-pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace) {
+/// A draft without a priority gets the usual one, or the namespace's highest if that is lower.
+pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace, usual_priority: i64) {
     fill(&mut draft.node_pool, &namespace.node_pools().default);
-    let usual_priority = i64::from(DEFAULT_PRIORITY);
     if draft.priority.is_none_or(|priority| priority == 0) {
         draft.priority = namespace.max_priority.filter(|max| *max < usual_priority).or(draft.priority);
     }

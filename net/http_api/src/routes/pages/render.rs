@@ -149,7 +149,12 @@ async fn prepare<C: Cluster>(
 /// Answers the question in the address. What is wrong with the question is shown on the page.
 async fn simulate<C: Cluster>(call: &Call<C>, question: &Question) -> Result<Draw, ApiError> {
     let hypothesis = web::hypothesis(question).map(|(request, name)| {
-        WhatIfQuestion::parse(request, DraftNamespace { name, given: true }, call.backend.region())
+        WhatIfQuestion::parse(
+            request,
+            DraftNamespace { name, given: true },
+            &call.backend.snapshot(),
+            call.backend.region(),
+        )
     });
     let answer = match hypothesis.clone() {
         Some(Ok(hypothesis)) => match explain::simulate(call, hypothesis, |view, _| view).await {
