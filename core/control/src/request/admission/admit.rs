@@ -6,7 +6,7 @@ use model::{Eval, Job};
 use state::State;
 use state::apply::{JobRegistration, RegisteredBy};
 
-use super::{Submitter, dependencies, extensions, namespace_rules, server_fields};
+use super::{Submitter, dependencies, extensions, namespace_rules, run_duration, server_fields};
 use crate::csi::check_canaries;
 use crate::request::RequestError;
 
@@ -90,6 +90,7 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
             extensions::keep_on_start(&mut job, stored);
             let mut warnings = check(state, &mut job, submitter)?;
             warnings.extend(extensions::warn_of_loss(&job, stored));
+            warnings.extend(run_duration::warn_of_shortening(state, &job));
             check_canaries(&job)?;
             server_fields::check_child(&job, stored, &submitter.limits.integrations)?;
             server_fields::reset(&mut job, stored, submitter.accessor);

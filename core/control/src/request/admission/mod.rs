@@ -10,6 +10,7 @@ mod extensions;
 mod isolation;
 mod namespace_defaults;
 mod namespace_rules;
+mod run_duration;
 mod server_fields;
 mod submitter;
 

@@ -245,6 +245,22 @@ async fn a_namespace_limits_run_time_and_priority() {
 }
 
 #[tokio::test]
+async fn less_time_for_work_that_runs_draws_a_warning() {
+    const HOUR: i64 = 3_600_000_000_000;
+    let world = World::one_node();
+    set_rules(&world, "DefaultRunDuration", json!(2 * HOUR)).await;
+    let job = job_with(json!({}));
+    accepted(world.put("/v1/jobs", &job).await);
+    world.settle();
+
+    for (hours, warns) in [(1, true), (2, false), (3, false)] {
+        set_rules(&world, "DefaultRunDuration", json!(hours * HOUR)).await;
+        let plan = accepted(world.put("/v1/job/app/plan", &job).await);
+        assert_eq!(plan.text.contains("lowers its max_run_duration"), warns, "{hours}: {}", plan.text);
+    }
+}
+
+#[tokio::test]
 async fn a_namespace_limits_vault_and_consul_clusters() {
     let world = World::one_node();
     let service = json!({ "Services": [{ "Name": "web" }] });
