@@ -12,6 +12,7 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, GroupAsk, HeldRoom, Hold, Job, NodeId, Share, TaskGroup, Timestamp};
 use state::State;
 use state::columns::FreeGroup;
+use state::tables::RebalanceGoal;
 
 use crate::assign::pick;
 use crate::cluster::Cluster;
@@ -72,6 +73,8 @@ struct Planner<'a, 'p> {
     placer: Placer<'a>,
     job: Arc<Job>,
     earlier: Option<&'p Hold>,
+    /// The allocations that a rebalance is moving out of the job's way, by their nodes.
+    leaving: BTreeMap<NodeId, Vec<AllocId>>,
     /// The allocations whose room the plan counts on.
     gone: BTreeSet<AllocId>,
     start: Timestamp,
@@ -92,6 +95,7 @@ impl<'a, 'p> Planner<'a, 'p> {
             placer: placer.clone(),
             job: domain.restrict(request.job),
             earlier,
+            leaving: leaving_for(placer.snapshot(), request.job),
             gone: request.replaced.iter().map(|alloc| alloc.id).collect(),
             start: Timestamp::NEVER,
             rooms: BTreeMap::new(),
@@ -136,6 +140,9 @@ impl<'a, 'p> Planner<'a, 'p> {
         if may_evict(&state.config, self.job.kind(), self.job.priority, alloc.job.priority)
             && !self.is_sibling(alloc)
         {
+            return Some(Timestamp::NEVER);
+        }
+        if self.leaving.get(&alloc.node).is_some_and(|leaving| leaving.contains(&alloc.id)) {
             return Some(Timestamp::NEVER);
         }
         if !alloc.job.kind().is_batch() {
@@ -211,7 +218,8 @@ impl<'a, 'p> Planner<'a, 'p> {
         };
 
         let full = (0..cluster.len()).filter(|row| {
-            (cluster.has_batch_work(*row) || is_held(*row) || has_victims(*row))
+            let is_cleared = self.leaving.contains_key(&cluster.id(*row));
+            (cluster.has_batch_work(*row) || is_held(*row) || has_victims(*row) || is_cleared)
                 && !held_ahead.contains(row)
                 && matches!(pass.verdict(*row), Verdict::Exhausted(_))
         });
@@ -265,6 +273,18 @@ impl<'a, 'p> Planner<'a, 'p> {
             allocs: awaited.into_iter().map(|(_, alloc)| alloc.id).collect(),
         })
     }
+}
+
+/// Returns the allocations that the rebalance in progress moves to make room for a job, by their nodes.
+fn leaving_for(state: &State, job: &Job) -> BTreeMap<NodeId, Vec<AllocId>> {
+    let for_job =
+        state.running_rebalance().filter(|rebalance| rebalance.goal == RebalanceGoal::Fit(job.key()));
+    let moves = for_job.into_iter().flat_map(|rebalance| rebalance.moves.iter());
+    let mut leaving: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for planned in moves.filter(|planned| planned.from != planned.to) {
+        leaving.entry(planned.from).or_default().push(planned.alloc);
+    }
+    leaving
 }
 
 /// Whether it is a canary or one of the allocations that canaries may replace. One of the two will end.

@@ -7,6 +7,7 @@ use model::{
     Alloc, DeploymentId, EvalId, EvalStatus, JobKey, Name, NodeId, NodeStatus, Timestamp, VariableKey,
 };
 use scheduler::DispatchLimit;
+use state::tables::RebalanceGoal;
 use state::{Applied, Change, Snapshot};
 
 use super::Leader;
@@ -124,6 +125,15 @@ impl Leader {
         self.queue.advance(&self.snapshot, now, self.snapshot.index, opened);
     }
 
+    /// What moves out of a job's way counts toward its hold.
+    fn note_rebalance(&self, touched: &mut Touched) {
+        touched.allocs = true;
+        touched.opened.reshaped |= self
+            .snapshot
+            .rebalance()
+            .is_some_and(|rebalance| matches!(rebalance.goal, RebalanceGoal::Fit(_)));
+    }
+
     fn note(&self, touched: &mut Touched, change: &Change) {
         match change {
             Change::Eval(id) | Change::EvalRemoved(id) => {
@@ -165,7 +175,7 @@ impl Leader {
             Change::RestartDue(key) => {
                 touched.restarts.insert(key.clone());
             }
-            Change::Rebalance => touched.allocs = true,
+            Change::Rebalance => self.note_rebalance(touched),
             Change::Config => touched.config = true,
             Change::CsiVolume(_) | Change::Volume(_) | Change::Table(state::Table::VolumeClaims) => {
                 touched.opened.csi = true

@@ -10,6 +10,7 @@ use model::{
 };
 use state::State;
 use state::columns::Room;
+use state::tables::RebalanceGoal;
 
 use super::holders::{Holders, has_hold};
 use super::openings::{Openings, Supply, Vacancy};
@@ -288,11 +289,17 @@ impl Demand {
             && self.eval.quota.is_empty()
             && may_renew()
             && self.eval.class_eligibility.values().any(|is_eligible| *is_eligible)
-            && outlook
-                .openings
-                .largest_batch_node(outlook.state)
-                .is_some_and(|largest| largest.covers(&self.need))
+            && (is_making_room(outlook.state)
+                || outlook
+                    .openings
+                    .largest_batch_node(outlook.state)
+                    .is_some_and(|largest| largest.covers(&self.need)))
     }
+}
+
+/// Whether a rebalance is moving services out of some job's way. The demand of a family does not know whether that is one of its own.
+fn is_making_room(state: &State) -> bool {
+    state.running_rebalance().is_some_and(|rebalance| matches!(rebalance.goal, RebalanceGoal::Fit(_)))
 }
 
 /// Returns the fewest allocations with which a group can start: more than one only for a gang of which nothing runs.

@@ -259,6 +259,29 @@ fn room_is_made_for_a_job_that_waits() {
     }
 }
 
+#[test]
+fn the_room_that_is_made_for_a_job_is_kept_from_those_behind_it() {
+    for rival_waits_already in [true, false] {
+        let mut farm = Farm::new(&[4, 4, 4]);
+        // One group, so that its instances move one after the other.
+        (1..=3).for_each(|node| farm.start_on(&[node], service("small", node.cast_signed(), 1)));
+        assert_eq!(farm.by_node("small"), [1, 1, 1]);
+        farm.submit(gang("large", 2, 4));
+        let rival = Job { priority: 10, ..gpu_job("rival", 1, 4) };
+        if rival_waits_already {
+            farm.submit(rival.clone());
+        }
+
+        farm.begin(&farm.plan(RebalanceGoal::Fit(JobKey::new("default", "large"))));
+        farm.obey();
+        if !rival_waits_already {
+            farm.submit(rival);
+        }
+        while farm.judge_new(true) {}
+        assert_eq!((farm.live("large").len(), farm.waiting().as_str()), (2, "rival(1)"));
+    }
+}
+
 /// Returns the fewest nodes of eight cards that hold tasks of these sizes.
 fn fewest_nodes(sizes: &[u64], free: &mut Vec<u64>) -> usize {
     let Some((size, rest)) = sizes.split_first() else { return free.len() };
