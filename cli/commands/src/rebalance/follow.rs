@@ -31,7 +31,12 @@ pub(super) async fn follow(
     let done = progress(&reply.value);
     match status.as_str() {
         "running" => {}
-        "successful" => say(context, true, &format!("Rebalance finished: {done}")),
+        "successful" => {
+            say(context, true, &format!("Rebalance finished: {done}"));
+            if reply.value.moves.iter().any(|step| step.phase == "skipped") {
+                context.ui.warn("Warning: without the skipped moves, the gain is less than planned. Plan again to see what is left");
+            }
+        }
         "cancelled" => return Err(CommandError::failed(format!("Rebalance cancelled after {done}"))),
         _ => {
             return Err(CommandError::failed(format!(
@@ -46,6 +51,7 @@ fn report_changes(context: &Context<'_>, last: &RebalanceView, next: &RebalanceV
     for (_, step) in last.moves.iter().zip(&next.moves).filter(|(before, after)| before.phase != after.phase)
     {
         let news = match step.phase.as_str() {
+            "moving" if step.from.id == step.to.id => "restarts with its gang".to_owned(),
             "moving" => format!("is moving from {} to {}", step.from.name, step.to.name),
             "done" => format!("is healthy on {}", step.to.name),
             "skipped" => "is skipped: it has ended, or something else has taken it".to_owned(),

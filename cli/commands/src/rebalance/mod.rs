@@ -9,6 +9,9 @@ use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 
 use crate::job::{find_job, in_namespace};
 
+/// The flags that only go with a goal.
+const OF_A_PLAN: [&str; 6] = ["job", "max_moves", "batch", "gangs", "apply", "detach"];
+
 /// The purpose of a rebalance.
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 enum Goal {
@@ -67,11 +70,11 @@ pub(crate) struct RebalanceArgs {
     detach: bool,
 
     /// Show the last rebalance
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = OF_A_PLAN)]
     status: bool,
 
     /// Begin no further move of the rebalance in progress
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = OF_A_PLAN)]
     cancel: bool,
 }
 
@@ -118,6 +121,13 @@ impl RebalanceArgs {
             context.ui.print("\nNothing was changed. To carry this out, add -apply");
         }
         context.ui.document(&reply.raw);
+        if goal == Goal::Fit && reply.value.moves.is_empty() {
+            let within = self.max_moves.map(|most| format!(" within -max-moves {most}")).unwrap_or_default();
+            return Err(CommandError::failed(format!(
+                "No room can be made for job {:?}{within}",
+                request.job_id
+            )));
+        }
         Ok(Exit::OK)
     }
 }

@@ -71,8 +71,12 @@ pub(super) fn status(rebalance: &RebalanceView, clock: &Clock) -> String {
 
 pub(super) fn progress(rebalance: &RebalanceView) -> String {
     let count = |phase: &str| rebalance.moves.iter().filter(|step| step.phase == phase).count();
-    let skipped = Some(count("skipped")).filter(|count| *count > 0).map(|count| format!(", {count} skipped"));
-    format!("{} of {} moves{}", count("done"), rebalance.moves.len(), skipped.unwrap_or_default())
+    // Moves that had begun go on after a rebalance has stopped, but are no longer followed.
+    let begun = if rebalance.status == "running" { 0 } else { count("moving") };
+    let others = [(begun, "more had begun"), (count("skipped"), "skipped")];
+    let others =
+        others.iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!(", {count} {words}"));
+    format!("{} of {} moves{}", count("done"), rebalance.moves.len(), others.collect::<String>())
 }
 
 /// Returns the name of the allocation, or its ID for a reader who may not see that.
