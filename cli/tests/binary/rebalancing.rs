@@ -11,8 +11,9 @@ use crate::shell_job::{Lines, shell_job};
 
 const INSTANCES: usize = 30;
 
+/// Its `shutdown_delay` is the one that the manual gives for a change of leader.
 const GROUP: &str = r#"count = 30
-    shutdown_delay = "6s"
+    shutdown_delay = "15s"
     affinity {
       attribute = "${node.unique.name}"
       value     = "client-1"
