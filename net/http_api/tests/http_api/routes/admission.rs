@@ -228,8 +228,8 @@ async fn a_namespace_limits_run_time_and_priority() {
     assert_eq!((&stored["Priority"], &stored["TaskGroups"][0]["MaxRunDuration"]), (&json!(30), &json!(HOUR)));
     refused(world.put("/v1/job/app/dispatch", &json!({ "Priority": 31 })).await, "priority 31 is above 30");
 
-    let asked = json!({ "Run": job_with(json!({ "ID": "asked" })) });
-    accepted(world.put("/v1/whatif", &asked).await);
+    let question = json!({ "Run": job_with(json!({ "ID": "hypothetical" })) });
+    accepted(world.put("/v1/whatif", &question).await);
 
     let too_long = group_with(json!({ "MaxRunDuration": 3 * HOUR }));
     refused_everywhere(&world, &too_long, "max_run_duration of at most 2h0m0s").await;
