@@ -48,7 +48,7 @@ pub(crate) fn pick(node: &Node, used: &NodeUse, group: &TaskGroup, id: AllocId) 
 ///
 /// # Errors
 /// What is missing.
-fn pick_ports(
+pub(crate) fn pick_ports(
     node: &Node,
     used: &NodeUse,
     group: &TaskGroup,

@@ -92,7 +92,7 @@ impl<'a> LazyUse<'a> {
     }
 
     fn is_unread(&self, port: u16) -> bool {
-        self.unread.is_some_and(|held| held.ports.binary_search_by_key(&port, |held| held.port).is_ok())
+        self.unread.is_some_and(|held| held.has_port(port))
     }
 
     /// Picks what a group asks for beyond plain numbers.
@@ -122,23 +122,7 @@ impl<'a> LazyUse<'a> {
             return Cow::Borrowed(self.all(snapshot));
         };
 
-        let (mut usage, alloc) = (self.known.clone(), AllocId::NONE);
-        usage.ports.extend(held.ports.iter().map(|held| UsedPort {
-            port: held.port,
-            ip: held.host_ip.clone(),
-            alloc,
-        }));
-        usage.cores.extend(held.cores.iter().map(|(core, _)| (*core, alloc)));
-        usage.devices.extend(held.devices.iter().map(|held| UsedDevice {
-            id: held.id.clone(),
-            alloc,
-            share: held.used,
-        }));
-
-        usage.ports.sort();
-        usage.cores.sort_unstable();
-        usage.devices.sort_by(|left, right| left.id.cmp(&right.id));
-        Cow::Owned(usage)
+        Cow::Owned(with_held(self.known.clone(), held))
     }
 
     /// Returns the free part of a device instance.
@@ -162,6 +146,21 @@ impl<'a> LazyUse<'a> {
         }
         fits(node, &self.known).is_ok()
     }
+}
+
+/// Adds the ports, cores and devices of the columns, which name no holders.
+pub(crate) fn with_held(mut usage: NodeUse, held: &ExclusiveResources) -> NodeUse {
+    let alloc = AllocId::NONE;
+    let ports = held.ports.iter().map(|held| UsedPort { port: held.port, ip: held.host_ip.clone(), alloc });
+    usage.ports.extend(ports);
+    usage.cores.extend(held.cores.iter().map(|(core, _)| (*core, alloc)));
+    let devices = held.devices.iter().map(|held| UsedDevice { id: held.id.clone(), alloc, share: held.used });
+    usage.devices.extend(devices);
+
+    usage.ports.sort();
+    usage.cores.sort_unstable();
+    usage.devices.sort_by(|left, right| left.id.cmp(&right.id));
+    usage
 }
 
 const fn has_only_ports(held: &ExclusiveResources) -> bool {

@@ -4,7 +4,7 @@
 //! they differ between servers, and nothing is decided by their order.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use model::{Job, Name, Node, NodeId, folded, offers_alike, splitmix};
 use state::State;
@@ -80,6 +80,7 @@ pub(crate) struct CandidateSet {
     pub(crate) shared_host: Vec<NodeId>,
     pub(crate) device_models: Arc<DeviceModels>,
     mixes: Recent<TaskMix, 2>,
+    by_csi_plugins: OnceLock<Vec<Vec<u32>>>,
     /// Recent results of filters; `place` chooses their type.
     pub(crate) feasible: Memo,
     /// Tells which chunks of the columns changed from one evaluation to the next.
@@ -180,6 +181,20 @@ impl CandidateSet {
             candidate_set.shared_host = SharedPorts::find_nodes(snapshot);
         }
         candidate_set
+    }
+
+    /// Returns the rows in groups whose storage plugins have the same health, limit and topology.
+    pub(crate) fn by_csi_plugins(&self) -> &[Vec<u32>] {
+        self.by_csi_plugins.get_or_init(|| {
+            let mut groups = BTreeMap::<Vec<_>, Vec<u32>>::new();
+            for (row, node) in self.nodes.iter().enumerate() {
+                let plugins = node.csi_plugins.iter();
+                let offer =
+                    plugins.map(|(id, plugin)| (id, plugin.healthy, plugin.max_volumes, &plugin.topology));
+                groups.entry(offer.collect()).or_default().push(index(row));
+            }
+            groups.into_values().collect()
+        })
     }
 
     fn push(

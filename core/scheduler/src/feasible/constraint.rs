@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::sync::{Arc, LazyLock};
 
 use model::{Affinity, Constraint, Node};
 use regex::{Regex, RegexBuilder};
@@ -12,6 +13,7 @@ use regex::{Regex, RegexBuilder};
 use super::order::compare;
 use super::target::{Target, is_unique};
 use super::version::{Flavour, Version, VersionRange};
+use crate::candidate_set::Recent;
 
 const MAX_PATTERN: usize = 1 << 20;
 
@@ -25,7 +27,7 @@ pub(crate) enum Operand {
     Greater,
     GreaterEqual,
     Version(Flavour, Option<VersionRange>),
-    Regexp(Option<Box<Regex>>),
+    Regexp(Option<Arc<Regex>>),
     ContainsAll,
     ContainsAny,
     IsSet,
@@ -53,7 +55,7 @@ impl Operand {
                 Flavour::Semver,
                 literal.and_then(|text| VersionRange::parse(text, Flavour::Semver)),
             ),
-            "regexp" => Self::Regexp(literal.and_then(pattern).map(Box::new)),
+            "regexp" => Self::Regexp(literal.and_then(pattern)),
             "set_contains" | "set_contains_all" => Self::ContainsAll,
             "set_contains_any" => Self::ContainsAny,
             "is_set" => Self::IsSet,
@@ -104,8 +106,15 @@ impl Operand {
     }
 }
 
-fn pattern(text: &str) -> Option<Regex> {
-    RegexBuilder::new(&text::translate_go_regex(text)).size_limit(MAX_PATTERN).build().ok()
+/// Compiles a pattern, unless that was done lately: rules about devices are parsed for every node that is examined.
+fn pattern(text: &str) -> Option<Arc<Regex>> {
+    static COMPILED: LazyLock<Recent<(String, Option<Arc<Regex>>), 16>> = LazyLock::new(Recent::default);
+
+    let compile = || {
+        let regex = RegexBuilder::new(&text::translate_go_regex(text)).size_limit(MAX_PATTERN).build();
+        (text.to_owned(), regex.ok().map(Arc::new))
+    };
+    COMPILED.get_or_make(|(known, _)| known == text, compile).1.clone()
 }
 
 fn items(list: &str) -> impl Iterator<Item = &str> {

@@ -39,6 +39,11 @@ impl Mounts {
         self.0.is_empty()
     }
 
+    /// Whether one of them can be had on a single node only, because another job has it there.
+    pub(crate) fn is_bound_to_node(&self) -> bool {
+        self.0.iter().any(|mount| mount.only_on.is_some())
+    }
+
     /// Returns the reason why a node cannot give them to the allocation; none when it can. `table` holds the current claims.
     pub(crate) fn reason(&self, table: &CsiTable, node: &Node) -> Option<String> {
         self.0.iter().find_map(|mount| mount.reason(self, table, node))

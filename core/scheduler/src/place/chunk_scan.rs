@@ -10,12 +10,13 @@ use state::columns::FreeGroup;
 
 use super::cohorts::{Cohorts, Common, Member};
 use super::group_pass::{Exclusive, GroupPass};
-use super::picks::{DevicePicker, predict_cores};
+use super::picks::{DevicePicker, Sample, predict_cores};
 use super::roster::Prediction;
 use super::shortage::{ByShortage, Shortage};
+use super::static_ports::PortUse;
 use crate::candidate_set::amounts;
 use crate::cluster::Cluster;
-use crate::rank::{Algorithm, Bounds, DeviceTerms, Scan, Vacancy, mean};
+use crate::rank::{Algorithm, Bounds, DeviceAffinity, DeviceTerms, Scan, Vacancy, mean};
 
 /// Entries of the cache of predictions. The same cohorts recur in every chunk, above all those of idle nodes.
 const CACHE_SIZE: usize = 128;
@@ -28,7 +29,7 @@ pub(super) struct Findings {
     /// The number of rows without room, by node class.
     pub(super) exhausted: Vec<ByShortage<i32>>,
     pub(super) predictions: Vec<(usize, Prediction)>,
-    /// Rows that spreads cannot rank with their cohort, because their devices add a term.
+    /// Rows whose ports need a closer look, or that spreads cannot rank with their cohort because their devices add a term.
     pub(super) singles: Vec<usize>,
 }
 
@@ -67,6 +68,8 @@ pub(super) struct ChunkScanner<'a> {
     cache: Vec<Option<(Common, usize)>>,
     /// The MHz of the cores that would be picked, by the hash of a node's hardware.
     cores: BTreeMap<u64, Option<u64>>,
+    /// The picks of a group that needs samples, by the same hash.
+    samples: BTreeMap<u64, Result<Sample, Shortage>>,
     /// A buffer for the cohorts of a chunk that need a prediction.
     pending: Vec<usize>,
     /// A buffer for the devices that a placement would leave.
@@ -76,12 +79,7 @@ pub(super) struct ChunkScanner<'a> {
 
 impl<'a> ChunkScanner<'a> {
     /// Prepares for chunks with so many `places` in their columns.
-    pub(super) fn new(
-        pass: &'a GroupPass,
-        cluster: &'a Cluster<'a>,
-        picker: &'a DevicePicker,
-        places: usize,
-    ) -> Self {
+    pub(super) fn new(pass: &'a GroupPass, cluster: &'a Cluster<'a>, places: usize) -> Self {
         let findings = Findings {
             bounds: Vec::with_capacity(places),
             shortages: vec![None; places],
@@ -91,9 +89,10 @@ impl<'a> ChunkScanner<'a> {
         Self {
             pass,
             cluster,
-            picker,
+            picker: &pass.feasible.picker,
             cache: Vec::new(),
             cores: BTreeMap::new(),
+            samples: BTreeMap::new(),
             pending: Vec::new(),
             remaining: Vec::new(),
             findings,
@@ -108,7 +107,8 @@ impl<'a> ChunkScanner<'a> {
 
         let picks = self.pass.exclusive == Exclusive::Scored;
         let smallest_share = self.pass.mix.as_ref().map(|mix| mix.smallest_share().millionths());
-        if closed == cohorts.places() - cohorts.len() && !picks && smallest_share.is_none() {
+        let is_plain = !picks && smallest_share.is_none() && self.pass.feasible.static_ports.is_none();
+        if is_plain && closed == cohorts.places() - cohorts.len() {
             return;
         }
 
@@ -116,7 +116,15 @@ impl<'a> ChunkScanner<'a> {
         let mut pending = std::mem::take(&mut self.pending);
         for (cohort, &hardware) in cohorts.hardware().iter().enumerate() {
             let place = start + cohort;
-            if picks {
+            if hardware.ports == PortUse::Unsure {
+                self.findings
+                    .singles
+                    .extend(cohorts.members(cohort).iter().map(|member| member.row as usize));
+            }
+
+            if hardware.ports == PortUse::Taken {
+                self.findings.close(place, cohorts.members(cohort), Shortage::Port);
+            } else if picks {
                 match self.picker.shortfall(hardware) {
                     0 => pending.push(cohort),
                     _ => self.findings.close(place, cohorts.members(cohort), Shortage::Devices),
@@ -193,22 +201,11 @@ impl<'a> ChunkScanner<'a> {
         let Self { pass, cluster, picker, .. } = *self;
         let devices = if common.hardware.largest_share > 0 { cluster.committed_devices(row) } else { None };
         let before = devices.map_or(&[][..], |devices| &devices.groups);
-        self.remaining.resize_with(before.len(), FreeGroup::default);
-        for (copy, group) in self.remaining.iter_mut().zip(before) {
-            // `clone` would copy the remainders one by one.
-            *copy = FreeGroup { remainders: SmallVec::from_slice(&group.remainders), ..*group };
-        }
-        let picked = picker
-            .take(&mut self.remaining, &cluster.candidate_set().device_models)
-            .ok_or(Shortage::Devices)?;
-
-        let mut cores_mhz = 0;
-        if pass.ask.cores > 0 {
-            let held = || cluster.snapshot().columns().held(cluster.id(row));
-            let predict = || predict_cores(cluster.node(row), held(), pass.ask.cores);
-            cores_mhz =
-                self.cores.entry(common.hardware.hash).or_insert_with(predict).ok_or(Shortage::Cores)?;
-        }
+        let (cores_mhz, picked) = if picker.needs_sample {
+            self.pick_on_sample(common, row)?
+        } else {
+            self.pick_by_counts(common, row, before)?
+        };
         self.check_room(common, cores_mhz)?;
 
         let capacity = amounts(&common.has);
@@ -219,11 +216,55 @@ impl<'a> ChunkScanner<'a> {
         Ok(Prediction { cores_mhz, devices: DeviceTerms::new(picked, loss) })
     }
 
+    /// Returns the MHz of the cores and the affinity of the devices that would be picked, and leaves the rest in `remaining`.
+    fn pick_by_counts(
+        &mut self,
+        common: &Common,
+        row: usize,
+        before: &[FreeGroup],
+    ) -> Result<(u64, DeviceAffinity), Shortage> {
+        let Self { pass, cluster, picker, .. } = *self;
+        copy_groups(before, &mut self.remaining);
+        let models = &cluster.candidate_set().device_models;
+        let picked = picker.take(&mut self.remaining, models).ok_or(Shortage::Devices)?;
+        if pass.ask.cores == 0 {
+            return Ok((0, picked));
+        }
+
+        let held = || cluster.snapshot().columns().held(cluster.id(row));
+        let predict = || predict_cores(cluster.node(row), held(), pass.ask.cores);
+        let cores_mhz =
+            self.cores.entry(common.hardware.hash).or_insert_with(predict).ok_or(Shortage::Cores)?;
+        Ok((cores_mhz, picked))
+    }
+
+    /// Like [`Self::pick_by_counts`], for requests that counts do not decide.
+    fn pick_on_sample(&mut self, common: &Common, row: usize) -> Result<(u64, DeviceAffinity), Shortage> {
+        let Self { pass, cluster, .. } = *self;
+        let sample = self.samples.entry(common.hardware.hash).or_insert_with(|| {
+            let held = cluster.snapshot().columns().held(cluster.id(row));
+            let devices = cluster.committed_devices(row).filter(|_| common.hardware.largest_share > 0);
+            Sample::of(cluster.node(row), devices, held, pass.task_group())
+        });
+        let sample = sample.as_ref().map_err(|shortage| *shortage)?;
+        copy_groups(&sample.remaining, &mut self.remaining);
+        Ok((sample.cores_mhz, sample.affinity))
+    }
+
     #[inline]
     fn check_room(&self, common: &Common, cores_mhz: u64) -> Result<(), Shortage> {
         let missing = common.missing(self.pass.amounts_with_cores(cores_mhz));
         let shortages =
             [Shortage::MaxAllocs, Shortage::Cpu, Shortage::Memory, Shortage::Disk, Shortage::Bandwidth];
         missing.iter().position(|amount| *amount > 0).map_or(Ok(()), |first| Err(shortages[first]))
+    }
+}
+
+#[inline]
+fn copy_groups(groups: &[FreeGroup], copies: &mut Vec<FreeGroup>) {
+    copies.resize_with(groups.len(), FreeGroup::default);
+    for (copy, group) in copies.iter_mut().zip(groups) {
+        // `clone` would copy the remainders one by one.
+        *copy = FreeGroup { remainders: SmallVec::from_slice(&group.remainders), ..*group };
     }
 }

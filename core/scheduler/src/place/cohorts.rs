@@ -4,7 +4,7 @@
 //! They hold no scores and are shared between evaluations. Where the use of a few nodes of a chunk has changed, those
 //! move to other cohorts; where that of many has, the chunk is sorted anew.
 //!
-//! Limits: where no two nodes are alike there are as many cohorts as nodes, and they take 76 bytes each.
+//! Limits: where no two nodes are alike there are as many cohorts as nodes, and they take 84 bytes each.
 
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use state::columns::{CHUNK, Room};
 
 use super::GroupFeasibility;
+use super::static_ports::PortUse;
 use super::tally::Verdict;
 use crate::candidate_set::amounts;
 use crate::cluster::Cluster;
@@ -43,7 +44,7 @@ pub(super) struct Common {
     pub(super) hardware: Hardware,
 }
 
-/// A summary of a node's free cores and devices.
+/// A summary of a node's free cores, devices and ports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Hardware {
     pub(super) hash: u64,
@@ -51,6 +52,7 @@ pub(super) struct Hardware {
     pub(super) whole_devices: u32,
     /// The most that is free on one instance, in millionths.
     pub(super) largest_share: u32,
+    pub(super) ports: PortUse,
 }
 
 /// The properties that distinguish cohorts.
@@ -101,6 +103,32 @@ impl GroupFeasibility {
         *self.cohorts.0.lock() = Arc::clone(&current);
         current
     }
+
+    /// Returns the properties of the node in a place of a chunk, with those that only this group sees.
+    #[inline(always)]
+    fn common(&self, cluster: &Cluster<'_>, chunk: usize, place: usize, row: usize) -> Common {
+        let mut common = Common::of(cluster, chunk, place, row);
+        if self.splits_cohorts() {
+            self.refine(&mut common.hardware, cluster, chunk, place, row);
+        }
+        common
+    }
+
+    fn refine(&self, hardware: &mut Hardware, cluster: &Cluster<'_>, chunk: usize, place: usize, row: usize) {
+        let columns = cluster.snapshot().columns();
+        let (summary, held) = (&columns.chunks()[chunk].held, || columns.held(cluster.id(row)));
+
+        if let Some(devices) = summary.free_devices(place).filter(|_| self.picker.mentions_ids()) {
+            hardware.hash ^= self.picker.hash_instances(devices, held());
+        }
+        if let Some(ports) = &self.static_ports
+            && summary.ports[place] > 0
+            && ports.any(|port| port >= summary.lowest_port[place])
+            && let Some(held) = held()
+        {
+            hardware.ports = ports.use_on(cluster.node(row), held, self.task_group());
+        }
+    }
 }
 
 impl Common {
@@ -115,6 +143,7 @@ impl Common {
             hash: held.devices[place] ^ held.cores[place],
             whole_devices: held.whole_devices[place],
             largest_share: held.largest_share[place],
+            ports: PortUse::Free,
         };
         Self { has: columns.capacity.at(place), used, capped: max > 0 && allocs >= max, hardware }
     }
@@ -162,7 +191,7 @@ impl Cohorts {
             if feasible.verdicts.get(row) != Some(&Verdict::Open) {
                 continue;
             }
-            let traits = Traits::of(feasible, row, Common::of(cluster, chunk, place, row));
+            let traits = Traits::of(feasible, row, feasible.common(cluster, chunk, place, row));
             is_feasible[place] = true;
             let mut at = traits.common.bucket(traits.affinity, TABLE);
             while table[at].is_some_and(|cohort| found[usize::from(cohort)] != traits) {
@@ -191,7 +220,7 @@ impl Cohorts {
                 continue;
             }
             let before = &found[usize::from(self.of_place[place])];
-            let common = Common::of(cluster, chunk, place, slot.row as usize);
+            let common = feasible.common(cluster, chunk, place, slot.row as usize);
             if common != before.common {
                 if changed.len() == MOST_MOVES {
                     return None;

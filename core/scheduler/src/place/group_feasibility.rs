@@ -11,6 +11,7 @@ use model::{DeviceAsk, Job, Node, Numa, Spread, Task, TaskGroup};
 
 use super::cohorts::CohortCache;
 use super::picks::DevicePicker;
+use super::static_ports::StaticPorts;
 use super::tally::{Tally, Verdict};
 use crate::assign::has_ports_when_idle;
 use crate::candidate_set::{CandidateSet, Recent, index};
@@ -42,8 +43,8 @@ pub(crate) struct GroupFeasibility {
     pub(crate) fewest_ports: u32,
     /// The open rows where it takes a closer look.
     pub(crate) unsure_of_ports: Vec<usize>,
-    /// None if cores and devices have to be picked node by node.
-    pub(super) picker: Option<DevicePicker>,
+    pub(super) static_ports: Option<StaticPorts>,
+    pub(super) picker: DevicePicker,
     /// Filled when a placement first fails: see `miss_groups.rs`.
     pub(super) filter_profiles: OnceLock<Vec<u32>>,
     properties: Vec<Property>,
@@ -131,16 +132,21 @@ impl GroupFeasibility {
             if (feasible.devices_hash, feasible.is_isolated) != (devices_hash, is_isolated) {
                 return false;
             }
-            let theirs = (&*feasible.job, &feasible.job.task_groups[feasible.group]);
+            let theirs = (&*feasible.job, feasible.task_group());
             (Arc::ptr_eq(&feasible.job, job) && feasible.group == group)
                 || asks_alike(theirs, (job, task_group))
         };
         let recent = cluster.candidate_set().feasible.get_or_init(RecentGroups::default);
         recent.get_or_make(is_same, || {
             let mut feasible = Self::new(cluster, job, group, None, index);
-            let same_nodes =
-                |other: &Self| other.affinity == feasible.affinity && other.verdicts == feasible.verdicts;
-            if let Some(other) = recent.find(same_nodes) {
+            let same_nodes = |other: &Self| {
+                !other.splits_cohorts()
+                    && other.affinity == feasible.affinity
+                    && other.verdicts == feasible.verdicts
+            };
+            if !feasible.splits_cohorts()
+                && let Some(other) = recent.find(same_nodes)
+            {
                 feasible.cohorts = Arc::clone(&other.cohorts);
             }
             feasible
@@ -176,6 +182,7 @@ impl GroupFeasibility {
             ports: Vec::new(),
             fewest_ports: 0,
             unsure_of_ports: Vec::new(),
+            static_ports: StaticPorts::of(task_group),
             picker: DevicePicker::new(task_group, &candidate_set.device_models),
             properties: properties(candidate_set, job, task_group),
             sets: None,
@@ -195,6 +202,16 @@ impl GroupFeasibility {
             feasible.sets = Some(Arc::new(feasible.group_by_values(candidate_set, job, task_group)));
         }
         feasible
+    }
+
+    /// Whether the group tells nodes apart that are alike for others: by its static ports, or by the ids of devices.
+    pub(super) const fn splits_cohorts(&self) -> bool {
+        self.static_ports.is_some() || self.picker.mentions_ids()
+    }
+
+    /// Returns one of the groups that it is for.
+    pub(super) fn task_group(&self) -> &TaskGroup {
+        &self.job.task_groups[self.group]
     }
 
     fn judge(&mut self, candidate_set: &CandidateSet) {

@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::cohorts::Common;
 use super::group_pass::GroupPass;
 use super::picks::DevicePicker;
+use super::shortage::Shortage;
 use super::tally::Verdict;
 use crate::candidate_set::index;
 use crate::cluster::Cluster;
@@ -39,10 +40,10 @@ impl GroupPass {
     /// Groups those of `rows` that are not open, in the order of their nearest rows.
     pub(super) fn miss_groups(&self, cluster: &Cluster<'_>, rows: Range<usize>) -> Vec<MissGroup> {
         let alone = |row| MissGroup { nearest: row, rows: 1, gap: Gap::default() };
-        let picker = self.feasible.picker.as_ref().filter(|_| self.roster.has_cohorts() && rows.len() > 1);
-        let Some(picker) = picker else {
+        let picker = &self.feasible.picker;
+        if !self.roster.has_cohorts() || rows.len() <= 1 || picker.needs_sample {
             return rows.filter(|&row| self.verdict(row) != Verdict::Open).map(alone).collect();
-        };
+        }
 
         let mut is_special = vec![false; cluster.len()];
         let singles = self.roster.singles().iter().map(|single| single.row as usize);
@@ -64,7 +65,9 @@ impl GroupPass {
             let cause = if is_filtered {
                 profiles.get(row).copied()
             } else {
-                self.roster.exhaustion(slot).map(u32::from)
+                // Such a row may lack further ports, of which its signature would say nothing.
+                let lacks_port = self.roster.shortages[self.roster.cohort_of(slot)] == Some(Shortage::Port);
+                self.roster.exhaustion(slot).filter(|_| !lacks_port).map(u32::from)
             };
             let Some(cause) = cause.filter(|_| !is_special[row]) else {
                 groups.extend((self.verdict(row) != Verdict::Open).then(|| alone(row)));

@@ -1,13 +1,21 @@
 //! Prediction of the cores and devices that `assign_task` would pick, from the node columns and without their ids.
 //!
-//! Limits: it does not cover NUMA affinity, rules about device ids, or a share beside another request of the same task.
+//! Counts do not decide a NUMA affinity, rules about device ids, or a share beside another request of the same task. For those the picks
+//! are made on one node, as a [`Sample`] of all whose hardware has the same hash.
 
-use model::{DeviceAsk, Node, Resources, Share, TaskGroup};
-use state::columns::{ExclusiveResources, FreeGroup};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use model::{AssignedDevice, AssignedTask, DeviceAsk, Node, Resources, Share, TaskGroup};
+use state::columns::{ExclusiveResources, FreeDevices, FreeGroup, FreeGroups};
 
 use super::cohorts::Hardware;
+use super::shortage::Shortage;
+use crate::assign_task::pick_task;
 use crate::feasible::{DeviceRule, matches_name};
+use crate::lazy_use::with_held;
 use crate::rank::{DeviceAffinity, DeviceModels};
+use crate::reason::Reason;
+use crate::usage::NodeUse;
 
 /// The device requests of a group, resolved against the models of a candidate set.
 #[derive(Debug, Clone)]
@@ -17,6 +25,10 @@ pub(crate) struct DevicePicker {
     whole: u64,
     /// The most that one request takes of an instance, in millionths.
     largest_share: u64,
+    /// The constraints and affinities that mention ids.
+    id_rules: Vec<DeviceRule>,
+    /// Whether the picks are made on a [`Sample`].
+    pub(super) needs_sample: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -28,23 +40,45 @@ struct DeviceRequest {
 }
 
 impl DevicePicker {
-    /// None if the group's picks cannot be predicted.
-    pub(super) fn new(group: &TaskGroup, models: &DeviceModels) -> Option<Self> {
-        let mut requests = Vec::new();
-        for task in &group.tasks {
-            let Some(resources) = &task.resources else { continue };
-            if !is_predictable(resources) {
-                return None;
-            }
-            requests
-                .extend(resources.devices.iter().map(|ask| DeviceRequest::new(ask, &task.driver, models)));
-        }
+    pub(super) fn new(group: &TaskGroup, models: &DeviceModels) -> Self {
+        let tasks = || group.tasks.iter().filter_map(|task| Some((&task.driver, task.resources.as_ref()?)));
+        let requests = tasks().flat_map(|(driver, resources)| {
+            let asks = resources.devices.iter().filter(|ask| ask.count > 0);
+            asks.map(|ask| DeviceRequest::new(ask, driver, models))
+        });
+        let requests: Vec<_> = requests.collect();
+
+        let rules = group.device_asks().flat_map(|ask| {
+            let constraints = ask.constraints.iter().map(DeviceRule::of_constraint);
+            constraints.chain(ask.affinities.iter().map(DeviceRule::of_affinity))
+        });
+        let id_rules: Vec<_> = rules.filter(DeviceRule::mentions_ids).collect();
+        let needs_sample = !id_rules.is_empty() || !tasks().all(|(_, resources)| is_by_counts(resources));
 
         let for_whole = requests.iter().filter(|request| request.per_instance == Share::WHOLE);
         let whole = for_whole.map(|request| request.count).max().unwrap_or(0);
         let largest_share =
             requests.iter().map(|request| request.per_instance.millionths()).max().unwrap_or(0);
-        Some(Self { requests, whole, largest_share })
+        Self { requests, whole, largest_share, id_rules, needs_sample }
+    }
+
+    /// Whether a rule mentions the ids of devices.
+    pub(super) const fn mentions_ids(&self) -> bool {
+        !self.id_rules.is_empty()
+    }
+
+    /// Hashes all that the rules about ids can see of a node: which instances they accept, and what is in use of each.
+    pub(super) fn hash_instances(&self, devices: &FreeDevices, held: Option<&ExclusiveResources>) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        for device in devices.inventory() {
+            self.id_rules.iter().for_each(|rule| rule.matches(device).hash(&mut hasher));
+            for instance in &device.instances {
+                let used = held.map_or(Share::ZERO, |held| held.device_used(&instance.id));
+                (instance.healthy, used).hash(&mut hasher);
+                self.id_rules.iter().for_each(|rule| rule.allows_instance(&instance.id).hash(&mut hasher));
+            }
+        }
+        hasher.finish()
     }
 
     /// Returns the number of requests.
@@ -118,15 +152,55 @@ impl DeviceRequest {
     }
 }
 
-fn is_predictable(resources: &Resources) -> bool {
+/// Whether the numbers of free cores and devices decide the picks of a task that mentions no ids.
+fn is_by_counts(resources: &Resources) -> bool {
     let is_simple = |ask: &DeviceAsk| {
-        let constraints = ask.constraints.iter().map(DeviceRule::of_constraint);
-        let mut rules = constraints.chain(ask.affinities.iter().map(DeviceRule::of_affinity));
-        ask.count > 0
-            && (ask.share.is_none() || (ask.count == 1 && resources.devices.len() == 1))
-            && !rules.any(|rule| rule.mentions_ids())
+        ask.count > 0 && (ask.share.is_none() || (ask.count == 1 && resources.devices.len() == 1))
     };
     resources.numa.as_ref().is_none_or(|numa| !numa.is_wanted()) && resources.devices.iter().all(is_simple)
+}
+
+/// The result of picking a group's cores and devices on one node.
+#[derive(Debug, Clone)]
+pub(super) struct Sample {
+    pub(super) cores_mhz: u64,
+    pub(super) affinity: DeviceAffinity,
+    /// The devices that are free afterwards.
+    pub(super) remaining: FreeGroups,
+}
+
+impl Sample {
+    pub(super) fn of(
+        node: &Node,
+        devices: Option<&FreeDevices>,
+        held: Option<&ExclusiveResources>,
+        group: &TaskGroup,
+    ) -> Result<Self, Shortage> {
+        let used = held.map(|held| with_held(NodeUse::default(), held)).unwrap_or_default();
+        let (mut tasks, mut affinity) = (Vec::<AssignedTask>::new(), DeviceAffinity::default());
+        for task in &group.tasks {
+            match pick_task(node, &used, task, &tasks, &mut affinity) {
+                Ok(picked) => tasks.extend(picked),
+                Err(Reason::DevicesTaken) => return Err(Shortage::Devices),
+                Err(Reason::NumaCores) => return Err(Shortage::NumaCores),
+                Err(_) => return Err(Shortage::Cores),
+            }
+        }
+        if tasks.iter().flat_map(|task| &task.cores).any(|core| node.reserved.cores.contains(core)) {
+            return Err(Shortage::Cores);
+        }
+
+        let left = |id: &str| {
+            let picked = tasks.iter().flat_map(|task| &task.devices);
+            let holders = picked.filter(|device| device.ids.iter().any(|held| **held == *id));
+            used.device_left(id).saturating_sub(holders.map(AssignedDevice::per_instance).sum())
+        };
+        Ok(Self {
+            cores_mhz: tasks.iter().map(|task| u64::from(task.cpu_shares)).sum(),
+            affinity,
+            remaining: devices.map(|devices| devices.recount(left)).unwrap_or_default(),
+        })
+    }
 }
 
 /// Returns the MHz of the `count` lowest free cores. None if there are too few, or the host reserves one of them.

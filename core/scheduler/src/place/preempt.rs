@@ -13,6 +13,7 @@ use model::{Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerC
 
 use super::group_pass::GroupPass;
 use super::holders::{dearness, free_bandwidth, free_devices};
+use super::preempt_bound::{Bound, Bounds};
 use super::request::Request;
 use super::row::After;
 use super::select::{NAMED, Selection};
@@ -31,8 +32,6 @@ const PRIORITY_GAP: i64 = 10;
 const PARALLEL_PENALTY: f64 = 50.0;
 /// Members of an evicted gang that count toward the cost; it hardly grows beyond that.
 const COUNTED_MEMBERS: u32 = 256;
-/// Victims that count toward the bound of a row.
-const MOST_BOUND_VICTIMS: usize = 32;
 
 /// Whether jobs of a kind may preempt others.
 pub(super) const fn may_preempt(config: &SchedulerConfig, kind: JobKind) -> bool {
@@ -91,9 +90,6 @@ pub(crate) struct PreemptingSelection {
     pub(crate) evicted: Vec<Arc<Alloc>>,
 }
 
-/// The best that a row can offer: the priority of its most important victim, and its score. Better ones are greater.
-type Bound = (Reverse<i64>, f64);
-
 /// A way to make room on one row.
 struct Eviction {
     /// The priority of the most important victim.
@@ -122,8 +118,13 @@ impl GroupPass {
         evicted: &Evicted,
         rows: impl Iterator<Item = usize>,
     ) -> Option<PreemptingSelection> {
-        let evaluate = |&(_, row): &(Bound, usize)| {
-            let (victims, after) = self.victims(cluster, row, request, evicted)?;
+        let bounds = Bounds::new(self, cluster, request);
+        let evaluate = |row: usize, to_reach: Option<Bound>| {
+            let candidates = self.candidates(cluster, row, evicted);
+            if to_reach.is_some_and(|to_reach| bounds.close(row, &candidates) < to_reach) {
+                return None;
+            }
+            let (victims, after) = self.victims(cluster, row, request, evicted, candidates)?;
             let priorities = evicted.priorities(&victims);
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
             let key = Key {
@@ -135,16 +136,16 @@ impl GroupPass {
         };
 
         // Branch and bound, in batches that double in size.
-        let rows = self.preemptible_rows(cluster, request, rows);
-        let mut best = Vec::new();
+        let rows = self.preemptible_rows(cluster, &bounds, rows);
+        let (mut best, mut to_reach) = (Vec::new(), None);
         let (mut remaining, mut batch_size) = (&rows[..], NAMED);
         while !remaining.is_empty() {
             let (batch, rest) = remaining.split_at(batch_size.min(remaining.len()));
-            best.extend(map_costly(batch, evaluate).into_iter().flatten());
+            best.extend(map_costly(batch, |(_, row)| evaluate(*row, to_reach)).into_iter().flatten());
             best.sort_unstable_by(|left, right| right.order(left));
             best.truncate(NAMED);
 
-            let to_reach = best.get(NAMED - 1).map(|last| (Reverse(last.highest), last.key.score));
+            to_reach = best.get(NAMED - 1).map(|last| (Reverse(last.highest), last.key.score));
             remaining = &rest[..rest.partition_point(|(bound, _)| Some(*bound) >= to_reach)];
             batch_size *= 2;
         }
@@ -161,50 +162,24 @@ impl GroupPass {
     }
 
     /// Returns the full rows that may have victims, each with its bound, best first.
-    ///
-    /// The bound assumes the best devices, and victims that have the lowest priority and the largest size of the row, so it
-    /// needs no allocation to be read.
     fn preemptible_rows(
         &self,
         cluster: &Cluster<'_>,
-        request: &Request,
+        bounds: &Bounds<'_>,
         rows: impl Iterator<Item = usize>,
     ) -> Vec<(Bound, usize)> {
-        let asks = || self.task_group().device_asks();
-        let has_affinity = asks().flat_map(|ask| &ask.affinities).any(|affinity| affinity.weight != 0);
-        let devices = DeviceTerms {
-            affinity: has_affinity.then_some(1.0),
-            fill: asks().next().map(|_| 1.0),
-            loss: None,
-        };
-
-        let bound = |row: usize| {
-            let floor = cluster.priority_floor(row);
-            if self.ask.cores > 0 || floor < 1 || cluster.broken(row).is_some() {
-                return f64::INFINITY;
-            }
-            let after = After {
-                used: cluster.used(row).plus(self.plain_amounts()),
-                picked: Picked::default(),
-                devices,
-            };
-            let victims = fewest_victims(after.used.minus(cluster.has(row)), cluster.largest_alloc(row));
-            let priorities = &[floor.into(); MOST_BOUND_VICTIMS][..victims];
-            self.preempting_terms(cluster, row, &after, request, priorities).mean()
-        };
-
         let highest_victim = self.job().priority - PRIORITY_GAP;
         let mut bounded: Vec<_> = rows
             .filter(|&row| i64::from(cluster.priority_floor(row)) <= highest_victim)
             .filter(|&row| matches!(self.verdict(row), Verdict::Exhausted(_)))
             .filter(|&row| amounts_fit(cluster.has(row), self.plain_amounts()).is_ok())
-            .map(|row| ((Reverse(i64::from(cluster.priority_floor(row))), bound(row)), row))
+            .map(|row| (bounds.rough(row), row))
             .collect();
         bounded.sort_by(|(left, _), (right, _)| right.0.cmp(&left.0).then(right.1.total_cmp(&left.1)));
         bounded
     }
 
-    fn preempting_terms(
+    pub(super) fn preempting_terms(
         &self,
         cluster: &Cluster<'_>,
         row: usize,
@@ -229,8 +204,8 @@ impl GroupPass {
         row: usize,
         request: &Request,
         evicted: &Evicted,
+        mut candidates: Vec<Arc<Alloc>>,
     ) -> Option<(Vec<Arc<Alloc>>, After)> {
-        let mut candidates = self.candidates(cluster, row, evicted);
         let mut best = None;
         // Each kind of resource is freed greedily, so several less important allocations may do instead of one.
         while let Some((victims, after)) = self.victims_among(cluster, row, request, evicted, &candidates) {
@@ -344,13 +319,6 @@ impl GroupPass {
         });
         solves.or_else(|| open().next()).cloned()
     }
-}
-
-/// Returns how many allocations must go at least to free the `missing` amounts, if none is beyond `largest`.
-fn fewest_victims(missing: Amounts, largest: Amounts) -> usize {
-    let for_cpu = missing.cpu_mhz.div_ceil(largest.cpu_mhz.max(1));
-    let for_memory = missing.memory_mb.div_ceil(largest.memory_mb.max(1));
-    usize::try_from(for_cpu.max(for_memory)).unwrap_or(usize::MAX).clamp(1, MOST_BOUND_VICTIMS)
 }
 
 fn highest_priority(victims: &[Arc<Alloc>]) -> i64 {

@@ -11,7 +11,6 @@ use state::columns::{CHUNK, HeldColumns};
 use super::chunk_scan::{ChunkScanner, Findings};
 use super::cohorts::AllCohorts;
 use super::group_pass::{Exclusive, GroupPass, HostVolumes};
-use super::picks::DevicePicker;
 use super::ranking::Ranking;
 use super::roster::Roster;
 use super::shortage::{ByShortage, Shortage};
@@ -30,7 +29,7 @@ impl GroupPass {
         self.mounts = Mounts::of(cluster.csi(), &self.job, self.task_group(), self.index);
         let terms = 1 + u8::from(self.feasible.affinity.is_some());
         self.defers_idle_devices = false;
-        let Some((scan, picker)) = self.plain_scan(terms).zip(self.feasible.picker.as_ref()) else {
+        let Some(scan) = self.plain_scan(terms) else {
             self.roster = Roster::new(cluster.candidate_set(), AllCohorts::default());
             self.ranking = Some(Ranking::new(self.feasible.sets.as_ref(), 0, terms, self.expected));
             return (0..cluster.len()).for_each(|row| self.refresh(cluster, row));
@@ -45,7 +44,7 @@ impl GroupPass {
             && self.feasible.sets.is_none()
             && cluster.candidate_set().device_models.nodes() < cluster.len();
         let Findings { bounds, shortages, exhausted, predictions, singles } =
-            self.scan_cohorts(cluster, &scan, picker);
+            self.scan_cohorts(cluster, &scan);
 
         self.count_exhausted(&exhausted);
         self.roster.shortages = shortages;
@@ -58,8 +57,8 @@ impl GroupPass {
     /// Adds the cohorts with idle devices to the ranking.
     pub(super) fn rank_deferred(&mut self, cluster: &Cluster<'_>) {
         self.defers_idle_devices = false;
-        let Some((scan, picker)) = self.plain_scan(1).zip(self.feasible.picker.as_ref()) else { return };
-        let Findings { bounds, predictions, .. } = self.scan_cohorts(cluster, &scan, picker);
+        let Some(scan) = self.plain_scan(1) else { return };
+        let Findings { bounds, predictions, .. } = self.scan_cohorts(cluster, &scan);
 
         self.ranking = Some(Ranking::new(None, bounds.len(), 1, self.expected));
         self.roster.bounds = Bounds::new(bounds);
@@ -76,12 +75,12 @@ impl GroupPass {
     }
 
     /// Scores all cohorts. Only picking cores and devices is enough work to share between threads.
-    fn scan_cohorts(&self, cluster: &Cluster<'_>, scan: &Scan, picker: &DevicePicker) -> Findings {
+    fn scan_cohorts(&self, cluster: &Cluster<'_>, scan: &Scan) -> Findings {
         let chunks = &self.roster.chunks;
         let places =
             |run: Range<usize>| -> usize { chunks[run].iter().map(|(_, cohorts)| cohorts.places()).sum() };
         let scan_run = |run: Range<usize>| {
-            let mut scanner = ChunkScanner::new(self, cluster, picker, places(run.clone()));
+            let mut scanner = ChunkScanner::new(self, cluster, places(run.clone()));
             for chunk in run {
                 scanner.scan(scan, &chunks[chunk].1, self.roster.first_of(chunk));
             }
@@ -103,7 +102,7 @@ impl GroupPass {
                 continue;
             }
 
-            let reason = self.tally.reason(&shortage.reason().to_string());
+            let reason = self.tally.reason(&shortage.reason(self.feasible.static_ports.as_ref()).to_string());
             self.roster.reasons[kind] = reason;
             for (class, rows) in (0..).zip(by_class) {
                 self.tally.count(Verdict::Exhausted(reason), class, rows[kind]);
@@ -117,8 +116,7 @@ impl GroupPass {
         rows.extend(self.counted.rows());
         rows.extend(self.counted.rows_beyond_limits());
         if !self.mounts.is_empty() {
-            let cannot_mount = |row: &usize| self.mounts.reason(cluster.csi(), cluster.node(*row)).is_some();
-            rows.extend((0..cluster.len()).filter(cannot_mount));
+            self.add_unmountable(cluster, &mut rows);
         }
         if self.volumes == HostVolumes::Shared {
             rows.extend(rows_where(cluster, |held, place| held.own_volume[place]));
@@ -135,38 +133,51 @@ impl GroupPass {
         rows
     }
 
-    /// Adds the rows on which ports of the group may be taken.
+    /// Adds the rows that cannot have the group's CSI volumes. Nodes with the same plugins differ only in the volumes that they have.
+    fn add_unmountable(&self, cluster: &Cluster<'_>, rows: &mut Vec<usize>) {
+        let table = cluster.csi();
+        let cannot_mount = |row: &usize| self.mounts.reason(table, cluster.node(*row)).is_some();
+        for alike in cluster.candidate_set().by_csi_plugins() {
+            let alike = || alike.iter().map(|row| *row as usize);
+            let without_volumes = alike().find(|row| table.volumes_on(cluster.id(*row)).next().is_none());
+            if without_volumes.is_none_or(|row| cannot_mount(&row)) || self.mounts.is_bound_to_node() {
+                rows.extend(alike().filter(cannot_mount));
+            }
+        }
+        rows.extend(table.nodes_with_volumes().filter_map(|node| cluster.row(node)).filter(cannot_mount));
+    }
+
+    /// Adds the rows that may have too few dynamic ports, and those whose static ports have changed hands since the snapshot.
     fn add_contended(&self, cluster: &Cluster<'_>, rows: &mut Vec<usize>) {
-        let networks = || self.task_group().all_networks().map(|(_, network)| network);
-        let wanted: usize = networks().map(|ask| ask.reserved_ports.len() + ask.dynamic_ports.len()).sum();
-        let fixed: Vec<u16> = networks()
-            .flat_map(|ask| &ask.reserved_ports)
-            .filter_map(|port| u16::try_from(port.value).ok())
-            .collect();
+        let networks = self.task_group().all_networks().map(|(_, network)| network);
+        let wanted: usize = networks.map(|ask| ask.reserved_ports.len() + ask.dynamic_ports.len()).sum();
+        let fixed = self.feasible.static_ports.as_ref();
         let is_short = |row: usize, held: usize| (self.feasible.ports[row] as usize) < held + wanted;
         rows.extend(&self.feasible.unsure_of_ports);
         let fewest = self.feasible.fewest_ports as usize;
-        if fixed.is_empty() && cluster.most_ports().is_some_and(|most| most + wanted <= fewest) {
+        let has_enough = cluster.most_ports().is_some_and(|most| most + wanted <= fewest);
+        if fixed.is_none() && has_enough {
             return;
         }
+
+        let committed = |row: usize| cluster.snapshot().columns().held(cluster.id(row));
         for (row, used) in cluster.changed() {
             let contended = used.is_none_or(|used| {
-                is_short(row, used.most_ports()) || fixed.iter().any(|port| used.may_hold(*port))
+                let is_involved =
+                    |port| used.may_hold(port) || committed(row).is_some_and(|held| held.has_port(port));
+                is_short(row, used.most_ports()) || fixed.is_some_and(|fixed| fixed.any(is_involved))
             });
             rows.extend(contended.then_some(row));
         }
 
-        let highest_fixed = fixed.iter().copied().max();
-        let may_collide = |held: &HeldColumns, place: usize| {
-            let count = held.ports[place] as usize;
-            count > 0 && (count + wanted > fewest || Some(held.lowest_port[place]) <= highest_fixed)
-        };
-        for row in rows_where(cluster, may_collide) {
-            let Some(held) = cluster.snapshot().columns().held(cluster.id(row)) else { continue };
-            let taken = |port: &u16| held.ports.binary_search_by_key(port, |held| held.port).is_ok();
-            if is_short(row, held.ports.len()) || fixed.iter().any(taken) {
-                rows.push(row);
-            }
+        if !has_enough {
+            let has_many = |held: &HeldColumns, place: usize| {
+                held.ports[place] > 0 && held.ports[place] as usize + wanted > fewest
+            };
+            let crowded = rows_where(cluster, has_many).into_iter();
+            rows.extend(
+                crowded.filter(|row| committed(*row).is_some_and(|held| is_short(*row, held.ports.len()))),
+            );
         }
     }
 }

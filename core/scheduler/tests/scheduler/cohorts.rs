@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use model::{Job, Outcome};
-use serde_json::json;
+use serde_json::{Value, json};
 use state::{Builder, Snapshot};
 
-use crate::bench::{cluster, committed, job, node, placed, register, with_groups, with_job};
+use crate::bench::{cluster, cluster_of, committed, job, node, placed, register, with_groups, with_job};
 
 /// The same state, of which the scheduler has not seen anything yet.
 fn unseen(snapshot: &Snapshot) -> Snapshot {
@@ -112,5 +112,63 @@ fn a_spread_over_large_sets_chooses_the_nodes_that_a_look_at_each_does() {
         };
         let alone = nodes(json!({"Spreads": spreads, "Constraints": limit}));
         assert_eq!(nodes(json!({"Spreads": spreads})), alone, "{algorithm} {kind}");
+    }
+}
+
+/// Returns a group of one task with these resources, and with a network that has these static ports.
+fn group_with(resources: &Value, ports: &[u16]) -> Value {
+    let ports: Vec<_> =
+        ports.iter().map(|port| json!({"Label": format!("p{port}"), "Value": port})).collect();
+    json!({
+        "Name": "g",
+        "Networks": [{"Mode": "host", "ReservedPorts": ports}],
+        "Tasks": [{"Name": "t", "Driver": "exec", "Resources": resources}],
+    })
+}
+
+#[test]
+fn cohorts_of_ports_numa_nodes_and_device_ids_are_judged_like_each_of_their_nodes() {
+    let by_id = |pattern: &str, share: Option<f64>| {
+        let rule = json!({"LTarget": "${device.ids}", "Operand": "regexp", "RTarget": pattern});
+        json!({"CPU": 100, "Devices": [{"Name": "nvidia/gpu", "Count": 1, "Share": share, "Constraints": [rule]}]})
+    };
+    let on_numa_node = |cores: u32| json!({"CPU": 0, "Cores": cores, "NUMA": {"Affinity": "require"}});
+    let groups = [
+        group_with(&json!({"CPU": 300}), &[80]),
+        group_with(&json!({"CPU": 200}), &[443, 80]),
+        group_with(&on_numa_node(1), &[]),
+        group_with(&on_numa_node(3), &[443]),
+        group_with(&by_id("-0$", Some(0.5)), &[]),
+        group_with(&by_id("6-1$|8-0$", None), &[]),
+    ];
+    let with_two_numa_nodes = |number: u32| {
+        let mut node = node(number);
+        node.resources.cores.iter_mut().for_each(|core| core.numa = u8::from(core.id % 2 == 1));
+        node
+    };
+
+    for algorithm in ["pack", "spread"] {
+        let mut snapshot = cluster_of((0..300).map(with_two_numa_nodes), algorithm);
+        for (number, group) in (0..).zip(groups.iter().cycle().take(4 * groups.len())) {
+            let job_of = |group: &Value, count: u32| {
+                let mut job = job("batch", count, &json!({"TaskGroups": [group]}));
+                job.task_groups[0].count = count.into();
+                Job { id: format!("job-{number}"), create_index: 20 + number, ..job }
+            };
+            let judged = |group: &Value| {
+                let outcome = register(&with_job(&snapshot, &job_of(group, 1)), &job_of(group, 1));
+                let metrics = outcome.plan.placements.iter().map(|run| run.pass.dimension_exhausted.clone());
+                (best_scores(&outcome), metrics.collect::<Vec<_>>())
+            };
+            // A task with a network of its own has every node examined.
+            let mut one_by_one = group.clone();
+            one_by_one["Tasks"][0]["Resources"]["Networks"] = json!([{"MBits": 0}]);
+            assert_eq!(judged(group), judged(&one_by_one), "{algorithm} {number}");
+
+            let filler =
+                job_of(group, if group["Tasks"][0]["Resources"]["Devices"].is_null() { 70 } else { 9 });
+            snapshot = with_job(&snapshot, &filler);
+            snapshot = committed(&snapshot, register(&snapshot, &filler));
+        }
     }
 }

@@ -65,6 +65,12 @@ impl ExclusiveResources {
         self.port_sharers > 0
     }
 
+    /// Whether a port is in use on some address.
+    #[must_use]
+    pub fn has_port(&self, port: u16) -> bool {
+        self.ports.binary_search_by_key(&port, |held| held.port).is_ok()
+    }
+
     /// Returns the allocated part of a device instance.
     #[must_use]
     pub fn device_used(&self, id: &str) -> Share {

@@ -104,6 +104,12 @@ impl CsiTable {
         all.map(|((_, alloc), one)| (*alloc, one))
     }
 
+    /// Returns the nodes on which allocations have volumes, each once.
+    pub fn nodes_with_volumes(&self) -> impl Iterator<Item = NodeId> {
+        let mut last = None;
+        self.on_nodes.iter().map(|(node, ..)| *node).filter(move |node| last.replace(*node) != Some(*node))
+    }
+
     /// The volumes that allocations on a node have, each once.
     pub fn volumes_on(&self, node: NodeId) -> impl Iterator<Item = &Arc<CsiVolume>> {
         let first = (node, (Name::from(""), Name::from("")), AllocId(0));
