@@ -24,6 +24,7 @@
 
 mod assign;
 mod assign_task;
+mod backfill;
 mod candidate_set;
 mod cluster;
 mod dependency;
@@ -56,6 +57,7 @@ mod triggers;
 mod usage;
 mod verify;
 
+pub use backfill::would_outlast_hold;
 pub use dependency::{DependencyChecker, UnmetDependency};
 pub use device_survey::{DeviceSurvey, DeviceUse};
 pub use dispatch_limit::DispatchLimit;

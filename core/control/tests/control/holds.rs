@@ -89,6 +89,19 @@ fn only_work_that_ends_in_time_backfills() {
 }
 
 #[test]
+fn work_that_backfills_gets_no_time_beyond_the_start_of_the_holder() {
+    let mut farm = with_large_job_waiting(|job| lasting(job, 60));
+    farm.finish("a1");
+    let mut limit_after = |minutes: i64, priority: i64| {
+        farm.submit(model::Job { priority, ..lasting(gpu_job("short", 1, 1), minutes) });
+        farm.live("short")[0].job.max_run_duration()
+    };
+
+    let limits = [limit_after(30, 50), limit_after(40, 50), limit_after(600, 50), limit_after(600, 51)];
+    assert_eq!(limits, [30, 40, 40, 600].map(|minutes| Some(Nanos::from_mins(minutes))));
+}
+
+#[test]
 fn nothing_backfills_while_the_start_is_unknown() {
     let mut farm = with_large_job_waiting(identity);
     farm.finish("a1");

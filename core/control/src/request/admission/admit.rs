@@ -91,6 +91,7 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
             let mut warnings = check(state, &mut job, submitter)?;
             warnings.extend(extensions::warn_of_loss(&job, stored));
             warnings.extend(run_duration::warn_of_shortening(state, &job));
+            warnings.extend(run_duration::warn_of_backfill(state, &job));
             check_canaries(&job)?;
             server_fields::check_child(&job, stored, &submitter.limits.integrations)?;
             server_fields::reset(&mut job, stored, submitter.accessor);

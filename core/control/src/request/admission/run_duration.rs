@@ -1,4 +1,4 @@
-//! A lower `max_run_duration`, which ends work that runs although a plan's diff, like Nomad's, does not show it.
+//! The effect of another `max_run_duration` on work that runs. A plan's diff, like Nomad's, does not show it.
 
 use model::{Job, Nanos};
 use state::State;
@@ -20,4 +20,19 @@ pub(super) fn warn_of_shortening(state: &State, job: &Job) -> Vec<String> {
         })
     });
     warnings.collect()
+}
+
+/// Warns if allocations that backfill will not get the longer time.
+pub(super) fn warn_of_backfill(state: &State, job: &Job) -> Option<String> {
+    if !job.kind().is_batch() {
+        return None;
+    }
+    let live = state.allocs_of_job(&job.key()).filter(|alloc| !alloc.is_terminal());
+    let kept = live.filter(|alloc| scheduler::would_outlast_hold(state, alloc, job)).count();
+    (kept > 0).then(|| {
+        format!(
+            "{kept} running allocation(s) keep their version and its max_run_duration, since they use capacity that is held for \
+             another job; if that hold ends, 'job eval' updates them"
+        )
+    })
 }

@@ -1,0 +1,25 @@
+//! Work that has started on held capacity because it ends in time keeps that promise through later versions of its job.
+
+use model::{Alloc, Job, Precedence, Timestamp};
+use state::State;
+
+/// Whether an allocation that backfills would delay the holder with the `max_run_duration` that it has in `job`.
+#[must_use]
+pub fn would_outlast_hold(state: &State, alloc: &Alloc, job: &Job) -> bool {
+    let Some(end) = alloc.latest_end().filter(|_| !job.kind().is_system()) else { return false };
+    let limit = job.group(&alloc.group).and_then(|group| group.max_run_duration);
+    let new_end = limit.and_then(|limit| alloc.create_time.0.checked_add(limit.0)).map(Timestamp);
+
+    let delays = |holder: &Job, precedence: Precedence, since: Timestamp, latest_start: Option<Timestamp>| {
+        holder.job_modify_index < alloc.create_index
+            && since <= alloc.create_time
+            && precedence.priority.0 >= job.priority
+            && (&holder.id, &holder.namespace) != (&job.id, &job.namespace)
+            && latest_start.is_some_and(|start| new_end.is_none_or(|new_end| new_end > start.max(end)))
+    };
+    let quota = state.quota_of(&job.namespace).map(|quota| quota.spec.name.as_str());
+    let mut on_node = state.holds().filter(|held| held.hold.on(alloc.node).is_some());
+    let mut on_quota = state.quota_holds().filter(|held| Some(held.quota) == quota);
+    on_node.any(|held| delays(held.job, held.precedence, held.hold.since, held.hold.latest_start))
+        || on_quota.any(|held| delays(held.job, held.precedence, held.hold.since, held.hold.latest_start))
+}
