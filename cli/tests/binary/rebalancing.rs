@@ -11,9 +11,9 @@ use crate::shell_job::{Lines, shell_job};
 
 const INSTANCES: usize = 30;
 
-/// Its `shutdown_delay` is the one that the manual gives for a change of leader.
+/// Its `shutdown_delay` ends before a client has found the new leader.
 const GROUP: &str = r#"count = 30
-    shutdown_delay = "15s"
+    shutdown_delay = "6s"
     affinity {
       attribute = "${node.unique.name}"
       value     = "client-1"

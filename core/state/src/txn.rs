@@ -76,7 +76,7 @@ impl<'a> Txn<'a> {
         }
         let alloc = Arc::new(alloc);
         self.changes.push(Change::Alloc { alloc: Arc::clone(&alloc), by_client });
-        if alloc.client.is_terminal() {
+        if self.is_withdrawn(&alloc) {
             self.set_services(&alloc, &[]);
         }
         if alloc.restart().is_some() {

@@ -1,17 +1,27 @@
 //! Services: registered by reports of their allocations, gone with them or with their nodes.
 
 use model::{
-    Alloc, AllocId, MAX_SERVICES, Name, NodeId, SERVICE_ID_PREFIX, ServiceHealth, ServiceInstance,
+    Alloc, AllocId, MAX_SERVICES, Name, NodeId, RunState, SERVICE_ID_PREFIX, ServiceHealth, ServiceInstance,
     ServiceRegistration,
 };
 
 use super::{ApplyError, Change, ServiceChange, Table};
 use crate::txn::Txn;
 
+/// The feature level from which servers withdraw the services of an allocation as they tell it to stop.
+const WITHDRAWS_AT_STOP: u8 = 3;
+
 impl Txn<'_> {
-    /// Makes the services of an allocation what its client says. One that has ended offers none.
+    /// Whether an allocation may offer no services. Its client withdraws them too, but cannot say so during a change of leader,
+    /// while its `shutdown_delay` runs out. Poststop tasks start after that, and may have services of their own.
+    pub(crate) fn is_withdrawn(&self, alloc: &Alloc) -> bool {
+        let is_stopping = self.state.level >= WITHDRAWS_AT_STOP && alloc.desired.is_terminal();
+        alloc.client.is_terminal() || (is_stopping && !runs_poststop_task(alloc))
+    }
+
+    /// Makes the services of an allocation what its client says. One that has ended or is withdrawn offers none.
     pub(crate) fn set_services(&mut self, alloc: &Alloc, instances: &[ServiceInstance]) {
-        let instances = if alloc.client.is_terminal() { &[] } else { instances };
+        let instances = if self.is_withdrawn(alloc) { &[] } else { instances };
         let old = self.state.services_of_alloc(alloc.id);
         if old.is_empty() && instances.is_empty() {
             return;
@@ -88,6 +98,14 @@ impl Txn<'_> {
         self.state.put_services(&job.namespace, alloc.id, services);
         self.changes.push(Change::Table(Table::Services));
     }
+}
+
+fn runs_poststop_task(alloc: &Alloc) -> bool {
+    let mut tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+    tasks.any(|task| {
+        task.lifecycle.as_ref().is_some_and(|lifecycle| lifecycle.hook == "poststop")
+            && alloc.tasks.get(task.name.as_str()).is_some_and(|task| task.state == RunState::Running)
+    })
 }
 
 /// Keeps the known result of each check that is reported as pending, as all are after a restart of their client.

@@ -113,7 +113,7 @@ fn a_canceled_evaluation_leaves_the_queued_counts_of_the_one_that_replaced_it() 
     assert_eq!(queued(&world), 0, "canceled by the leader");
 }
 
-fn stop(id: model::AllocId, client: Option<ClientStatus>, reason: StopReason) -> AllocStop {
+pub(crate) fn stop(id: model::AllocId, client: Option<ClientStatus>, reason: StopReason) -> AllocStop {
     AllocStop {
         id,
         desired: DesiredStatus::Stop,

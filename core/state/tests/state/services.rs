@@ -1,10 +1,15 @@
 //! Services of allocations: registered by reports, gone with what offered them.
 
-use model::{AllocId, CheckReport, ClientStatus, Name, NodeStatus, ServiceHealth, ServiceInstance};
+use std::sync::Arc;
+
+use model::{
+    AllocId, CheckReport, ClientStatus, Name, NodeStatus, Plan, ServiceHealth, ServiceInstance, StopReason,
+};
 use state::apply::GcBatch;
 use state::{ApplyError, Command, State, Table};
 use testkit::{job, node_id};
 
+use crate::plans::stop;
 use crate::world::{World, update};
 
 fn instance(alloc: AllocId, name: &str, port: u16) -> ServiceInstance {
@@ -72,6 +77,23 @@ fn services_go_with_the_end_of_their_allocation() {
     world.done(Command::Gc(GcBatch { allocs: vec![one], ..GcBatch::default() }));
     report(&mut world, two, ClientStatus::Failed, Vec::new());
     assert_eq!(listed(&world.state), []);
+}
+
+#[test]
+fn services_go_when_their_allocation_is_told_to_stop_unless_servers_of_0_3_may_take_part() {
+    for (level, is_withdrawn) in [(2, false), (3, true)] {
+        let (mut world, [one, _]) = world();
+        world.state.level = level;
+        let web = Arc::clone(&world.alloc(one).job);
+        let eval = world.eval(&web);
+        let stops = vec![stop(one, None, StopReason::Migrating)];
+        world.commit(Plan { stops, ..testkit::plan(&eval, &web, &[]) }, eval);
+        assert_eq!(world.state.services_of_alloc(one).is_empty(), is_withdrawn);
+
+        // A report that was on its way.
+        report(&mut world, one, ClientStatus::Running, vec![instance(one, "web", 8000)]);
+        assert_eq!(listed(&world.state).len(), if is_withdrawn { 1 } else { 2 });
+    }
 }
 
 #[test]
