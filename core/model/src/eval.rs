@@ -154,6 +154,15 @@ pub struct Eval {
 impl Eq for Eval {}
 
 impl Eval {
+    /// Returns the first group that failed for a reason of its own, with the metrics of that try.
+    #[must_use]
+    pub fn failed_group(&self) -> Option<(&Name, &AllocMetric)> {
+        let mut failed = self.failed.iter();
+        failed
+            .find(|(_, metric)| metric.pass.obstacle != Some(crate::Obstacle::RestOfGang))
+            .or(self.failed.first_key_value())
+    }
+
     /// A pending evaluation with nothing but its cause.
     #[must_use]
     pub fn new(id: EvalId, job: JobKey, kind: JobKind, priority: u8, trigger: EvalTrigger) -> Self {

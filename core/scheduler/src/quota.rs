@@ -31,6 +31,14 @@ struct QuotaWithUse<'a> {
     reserved: Option<QuotaUse>,
 }
 
+impl QuotaWithUse<'_> {
+    /// Tells a request that has to wait for other work to end from one that never fits.
+    fn kind_of_overrun(&self, ask: &QuotaUse) -> LimitKind {
+        let fits_alone = self.quota.exceeded(&QuotaUse::default(), ask).is_empty();
+        if fits_alone { LimitKind::Quota } else { LimitKind::WholeQuota }
+    }
+}
+
 /// The limits that a placement would exceed, each with its figures.
 #[derive(Debug, Clone)]
 pub(crate) struct Overrun {
@@ -79,7 +87,7 @@ impl<'a> QuotaLedger<'a> {
         let ask = QuotaUse::of(group);
         let limits = held.quota.exceeded(&held.used, &ask);
         if !limits.is_empty() {
-            return Some(Overrun { kind: LimitKind::Quota, limits });
+            return Some(Overrun { kind: held.kind_of_overrun(&ask), limits });
         }
 
         let mut taken = held.reserved.clone()?;
@@ -91,16 +99,19 @@ impl<'a> QuotaLedger<'a> {
     }
 
     /// Returns the limits that one more allocation of each of these groups would exceed.
-    pub(crate) fn exceeded_by_all<'g>(
-        &self,
-        mut groups: impl Iterator<Item = &'g TaskGroup>,
-    ) -> Option<Overrun> {
-        let mut ledger = self.clone();
-        groups.find_map(|group| {
-            let overrun = ledger.exceeded(group);
+    pub(crate) fn exceeded_by_all<'g>(&self, groups: impl Iterator<Item = &'g TaskGroup>) -> Option<Overrun> {
+        let (mut ledger, mut together, mut first) = (self.clone(), QuotaUse::default(), None);
+        for group in groups {
+            first = first.or_else(|| ledger.exceeded(group));
             ledger.take(group);
-            overrun
-        })
+            together.add(&QuotaUse::of(group));
+        }
+
+        let mut overrun = first?;
+        if let Some(held) = self.held.as_ref().filter(|_| overrun.kind == LimitKind::Quota) {
+            overrun.kind = held.kind_of_overrun(&together);
+        }
+        Some(overrun)
     }
 
     /// Takes what a new allocation of a group counts.

@@ -2,7 +2,7 @@
 
 use api::view::{Metric, NearMiss as NearMissView};
 use api::words;
-use control::queue::{Waiting, failed_group};
+use control::queue::Waiting;
 use model::{AllocMetric, JobKey, Lack, NearMiss, WaitReason};
 use state::State;
 
@@ -12,7 +12,7 @@ use crate::look::with_clients;
 pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
     let evals = state.evals_of_job(key).filter(|eval| !eval.failed.is_empty());
     let eval = evals.max_by_key(|eval| eval.modify_index)?;
-    let (group, failed) = eval.failed.iter().next()?;
+    let (group, failed) = eval.failed_group()?;
     Some(of_group(group, failed))
 }
 
@@ -24,7 +24,7 @@ pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
 /// Returns the main reason why a job of the queue has not started, as a sentence.
 #[must_use]
 pub fn reason_for_waiting(waiting: &Waiting<'_>) -> String {
-    sentence(waiting.reason, failed_group(waiting.eval).map(|(group, failed)| (&**group, failed)))
+    sentence(waiting.reason, waiting.eval.failed_group().map(|(group, failed)| (&**group, failed)))
 }
 
 /// A reason that lies in the nodes is told with their numbers, and with the one that came closest.

@@ -61,6 +61,17 @@ fn page(jobs: &[QueuedJob], shares: &[NamespaceShareView], clock: &Clock) -> Str
     }
 
     let holds = jobs.iter().filter_map(|job| Some(hold_section(job, job.hold.as_ref()?, clock)));
+    // With a hold on nodes, those decide on its start.
+    let quota_holds = jobs.iter().filter(|job| job.hold.is_none()).filter_map(|job| {
+        let hold = job.quota_hold.as_ref()?;
+        Some(format!(
+            "Quota is held for {:?} until {}\n{}",
+            job.job_id,
+            clock.absolute(hold.expires),
+            start(hold, clock)
+        ))
+    });
+    let holds = holds.chain(quota_holds);
     let shares = share_table(shares).map(|table| format!("Fair Shares\n{table}"));
     std::iter::once(job_table(jobs, clock)).chain(holds).chain(shares).collect::<Vec<_>>().join("\n\n")
 }
@@ -150,6 +161,8 @@ pub(crate) async fn queue_position(client: &Client, clock: &Clock, id: &str) -> 
             names.join(", ")
         ));
         lines.push(start(hold, clock));
+    } else if let Some(hold) = &job.quota_hold {
+        lines.extend(["Its quota is held for it".to_owned(), start(hold, clock)]);
     }
 
     let shares = client.explain().queue_shares().await.map(|reply| reply.value).unwrap_or_default();

@@ -4,7 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{AllocMetric, Eval, EvalStatus, Hold, Job, Name, Obstacle, Precedence, Timestamp, WaitReason};
+use model::{
+    Eval, EvalStatus, Hold, Job, LimitKind, Obstacle, Precedence, QuotaHold, QuotaUse, Timestamp, WaitReason,
+};
 use scheduler::{DependencyChecker, UnmetDependency};
 use state::State;
 use state::tables::Weighed;
@@ -44,17 +46,10 @@ pub struct Waiting<'a> {
     pub precedence: Precedence,
     /// The room that is held for it.
     pub hold: Option<&'a Hold>,
+    /// The part of its quota that is held for it.
+    pub quota_hold: Option<&'a QuotaHold>,
     /// The main reason why it has not started.
     pub reason: WaitReason<'a>,
-}
-
-/// Returns the first group of a job that failed for a reason of its own, with the metrics of that try.
-#[must_use]
-pub fn failed_group(eval: &Eval) -> Option<(&Name, &AllocMetric)> {
-    let mut failed = eval.failed.iter();
-    failed
-        .find(|(_, metric)| metric.pass.obstacle != Some(Obstacle::RestOfGang))
-        .or(eval.failed.first_key_value())
 }
 
 fn wait_reason<'a>(
@@ -64,7 +59,7 @@ fn wait_reason<'a>(
     eval: &'a Eval,
     precedence: Precedence,
 ) -> WaitReason<'a> {
-    let Some((group, metric)) = failed_group(eval) else { return WaitReason::Conflict };
+    let Some((group, metric)) = eval.failed_group() else { return WaitReason::Conflict };
     let reason = metric.pass.wait_reason();
 
     // A job is not tried again for room that is held, so its last try may be older than that room.
@@ -73,7 +68,22 @@ fn wait_reason<'a>(
     if matches!(reason, WaitReason::Capacity(_)) && holders.nodes_ahead(eval, precedence).any(fits) {
         return WaitReason::Obstacle(Obstacle::Hold);
     }
+    if let WaitReason::Limit(LimitKind::Quota, figures) = reason {
+        return WaitReason::Limit(current_limit(state, job, eval, group), figures);
+    }
     reason
+}
+
+/// Returns the limit that keeps out a job whose last try found its quota used up.
+fn current_limit(state: &State, job: &Job, eval: &Eval, group: &str) -> LimitKind {
+    // Servers of 0.3 record no kind.
+    let Some(quota) = state.quota(&eval.quota) else { return LimitKind::Concurrency };
+
+    let used = state.quota_use(&eval.quota);
+    let fits = job.gang_of(group).is_none()
+        && job.group(group).is_some_and(|group| quota.exceeded(&used, &QuotaUse::of(group)).is_empty());
+    let is_held = || state.quota_holds().any(|held| *held.quota == *eval.quota && held.job.key() != eval.job);
+    if fits && is_held() { LimitKind::HeldQuota } else { LimitKind::Quota }
 }
 
 /// A job that waits for a dependency, and so is in no queue.
@@ -111,6 +121,10 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
             eval,
             precedence,
             hold,
+            quota_hold: eval
+                .quota_hold
+                .as_deref()
+                .filter(|hold| hold.wanted.is_some() && state.config.queue().holds),
             reason: wait_reason(state, &holders, job, eval, precedence),
         })
     });

@@ -11,7 +11,6 @@ use state::{Command, State};
 use super::draft::Draft;
 use super::movable::{Movable, Pin};
 use super::{fit, pack, spread};
-use crate::queue::failed_group;
 use crate::what_if::{Hypothesis, WhatIf, WhatIfError, what_if};
 
 /// A question about rebalancing.
@@ -151,7 +150,7 @@ fn awaiting_room<'a>(state: &'a State, key: &JobKey) -> Result<&'a Eval, Rebalan
     let blocked = blocked
         .max_by_key(|eval| eval.modify_index)
         .ok_or_else(|| RebalanceError::NotWaiting(key.clone()))?;
-    match failed_group(blocked).map_or(WaitReason::Conflict, |(_, metric)| metric.pass.wait_reason()) {
+    match blocked.failed_group().map_or(WaitReason::Conflict, |(_, metric)| metric.pass.wait_reason()) {
         WaitReason::Capacity(_) | WaitReason::Obstacle(_) => Ok(blocked),
         reason @ (WaitReason::Limit(..)
         | WaitReason::Constraint(_)

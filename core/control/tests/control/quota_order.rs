@@ -1,6 +1,7 @@
 //! The order of the queue within a quota.
 
-use model::{Job, Nanos};
+use control::queue::queues;
+use model::{Job, LimitKind, Nanos, WaitReason};
 
 use crate::farm::{Farm, as_service, cpu_only, lasting};
 use crate::quotas::{allow, hold};
@@ -77,6 +78,36 @@ fn a_higher_priority_and_backfill_pass_a_hold() {
     farm.submit(lasting(sized("short", 1), 30));
     farm.submit(Job { priority: 70, ..sized("urgent", 1) });
     farm.expect("a short urgent", "large long");
+}
+
+#[test]
+fn work_that_backfills_keeps_its_limit() {
+    let mut farm = farm();
+    farm.submit(lasting(sized("a", 1), 60));
+    farm.submit(sized("large", 4));
+    farm.submit(lasting(sized("short", 1), 30));
+
+    farm.submit(sized("short", 1));
+    assert_eq!(farm.live("short")[0].job.max_run_duration(), Some(Nanos::from_mins(30)));
+    farm.expect("a short", "large");
+}
+
+#[test]
+fn the_queue_tells_a_full_quota_from_a_held_one_and_from_one_that_is_too_small() {
+    let mut farm = farm();
+    ["a", "b", "c", "d"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+    [sized("large", 3), sized("small", 1), sized("huge", 5), gang("crowd", 5)]
+        .into_iter()
+        .for_each(|job| farm.submit(job));
+    farm.finish("a");
+
+    let waiting = queues(&farm.cluster.state, farm.cluster.now).into_values().flatten();
+    let limits = waiting.map(|waiting| {
+        let WaitReason::Limit(kind, _) = waiting.reason else { panic!("{waiting:?}") };
+        (kind, waiting.quota_hold.is_some())
+    });
+    let (full, held, whole) = (LimitKind::Quota, LimitKind::HeldQuota, LimitKind::WholeQuota);
+    assert_eq!(limits.collect::<Vec<_>>(), [(full, true), (held, false), (whole, false), (whole, false)]);
 }
 
 #[test]

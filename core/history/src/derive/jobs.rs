@@ -144,7 +144,7 @@ impl Records<'_> {
         for eval in evals
             .filter(|eval| eval.status == EvalStatus::Complete && eval.trigger != EvalTrigger::QueuedAllocs)
         {
-            if let Some((group, metric)) = eval.failed.first_key_value()
+            if let Some((group, metric)) = eval.failed_group()
                 && let Some(job) = self.state.job(&eval.job)
             {
                 let message = format!("group {group:?} cannot be placed: {}", metric.pass.wait_reason());

@@ -12,6 +12,8 @@ pub enum LimitKind {
     /// The quota of the job's namespace.
     #[default]
     Quota,
+    /// That quota, which would be too small even if nothing else ran.
+    WholeQuota,
     /// The part of that quota which is not held for a job ahead.
     HeldQuota,
     /// The `max_concurrent` of the job's parent.
@@ -52,7 +54,7 @@ impl WaitReason<'_> {
             Self::Obstacle(Obstacle::Gang { .. } | Obstacle::RestOfGang) => "gang",
             Self::Obstacle(Obstacle::Hold) | Self::Limit(LimitKind::HeldQuota, _) => "hold",
             Self::Obstacle(Obstacle::Queue) => "queue",
-            Self::Limit(LimitKind::Quota, _) => "quota",
+            Self::Limit(LimitKind::Quota | LimitKind::WholeQuota, _) => "quota",
             Self::Limit(LimitKind::Concurrency, _) => "concurrency",
             Self::Capacity(_) => "capacity",
             Self::Constraint(_) => "constraint",
@@ -68,6 +70,9 @@ impl fmt::Display for WaitReason<'_> {
         match self {
             Self::Obstacle(obstacle) => obstacle.fmt(f),
             Self::Limit(LimitKind::Quota, figures) => write!(f, "its quota is used up ({figures})"),
+            Self::Limit(LimitKind::WholeQuota, figures) => {
+                write!(f, "it needs more than its whole quota ({figures})")
+            }
             Self::Limit(LimitKind::HeldQuota, _) => {
                 f.write_str("the rest of its quota is held for a job that is ahead in the queue")
             }

@@ -30,6 +30,8 @@ view! {
         brief_reason: String,
         /// The room that is held for it.
         hold: Option<HoldView>,
+        /// The hold on its quota, which names no nodes.
+        quota_hold: Option<HoldView>,
     }
 
     /// Room that is held for the job at the head of a queue.

@@ -72,6 +72,12 @@ fn entry(
         reason: web::reason_for_waiting(waiting),
         brief_reason: web::brief_reason(waiting),
         hold: waiting.hold.map(|hold| hold_view(state, hold)),
+        quota_hold: waiting.quota_hold.map(|hold| HoldView {
+            since: hold.since.0,
+            expires: hold.expires(state.config.queue().hold_limit).0,
+            latest_start: hold.latest_start.map_or(0, |start| start.0),
+            nodes: Vec::new(),
+        }),
     }
 }
 

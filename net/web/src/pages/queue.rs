@@ -2,7 +2,7 @@
 
 use control::queue::{Awaited, Waiting, dependents, queues, shares};
 use maud::{Markup, html};
-use model::Hold;
+use model::{Hold, QuotaHold, Timestamp};
 use state::State;
 
 use crate::frame::{Section, page};
@@ -49,6 +49,7 @@ pub fn queue(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
         (heading("Queue", html! { span .muted { (order) } }, html! {}))
         @for Row { waiting, .. } in &rows {
             @if let Some(hold) = waiting.hold { (hold_card(state, reader, waiting, hold)) }
+            @else if let Some(hold) = waiting.quota_hold { (quota_hold_card(state, waiting, hold)) }
         }
         (share_card(state, reader))
         (list)
@@ -78,15 +79,30 @@ fn hold_card(state: &State, reader: &Reader<'_>, waiting: &Waiting<'_>, hold: &H
     html! {
         section .card aria-label={ "Hold for " (waiting.job.id) } {
             h2 { "Held for " (job_link(&waiting.eval.job, &waiting.job.id)) }
-            p .facts {
-                @match hold.latest_start {
-                    Some(start) => span { "Latest start " (when(start)) },
-                    None => span { "Its start is open: work in its way has no " code { "max_run_duration" } },
-                }
-                span { "Expires " (when(hold.expires(state.config.queue().hold_limit))) }
-            }
+            (hold_facts(hold.latest_start, hold.expires(state.config.queue().hold_limit)))
             (table(&["Client", "#Allocations", "#CPU", "#Memory", "#GPUs"], rows))
             @if hold.nodes.len() > MAX_NODES { p .muted { "… and " (many((hold.nodes.len() - MAX_NODES) as u64, "more client")) } }
+        }
+    }
+}
+
+fn quota_hold_card(state: &State, waiting: &Waiting<'_>, hold: &QuotaHold) -> Markup {
+    html! {
+        section .card aria-label={ "Hold for " (waiting.job.id) } {
+            h2 { "Quota held for " (job_link(&waiting.eval.job, &waiting.job.id)) }
+            (hold_facts(hold.latest_start, hold.expires(state.config.queue().hold_limit)))
+        }
+    }
+}
+
+fn hold_facts(latest_start: Option<Timestamp>, expires: Timestamp) -> Markup {
+    html! {
+        p .facts {
+            @match latest_start {
+                Some(start) => span { "Latest start " (when(start)) },
+                None => span { "Its start is open: work in its way has no " code { "max_run_duration" } },
+            }
+            span { "Expires " (when(expires)) }
         }
     }
 }
