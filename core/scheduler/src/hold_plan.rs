@@ -12,7 +12,6 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, GroupAsk, HeldRoom, Hold, Job, NodeId, Share, TaskGroup, Timestamp};
 use state::State;
 use state::columns::FreeGroup;
-use state::tables::RebalanceGoal;
 
 use crate::assign::pick;
 use crate::cluster::Cluster;
@@ -277,8 +276,7 @@ impl<'a, 'p> Planner<'a, 'p> {
 
 /// Returns the allocations that the rebalance in progress moves to make room for a job, by their nodes.
 fn leaving_for(state: &State, job: &Job) -> BTreeMap<NodeId, Vec<AllocId>> {
-    let for_job =
-        state.running_rebalance().filter(|rebalance| rebalance.goal == RebalanceGoal::Fit(job.key()));
+    let for_job = state.running_rebalance().filter(|rebalance| rebalance.goal.job() == Some(&job.key()));
     let moves = for_job.into_iter().flat_map(|rebalance| rebalance.moves.iter());
     let mut leaving: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for planned in moves.filter(|planned| planned.from != planned.to) {

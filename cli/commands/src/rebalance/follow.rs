@@ -1,11 +1,17 @@
 //! Following a rebalance to its end.
 
+use std::time::Duration;
+
 use api::view::RebalanceView;
-use api::{Client, Reply};
+use api::{Client, Query, Reply};
 use frontend::follow::{next_step, say};
 use frontend::{CommandError, CommandResult, Context, Exit};
 
 use super::show::{name, progress};
+
+/// The time that a job gets to leave the queue once its room is free.
+const START_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL: Duration = Duration::from_millis(200);
 
 pub(super) async fn follow(
     context: &Context<'_>,
@@ -45,6 +51,20 @@ pub(super) async fn follow(
         }
     }
     Ok(Exit::OK)
+}
+
+/// Fails if the job that room was made for goes on waiting, as when a job ahead of it has taken that room.
+pub(super) async fn await_start(client: &Client, id: &str) -> Result<(), CommandError> {
+    let deadline = tokio::time::Instant::now() + START_TIMEOUT;
+    loop {
+        let queue = client.explain().queue(Query::prefix(id)).await;
+        let queue = queue.map_err(|error| CommandError::request("querying the queue", &error))?.value;
+        let Some(job) = queue.iter().find(|job| job.job_id == id && job.position > 0) else { return Ok(()) };
+        if tokio::time::Instant::now() >= deadline {
+            return Err(CommandError::failed(format!("Job {id:?} still waits: {}", job.brief_reason)));
+        }
+        tokio::time::sleep(POLL).await;
+    }
 }
 
 fn report_changes(context: &Context<'_>, last: &RebalanceView, next: &RebalanceView) {

@@ -116,7 +116,13 @@ impl RebalanceArgs {
 
         if !reply.value.moves.is_empty() {
             if self.apply {
-                return follow::follow(context, &client, reply, self.detach).await;
+                let starts_job =
+                    goal == Goal::Fit && reply.value.gain.as_ref().is_some_and(|gain| gain.queued_after == 0);
+                let exit = follow::follow(context, &client, reply, self.detach).await?;
+                if starts_job && !self.detach {
+                    follow::await_start(&client, &request.job_id).await?;
+                }
+                return Ok(exit);
             }
             context.ui.print("\nNothing was changed. To carry this out, add -apply");
         }

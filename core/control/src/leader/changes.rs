@@ -7,7 +7,6 @@ use model::{
     Alloc, DeploymentId, EvalId, EvalStatus, JobKey, Name, NodeId, NodeStatus, Timestamp, VariableKey,
 };
 use scheduler::DispatchLimit;
-use state::tables::RebalanceGoal;
 use state::{Applied, Change, Snapshot};
 
 use super::Leader;
@@ -128,10 +127,8 @@ impl Leader {
     /// What moves out of a job's way counts toward its hold.
     fn note_rebalance(&self, touched: &mut Touched) {
         touched.allocs = true;
-        touched.opened.reshaped |= self
-            .snapshot
-            .rebalance()
-            .is_some_and(|rebalance| matches!(rebalance.goal, RebalanceGoal::Fit(_)));
+        touched.opened.reshaped |=
+            self.snapshot.rebalance().is_some_and(|rebalance| rebalance.goal.job().is_some());
     }
 
     fn note(&self, touched: &mut Touched, change: &Change) {

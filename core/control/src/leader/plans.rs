@@ -91,7 +91,7 @@ impl Leader {
         mut outcome: Box<Outcome>,
         actions: &mut Vec<Action>,
     ) {
-        if self.known.max(self.snapshot.level) < QUOTA_HOLDS {
+        if self.usable_level() < QUOTA_HOLDS {
             outcome.eval.quota_hold = None;
             outcome.created.iter_mut().for_each(|eval| eval.quota_hold = None);
         }

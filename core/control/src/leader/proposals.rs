@@ -71,7 +71,12 @@ impl Proposals {
 impl Leader {
     /// Whether every server of the group knows a command; until then there has to be an older way.
     pub(super) fn all_know(&self, command: &Command) -> bool {
-        command.level() <= self.known.max(self.snapshot.level)
+        command.level() <= self.usable_level()
+    }
+
+    /// Returns the highest feature level that may be proposed: one that every server knows, or that the cluster has used.
+    pub(super) fn usable_level(&self) -> u8 {
+        self.known.max(self.snapshot.level)
     }
 
     /// Proposes a command. One that not every server knows yet counts as lost, and is tried again like that.

@@ -10,7 +10,6 @@ use model::{
 };
 use state::State;
 use state::columns::Room;
-use state::tables::RebalanceGoal;
 
 use super::holders::{Holders, has_hold};
 use super::openings::{Openings, Supply, Vacancy};
@@ -299,7 +298,7 @@ impl Demand {
 
 /// Whether a rebalance is moving services out of some job's way. The demand of a family does not know whether that is one of its own.
 fn is_making_room(state: &State) -> bool {
-    state.running_rebalance().is_some_and(|rebalance| matches!(rebalance.goal, RebalanceGoal::Fit(_)))
+    state.running_rebalance().is_some_and(|rebalance| rebalance.goal.job().is_some())
 }
 
 /// Returns the fewest allocations with which a group can start: more than one only for a gang of which nothing runs.

@@ -36,8 +36,8 @@ enum Failure {
     Unhealthy { old: AllocId, new: AllocId, condition: Condition },
     #[error("the replacement of allocation {} was placed on {node}, since its destination could not take it", .old.short())]
     Elsewhere { old: AllocId, node: Name },
-    #[error("the destination of allocation {} can no longer take it", .0.short())]
-    NoRoom(AllocId),
+    #[error("the destination of allocation {}, node {}, can no longer take it", .old.short(), .node.short())]
+    NoRoom { old: AllocId, node: NodeId },
     #[error("waited {waited} for {cause}")]
     Stalled { waited: Nanos, cause: String },
 }
@@ -160,7 +160,9 @@ impl<'a> Look<'a, '_> {
 
             let batch = &moves[together.clone()];
             if self.phases[together.start] == MovePhase::Pending
-                && batch.iter().all(|planned| !being_left.contains(&planned.to))
+                && !batch.iter().any(|planned| {
+                    being_left.contains(&planned.to) || self.being_filled.contains(&planned.to)
+                })
             {
                 let phase = self.try_to_begin(batch, moving > 0);
                 self.phases[together.clone()].fill(*phase.as_ref().unwrap_or(&MovePhase::Failed));
@@ -180,8 +182,9 @@ impl<'a> Look<'a, '_> {
     /// Returns the number of moves from a position on that are of one gang; 1 for any other allocation.
     fn gang_size_at(&self, position: usize) -> usize {
         let moves = &self.rebalance.moves[position..];
-        let is_pending = self.phases[position] == MovePhase::Pending;
-        let gang = is_pending.then(|| self.state.alloc(moves[0].alloc)?.gang()).flatten();
+        let may_be_gang = self.phases[position] == MovePhase::Pending
+            && moves.get(1).is_some_and(|next| next.job == moves[0].job);
+        let gang = may_be_gang.then(|| self.state.alloc(moves[0].alloc)?.gang()).flatten();
         gang.map_or(1, |gang| {
             moves.iter().take_while(|next| next.job == moves[0].job && gang.contains(&next.group)).count()
         })
@@ -213,14 +216,11 @@ impl<'a> Look<'a, '_> {
             }
         }
 
-        if batch.iter().any(|planned| self.being_filled.contains(&planned.to)) {
-            return Ok(MovePhase::Pending);
-        }
         if !have_room(state, now, batch, &allocs) {
             return if are_others_moving {
                 Ok(MovePhase::Pending)
             } else {
-                Err(Failure::NoRoom(allocs[0].id))
+                Err(Failure::NoRoom { old: allocs[0].id, node: batch[0].to })
             };
         }
 

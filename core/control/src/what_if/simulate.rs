@@ -1,15 +1,15 @@
 //! A server with one worker on a copy of the state: every proposal is committed at once, and every client does at
 //! once what it is told.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, NodeId, NodeStatus, Now, RunState,
-    TaskStates, Timestamp,
+    Alloc, AllocId, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, NodeId, NodeStatus, Now,
+    RunState, TaskStates, Timestamp,
 };
 use scheduler::{Options, schedule};
-use state::{Entry, Snapshot, State};
+use state::{Change, Entry, Snapshot, State};
 
 use super::WhatIfError;
 use super::hypothesis::Cause;
@@ -44,6 +44,8 @@ pub(super) struct Simulation<'a> {
     server: Server,
     worker: Worker,
     steps: VecDeque<Step>,
+    /// The allocations that have changed since clients last reported; at first, all.
+    unreported: BTreeSet<AllocId>,
     wake_at: Option<Timestamp>,
     seed: u128,
     /// Says whether there is time left.
@@ -61,6 +63,7 @@ impl<'a> Simulation<'a> {
         let state = Arc::new(copy);
         let elected = Event::Watched { term: 1, leading: true };
         Self {
+            unreported: state.allocs().map(|alloc| alloc.id).collect(),
             state,
             now,
             start: now,
@@ -88,7 +91,6 @@ impl<'a> Simulation<'a> {
     /// It does not come to rest, or there is no time left.
     pub(super) fn settle(&mut self) -> Result<(), WhatIfError> {
         let mut handled = 0;
-        let mut seen = 0;
         for _ in 0..MAX_ROUNDS {
             while let Some(step) = self.next_step() {
                 handled += 1;
@@ -100,8 +102,8 @@ impl<'a> Simulation<'a> {
                 }
                 self.carry_out(step);
             }
-            let reports = reports(&self.state, seen, self.now);
-            seen = self.state.index;
+            let reports = reports(&self.state, std::mem::take(&mut self.unreported), self.now);
+            let seen = self.state.index;
             if reports.is_empty() {
                 return Ok(());
             }
@@ -146,6 +148,11 @@ impl<'a> Simulation<'a> {
         let index = state.index.saturating_sub(state.base) + 1;
         let applied = state.apply(index, entry);
         self.state = Arc::new(state);
+        for change in &applied.changes {
+            if let Change::Alloc { alloc, .. } = change {
+                self.unreported.insert(alloc.id);
+            }
+        }
         let outcome = ProposalOutcome::of(Some(&applied), &self.state);
         let event = Event::Applied { snapshot: Arc::clone(&self.state), applied: vec![Arc::new(applied)] };
         (outcome, Step::Server(event))
@@ -209,11 +216,11 @@ impl<'a> Simulation<'a> {
     }
 }
 
-/// Builds the clients' reports for allocations that changed after an index: those that should run are running and
+/// Builds the clients' reports for some allocations: those that should run are running and
 /// healthy, and those that should stop have stopped.
-fn reports(state: &State, after: u64, now: Timestamp) -> BTreeMap<NodeId, Vec<AllocUpdate>> {
+fn reports(state: &State, allocs: BTreeSet<AllocId>, now: Timestamp) -> BTreeMap<NodeId, Vec<AllocUpdate>> {
     let mut reports: BTreeMap<NodeId, Vec<AllocUpdate>> = BTreeMap::new();
-    let changed = state.allocs().filter(|alloc| alloc.modify_index > after);
+    let changed = allocs.into_iter().filter_map(|id| state.alloc(id));
     for alloc in changed.filter(|alloc| !alloc.client_terminal()) {
         let connected = state.node(alloc.node).is_some_and(|node| node.status == NodeStatus::Ready);
         let status = match (alloc.desired, alloc.client) {

@@ -13,7 +13,10 @@ impl Records<'_> {
         else {
             return;
         };
-        let done = format!("{} of {} moves", rebalance.count(MovePhase::Done), rebalance.moves.len());
+        let mut done = format!("{} of {} moves", rebalance.count(MovePhase::Done), rebalance.moves.len());
+        if !rebalance.moving.is_empty() {
+            done += &format!(", {} more had begun", rebalance.moving.len());
+        }
         let (action, message) = match rebalance.status {
             RebalanceStatus::Running if rebalance.create_index < self.applied.index => return,
             RebalanceStatus::Running => {

@@ -21,6 +21,15 @@ pub enum RebalanceGoal {
 }
 
 impl RebalanceGoal {
+    /// Returns the job that room is made for, if that is the goal.
+    #[must_use]
+    pub const fn job(&self) -> Option<&JobKey> {
+        match self {
+            Self::Fit(job) => Some(job),
+            Self::Pack | Self::Spread => None,
+        }
+    }
+
     /// The word in the API.
     #[must_use]
     pub const fn as_str(&self) -> &'static str {
