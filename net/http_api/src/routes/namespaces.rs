@@ -139,6 +139,13 @@ async fn take_namespace<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, Api
     let stored = call.backend.snapshot().namespace(&namespace.name).cloned();
     namespace.isolate_network =
         isolates.unwrap_or(stored.as_ref().is_some_and(|stored| stored.isolate_network));
+    let highest = call.backend.job_limits().max_priority;
+    let is_new = namespace.max_priority != stored.as_ref().and_then(|stored| stored.max_priority);
+    if is_new && namespace.max_priority.is_some_and(|max| max > highest) {
+        return Err(ApiError::bad_request(format!(
+            "max_priority must be at most {highest}, the highest priority of a job"
+        )));
+    }
     namespace
         .merge_job_limits(stored.as_deref())
         .map_err(|error| ApiError::bad_request(error.to_string()))?;

@@ -239,6 +239,10 @@ async fn a_namespace_limits_run_time_and_priority() {
     accepted(world.put("/v1/jobs", &job_with(json!({ "ID": "web", "Type": "service" }))).await);
 
     refused(world.put("/v1/namespace", &json!({ "Name": "default", "MaxRunDuration": 1 })).await, "is above");
+    refused(
+        world.put("/v1/namespace", &json!({ "Name": "default", "MaxPriority": 500 })).await,
+        "at most 100",
+    );
     set_rules(&world, "MaxRunDuration", json!(0)).await;
     let namespace = world.get("/v1/namespace/default").await.json();
     assert_eq!((namespace.get("MaxRunDuration"), &namespace["MaxPriority"]), (None, &json!(30)));
