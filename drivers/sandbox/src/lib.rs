@@ -12,6 +12,7 @@ pub mod host_events;
 pub mod isolate;
 pub mod landlock;
 pub mod mount_table;
+pub mod neighbours;
 pub mod network;
 pub mod open_files;
 pub mod own_limits;

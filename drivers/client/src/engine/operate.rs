@@ -143,9 +143,8 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         Ok(config) => config,
         Err(error) => return failed(with_causes(&error), false),
     };
-    if let Some(registry) = network::closed_registry(shared, context.id, &config).await {
-        let message = format!("the registry {registry} is in the closed network of another namespace");
-        return failed(message, false);
+    if let Err(error) = network::admit_pull(shared, context.id, &config).await {
+        return failed(error.to_string(), error.is_recoverable());
     }
     let isolation = driver.capabilities().fs_isolation;
     let attached =

@@ -75,6 +75,7 @@ impl Networks {
                 .values()
                 .filter_map(|network| Some((network.guarded_address()?, network.team)))
                 .collect(),
+            fetchers: self.fetchers.lock().iter().copied().collect(),
             resolves: known.values().any(|network| network.resolves),
             detour: *self.dns_detour.lock(),
         })

@@ -6,8 +6,8 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
-use super::{files, tools};
-use crate::shared::networks::DnsDetour;
+use super::{fetcher_rule, files, tools};
+use crate::shared::networks::{DnsDetour, Fetcher};
 use crate::state_db::PortMap;
 use crate::{NetworkSettings, dns};
 
@@ -33,6 +33,7 @@ pub(super) struct Contents {
     pub(super) ports: Vec<PortMap>,
     /// The addresses of networks that have a guard, each with the number of its namespace.
     pub(super) guarded: Vec<(Ipv4Addr, Option<u16>)>,
+    pub(super) fetchers: Vec<Fetcher>,
     /// Whether any task uses the client's DNS server.
     pub(super) resolves: bool,
     pub(super) detour: Option<DnsDetour>,
@@ -76,10 +77,10 @@ fn text(settings: &NetworkSettings, contents: Option<&Contents>, resolver: Optio
     if settings.subnet_v6.is_some() {
         text += &format!("add table ip6 {bridge}\ndelete table ip6 {bridge}\n");
     }
-    let Some(Contents { ports, guarded, resolves, detour }) = contents else { return text };
+    let Some(Contents { ports, guarded, fetchers, resolves, detour }) = contents else { return text };
     text += &v6(settings, ports);
-    text += &keep_downloads_out(bridge, "ip", guarded, Some);
-    text += &keep_downloads_out(bridge, "ip6", guarded, |address| settings.v6_of(address));
+    text += &keep_downloads_out(bridge, "ip", guarded, fetchers, Some);
+    text += &keep_downloads_out(bridge, "ip6", guarded, fetchers, |address| settings.v6_of(address));
     let subnet = format!("{}/{}", settings.subnet, settings.prefix);
     let mut put = |line: &str| writeln!(text, "{line}").expect("a text takes everything");
     put(&format!("table ip {bridge} {{"));
@@ -187,11 +188,12 @@ fn keep_guarded(bridge: &str, guarded: &[(Ipv4Addr, Option<u16>)]) -> String {
     )
 }
 
-/// Keeps the downloads of artifacts, which run on the host, from the guarded addresses of other namespaces.
+/// Keeps the downloads of artifacts, which run on the host, from the guarded addresses of other namespaces, and fetchers from all.
 fn keep_downloads_out<A: Display>(
     bridge: &str,
     family: &str,
     guarded: &[(Ipv4Addr, Option<u16>)],
+    fetchers: &[Fetcher],
     in_family: impl Fn(Ipv4Addr) -> Option<A>,
 ) -> String {
     let rule = |(address, team): &(Ipv4Addr, Option<u16>)| {
@@ -204,12 +206,16 @@ fn keep_downloads_out<A: Display>(
     }
 
     let (first, last) = artifact::GROUPS.into_inner();
+    let fetchers: String =
+        fetchers.iter().map(|fetcher| format!("    {}\n", fetcher_rule::text(*fetcher))).collect();
     format!(
         "table {family} {bridge} {{
   chain downloads {{
     ct status dnat accept
 {rules}  }}
-  chain from_host {{ type filter hook output priority 0; policy accept; meta skgid {first}-{last} jump downloads; }}
+  chain from_host {{ type filter hook output priority 0; policy accept;
+    meta skgid {first}-{last} jump downloads
+{fetchers}  }}
 }}
 "
     )

@@ -1,11 +1,13 @@
 //! The owners of networks. Guards let the host in, so what the host does for a job must stay out of other namespaces.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use driver::TaskConfig;
 use model::AllocId;
 
+use super::fetchers::{Unconfined, confine_fetchers};
 use crate::shared::Shared;
 use crate::task::AllocContext;
 
@@ -40,9 +42,37 @@ pub(crate) fn closed_to(shared: &Shared, alloc: AllocId) -> Vec<IpAddr> {
     guarded.iter().map(|(_, address)| IpAddr::from(*address)).chain(v6.map(IpAddr::from)).collect()
 }
 
-/// Returns the registry of a container's image if it is at a guarded address of another namespace. The daemon would pull from the host.
-pub(crate) async fn closed_registry(shared: &Shared, alloc: AllocId, task: &TaskConfig) -> Option<String> {
-    let registry = docker::registry_of(task.config.get("image")?.as_str()?)?;
+/// The reason why a container's image may not be pulled.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PullRefusal {
+    #[error("the registry {0} is in the closed network of another namespace")]
+    Closed(String),
+    #[error(transparent)]
+    Unconfined(#[from] Unconfined),
+}
+
+impl PullRefusal {
+    pub(crate) const fn is_recoverable(&self) -> bool {
+        matches!(self, Self::Unconfined(_))
+    }
+}
+
+/// Checks that the daemon, which pulls from the host, cannot be led into another namespace by a task's image.
+pub(crate) async fn admit_pull(
+    shared: &Arc<Shared>,
+    alloc: AllocId,
+    task: &TaskConfig,
+) -> Result<(), PullRefusal> {
+    let Some(image) = task.config.get("image").and_then(|image| image.as_str()) else { return Ok(()) };
+    match closed_registry(shared, alloc, image).await {
+        Some(registry) => Err(PullRefusal::Closed(registry)),
+        None => Ok(confine_fetchers(shared, alloc).await?),
+    }
+}
+
+/// Returns the registry of an image if it is at a guarded address of another namespace.
+async fn closed_registry(shared: &Shared, alloc: AllocId, image: &str) -> Option<String> {
+    let registry = docker::registry_of(image)?;
     let closed = Some(closed_to(shared, alloc)).filter(|closed| !closed.is_empty())?;
 
     let has_port = registry.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());

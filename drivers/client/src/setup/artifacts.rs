@@ -9,6 +9,7 @@ use text::with_causes;
 
 use crate::alloc_dir::inside;
 use crate::downloads::{describe_bytes, with_progress};
+use crate::network::{confine_fetchers, team_of};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
@@ -26,6 +27,7 @@ pub(super) async fn fetch(
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
     let getter = getter(shared, context);
     for wanted in &spec.artifacts {
+        confine_fetchers(shared, context.id).await.map_err(|error| SetupError::new(&error, true))?;
         let failed = |error: &dyn std::error::Error, recoverable| {
             let message = format!(
                 "failed to download artifact {:?}: {}",
@@ -72,7 +74,7 @@ fn getter(shared: &Shared, context: &AllocContext) -> Getter {
     Getter {
         program: shared.config.executor.path.clone(),
         identity: identity.map(|identity| (identity.uid, identity.gid)),
-        group: crate::network::team_of(shared, context).and_then(artifact::tenant_group),
+        group: team_of(shared, context).and_then(artifact::tenant_group),
         limits: settings.limits.clone(),
         unconfined: settings.unconfined,
         extra_paths: settings.extra_paths.clone(),

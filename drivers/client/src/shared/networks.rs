@@ -1,6 +1,6 @@
 //! The table of the networks of allocations, with all that is recorded of each.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -24,6 +24,27 @@ pub(crate) struct Networks {
     /// The rules that this agent wrote last.
     pub(crate) written: Mutex<WrittenRules>,
     pub(crate) dns_detour: Mutex<Option<DnsDetour>>,
+    pub(crate) fetchers: Mutex<BTreeSet<Fetcher>>,
+    pub(crate) fetcher_search: tokio::sync::Mutex<FetcherSearch>,
+}
+
+/// A program on the host that fetches for jobs, as a firewall rule recognises its sockets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fetcher {
+    /// Its cgroup in the unified hierarchy: the depth, and the id, which a restart of the service changes.
+    Cgroup {
+        level: usize,
+        id: u64,
+    },
+    User(u32),
+}
+
+/// What the last search for fetchers leaves to the next.
+#[derive(Debug, Default)]
+pub(crate) struct FetcherSearch {
+    pub(crate) began: Option<Instant>,
+    /// The port of each proxy, by its address as configured; none if it is on another host.
+    pub(crate) local_ports: BTreeMap<String, Option<u16>>,
 }
 
 #[derive(Debug, Default)]
@@ -54,6 +75,8 @@ impl Networks {
             guards: Mutex::default(),
             written: Mutex::default(),
             dns_detour: Mutex::default(),
+            fetchers: Mutex::default(),
+            fetcher_search: tokio::sync::Mutex::default(),
         }
     }
 

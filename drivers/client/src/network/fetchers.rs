@@ -1,0 +1,145 @@
+//! Fetchers: programs on the host that connect wherever a job sends them. A container daemon follows a registry's redirects, and a
+//! proxy fetches artifacts. Guards let the host in, so the host's own rules keep these programs from guarded addresses.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::UdpSocket;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use connector::Connector;
+use model::{AllocId, ConditionKind};
+use sandbox::cgroup::Hierarchies;
+use sandbox::neighbours::Neighbour;
+
+use super::{closed_to, fetcher_rule, repair};
+use crate::shared::Shared;
+use crate::shared::networks::{Fetcher, FetcherSearch};
+
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
+const DOCKER_CONFIG: &str = "/etc/docker/daemon.json";
+
+/// The error from [`confine_fetchers`]. The node's conditions have the cause.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot set the rules that keep downloads out of other namespaces")]
+pub(crate) struct Unconfined;
+
+/// Makes sure that the rules name the current fetchers before anything is fetched for an allocation.
+pub(crate) async fn confine_fetchers(shared: &Arc<Shared>, alloc: AllocId) -> Result<(), Unconfined> {
+    if closed_to(shared, alloc).is_empty() {
+        return Ok(());
+    }
+
+    find_fetchers(shared).await;
+    let is_done = || {
+        let fetchers = shared.networks.fetchers.lock().clone();
+        fetchers
+            .iter()
+            .all(|fetcher| shared.networks.written.lock().text.contains(&fetcher_rule::text(*fetcher)))
+    };
+    if is_done() || repair(shared).await || is_done() { Ok(()) } else { Err(Unconfined) }
+}
+
+/// Records the fetchers for the next rules, if any network has a guard. Callers that wait for each other share one search.
+pub(crate) async fn find_fetchers(shared: &Shared) {
+    let arrived = Instant::now();
+    let mut search = shared.networks.fetcher_search.lock().await;
+    if search.began.is_some_and(|began| began > arrived) {
+        return;
+    }
+    search.began = Some(Instant::now());
+
+    let networks = shared.networks.all();
+    let has_guards = networks.values().any(|network| network.guarded_address().is_some());
+    let found = if has_guards { look_around(shared, &mut search).await } else { Some(Found::default()) };
+    let Some(Found { fetchers, unconfined }) = found else { return };
+    *shared.networks.fetchers.lock() = fetchers;
+
+    let is_exposed = !unconfined.is_empty() && networks.values().any(|network| network.isolated);
+    let failure = is_exposed.then(|| {
+        format!(
+            "downloads through {} can reach isolated namespaces; run it as a service with its own cgroup (v2) or user",
+            Vec::from_iter(unconfined).join(" and ")
+        )
+    });
+    shared.conditions.report(ConditionKind::Firewall, "fetchers", failure);
+}
+
+#[derive(Debug, Default)]
+struct Found {
+    fetchers: BTreeSet<Fetcher>,
+    /// The programs that no rule can tell from the agent.
+    unconfined: BTreeSet<String>,
+}
+
+/// Finds the container daemons, and the proxies on this host that they or the agent use. None if the client is ending.
+async fn look_around(shared: &Shared, search: &mut FetcherSearch) -> Option<Found> {
+    let (mut processes, proxies) = shared.block(daemons_and_proxies).await?;
+    search.local_ports.retain(|proxy, _| proxies.contains(proxy));
+    for proxy in proxies {
+        // Without an answer the last one holds.
+        if let Ok(Ok(mut addresses)) =
+            tokio::time::timeout(LOOKUP_TIMEOUT, tokio::net::lookup_host(proxy.clone())).await
+        {
+            let local = addresses.find(|address| UdpSocket::bind((address.ip(), 0)).is_ok());
+            search.local_ports.insert(proxy, local.map(|address| address.port()));
+        }
+    }
+
+    let ports: BTreeSet<u16> = search.local_ports.values().flatten().copied().collect();
+    let known = shared.networks.fetchers.lock().clone();
+    let identify_all = move || {
+        processes.extend(ports.into_iter().flat_map(Neighbour::listening_on));
+        let mut found = Found::default();
+        for process in processes {
+            match identify(&process, &known) {
+                Some(fetcher) => _ = found.fetchers.insert(fetcher),
+                None => found.unconfined.extend(process.arguments().into_iter().next()),
+            }
+        }
+        found
+    };
+    shared.block(identify_all).await
+}
+
+/// Returns the container daemons, and the addresses of their proxies and of the agent's. Blocks.
+fn daemons_and_proxies() -> (Vec<Neighbour>, BTreeSet<String>) {
+    // A rootless Docker connects through the second.
+    let mut daemons = Neighbour::named(&["dockerd", "rootlesskit"]);
+    let is_service = |podman: &Neighbour| podman.arguments().iter().any(|argument| argument == "service");
+    daemons.extend(Neighbour::named(&["podman"]).into_iter().filter(is_service));
+
+    let mut environments: Vec<_> =
+        daemons.iter().chain([&Neighbour::own()]).map(Neighbour::environment).collect();
+    environments.extend(proxies_of_docker());
+    let proxies = environments.iter().flat_map(|environment| {
+        let connector = Connector::from_variables(|name| environment.get(name).cloned());
+        Vec::from_iter(connector.proxy_endpoints().map(|proxy| proxy.authority().to_owned()))
+    });
+    (daemons, proxies.collect())
+}
+
+/// Returns the proxies in Docker's configuration, as the variables that they stand for.
+fn proxies_of_docker() -> Option<BTreeMap<String, String>> {
+    let config: serde_json::Value = serde_json::from_slice(&std::fs::read(DOCKER_CONFIG).ok()?).ok()?;
+    let proxies = config["proxies"].as_object()?.iter();
+    Some(proxies.filter_map(|(key, url)| Some((key.replace('-', "_"), url.as_str()?.to_owned()))).collect())
+}
+
+/// Returns what tells a process from the agent, whose checks have to get through. Blocks.
+fn identify(process: &Neighbour, known: &BTreeSet<Fetcher>) -> Option<Fetcher> {
+    let is_usable = |fetcher: &Fetcher| known.contains(fetcher) || fetcher_rule::is_supported(*fetcher);
+    let user = || process.user().filter(|user| Some(*user) != Neighbour::own().user());
+    by_cgroup(process).filter(is_usable).or_else(|| user().map(Fetcher::User))
+}
+
+fn by_cgroup(process: &Neighbour) -> Option<Fetcher> {
+    let cgroup = process.cgroup()?;
+    if Path::new(&Neighbour::own().cgroup()?).starts_with(&cgroup) {
+        return None;
+    }
+
+    let directory = Hierarchies::recent().ok()?.directory(None, &cgroup)?;
+    Some(Fetcher::Cgroup { level: cgroup.matches('/').count(), id: directory.metadata().ok()?.ino() })
+}
