@@ -124,7 +124,7 @@ fn trust_itself(secured: &Secured) {
     let policy = json!({ "Name": "jobs", "Rules": "namespace \"default\" { policy = \"read\" }" });
     let config = json!({
         "OIDCDiscoveryURL": issuer, "BoundIssuer": [issuer], "BoundAudiences": ["vault.io"],
-        "ClaimMappings": { "nomad_job_id": "job" },
+        "ClaimMappings": { "nomad_job_id": "job" }, "VerboseLogging": true,
     });
     let method = json!({
         "Name": "self", "Type": "JWT", "TokenLocality": "local", "MaxTokenTTL": "5m", "Config": config,
@@ -172,6 +172,7 @@ pub(crate) fn a_task_says_who_it_is() {
         (logs.lines().count() >= WANTED.lines().count()).then_some(logs)
     };
     assert_eq!(eventually(SETTLE, logs), WANTED);
+    assert!(secured.agent.await_line("the claims of a login", SETTLE).contains("nomad_job_id"));
 
     // Whoever may see everything about jobs, metrics and events sees no secret there.
     for path in ["/v1/job/who", "/v1/job/who/allocations", "/v1/metrics", "/v1/acl/tokens"] {

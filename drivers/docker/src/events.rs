@@ -37,20 +37,21 @@ pub(crate) async fn cause_of_end(
     let events: Vec<serde_json::Value> =
         serde_json::Deserializer::from_slice(&answer).into_iter().flatten().collect();
 
+    if let Some(cause) = recorded_cause(&events, container) {
+        return Ok(cause);
+    }
+    let may_have_lived_on = had_live_restore && info["LiveRestoreEnabled"] == true;
+    let is_unknown =
+        may_have_lived_on || (events.len() >= MANY && !has_newer_bridge(connection, state).await?);
+    Ok(if is_unknown { Cause::Unknown } else { Cause::DaemonStopped })
+}
+
+/// Returns what the events say of a container's end; none if they do not know the container.
+fn recorded_cause(events: &[serde_json::Value], container: &str) -> Option<Cause> {
     let has = |action: &str| {
         events.iter().any(|event| event["Actor"]["ID"] == container && event["Action"] == action)
     };
-    Ok(if has("oom") {
-        Cause::OutOfMemory
-    } else if has("start")
-        || has("die")
-        || (had_live_restore && info["LiveRestoreEnabled"] == true)
-        || (events.len() >= MANY && !has_newer_bridge(connection, state).await?)
-    {
-        Cause::Unknown
-    } else {
-        Cause::DaemonStopped
-    })
+    if has("oom") { Some(Cause::OutOfMemory) } else { (has("start") || has("die")).then_some(Cause::Unknown) }
 }
 
 /// The sign of a restart that outlasts the events: a daemon that starts without containers makes its default network anew.
@@ -82,5 +83,19 @@ pub(crate) async fn stopped_or_started(daemon: &Daemon) {
         if answers(daemon).await != was_up {
             return;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_oom_event_explains_the_end_of_its_own_container() {
+        let events = [("hungry", "start"), ("modest", "start"), ("hungry", "oom"), ("hungry", "die")]
+            .map(|(id, action)| json!({ "Type": "container", "Action": action, "Actor": { "ID": id } }));
+
+        let causes = ["hungry", "modest", "forgotten"].map(|container| recorded_cause(&events, container));
+        assert_eq!(causes, [Some(Cause::OutOfMemory), Some(Cause::Unknown), None]);
     }
 }

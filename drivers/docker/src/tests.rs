@@ -214,6 +214,19 @@ fn a_shared_network_gets_its_names_by_files() {
 }
 
 #[test]
+fn the_files_of_a_shared_network_get_the_selinux_label() {
+    let network =
+        TaskNetwork { hosts: Some("/h".into()), resolv_conf: Some("/r".into()), ..TaskNetwork::default() };
+    let settings = json!({ "volumes": { "selinuxlabel": "z" } });
+    let body = made_in(Some(network), settings, json!({ "image": "x" })).unwrap();
+
+    let binds = body["HostConfig"]["Binds"].as_array().unwrap();
+    for bind in ["/h:/etc/hosts:z", "/r:/etc/resolv.conf:z"] {
+        assert!(binds.contains(&json!(bind)), "{binds:?}");
+    }
+}
+
+#[test]
 fn what_the_agent_does_not_allow_is_refused_by_name() {
     let error = |config: Value| {
         let mut config = config;
