@@ -205,20 +205,30 @@ impl HeldRoom {
     }
 }
 
+impl TaskGroup {
+    /// Returns the longest that an allocation keeps its room: its `max_run_duration`, then the `shutdown_delay` of the group and of a task.
+    #[must_use]
+    pub fn longest_stay(&self) -> Option<Nanos> {
+        let of_tasks = self.tasks.iter().map(|task| task.shutdown_delay).max();
+        let delays = self.shutdown_delay.into_iter().chain(of_tasks).map(|delay| delay.0.max(0));
+        Some(Nanos(delays.fold(self.max_run_duration?.0, i64::saturating_add)))
+    }
+}
+
 impl Alloc {
-    /// Returns the time at which it reaches its `max_run_duration`, if it has one.
+    /// Returns the time by which its tasks are told to end, if it has a `max_run_duration`.
     #[must_use]
     pub fn latest_end(&self) -> Option<Timestamp> {
-        self.create_time.0.checked_add(self.task_group()?.max_run_duration?.0).map(Timestamp)
+        self.create_time.0.checked_add(self.task_group()?.longest_stay()?.0).map(Timestamp)
     }
 }
 
 impl Job {
-    /// Returns the longest that any of its allocations may run; none if a group has no `max_run_duration`.
+    /// Returns the longest stay of any of its allocations; none if a group has no `max_run_duration`.
     #[must_use]
-    pub fn max_run_duration(&self) -> Option<Nanos> {
+    pub fn longest_stay(&self) -> Option<Nanos> {
         self.task_groups
             .iter()
-            .try_fold(Nanos::ZERO, |longest, group| Some(longest.max(group.max_run_duration?)))
+            .try_fold(Nanos::ZERO, |longest, group| Some(longest.max(group.longest_stay()?)))
     }
 }

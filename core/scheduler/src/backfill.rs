@@ -7,7 +7,7 @@ use state::State;
 #[must_use]
 pub fn would_outlast_hold(state: &State, alloc: &Alloc, job: &Job) -> bool {
     let Some(end) = alloc.latest_end().filter(|_| !job.kind().is_system()) else { return false };
-    let limit = job.group(&alloc.group).and_then(|group| group.max_run_duration);
+    let limit = job.group(&alloc.group).and_then(|group| group.longest_stay());
     let new_end = limit.and_then(|limit| alloc.create_time.0.checked_add(limit.0)).map(Timestamp);
 
     let delays = |holder: &Job, precedence: Precedence, since: Timestamp, latest_start: Option<Timestamp>| {

@@ -46,7 +46,7 @@ impl BindingHolds {
         let holds = state.holds().filter(|held| {
             !is_own(held.job)
                 && held.precedence.binds(&own, sticky) == is_ahead
-                && !held.hold.allows_backfill(now, job.max_run_duration())
+                && !held.hold.allows_backfill(now, job.longest_stay())
         });
         Self(holds.map(|held| Arc::clone(held.hold)).collect())
     }

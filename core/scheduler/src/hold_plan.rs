@@ -1,7 +1,7 @@
 //! Planning a hold: the nodes on which a waiting job will fit soonest as batch work ends.
 //!
 //! Allocations take free room first. Each further one goes where the work in its way ends earliest by `max_run_duration`, or
-//! without such limits, where the fewest allocations have to end. Ties go to nodes that are held already.
+//! without such limits, where the fewest allocations have to end, preferably older than the job. Ties go to nodes that are held already.
 //!
 //! Limits: the allocations of [`CANDIDATES`] nodes more than are needed are read, on those that lack the least.
 
@@ -60,6 +60,8 @@ struct Wait {
     /// Whether one of the job's own allocations has to end, which may never do so before all have started.
     awaits_sibling: bool,
     until: Timestamp,
+    /// Whether the hold would move behind work that has started since the job was submitted. That work would then have passed it.
+    awaits_newcomer: bool,
     count: usize,
     adds_node: bool,
     moves_hold: bool,
@@ -262,12 +264,15 @@ impl<'a, 'p> Planner<'a, 'p> {
             }
         }
 
+        let moves_hold = self.earlier.is_none_or(|hold| hold.on(node.id).is_none());
         Some(Wait {
             awaits_sibling: awaited.last().is_some_and(|(_, alloc)| self.is_sibling(alloc)),
             until: awaited.iter().map(|(end, _)| *end).max().unwrap_or(Timestamp::NEVER),
+            awaits_newcomer: moves_hold
+                && awaited.iter().any(|(_, alloc)| alloc.create_index > self.job.job_modify_index),
             count: awaited.len(),
             adds_node: !self.rooms.contains_key(&node.id),
-            moves_hold: self.earlier.is_none_or(|hold| hold.on(node.id).is_none()),
+            moves_hold,
             row,
             allocs: awaited.into_iter().map(|(_, alloc)| alloc.id).collect(),
         })

@@ -32,10 +32,10 @@ struct QuotaWithUse<'a> {
 }
 
 impl QuotaWithUse<'_> {
-    /// Tells a request that has to wait for other work to end from one that never fits.
-    fn kind_of_overrun(&self, ask: &QuotaUse) -> LimitKind {
-        let fits_alone = self.quota.exceeded(&QuotaUse::default(), ask).is_empty();
-        if fits_alone { LimitKind::Quota } else { LimitKind::WholeQuota }
+    /// Returns the limits that a request would exceed even if nothing else ran.
+    fn exceeded_alone(&self, ask: &QuotaUse) -> Option<Overrun> {
+        let limits = self.quota.exceeded(&QuotaUse::default(), ask);
+        (!limits.is_empty()).then_some(Overrun { kind: LimitKind::WholeQuota, limits })
     }
 }
 
@@ -60,7 +60,7 @@ impl<'a> QuotaLedger<'a> {
         let state = self.state;
         let Some(held) = self.held.as_mut().filter(|_| is_queued_for_quota(state, job)) else { return };
         for ahead in holds_ahead(state, job, priority) {
-            if !ahead.hold.allows_backfill(now, job.max_run_duration()) {
+            if !ahead.hold.allows_backfill(now, job.longest_stay()) {
                 held.reserved.get_or_insert_default().add(ahead.wanted);
             }
         }
@@ -87,7 +87,7 @@ impl<'a> QuotaLedger<'a> {
         let ask = QuotaUse::of(group);
         let limits = held.quota.exceeded(&held.used, &ask);
         if !limits.is_empty() {
-            return Some(Overrun { kind: held.kind_of_overrun(&ask), limits });
+            return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
         }
 
         let mut taken = held.reserved.clone()?;
@@ -107,11 +107,9 @@ impl<'a> QuotaLedger<'a> {
             together.add(&QuotaUse::of(group));
         }
 
-        let mut overrun = first?;
-        if let Some(held) = self.held.as_ref().filter(|_| overrun.kind == LimitKind::Quota) {
-            overrun.kind = held.kind_of_overrun(&together);
-        }
-        Some(overrun)
+        let first = first?;
+        let held = self.held.as_ref().filter(|_| first.kind != LimitKind::Concurrency);
+        held.and_then(|held| held.exceeded_alone(&together)).or(Some(first))
     }
 
     /// Takes what a new allocation of a group counts.

@@ -54,7 +54,7 @@ pub(super) struct Demand {
     /// The number of allocations that have to fit at once.
     members: u64,
     job_priority: i64,
-    max_run_duration: Option<Nanos>,
+    longest_stay: Option<Nanos>,
     /// False for a job that may replace its own allocations, and so need less room than it asks for.
     needs_free_room: bool,
     /// False for a job that may be exempt from holds.
@@ -85,7 +85,7 @@ impl Demand {
                 .reduce(|least, next| least.combine(&next, Ord::min))
                 .unwrap_or_default(),
             job_priority: job.priority,
-            max_run_duration: job.max_run_duration(),
+            longest_stay: job.longest_stay(),
             needs_free_room: !eval.kind.is_system() && (job.version == 0 || !has_allocs),
             respects_holds: eval.kind == JobKind::Batch || !has_allocs,
             awaits_only_limit: !eval.quota.is_empty()
@@ -129,7 +129,7 @@ impl Demand {
             eval: if self.eval.snapshot_index < other.eval.snapshot_index { nameless() } else { other.eval },
             need: self.need.combine(&other.need, Ord::min),
             job_priority: self.job_priority.max(other.job_priority),
-            max_run_duration: self.max_run_duration.into_iter().chain(other.max_run_duration).min(),
+            longest_stay: self.longest_stay.into_iter().chain(other.longest_stay).min(),
             respects_holds: self.respects_holds && other.respects_holds,
             tried: self.tried.min(other.tried),
             head_try: HeadTry::default(),
@@ -210,7 +210,7 @@ impl Demand {
             let holder = &holders.all[position];
             self.respects_holds
                 && holders.binds(holder, &self.eval, precedence)
-                && !holder.hold.allows_backfill(now, self.max_run_duration)
+                && !holder.hold.allows_backfill(now, self.longest_stay)
         };
         let may_preempt = |vacancy: &Vacancy| {
             scheduler::may_evict(&state.config, self.kind, self.job_priority, vacancy.lowest_priority)

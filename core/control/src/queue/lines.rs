@@ -81,7 +81,7 @@ fn hash_request(job: &Job, eval: &Eval) -> u64 {
         .hash(&mut hasher);
     // A child that its parent's limit holds back says nothing about the room for other jobs.
     job.dispatched.then_some(&job.parent_id).hash(&mut hasher);
-    job.max_run_duration().map(|duration| duration.0).hash(&mut hasher);
+    job.longest_stay().map(|duration| duration.0).hash(&mut hasher);
 
     let missing = job.task_groups.iter().filter(|group| eval.failed.contains_key(group.name.as_str()));
     let groups = missing.map(|group| {

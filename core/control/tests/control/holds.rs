@@ -89,12 +89,24 @@ fn only_work_that_ends_in_time_backfills() {
 }
 
 #[test]
+fn a_shutdown_delay_counts_toward_the_time_of_work_that_would_backfill() {
+    let mut farm = with_large_job_waiting(|job| lasting(job, 60));
+    farm.finish("a1");
+    let mut slow = lasting(gpu_job("slow", 1, 1), 30);
+    slow.task_groups[0].shutdown_delay = Some(Nanos::from_mins(20));
+    slow.task_groups[0].tasks[0].shutdown_delay = Nanos::from_mins(20);
+
+    farm.submit(slow);
+    farm.expect("a2 a3 a4", "large(1) late1 late2 slow");
+}
+
+#[test]
 fn work_that_backfills_gets_no_time_beyond_the_start_of_the_holder() {
     let mut farm = with_large_job_waiting(|job| lasting(job, 60));
     farm.finish("a1");
     let mut limit_after = |minutes: i64, priority: i64| {
         farm.submit(model::Job { priority, ..lasting(gpu_job("short", 1, 1), minutes) });
-        farm.live("short")[0].job.max_run_duration()
+        farm.live("short")[0].job.longest_stay()
     };
 
     let limits = [limit_after(30, 50), limit_after(40, 50), limit_after(600, 50), limit_after(600, 51)];

@@ -88,7 +88,7 @@ fn work_that_backfills_keeps_its_limit() {
     farm.submit(lasting(sized("short", 1), 30));
 
     farm.submit(sized("short", 1));
-    assert_eq!(farm.live("short")[0].job.max_run_duration(), Some(Nanos::from_mins(30)));
+    assert_eq!(farm.live("short")[0].job.longest_stay(), Some(Nanos::from_mins(30)));
     farm.expect("a short", "large");
 }
 

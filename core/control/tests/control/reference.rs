@@ -11,6 +11,8 @@ use crate::gangs::preempting;
 type Size = [u64; 2];
 
 const NODE_CPU: u64 = 40;
+/// Cases that every run tries. In this one, a hold moved behind a job that had started after it began.
+const ONCE_WRONG: [u64; 1] = [4_850];
 
 struct Random(u64);
 
@@ -66,8 +68,10 @@ fn fits(hosts: &[Host], work: &Work, stays: impl Fn(&Work) -> bool) -> bool {
 }
 
 #[expect(clippy::disallowed_methods, reason = "a night tries more cases")]
-fn seeds() -> std::ops::Range<u64> {
-    0..std::env::var("NOMADCTL_PROPERTY_CASES").map_or(300, |cases| cases.parse().expect("a number"))
+fn seeds() -> impl Iterator<Item = u64> {
+    let cases =
+        std::env::var("NOMADCTL_PROPERTY_CASES").map_or(300, |cases| cases.parse().expect("a number"));
+    ONCE_WRONG.into_iter().chain(0..cases)
 }
 
 /// Returns a cluster that is nearly full, and its model.
