@@ -40,6 +40,11 @@ fn summary(plan: &RebalanceView, gain: &RebalanceGain) -> String {
     let moves = if count == 1 { "1 move".to_owned() } else { format!("{count} moves") };
     let used = format!("{} in use instead of {}", nodes_text(gain.nodes_used_after), gain.nodes_used_before);
     match plan.goal.as_str() {
+        "pack" if gain.freed_nodes.is_empty() => {
+            format!(
+                "After {moves}: {used}\nNo node stays free: jobs that wait would start on the emptied ones"
+            )
+        }
         "pack" => {
             let mut names: Vec<&str> =
                 gain.freed_nodes.iter().take(MAX_ROWS).map(|node| node.name.as_str()).collect();

@@ -118,7 +118,8 @@ impl Leader {
         // Whoever waits for no quota is not woken by one.
         opened.limits.remove("");
         opened.reshaped |= !touched.nodes.is_empty() || !opened.removed_nodes.is_empty();
-        if touched.config && before.config.queue() != self.snapshot.config.queue() {
+        let (old, new) = (&before.config, &self.snapshot.config);
+        if touched.config && (old.queue() != new.queue() || old.preemption != new.preemption) {
             opened.nodes.extend(self.snapshot.nodes().map(|node| node.id));
         }
         self.queue.advance(&self.snapshot, now, self.snapshot.index, opened);

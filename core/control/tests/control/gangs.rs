@@ -24,6 +24,19 @@ pub(crate) fn preempting(cards: &[u32]) -> Farm {
 }
 
 #[test]
+fn switching_preemption_on_starts_jobs_that_wait() {
+    for holds in [false, true] {
+        let mut farm = Farm::new(&[1]);
+        farm.configure_queue(|queue| queue.holds = holds);
+        farm.submit(model::Job { priority: 10, ..gpu_job("filler", 1, 1) });
+        farm.submit(gpu_job("urgent", 1, 1));
+
+        farm.configure(|config| config.preemption.batch = true);
+        assert_eq!(farm.running(), "urgent");
+    }
+}
+
+#[test]
 fn two_trainings_never_split_the_cards() {
     for holds in [false, true] {
         let mut farm = Farm::new(&[4, 4]);
