@@ -34,6 +34,12 @@ fn work_that_succeeds_as_its_node_is_given_up_does_not_run_again() {
     assert_eq!(run(30_819, Clocks::Right, false).violation, None);
 }
 
+/// A drain takes an instance that missed its deadline, in the second in which its sibling has started.
+#[test]
+fn an_instance_counts_as_up_from_its_first_report() {
+    assert_eq!(run(820_105, Clocks::Right, false).violation, None);
+}
+
 #[test]
 fn a_purge_during_a_restore_leaves_the_restored_job_its_volumes() {
     assert_eq!(run(30_882, Clocks::Right, false).violation, None);

@@ -6,7 +6,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, EvalTrigger, JobKind, Nanos, NodeId, NodeStatus, StopReason, Timestamp};
+use model::{
+    Alloc, AllocId, ClientStatus, EvalTrigger, JobKind, Nanos, NodeId, NodeStatus, StopReason, Timestamp,
+};
 use state::{Change, Command, Snapshot, State};
 
 use super::{Scene, Verdict};
@@ -14,6 +16,8 @@ use crate::combined::job_file::GROUP;
 use crate::combined::servers::Commit;
 
 const LAG: Nanos = Nanos::from_secs(5);
+/// The time between two looks at the hosts.
+const LOOK: Nanos = Nanos::from_secs(1);
 /// The time after which a process that answers is healthy by any measure.
 const PROVEN: Nanos = Nanos::from_secs(20);
 
@@ -104,10 +108,21 @@ impl Limits {
                     && !one.is_terminal()
                     && node.is_some_and(|node| state.now.since(node.status_updated_at) <= LAG)
             };
+            // It was reported between two looks at the hosts.
+            let has_just_started = |other: &&Arc<Alloc>| {
+                let is_new = other.id != alloc.id
+                    && other.health.is_none_or(|health| health.healthy.is_none())
+                    && other.restart().is_none();
+                let runs = other.client == ClientStatus::Running && !other.desired.is_terminal();
+                is_new
+                    && runs
+                    && !other.transition().should_migrate()
+                    && state.now.since(other.modify_time) < LOOK
+            };
             let up = commit
                 .before
                 .allocs_of_job(&key)
-                .filter(|other| is_up(other) || has_just_returned(other))
+                .filter(|other| is_up(other) || has_just_returned(other) || has_just_started(other))
                 .count();
             let states = self.recent.iter().map(|(_, state)| state).chain([&commit.before]);
             let wanted = states.map(|state| wanted(state, alloc)).min().unwrap_or(0);
