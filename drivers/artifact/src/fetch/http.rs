@@ -13,8 +13,10 @@ use rustls::pki_types::CertificateDer;
 use ureq::Agent;
 use ureq::config::RedirectAuthHeaders;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::unversioned::resolver::DefaultResolver;
 
 use super::content_encoding::Decoding;
+use super::forward_proxy::ForwardingConnector;
 use crate::error::FetchError;
 use crate::progress::Meter;
 use crate::request::Request;
@@ -48,7 +50,8 @@ impl Http {
             .user_agent("nomadctl")
             .tls_config(tls)
             .build();
-        Self { agent: config.new_agent(), meter: Meter::default() }
+        let agent = Agent::with_parts(config, ForwardingConnector::default(), DefaultResolver::default());
+        Self { agent, meter: Meter::default() }
     }
 
     /// Downloads to a file of at most `limit` bytes.

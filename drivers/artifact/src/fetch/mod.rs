@@ -8,6 +8,7 @@
 
 mod checksum;
 mod content_encoding;
+mod forward_proxy;
 mod git;
 mod http;
 mod local;
