@@ -45,6 +45,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         let mut is_in_order = true;
         if has_network_changed {
             network::find_fetchers(&shared).await;
+            network::fetcher_directories(&shared).await.iter().for_each(|dir| files.watch(dir));
             is_in_order &= network::repair(&shared).await;
             is_in_order &= network::repair_files(&shared).await;
             is_in_order &= addresses.follow(&shared, &engine).await;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::UdpSocket;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -53,7 +53,8 @@ pub(crate) async fn find_fetchers(shared: &Shared) {
     let networks = shared.networks.all();
     let has_guards = networks.values().any(|network| network.guarded_address().is_some());
     let found = if has_guards { look_around(shared, &mut search).await } else { Some(Found::default()) };
-    let Some(Found { fetchers, unconfined }) = found else { return };
+    let Some(Found { fetchers, services, unconfined }) = found else { return };
+    search.services = services;
     *shared.networks.fetchers.lock() = fetchers;
 
     let is_exposed = !unconfined.is_empty() && networks.values().any(|network| network.isolated);
@@ -63,12 +64,19 @@ pub(crate) async fn find_fetchers(shared: &Shared) {
             Vec::from_iter(unconfined).join(" and ")
         )
     });
-    shared.conditions.report(ConditionKind::Firewall, "fetchers", failure);
+    shared.conditions.report(ConditionKind::Network, "fetchers", failure);
+}
+
+/// Returns the directories in which the cgroup of a fetcher appears when its service is restarted.
+pub(crate) async fn fetcher_directories(shared: &Shared) -> Vec<PathBuf> {
+    let search = shared.networks.fetcher_search.lock().await;
+    search.services.iter().filter_map(|cgroup| Some(directory_of(cgroup)?.parent()?.to_owned())).collect()
 }
 
 #[derive(Debug, Default)]
 struct Found {
     fetchers: BTreeSet<Fetcher>,
+    services: BTreeSet<String>,
     /// The programs that no rule can tell from the agent.
     unconfined: BTreeSet<String>,
 }
@@ -89,18 +97,12 @@ async fn look_around(shared: &Shared, search: &mut FetcherSearch) -> Option<Foun
 
     let ports: BTreeSet<u16> = search.local_ports.values().flatten().copied().collect();
     let known = shared.networks.fetchers.lock().clone();
-    let identify_all = move || {
+    let services = search.services.clone();
+    let identify = move || {
         processes.extend(ports.into_iter().flat_map(Neighbour::listening_on));
-        let mut found = Found::default();
-        for process in processes {
-            match identify(&process, &known) {
-                Some(fetcher) => _ = found.fetchers.insert(fetcher),
-                None => found.unconfined.extend(process.arguments().into_iter().next()),
-            }
-        }
-        found
+        identify(&processes, services, &known)
     };
-    shared.block(identify_all).await
+    shared.block(identify).await
 }
 
 /// Returns the container daemons, and the addresses of their proxies and of the agent's. Blocks.
@@ -127,19 +129,38 @@ fn proxies_of_docker() -> Option<BTreeMap<String, String>> {
     Some(proxies.filter_map(|(key, url)| Some((key.replace('-', "_"), url.as_str()?.to_owned()))).collect())
 }
 
-/// Returns what tells a process from the agent, whose checks have to get through. Blocks.
-fn identify(process: &Neighbour, known: &BTreeSet<Fetcher>) -> Option<Fetcher> {
+/// Finds what tells each process from the agent, whose checks have to get through. Blocks.
+fn identify(processes: &[Neighbour], services: BTreeSet<String>, known: &BTreeSet<Fetcher>) -> Found {
     let is_usable = |fetcher: &Fetcher| known.contains(fetcher) || fetcher_rule::is_supported(*fetcher);
-    let user = || process.user().filter(|user| Some(*user) != Neighbour::own().user());
-    by_cgroup(process).filter(is_usable).or_else(|| user().map(Fetcher::User))
+    let usable = |cgroup: &str| by_cgroup(cgroup).filter(is_usable);
+    let fetchers = services.iter().filter_map(|cgroup| usable(cgroup)).collect();
+    let mut found = Found { fetchers, services, unconfined: BTreeSet::new() };
+
+    for process in processes {
+        if let Some(cgroup) = process.cgroup()
+            && let Some(fetcher) = usable(&cgroup)
+        {
+            found.fetchers.insert(fetcher);
+            found.services.extend(cgroup.ends_with(".service").then_some(cgroup));
+        } else if let Some(user) = process.user().filter(|user| Some(*user) != Neighbour::own().user()) {
+            found.fetchers.insert(Fetcher::User(user));
+        } else {
+            found.unconfined.extend(process.arguments().into_iter().next());
+        }
+    }
+    found
 }
 
-fn by_cgroup(process: &Neighbour) -> Option<Fetcher> {
-    let cgroup = process.cgroup()?;
-    if Path::new(&Neighbour::own().cgroup()?).starts_with(&cgroup) {
+fn by_cgroup(cgroup: &str) -> Option<Fetcher> {
+    if Path::new(&Neighbour::own().cgroup()?).starts_with(cgroup) {
         return None;
     }
+    Some(Fetcher::Cgroup {
+        level: cgroup.matches('/').count(),
+        id: directory_of(cgroup)?.metadata().ok()?.ino(),
+    })
+}
 
-    let directory = Hierarchies::recent().ok()?.directory(None, &cgroup)?;
-    Some(Fetcher::Cgroup { level: cgroup.matches('/').count(), id: directory.metadata().ok()?.ino() })
+fn directory_of(cgroup: &str) -> Option<PathBuf> {
+    Hierarchies::recent().ok()?.directory(None, cgroup)
 }

@@ -30,7 +30,7 @@ mod tools;
 
 pub(crate) use bridge::can_bridge;
 pub(crate) use dns_path::check_dns_path;
-pub(crate) use fetchers::{confine_fetchers, find_fetchers};
+pub(crate) use fetchers::{confine_fetchers, fetcher_directories, find_fetchers};
 pub(crate) use files::host_directories;
 pub(crate) use guard::keep_guards;
 pub(crate) use make::{has_vanished, is_isolated, is_lost, prepare, release, remove_leftovers};

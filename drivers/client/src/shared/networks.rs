@@ -45,6 +45,8 @@ pub(crate) struct FetcherSearch {
     pub(crate) began: Option<Instant>,
     /// The port of each proxy, by its address as configured; none if it is on another host.
     pub(crate) local_ports: BTreeMap<String, Option<u16>>,
+    /// The cgroups of the systemd services that have been fetchers. After a restart, such a cgroup is there before its process.
+    pub(crate) services: BTreeSet<String>,
 }
 
 #[derive(Debug, Default)]
