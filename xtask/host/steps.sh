@@ -25,8 +25,8 @@ await_all_right() {
   for port in "${PORTS[@]}"; do await is_right "$port"; done
   await "api allocations | jq -e 'map(select(.DesiredStatus == \"run\").ClientStatus) == [range(9) | \"running\"]'"
   api allocations | jq -e 'all(.ClientStatus != "failed")' >/dev/null
-  # A server keeps its advertised address until it is restarted.
-  await "api agent/conditions | jq -e --slurp 'add | all(.Message | contains(\"advertises\"))'"
+  # A server keeps its advertised address until it is restarted. The last release has no conditions.
+  await "api agent/conditions | jq -e --slurp 'add // [] | all(.Message | contains(\"advertises\"))'"
 }
 
 # Runs a command in the guest, which must restart no task.
