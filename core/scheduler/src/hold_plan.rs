@@ -264,15 +264,17 @@ impl<'a, 'p> Planner<'a, 'p> {
             }
         }
 
-        let moves_hold = self.earlier.is_none_or(|hold| hold.on(node.id).is_none());
+        let held = self.earlier.and_then(|hold| hold.on(node.id));
+        let planned = self.rooms.get(&node.id).map_or(0, |room| room.allocs);
+        let grows_here = held.is_none_or(|room| planned >= room.allocs);
         Some(Wait {
             awaits_sibling: awaited.last().is_some_and(|(_, alloc)| self.is_sibling(alloc)),
             until: awaited.iter().map(|(end, _)| *end).max().unwrap_or(Timestamp::NEVER),
-            awaits_newcomer: moves_hold
+            awaits_newcomer: grows_here
                 && awaited.iter().any(|(_, alloc)| alloc.create_index > self.job.job_modify_index),
             count: awaited.len(),
             adds_node: !self.rooms.contains_key(&node.id),
-            moves_hold,
+            moves_hold: held.is_none(),
             row,
             allocs: awaited.into_iter().map(|(_, alloc)| alloc.id).collect(),
         })

@@ -48,6 +48,7 @@ mod plan_builder;
 mod quota;
 mod rank;
 mod reason;
+mod recent;
 mod reconcile;
 mod relocate;
 mod schedule;

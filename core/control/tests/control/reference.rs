@@ -11,8 +11,8 @@ use crate::gangs::preempting;
 type Size = [u64; 2];
 
 const NODE_CPU: u64 = 40;
-/// Cases that every run tries. In this one, a hold moved behind a job that had started after it began.
-const ONCE_WRONG: [u64; 1] = [4_850];
+/// Cases that every run tries. In these, a hold moved behind a job that had started after it began.
+const ONCE_WRONG: [u64; 2] = [4_850, 28_776];
 
 struct Random(u64);
 

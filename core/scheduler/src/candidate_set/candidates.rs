@@ -10,10 +10,10 @@ use model::{Job, Name, Node, NodeId, folded, offers_alike, splitmix};
 use state::State;
 use state::columns::{Memo, NodeRow, Room};
 
-use super::Recent;
 use super::stamps::Stamps;
 use crate::feasible::{Kind, Rows, in_scope};
 use crate::rank::{DeviceModels, TaskMix};
+use crate::recent::Recent;
 use crate::shared_ports::SharedPorts;
 use crate::usage::Amounts;
 

@@ -5,8 +5,6 @@
 //! lists of finished values: they change how long an evaluation takes, and never what it decides.
 
 mod candidates;
-mod recent;
 mod stamps;
 
 pub(crate) use candidates::{CandidateSet, amounts, index};
-pub(crate) use recent::Recent;

@@ -13,7 +13,7 @@ use regex::{Regex, RegexBuilder};
 use super::order::compare;
 use super::target::{Target, is_unique};
 use super::version::{Flavour, Version, VersionRange};
-use crate::candidate_set::Recent;
+use crate::recent::Recent;
 
 const MAX_PATTERN: usize = 1 << 20;
 

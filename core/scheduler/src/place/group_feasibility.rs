@@ -14,10 +14,11 @@ use super::picks::DevicePicker;
 use super::static_ports::StaticPorts;
 use super::tally::{Tally, Verdict};
 use crate::assign::has_ports_when_idle;
-use crate::candidate_set::{CandidateSet, Recent, index};
+use crate::candidate_set::{CandidateSet, index};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target, names_networks_plainly};
 use crate::rank::{NodeAffinity, Property, SpreadValues, spread_blocks};
+use crate::recent::Recent;
 
 /// The results of filters and affinities for every candidate.
 #[derive(Debug)]
