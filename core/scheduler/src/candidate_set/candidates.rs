@@ -10,6 +10,7 @@ use model::{Job, Name, Node, NodeId, folded, offers_alike, splitmix};
 use state::State;
 use state::columns::{Memo, NodeRow, Room};
 
+use super::footprints::Footprints;
 use super::stamps::Stamps;
 use crate::feasible::{Kind, Rows, in_scope};
 use crate::rank::{DeviceModels, TaskMix};
@@ -85,6 +86,7 @@ pub(crate) struct CandidateSet {
     pub(crate) feasible: Memo,
     /// Tells which chunks of the columns changed from one evaluation to the next.
     pub(crate) stamps: Stamps,
+    pub(crate) footprints: Footprints,
 }
 
 /// The candidate sets of one set of nodes.

@@ -5,6 +5,8 @@
 //! lists of finished values: they change how long an evaluation takes, and never what it decides.
 
 mod candidates;
+mod footprints;
 mod stamps;
 
 pub(crate) use candidates::{CandidateSet, amounts, index};
+pub(crate) use footprints::{ChunkFootprints, Footprint};

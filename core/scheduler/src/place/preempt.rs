@@ -120,10 +120,10 @@ impl GroupPass {
     ) -> Option<PreemptingSelection> {
         let bounds = Bounds::new(self, cluster, request);
         let evaluate = |row: usize, to_reach: Option<Bound>| {
-            let candidates = self.candidates(cluster, row, evicted);
-            if to_reach.is_some_and(|to_reach| bounds.close(row, &candidates) < to_reach) {
+            if to_reach.is_some() && bounds.close(row) < to_reach {
                 return None;
             }
+            let candidates = self.candidates(cluster, row, evicted);
             let (victims, after) = self.victims(cluster, row, request, evicted, candidates)?;
             let priorities = evicted.priorities(&victims);
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);

@@ -1,19 +1,19 @@
 //! Bounds on the score that a preemption can reach on a row, by which most rows are passed over.
 //!
-//! They assume the best devices, and victims that have the lowest priority of the row.
+//! They assume the best devices, and that all victims but one have the lowest priority of the row.
 
 use std::cmp::Reverse;
-use std::sync::Arc;
 
-use model::Alloc;
+use state::columns::CHUNK;
 
 use super::group_pass::GroupPass;
 use super::request::Request;
 use super::row::After;
 use crate::assign::Picked;
+use crate::candidate_set::{ChunkFootprints, Footprint};
 use crate::cluster::Cluster;
 use crate::rank::DeviceTerms;
-use crate::usage::{Amounts, Claim};
+use crate::usage::Amounts;
 
 /// Victims that count toward a bound.
 const MOST_VICTIMS: usize = 32;
@@ -27,6 +27,7 @@ pub(super) struct Bounds<'a> {
     cluster: &'a Cluster<'a>,
     request: &'a Request,
     devices: DeviceTerms,
+    footprints: Vec<ChunkFootprints>,
 }
 
 impl<'a> Bounds<'a> {
@@ -38,50 +39,59 @@ impl<'a> Bounds<'a> {
             fill: asks().next().map(|_| 1.0),
             loss: None,
         };
-        Self { pass, cluster, request, devices }
+        let set = cluster.candidate_set();
+        let footprints = set.footprints.of(&set.stamps.of(cluster.snapshot().columns().chunks()));
+        Self { pass, cluster, request, devices, footprints }
     }
 
     /// Returns a bound for which no allocation is read: every victim is taken to be as large as the largest of the row.
     pub(super) fn rough(&self, row: usize) -> Bound {
+        let Some(missing) = self.missing(row) else { return self.unbounded(row) };
         let largest = self.cluster.largest_alloc(row);
-        self.with_victims(row, |missing| {
-            let for_cpu = missing.cpu_mhz.div_ceil(largest.cpu_mhz.max(1));
-            let for_memory = missing.memory_mb.div_ceil(largest.memory_mb.max(1));
-            usize::try_from(for_cpu.max(for_memory)).unwrap_or(usize::MAX)
-        })
+        let for_cpu = missing.cpu_mhz.div_ceil(largest.cpu_mhz.max(1));
+        let for_memory = missing.memory_mb.div_ceil(largest.memory_mb.max(1));
+
+        let victims = usize::try_from(for_cpu.max(for_memory)).unwrap_or(usize::MAX);
+        self.with_victims(row, self.cluster.priority_floor(row).into(), victims)
     }
 
-    /// Returns a bound from the sizes of the possible victims.
-    pub(super) fn close(&self, row: usize, candidates: &[Arc<Alloc>]) -> Bound {
-        self.with_victims(row, |missing| {
-            let sizes = candidates.iter().map(|alloc| Claim::of(alloc).amounts());
-            let (cpu, memory) = sizes.map(|size| (size.cpu_mhz, size.memory_mb)).unzip();
-            fewest_to_cover(missing.cpu_mhz, cpu).max(fewest_to_cover(missing.memory_mb, memory))
-        })
+    /// Returns a bound from the priorities and sizes of the row's allocations; none if all of them are not enough.
+    pub(super) fn close(&self, row: usize) -> Option<Bound> {
+        let Some(missing) = self.missing(row) else { return Some(self.unbounded(row)) };
+        let slot = self.cluster.candidate_set().rows[row].slot as usize;
+        let read = || Footprint::read(self.cluster.snapshot(), self.cluster.id(row));
+
+        let (highest, victims) =
+            self.footprints[slot / CHUNK][slot % CHUNK].get_or_init(read).cheapest_cover(missing)?;
+        Some(self.with_victims(row, highest, victims))
     }
 
-    fn with_victims(&self, row: usize, fewest_for: impl FnOnce(Amounts) -> usize) -> Bound {
-        let Self { pass, cluster, request, devices } = *self;
-        let floor = cluster.priority_floor(row);
-        if pass.ask.cores > 0 || floor < 1 || cluster.broken(row).is_some() {
-            return (Reverse(floor.into()), f64::INFINITY);
-        }
+    /// Returns what a row lacks; none if that says nothing about its score.
+    fn missing(&self, row: usize) -> Option<Amounts> {
+        let Self { pass, cluster, .. } = *self;
+        let is_plain =
+            pass.ask.cores == 0 && cluster.priority_floor(row) >= 1 && cluster.broken(row).is_none();
+        is_plain.then(|| cluster.used(row).plus(pass.plain_amounts()).minus(cluster.has(row)))
+    }
+
+    fn unbounded(&self, row: usize) -> Bound {
+        (Reverse(self.cluster.priority_floor(row).into()), f64::INFINITY)
+    }
+
+    fn with_victims(&self, row: usize, highest: i64, victims: usize) -> Bound {
+        let Self { pass, cluster, request, devices, .. } = *self;
+        let mut priorities = [cluster.priority_floor(row).into(); MOST_VICTIMS];
+        priorities[0] = i32::try_from(highest).unwrap_or(0);
 
         let after =
             After { used: cluster.used(row).plus(pass.plain_amounts()), picked: Picked::default(), devices };
-        let victims = fewest_for(after.used.minus(cluster.has(row))).clamp(1, MOST_VICTIMS);
-        let priorities = &[floor.into(); MOST_VICTIMS][..victims];
-        (Reverse(floor.into()), pass.preempting_terms(cluster, row, &after, request, priorities).mean())
+        let terms = pass.preempting_terms(
+            cluster,
+            row,
+            &after,
+            request,
+            &priorities[..victims.clamp(1, MOST_VICTIMS)],
+        );
+        (Reverse(highest), terms.mean())
     }
-}
-
-/// Returns how many of the largest sizes make up for an amount; all of them if they do not.
-fn fewest_to_cover(mut missing: u64, mut sizes: Vec<u64>) -> usize {
-    sizes.sort_unstable_by_key(|size| Reverse(*size));
-    let needed = sizes.iter().take_while(|size| {
-        let is_needed = missing > 0;
-        missing = missing.saturating_sub(**size);
-        is_needed
-    });
-    needed.count()
 }
