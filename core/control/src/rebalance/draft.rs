@@ -73,7 +73,7 @@ impl<'a> Draft<'a> {
         let original = earlier.map_or(alloc.id, |step| step.alloc);
         self.steps.push(Step { alloc: original, stand_in: stand_in.id, to: stand_in.node, moves });
         self.movable.insert(stand_in.id);
-        self.put(Alloc { desired: DesiredStatus::Stop, client: ClientStatus::Complete, ..alloc.clone() });
+        self.end(alloc);
         self.put(stand_in);
         true
     }
@@ -91,6 +91,11 @@ impl<'a> Draft<'a> {
         let Some(gang) = alloc.gang() else { return Vec::new() };
         let allocs = self.original.allocs_of_job(&alloc.job_key());
         allocs.filter(|member| !member.is_terminal() && gang.contains(&member.group)).collect()
+    }
+
+    /// Frees the room of an allocation.
+    pub(super) fn end(&mut self, alloc: &Alloc) {
+        self.put(Alloc { desired: DesiredStatus::Stop, client: ClientStatus::Complete, ..alloc.clone() });
     }
 
     /// Adds an allocation to the state, or replaces one.
@@ -113,7 +118,7 @@ impl<'a> Draft<'a> {
             self.steps.iter().map(|step| (step.alloc, step.to)).collect();
         let (mut moves, mut listed) = (Vec::new(), BTreeSet::new());
         for alloc in self.steps.iter().filter_map(|step| self.original.alloc(step.alloc)) {
-            if listed.contains(&alloc.id) {
+            if listed.contains(&alloc.id) || destinations.get(&alloc.id) == Some(&alloc.node) {
                 continue;
             }
             let together = Some(self.members(alloc))

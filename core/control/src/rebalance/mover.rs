@@ -124,9 +124,8 @@ impl<'a> Look<'a, '_> {
         let has_finished =
             new.job.kind().is_batch() && new.client == ClientStatus::Complete && !new.desired.is_terminal();
         let condition = if has_finished { Condition::Available } else { Condition::of(state, now, new) };
-        match condition {
+        let phase = match condition {
             Condition::Leaving if new.client != ClientStatus::Lost => Ok(MovePhase::Skipped),
-            _ if !is_wanted(&old) => Ok(MovePhase::Skipped),
             _ if new.node != planned.to => {
                 Err(Failure::Elsewhere { old: old.id, node: Name::clone(&new.node_name) })
             }
@@ -145,7 +144,9 @@ impl<'a> Look<'a, '_> {
             | Condition::Unhealthy
             | Condition::Unreachable
             | Condition::Leaving => Err(Failure::Unhealthy { old: old.id, new: new.id, condition }),
-        }
+        };
+        // After a change of the job, a failure may be that of its new version.
+        if is_wanted(&old) { phase } else { phase.or(Ok(MovePhase::Skipped)) }
     }
 
     fn begin_moves(&mut self) -> Result<(), Failure> {

@@ -322,3 +322,43 @@ fn packing_comes_within_one_node_of_the_optimum() {
         assert_eq!(farm.plan(RebalanceGoal::Pack).moves, [], "{nodes:?}");
     }
 }
+
+#[test]
+fn a_first_move_does_not_block_the_next_node_to_be_cleared() {
+    let mut farm = Farm::new(&[8, 8, 8]);
+    let mut anchor = service("anchor", 1, 1);
+    anchor.task_groups[0].rebalance = Some(false);
+    (1..)
+        .zip([service("a", 1, 1), service("b", 1, 3), anchor])
+        .for_each(|(node, job)| farm.start_on(&[node], job));
+    farm.submit(gang("large", 2, 8));
+
+    farm.carry_out(&farm.plan(RebalanceGoal::Fit(JobKey::new("default", "large"))));
+    assert_eq!((farm.outcome().1, farm.by_node("large")), (2, vec![1, 1, 0]));
+}
+
+#[test]
+fn the_update_of_a_gang_counts_on_the_room_of_its_old_members() {
+    let mut farm = Farm::new(&[8, 8, 8]);
+    let ring = |gpus| as_service(gang("ring", 2, gpus));
+    (1..)
+        .zip([service("a", 1, 1), service("b", 1, 1), ring(2)])
+        .for_each(|(node, job)| farm.start_on(&[node], job));
+    farm.submit(ring(8));
+
+    farm.carry_out(&farm.plan(RebalanceGoal::Fit(JobKey::new("default", "ring"))));
+    assert_eq!((farm.outcome().1, farm.waiting().as_str()), (1, ""));
+}
+
+#[test]
+fn a_move_counts_although_its_job_is_scaled_meanwhile() {
+    let mut farm = Farm::new(&[8, 8]);
+    farm.start_on(&[1], service("a", 1, 1));
+    farm.start_on(&[2], service("anchor", 1, 4));
+    farm.begin(&farm.plan(RebalanceGoal::Pack));
+    farm.obey();
+
+    farm.submit(service("a", 2, 1));
+    while farm.judge_new(true) {}
+    assert_eq!(farm.outcome(), (RebalanceStatus::Successful, 1));
+}
