@@ -209,9 +209,15 @@ impl TaskGroup {
     /// Returns the longest that an allocation keeps its room: its `max_run_duration`, then the `shutdown_delay` of the group and of a task.
     #[must_use]
     pub fn longest_stay(&self) -> Option<Nanos> {
+        Some(Nanos(self.max_run_duration?.0.saturating_add(self.longest_shutdown_delay().0)))
+    }
+
+    /// Returns the `shutdown_delay` of the group plus the longest of a task.
+    #[must_use]
+    pub fn longest_shutdown_delay(&self) -> Nanos {
         let of_tasks = self.tasks.iter().map(|task| task.shutdown_delay).max();
         let delays = self.shutdown_delay.into_iter().chain(of_tasks).map(|delay| delay.0.max(0));
-        Some(Nanos(delays.fold(self.max_run_duration?.0, i64::saturating_add)))
+        Nanos(delays.fold(0, i64::saturating_add))
     }
 }
 

@@ -3,11 +3,13 @@
 use model::{Alloc, Job, Precedence, Timestamp};
 use state::State;
 
-/// Whether an allocation that backfills would delay the holder with the `max_run_duration` that it has in `job`.
+use crate::reconcile::needs_replacement;
+
+/// Whether an allocation that backfills would delay the holder with the `max_run_duration` that an update in place to `job` gives it.
 #[must_use]
 pub fn would_outlast_hold(state: &State, alloc: &Alloc, job: &Job) -> bool {
     let Some(end) = alloc.latest_end().filter(|_| !job.kind().is_system()) else { return false };
-    let limit = job.group(&alloc.group).and_then(|group| group.longest_stay());
+    let Some(limit) = job.group(&alloc.group).map(|group| group.longest_stay()) else { return false };
     let new_end = limit.and_then(|limit| alloc.create_time.0.checked_add(limit.0)).map(Timestamp);
 
     let delays = |holder: &Job, precedence: Precedence, since: Timestamp, latest_start: Option<Timestamp>| {
@@ -20,6 +22,8 @@ pub fn would_outlast_hold(state: &State, alloc: &Alloc, job: &Job) -> bool {
     let quota = state.quota_of(&job.namespace).map(|quota| quota.spec.name.as_str());
     let mut on_node = state.holds().filter(|held| held.hold.on(alloc.node).is_some());
     let mut on_quota = state.quota_holds().filter(|held| Some(held.quota) == quota);
-    on_node.any(|held| delays(held.job, held.precedence, held.hold.since, held.hold.latest_start))
-        || on_quota.any(|held| delays(held.job, held.precedence, held.hold.since, held.hold.latest_start))
+    let is_late = on_node
+        .any(|held| delays(held.job, held.precedence, held.hold.since, held.hold.latest_start))
+        || on_quota.any(|held| delays(held.job, held.precedence, held.hold.since, held.hold.latest_start));
+    is_late && !needs_replacement(&alloc.job, job, &alloc.group)
 }

@@ -136,7 +136,9 @@ impl<'a, 'p> Planner<'a, 'p> {
     fn expected_end(&self, alloc: &Alloc) -> Option<Timestamp> {
         let state = self.placer.snapshot();
         if alloc.desired.is_terminal() {
-            return Some(alloc.modify_time);
+            let lingering = alloc.task_group().filter(|_| alloc.transition().no_shutdown_delay != Some(true));
+            let delay = lingering.map_or(0, |group| group.longest_shutdown_delay().0);
+            return Some(Timestamp(alloc.modify_time.0.saturating_add(delay)));
         }
         if may_evict(&state.config, self.job.kind(), self.job.priority, alloc.job.priority)
             && !self.is_sibling(alloc)

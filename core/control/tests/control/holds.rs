@@ -3,9 +3,10 @@
 use std::convert::identity;
 
 use control::queue::queues;
+use control::request::{Operation, admit};
 use model::{ClientStatus, Job, Nanos};
 
-use crate::farm::{Farm, as_service, gang, gpu_job, lasting};
+use crate::farm::{Farm, as_service, gang, gpu_job, lasting, with_cpu};
 use crate::quotas::{allow, hold};
 
 /// One node of four cards, all busy; `large` needs all four and `late1` and `late2` are behind it.
@@ -104,13 +105,13 @@ fn a_shutdown_delay_counts_toward_the_time_of_work_that_would_backfill() {
 fn work_that_backfills_gets_no_time_beyond_the_start_of_the_holder() {
     let mut farm = with_large_job_waiting(|job| lasting(job, 60));
     farm.finish("a1");
-    let mut limit_after = |minutes: i64, priority: i64| {
-        farm.submit(model::Job { priority, ..lasting(gpu_job("short", 1, 1), minutes) });
-        farm.live("short")[0].job.longest_stay()
-    };
+    let short = |minutes| lasting(gpu_job("short", 1, 1), minutes);
+    farm.submit(short(30));
 
-    let limits = [limit_after(30, 50), limit_after(40, 50), limit_after(600, 50), limit_after(600, 51)];
-    assert_eq!(limits, [30, 40, 40, 600].map(|minutes| Some(Nanos::from_mins(minutes))));
+    let restarted = with_cpu(short(600), 777);
+    let updates = [short(40), short(600), Job { priority: 51, ..short(600) }, restarted];
+    let is_admitted = |job| admit(&farm.cluster.state, job, Operation::Simulate { region: "global" }).is_ok();
+    assert_eq!(updates.map(is_admitted), [true, false, true, true]);
 }
 
 #[test]
@@ -247,4 +248,17 @@ fn several_jobs_hold_up_to_a_tenth_of_the_nodes() {
     let on_third: Vec<_> = state.allocs_on_node(held[2].1).cloned().collect();
     farm.end(&on_third, ClientStatus::Complete);
     assert_eq!(farm.waiting(), "large2(1) large3(1) large4(1)");
+}
+
+#[test]
+fn the_latest_start_allows_for_the_shutdown_delay_of_stopped_work() {
+    let mut farm = Farm::new(&[4]);
+    let mut slow = gpu_job("slow", 1, 2);
+    slow.task_groups[0].shutdown_delay = Some(Nanos::from_mins(10));
+    farm.submit(slow);
+    crate::servers::stop(&mut farm.cluster, "slow", 900);
+    crate::servers::register(&mut farm.cluster, gpu_job("large", 1, 4), 901);
+
+    let start = farm.cluster.state.holds().next().unwrap().hold.latest_start.unwrap();
+    assert!(start > farm.cluster.now + Nanos::from_mins(9));
 }

@@ -1,6 +1,7 @@
 //! The order of the queue within a quota.
 
 use control::queue::queues;
+use control::request::{Operation, admit};
 use model::{Job, LimitKind, Nanos, WaitReason};
 
 use crate::farm::{Farm, as_service, cpu_only, lasting};
@@ -87,8 +88,8 @@ fn work_that_backfills_keeps_its_limit() {
     farm.submit(sized("large", 4));
     farm.submit(lasting(sized("short", 1), 30));
 
-    farm.submit(sized("short", 1));
-    assert_eq!(farm.live("short")[0].job.longest_stay(), Some(Nanos::from_mins(30)));
+    let unlimited = admit(&farm.cluster.state, sized("short", 1), Operation::Simulate { region: "global" });
+    assert!(unlimited.unwrap_err().to_string().contains("held for another job"));
     farm.expect("a short", "large");
 }
 

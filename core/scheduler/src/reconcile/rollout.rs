@@ -10,7 +10,6 @@ use super::difference::needs_replacement;
 use super::doubles::Bearers;
 use super::outcome::GroupOutcome;
 use super::scope::Scope;
-use crate::backfill::would_outlast_hold;
 
 /// The updates to the allocations that stay.
 #[derive(Debug, Clone, Default)]
@@ -69,8 +68,6 @@ pub(super) fn sort_updates(
         } else if alloc.client_terminal() {
             outcome.desired.ignore += 1;
             updates.failed += 1;
-        } else if would_outlast_hold(scope.snapshot, alloc, scope.job) {
-            outcome.desired.ignore += 1;
         } else {
             updates.in_place.push(Arc::clone(alloc));
         }

@@ -91,7 +91,7 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
             let mut warnings = check(state, &mut job, submitter)?;
             warnings.extend(extensions::warn_of_loss(&job, stored));
             warnings.extend(run_duration::warn_of_shortening(state, &job));
-            warnings.extend(run_duration::warn_of_backfill(state, &job));
+            run_duration::check_backfill(state, &job)?;
             check_canaries(&job)?;
             server_fields::check_child(&job, stored, &submitter.limits.integrations)?;
             server_fields::reset(&mut job, stored, submitter.accessor);
@@ -99,6 +99,7 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
         }
         Operation::Revert(submitter) => {
             let warnings = check(state, &mut job, submitter)?;
+            run_duration::check_backfill(state, &job)?;
             check_canaries(&job)?;
             server_fields::reset(&mut job, stored, submitter.accessor);
             warnings
@@ -108,6 +109,7 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
             check(state, &mut job, submitter)?
         }
         Operation::Simulate { region } => {
+            run_duration::check_backfill(state, &job)?;
             check_canaries(&job)?;
             server_fields::reset(&mut job, stored, "");
             check_destination(state, &mut job, region)?

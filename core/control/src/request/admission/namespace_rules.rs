@@ -5,11 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use model::{Job, Namespace, NamespaceCapabilities, Task, TaskGroup, errors_occurred};
+use model::{Job, Namespace, NamespaceCapabilities, Nanos, Task, TaskGroup, errors_occurred};
 use state::State;
 
 use super::isolation::Confinement;
 use crate::request::RequestError;
+
+/// The limit in a namespace with limits. Work keeps its room for that long beyond its time, or after an eviction.
+const MAX_SHUTDOWN_DELAY: Nanos = Nanos::from_mins(5);
 
 /// The name of the one Vault and the one Consul that an agent can be configured with.
 const DEFAULT_CLUSTER: &str = "default";
@@ -59,6 +62,16 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
         warnings
             .push(format!("node pool \"all\" includes the pools that namespace {name:?} denies: {denied}"));
     }
+    if state.is_isolated(name) {
+        let is_outside =
+            |group: &&TaskGroup| !matches!(network_modes(group).first(), Some(&("bridge" | "none")));
+        warnings.extend(job.task_groups.iter().filter(is_outside).map(|group| {
+            format!(
+                "group {:?} is not in bridge mode, so the isolation of namespace {name:?} does not cover it",
+                group.name
+            )
+        }));
+    }
     Ok(warnings)
 }
 
@@ -71,6 +84,14 @@ fn exceeded_limits(namespace: &Namespace, job: &Job) -> Vec<String> {
             job.task_groups.iter().filter(|group| group.max_run_duration.is_none_or(|own| own > max));
         problems.extend(too_long.map(|group| {
             format!("group {:?} needs a max_run_duration of at most {max} in namespace {name:?}", group.name)
+        }));
+    }
+
+    if namespace.max_priority.is_some() || (namespace.max_run_duration.is_some() && job.kind().is_batch()) {
+        let lingering =
+            job.task_groups.iter().filter(|group| group.longest_shutdown_delay() > MAX_SHUTDOWN_DELAY);
+        problems.extend(lingering.map(|group| {
+            format!("the shutdown_delay of group {:?} and its tasks may add up to {MAX_SHUTDOWN_DELAY} in namespace {name:?}", group.name)
         }));
     }
     problems

@@ -3,6 +3,8 @@
 use model::{Job, Nanos};
 use state::State;
 
+use crate::request::RequestError;
+
 /// Warns of each group whose live allocations would get less time than they have.
 pub(super) fn warn_of_shortening(state: &State, job: &Job) -> Vec<String> {
     let key = job.key();
@@ -22,17 +24,17 @@ pub(super) fn warn_of_shortening(state: &State, job: &Job) -> Vec<String> {
     warnings.collect()
 }
 
-/// Warns if allocations that backfill will not get the longer time.
-pub(super) fn warn_of_backfill(state: &State, job: &Job) -> Option<String> {
-    if !job.kind().is_batch() {
-        return None;
+/// Refuses more time for allocations that backfill, if they would then delay the job that they have passed.
+pub(super) fn check_backfill(state: &State, job: &Job) -> Result<(), RequestError> {
+    let mut live = state.allocs_of_job(&job.key()).filter(|alloc| !alloc.is_terminal());
+    if job.kind().is_batch()
+        && let Some(alloc) = live.find(|alloc| scheduler::would_outlast_hold(state, alloc, job))
+    {
+        return Err(RequestError::InvalidJob(format!(
+            "allocation {} has started on capacity that is held for another job, and cannot get time beyond that job's start; \
+             keep its max_run_duration, or stop the job first",
+            alloc.id.short()
+        )));
     }
-    let live = state.allocs_of_job(&job.key()).filter(|alloc| !alloc.is_terminal());
-    let kept = live.filter(|alloc| scheduler::would_outlast_hold(state, alloc, job)).count();
-    (kept > 0).then(|| {
-        format!(
-            "{kept} running allocation(s) keep their version and its max_run_duration, since they use capacity that is held for \
-             another job; if that hold ends, 'job eval' updates them"
-        )
-    })
+    Ok(())
 }

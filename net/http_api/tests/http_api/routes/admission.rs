@@ -198,6 +198,8 @@ async fn beside_an_isolated_namespace_nothing_connects_from_the_host() {
     let isolated =
         accepted(world.put("/v1/namespace", &json!({ "Name": "bank", "IsolateNetwork": true })).await);
     assert!(isolated.json()["Warnings"].as_str().unwrap().contains("earlier"), "{}", isolated.text);
+    let exposed = accepted(world.put("/v1/jobs", &job_with(json!({ "Namespace": "bank" }))).await);
+    assert!(exposed.text.contains("is not in bridge mode"), "{}", exposed.text);
 
     let bridge = json!({ "Networks": [{ "Mode": "bridge", "DynamicPorts": [{ "Label": "p" }] }] });
     let podman = |mode: &str| json!({ "Driver": "podman", "Config": { "image": "x", "network_mode": mode } });
@@ -234,6 +236,7 @@ async fn a_namespace_limits_run_time_and_priority() {
     let too_long = group_with(json!({ "MaxRunDuration": 3 * HOUR }));
     refused_everywhere(&world, &too_long, "max_run_duration of at most 2h0m0s").await;
     refused_everywhere(&world, &job_with(json!({ "Priority": 31 })), "priority 31 is above 30").await;
+    refused_everywhere(&world, &group_with(json!({ "ShutdownDelay": HOUR })), "may add up to 5m0s").await;
     let urgent = json!({ "Job": job_with(json!({ "ID": "other" }))["Job"], "EvalPriority": 90 });
     refused(world.put("/v1/jobs", &urgent).await, "priority 90 is above 30");
     accepted(world.put("/v1/jobs", &job_with(json!({ "ID": "web", "Type": "service" }))).await);
