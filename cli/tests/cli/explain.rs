@@ -74,8 +74,8 @@ fn what_would_help_is_said_in_words_the_smallest_first() {
 
             What would make it fit, smallest change first
               ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n1
-              or free 96 MiB of memory on n1: stop old.cache (11112222, priority 20) and allocation 33334444
-              or free port 8080 on n2: stop proxy.g (55556666, priority 50)
+              or free 96 MiB of memory on n1: stop or scale down old.cache (11112222, priority 20) and allocation 33334444
+              or free port 8080 on n2: stop or scale down proxy.g (55556666, priority 50)
               or ask for 200 instead of 300 MiB of disk: it would then fit on n1
               or remove the constraint "${attr.kernel.name} = windows": it excludes 4 nodes that would fit
               or give n1 the driver "docker": see `nomadctl help drivers`

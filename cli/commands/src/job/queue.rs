@@ -68,7 +68,7 @@ fn page(jobs: &[QueuedJob], shares: &[NamespaceShareView], clock: &Clock) -> Str
             "Quota is held for {:?} until {}\n{}",
             job.job_id,
             clock.absolute(hold.expires),
-            start(hold, clock)
+            quota_free(hold, clock)
         ))
     });
     let holds = holds.chain(quota_holds);
@@ -120,6 +120,13 @@ fn start(hold: &HoldView, clock: &Clock) -> String {
     }
 }
 
+fn quota_free(hold: &HoldView, clock: &Clock) -> String {
+    match hold.latest_start {
+        0 => start(hold, clock),
+        time => format!("Its quota is free by {}; it may then wait for nodes", clock.absolute(time)),
+    }
+}
+
 fn share_table(shares: &[NamespaceShareView]) -> Option<String> {
     let percent = |fraction: f64| format!("{:.0}%", fraction * 100.0);
     let mut table = Table::new(&["Namespace", "Weight", "Entitled", "Now", "Average"]);
@@ -162,7 +169,7 @@ pub(crate) async fn queue_position(client: &Client, clock: &Clock, id: &str) -> 
         ));
         lines.push(start(hold, clock));
     } else if let Some(hold) = &job.quota_hold {
-        lines.extend(["Its quota is held for it".to_owned(), start(hold, clock)]);
+        lines.extend(["Its quota is held for it".to_owned(), quota_free(hold, clock)]);
     }
 
     let shares = client.explain().queue_shares().await.map(|reply| reply.value).unwrap_or_default();

@@ -40,7 +40,7 @@ impl Awaited<'_> {
 pub struct Waiting<'a> {
     /// The job.
     pub job: &'a Job,
-    /// Its blocked evaluation, which says why.
+    /// Its blocked evaluation, which says why, or the one that will restart its gang.
     pub eval: &'a Eval,
     /// Its priority and age.
     pub precedence: Precedence,
@@ -129,8 +129,17 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
         })
     });
 
+    let restarting = state.holds().filter(|held| !held.is_queued).map(|held| Waiting {
+        job: held.job,
+        eval: held.eval,
+        precedence: held.precedence,
+        hold: Some(held.hold),
+        quota_hold: None,
+        reason: WaitReason::Reschedule,
+    });
+
     // A system job may have an evaluation for each node.
-    let mut blocked: Vec<Waiting<'_>> = blocked.collect();
+    let mut blocked: Vec<Waiting<'_>> = blocked.chain(restarting).collect();
     blocked.sort_unstable_by_key(|waiting| (waiting.precedence, waiting.eval.id));
     blocked.dedup_by(|one, earlier| one.eval.job == earlier.eval.job);
 

@@ -156,6 +156,7 @@ fn awaiting_room<'a>(state: &'a State, key: &JobKey) -> Result<&'a Eval, Rebalan
         | WaitReason::Constraint(_)
         | WaitReason::NoNodes
         | WaitReason::Conflict
+        | WaitReason::Reschedule
         | WaitReason::Dependency) => {
             Err(RebalanceError::OtherCause { job: key.clone(), reason: reason.to_string() })
         }

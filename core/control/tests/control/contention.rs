@@ -123,6 +123,7 @@ fn a_gang_keeps_its_cards_during_its_reschedule_delay() {
         farm.cluster.chance = chance;
         farm.end(&farm.live("train")[..1], ClientStatus::Failed);
         farm.cluster.elect();
+        assert!(farm.waiting().starts_with("train(2) filler"), "{}", farm.waiting());
         farm.pass(Nanos::from_secs(6));
         assert_eq!(farm.running(), "train×2", "chance {chance}");
 

@@ -2,9 +2,11 @@
 
 use control::queue::queues;
 use model::{Eval, EvalId, EvalTrigger, Job, NetworkAsk, PortAsk};
-use scheduler::{Change, Question, explain_group};
+use scheduler::{Change, GroupExplained, Question, explain_group};
 
-use crate::farm::{Farm, cpu_only, gpu_job, pinned, with_cpu};
+use crate::farm::{Farm, cpu_only, gang, gpu_job, pinned, with_cpu};
+use crate::gangs::preempting;
+use crate::quotas::{allow, hold};
 
 fn reasons(farm: &Farm) -> String {
     let waiting = queues(&farm.cluster.state, farm.cluster.now).into_values().flatten();
@@ -12,6 +14,15 @@ fn reasons(farm: &Farm) -> String {
         .map(|waiting| format!("{}: {}", waiting.job.id, waiting.reason.kind()))
         .collect::<Vec<_>>()
         .join(", ")
+}
+
+fn explain(farm: &Farm, id: &str) -> GroupExplained {
+    let state = &farm.cluster.state;
+    let job = state.jobs().find(|job| job.id == id).expect("it was submitted");
+    let eval = Eval::new(EvalId::NONE, job.key(), job.kind(), 50, EvalTrigger::QueuedAllocs);
+    let question =
+        Question { job, group: &job.task_groups[0].name, eval: &eval, index: 0, without: None, penalty: &[] };
+    explain_group(state, &question).expect("the group exists")
 }
 
 fn on_port_80(mut job: Job) -> Job {
@@ -53,16 +64,46 @@ fn freeing_room_is_no_remedy_where_a_hold_would_take_it() {
     farm.submit(cpu_job("small", 100));
     farm.expect("a b c d", "large(1) small");
 
-    let state = &farm.cluster.state;
-    let job = state.jobs().find(|job| job.id == "small").expect("it was submitted");
-    let eval = Eval::new(EvalId::NONE, job.key(), job.kind(), 50, EvalTrigger::QueuedAllocs);
-    let question =
-        Question { job, group: &job.task_groups[0].name, eval: &eval, index: 0, without: None, penalty: &[] };
-    let explained = explain_group(state, &question).expect("the group exists");
+    let explained = explain(&farm, "small");
     assert!(
         !explained.changes.iter().any(|change| matches!(change, Change::Free { .. })),
         "{:?}",
         explained.changes
     );
     assert!(explained.pass.near_misses.iter().all(|miss| miss.only == 0), "{:?}", explained.pass.near_misses);
+}
+
+#[test]
+fn asking_for_less_is_no_remedy_if_the_next_job_would_get_the_hold() {
+    let mut farm = Farm::new(&[8]);
+    let offers_less = |farm: &Farm| {
+        explain(farm, "first").changes.iter().any(|change| matches!(change, Change::Lower { .. }))
+    };
+    farm.submit(gpu_job("running", 1, 6));
+    farm.submit(gpu_job("first", 1, 4));
+    assert!(offers_less(&farm));
+
+    farm.submit(gpu_job("second", 1, 8));
+    assert!(!offers_less(&farm));
+}
+
+#[test]
+fn a_hold_that_prevents_a_preemption_is_blamed() {
+    let mut farm = preempting(&[4]);
+    farm.submit(gpu_job("running", 1, 2));
+    farm.submit(Job { priority: 10, ..gpu_job("filler", 1, 2) });
+    farm.submit(gpu_job("large", 1, 4));
+    farm.submit(gpu_job("small", 1, 2));
+    assert_eq!(reasons(&farm), "large: capacity, small: hold");
+}
+
+#[test]
+fn explain_measures_a_whole_gang_against_its_quota() {
+    let mut farm = Farm::new(&[4]);
+    allow(&mut farm.cluster, 256);
+    hold(&mut farm.cluster, "team");
+    farm.submit(gang("ring", 2, 1));
+
+    let explained = explain(&farm, "ring");
+    assert_eq!((explained.best, explained.pass.limit), (None, model::LimitKind::WholeQuota));
 }

@@ -44,6 +44,8 @@ pub enum WaitReason<'a> {
     Conflict,
     /// A job or group that it depends on.
     Dependency,
+    /// The reschedule delay of its failed gang, which holds its room meanwhile.
+    Reschedule,
 }
 
 impl WaitReason<'_> {
@@ -61,6 +63,7 @@ impl WaitReason<'_> {
             Self::NoNodes => "no-nodes",
             Self::Conflict => "conflict",
             Self::Dependency => "dependency",
+            Self::Reschedule => "reschedule",
         }
     }
 }
@@ -84,6 +87,9 @@ impl fmt::Display for WaitReason<'_> {
             Self::NoNodes => f.write_str("no node is ready in its node pool and datacenters"),
             Self::Conflict => f.write_str("its plans collided with those of other jobs"),
             Self::Dependency => f.write_str("a dependency is not met"),
+            Self::Reschedule => {
+                f.write_str("its gang has failed, and starts again after its reschedule delay")
+            }
         }
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocId, DeviceAsk, Eval, EvalStatus, Job, Lack, Name, NodeId, Obstacle, PassMetrics, Share,
+    WaitReason,
 };
 use state::Snapshot;
 
@@ -125,7 +126,8 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
     let group = job.group_position(question.group)?;
     let gone: Vec<Arc<Alloc>> =
         question.without.and_then(|id| snapshot.alloc(id)).cloned().into_iter().collect();
-    let trial = Trial { snapshot, job, group, eval, index, gone: &gone };
+    let forfeited = contested_hold(snapshot, job);
+    let trial = Trial { snapshot, job, group, eval, index, gone: &gone, forfeited: &forfeited };
     let mut placer = trial.placer();
     let penalty = question.penalty.iter().copied().collect();
     let mut request = Request { penalty, index, ..Request::default() };
@@ -145,7 +147,7 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         Some(_) => Vec::new(),
         None => DependencyChecker::new(snapshot).unmet_of_group(&job.key(), question.group),
     };
-    let of_gang = gang_obstacle(snapshot, question);
+    let of_gang = gang_failure(snapshot, question);
     let (best, evicted) = match placer.place(job, group, &mut request) {
         Ok(_) if !dependencies.is_empty() || of_gang.is_some() => (None, Vec::new()),
         Ok(placed) => (Some(placed.node), placed.evicted),
@@ -155,7 +157,10 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         }
     };
     let placed_everywhere = job.kind().is_system() && nodes.iter().any(|node| node.of_group > 0);
-    metrics.obstacle = of_gang.or(metrics.obstacle);
+    if let Some(gang) = of_gang {
+        (metrics.obstacle, metrics.limit) = (gang.obstacle, gang.limit);
+        metrics.quota_exhausted.clone_from(&gang.quota_exhausted);
+    }
     // No change to one node helps while a quota, a dependency, its gang or the queue holds the group back.
     let is_held =
         metrics.obstacle.is_some() || !metrics.quota_exhausted.is_empty() || !dependencies.is_empty();
@@ -167,12 +172,32 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
 }
 
 /// Returns why the group's gang did not fit at its last try, which room for one member does not change.
-fn gang_obstacle(snapshot: &Snapshot, question: &Question<'_>) -> Option<Obstacle> {
+fn gang_failure<'a>(snapshot: &'a Snapshot, question: &Question<'_>) -> Option<&'a PassMetrics> {
+    question.job.gang_of(question.group).filter(|_| question.without.is_none())?;
     let key = question.job.key();
     let blocked = snapshot.open_evals_of_job(&key).find(|eval| eval.status == EvalStatus::Blocked)?;
-    let obstacle = blocked.failed.get(question.group)?.pass.obstacle?;
-    (question.without.is_none() && matches!(obstacle, Obstacle::Gang { .. } | Obstacle::RestOfGang))
-        .then_some(obstacle)
+    let pass = &*blocked.failed.get(question.group)?.pass;
+    matches!(
+        pass.wait_reason(),
+        WaitReason::Obstacle(Obstacle::Gang { .. } | Obstacle::RestOfGang) | WaitReason::Limit(..)
+    )
+    .then_some(pass)
+}
+
+/// Returns the nodes that are held for a job, if a younger one of its priority waits for room in its pool.
+fn contested_hold(snapshot: &Snapshot, job: &Job) -> Vec<NodeId> {
+    let is_rival = |eval: &Eval| {
+        let reason = eval.failed_group().map(|(_, metric)| metric.pass.wait_reason());
+        matches!(reason, Some(WaitReason::Capacity(_) | WaitReason::Obstacle(_)))
+            && snapshot.job(&eval.job).is_some_and(|other| {
+                (other.priority, &other.node_pool) == (job.priority, &job.node_pool)
+                    && other.job_modify_index > job.job_modify_index
+            })
+    };
+    let has_rival = || snapshot.evals().any(|eval| eval.status == EvalStatus::Blocked && is_rival(eval));
+
+    let own = snapshot.holds().filter(|held| held.job.key() == job.key() && has_rival());
+    own.flat_map(|held| &held.hold.nodes).map(|room| room.node).collect()
 }
 
 fn node_of(pass: &GroupPass, cluster: &mut Cluster<'_>, row: usize, request: &Request) -> NodeExplained {

@@ -26,6 +26,8 @@ pub(super) struct Trial<'a> {
     pub(super) index: u32,
     /// Allocations that are taken to be gone.
     pub(super) gone: &'a [Arc<Alloc>],
+    /// The nodes whose hold a new version of the job would lose to the next in the queue.
+    pub(super) forfeited: &'a [NodeId],
 }
 
 impl Trial<'_> {
@@ -117,8 +119,11 @@ impl Trial<'_> {
         if !change(&mut job, self.group) {
             return Vec::new();
         }
-        let job = Arc::new(job);
-        Trial { job: &job, ..*self }.open_nodes()
+        // A new version goes to the end of its priority.
+        let job = Arc::new(Job { job_modify_index: self.snapshot.index + 1, ..job });
+        let mut open = Trial { job: &job, ..*self }.open_nodes();
+        open.retain(|node| !self.forfeited.contains(node));
+        open
     }
 
     /// The nodes that are open on a copy of the state on which commands were carried out.

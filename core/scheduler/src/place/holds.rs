@@ -6,6 +6,8 @@ use std::sync::Arc;
 use model::{Alloc, AllocMetric, Job, Lack, Obstacle, Timestamp};
 
 use super::placer::Placer;
+use super::preempt::Evicted;
+use super::request::Request;
 use super::tally::Verdict;
 use crate::held_room::{BindingHolds, Instances, KeptFree};
 
@@ -87,8 +89,13 @@ impl Placer<'_> {
     fn is_kept_from_held_room(&mut self, job: &Arc<Job>, group: usize, index: u32) -> bool {
         let rows = Arc::clone(&self.holds.rows);
         self.without_holds(|placer| {
-            let (pass, _) = placer.pass(job, group, index);
-            rows.iter().any(|(row, _)| pass.verdict(*row) == Verdict::Open)
+            let preempts = placer.preempts;
+            let (pass, cluster) = placer.pass(job, group, index);
+            let (request, held) =
+                (Request { index, ..Request::default() }, || rows.iter().map(|(row, _)| *row));
+            held().any(|row| pass.verdict(row) == Verdict::Open)
+                || (preempts
+                    && pass.select_preempting(cluster, &request, &Evicted::default(), held()).is_some())
         })
     }
 

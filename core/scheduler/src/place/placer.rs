@@ -68,7 +68,7 @@ pub(crate) struct Placer<'a> {
     /// Version of the counts that the last placement of a group was handed out with.
     reported: BTreeMap<(u64, usize), u64>,
     algorithm: Algorithm,
-    preempts: bool,
+    pub(super) preempts: bool,
     /// Whether tasks may go beyond their memory up to `memory_max`.
     oversubscribes: bool,
     evicted: Evicted,

@@ -16,6 +16,8 @@ pub struct ActiveHold<'a> {
     pub precedence: Precedence,
     /// The room.
     pub hold: &'a Arc<Hold>,
+    /// The evaluation that has it.
+    pub eval: &'a Eval,
     /// False for a gang that keeps its room until it is rescheduled.
     pub is_queued: bool,
 }
@@ -64,6 +66,7 @@ impl State {
                 job,
                 precedence,
                 hold,
+                eval,
                 is_queued: eval.status == EvalStatus::Blocked,
             })
         })

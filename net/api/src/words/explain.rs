@@ -159,7 +159,7 @@ fn stopping(allocs: &[StoppedView], id: Id) -> String {
         }
     });
     let names: Vec<String> = names.collect();
-    if names.is_empty() { String::new() } else { format!(": stop {}", names.join(" and ")) }
+    if names.is_empty() { String::new() } else { format!(": stop or scale down {}", names.join(" and ")) }
 }
 
 /// Returns one thing that a node lacks.

@@ -79,7 +79,7 @@ fn hold_card(state: &State, reader: &Reader<'_>, waiting: &Waiting<'_>, hold: &H
     html! {
         section .card aria-label={ "Hold for " (waiting.job.id) } {
             h2 { "Held for " (job_link(&waiting.eval.job, &waiting.job.id)) }
-            (hold_facts(hold.latest_start, hold.expires(state.config.queue().hold_limit)))
+            (hold_facts("Latest start", hold.latest_start, hold.expires(state.config.queue().hold_limit)))
             (table(&["Client", "#Allocations", "#CPU", "#Memory", "#GPUs"], rows))
             @if hold.nodes.len() > MAX_NODES { p .muted { "… and " (many((hold.nodes.len() - MAX_NODES) as u64, "more client")) } }
         }
@@ -90,16 +90,16 @@ fn quota_hold_card(state: &State, waiting: &Waiting<'_>, hold: &QuotaHold) -> Ma
     html! {
         section .card aria-label={ "Hold for " (waiting.job.id) } {
             h2 { "Quota held for " (job_link(&waiting.eval.job, &waiting.job.id)) }
-            (hold_facts(hold.latest_start, hold.expires(state.config.queue().hold_limit)))
+            (hold_facts("Quota free", hold.latest_start, hold.expires(state.config.queue().hold_limit)))
         }
     }
 }
 
-fn hold_facts(latest_start: Option<Timestamp>, expires: Timestamp) -> Markup {
+fn hold_facts(label: &str, latest_start: Option<Timestamp>, expires: Timestamp) -> Markup {
     html! {
         p .facts {
             @match latest_start {
-                Some(start) => span { "Latest start " (when(start)) },
+                Some(start) => span { (label) " " (when(start)) },
                 None => span { "Its start is open: work in its way has no " code { "max_run_duration" } },
             }
             span { "Expires " (when(expires)) }
