@@ -66,11 +66,6 @@ impl Connector {
         Self { forbidden: addresses, ..self }
     }
 
-    /// Returns the addresses of its proxies.
-    pub fn proxy_endpoints(&self) -> impl Iterator<Item = Endpoint> {
-        self.proxies.all().map(|proxy| proxy.endpoint)
-    }
-
     #[must_use]
     pub fn ca_locations(&self) -> &CaLocations {
         &self.system_cas.locations

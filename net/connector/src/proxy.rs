@@ -53,14 +53,6 @@ impl Proxies {
         Ok(Some(proxy.ok_or(ProxyError::InvalidUrl { variable })?))
     }
 
-    /// Returns the proxies that are set, whatever servers are exempt from them.
-    pub(crate) fn all(&self) -> impl Iterator<Item = Proxy> {
-        self.http.iter().chain(&self.https).filter_map(|url| {
-            let any_server = Uri::from_static("http://placeholder/");
-            Proxy::new(&Matcher::builder().all(url.trim()).build().intercept(&any_server)?)
-        })
-    }
-
     /// Rewrites the entries that Go programs accept and the matcher does not: ports, `*.domain`, and `*` for IP addresses.
     fn no_proxy_for(&self, server: &Endpoint) -> String {
         let (server_host, server_port) = split_port(server.authority());

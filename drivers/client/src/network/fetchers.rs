@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use connector::Connector;
+use hyper::http::uri::Authority;
 use model::{AllocId, ConditionKind};
 use sandbox::cgroup::Hierarchies;
 use sandbox::neighbours::Neighbour;
@@ -18,6 +18,8 @@ use crate::shared::Shared;
 use crate::shared::networks::{Fetcher, FetcherSearch};
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
+const PROXY_VARIABLES: [&str; 3] = ["http_proxy", "https_proxy", "all_proxy"];
+const DEFAULT_PROXY_PORTS: [u16; 3] = [80, 443, 1080];
 const DOCKER_CONFIG: &str = "/etc/docker/daemon.json";
 
 /// The error from [`confine_fetchers`]. The node's conditions have the cause.
@@ -115,11 +117,23 @@ fn daemons_and_proxies() -> (Vec<Neighbour>, BTreeSet<String>) {
     let mut environments: Vec<_> =
         daemons.iter().chain([&Neighbour::own()]).map(Neighbour::environment).collect();
     environments.extend(proxies_of_docker());
-    let proxies = environments.iter().flat_map(|environment| {
-        let connector = Connector::from_variables(|name| environment.get(name).cloned());
-        Vec::from_iter(connector.proxy_endpoints().map(|proxy| proxy.authority().to_owned()))
-    });
-    (daemons, proxies.collect())
+    (daemons, environments.iter().flat_map(proxies_in).collect())
+}
+
+/// Returns every address that a program may take for its proxy. Programs differ in the variable that wins, and in the default port.
+fn proxies_in(environment: &BTreeMap<String, String>) -> Vec<String> {
+    let urls =
+        environment.iter().filter(|(name, _)| PROXY_VARIABLES.contains(&name.to_ascii_lowercase().as_str()));
+    let mut addresses = Vec::new();
+    for (_, url) in urls {
+        let url = url.trim().split_once("://").map_or(url.trim(), |(_, rest)| rest);
+        let after_password = url.rsplit('@').next().unwrap_or(url);
+        let Some(Ok(proxy)) = after_password.split('/').next().map(str::parse::<Authority>) else { continue };
+
+        let ports = proxy.port_u16().map_or(DEFAULT_PROXY_PORTS.to_vec(), |port| vec![port]);
+        addresses.extend(ports.iter().map(|port| format!("{}:{port}", proxy.host())));
+    }
+    addresses
 }
 
 /// Returns the proxies in Docker's configuration, as the variables that they stand for.
@@ -163,4 +177,25 @@ fn by_cgroup(cgroup: &str) -> Option<Fetcher> {
 
 fn directory_of(cgroup: &str) -> Option<PathBuf> {
     Hierarchies::recent().ok()?.directory(None, cgroup)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_proxy_variable_counts_in_either_case() {
+        let variables = [
+            ("ALL_PROXY", "socks5h://me:p/w@[::1]:9050"),
+            ("HTTP_PROXY", "http://upper:3128/"),
+            ("NO_PROXY", "exempt"),
+            ("http_proxy", "lower"),
+            ("https_proxy", ""),
+        ];
+        let environment = variables.map(|(name, url)| (name.to_owned(), url.to_owned())).into();
+        assert_eq!(
+            proxies_in(&environment),
+            ["[::1]:9050", "upper:3128", "lower:80", "lower:443", "lower:1080"]
+        );
+    }
 }
