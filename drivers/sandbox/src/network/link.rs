@@ -174,6 +174,13 @@ fn finish(socket: &Socket, inside: &fs::File, wanted: Attachment<'_>) -> io::Res
         let index = name_to_index(&socket, INNER)?;
         add_address(&socket, index, wanted.address.into(), wanted.prefix)?;
         if let Some(v6) = wanted.v6 {
+            // Docker switches IPv6 off in the namespaces that it makes.
+            for link in ["lo", INNER] {
+                let switch = format!("/proc/sys/net/ipv6/conf/{link}/disable_ipv6");
+                if fs::read(&switch)?.starts_with(b"1") {
+                    fs::write(switch, "0")?;
+                }
+            }
             add_address(&socket, index, v6.address.into(), v6.prefix)?;
         }
         set_up(&socket, index)?;
