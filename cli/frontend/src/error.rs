@@ -138,7 +138,7 @@ impl CommandError {
             }
             api::ApiError::Alert { is_expired: true, .. } => failed.hint(
                 "The command line's certificate has expired: 'nomadctl tls cert renew' on the first server renews it.",
-            ),
+            ).hint("If its dates are right, check the clock of the agent's host."),
             // An agent that asks for a certificate says so after the handshake.
             api::ApiError::Alert { is_expired: false, .. } => failed.hint(HTTPS),
             _ => failed,

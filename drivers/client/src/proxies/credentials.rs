@@ -57,6 +57,12 @@ pub(super) const fn is_due(credentials: &Credentials, now: Timestamp) -> bool {
     second < credentials.not_before || second >= credentials.renew_at
 }
 
+/// Whether the certificates have begun and have a quarter of their time left, by this host's clock.
+pub(super) fn is_still_good(credentials: &Credentials) -> bool {
+    let Credentials { not_before, renew_at, .. } = *credentials;
+    (not_before..renew_at + (renew_at - not_before) / 2).contains(&(clock::now().0 / NANOS_PER_SECOND))
+}
+
 /// Whether another root key than the active one has signed them. It may be deleted, and its root with it.
 pub(super) fn is_outdated(credentials: &Credentials, roots: &[MeshRoot]) -> bool {
     roots.iter().any(|root| root.active && root.key.to_string() != credentials.issuer)

@@ -27,6 +27,7 @@ use crate::task::AllocContext;
 /// The type of a proxy's task events.
 const EVENT: &str = "Mesh";
 const LOOK_EVERY: Duration = Duration::from_secs(2);
+const WRONG_CLOCK_RETRY: Duration = Duration::from_secs(30);
 /// The time after which a start that waits says so.
 const SLOW_START: Duration = Duration::from_secs(5);
 
@@ -210,6 +211,11 @@ impl<'a> Upkeep<'a> {
         self.next_request = Instant::now() + LOOK_EVERY;
         let issued = issued?;
         if issued.is_clock_wrong {
+            // The wrong clock may be that of this one server.
+            if !self.is_foreign(roots) && self.credentials.as_ref().is_some_and(credentials::is_still_good) {
+                self.next_request = Instant::now() + WRONG_CLOCK_RETRY;
+                return Ok(());
+            }
             let message = "The clocks of this node and its server differ by more than 5 minutes, so calls through the mesh may fail";
             self.notes.hook(EVENT, message.to_owned()).await;
         }
