@@ -11,6 +11,8 @@ use crate::NetworkSettings;
 use crate::shared::networks::{Networks, WrittenRules};
 use crate::state_db::Network;
 
+const ENGINE_BRIDGES: [&str; 2] = ["docker0", "podman0"];
+
 /// Whether this host lets the client make a bridge and set its rules.
 pub(crate) fn can_bridge() -> bool {
     host::missing().is_none() && rules::program().is_some()
@@ -83,6 +85,12 @@ impl Networks {
 
     /// Has the host's firewall let the bridge through. Returns what is in the way. Blocks.
     pub(super) fn open_firewall(&self, settings: &NetworkSettings) -> Vec<String> {
-        forward::open(settings, self.contents().is_some_and(|contents| contents.resolves))
+        // Without an address on this bridge, only containers in their engine's network use the DNS server.
+        let has_containers =
+            self.known.lock().values().any(|network| network.resolves && network.address.is_none());
+        let engines = Vec::from_iter(
+            ENGINE_BRIDGES.into_iter().filter(|bridge| has_containers && host::has_link(bridge)),
+        );
+        forward::open(settings, self.contents().is_some_and(|contents| contents.resolves), &engines)
     }
 }

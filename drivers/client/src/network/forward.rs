@@ -20,10 +20,12 @@ const INPUT: &str = "INPUT";
 /// The chain that dockerd provides for exceptions: its own rules come right after, before all others of the host.
 const DOCKER_USER: &str = "DOCKER-USER";
 const FIREWALLD: &str = "firewalld";
+/// The chains that are read behind one of the operator's.
+const MAX_CHAINS: usize = 64;
 
 /// Has the host's firewall let packets from and to the bridge pass; what does so already stays as it is. Returns what
-/// only an operator can change, as text. Blocks, for milliseconds with most firewalls.
-pub(super) fn open(settings: &NetworkSettings, resolves: bool) -> Vec<String> {
+/// only an operator can change, as text, also for the bridges of container engines. Blocks, for milliseconds with most firewalls.
+pub(super) fn open(settings: &NetworkSettings, resolves: bool, engine_bridges: &[&str]) -> Vec<String> {
     let mut obstacles = Vec::new();
     if resolves {
         obstacles.extend(open_resolver(settings).err().map(|error| error.to_string()));
@@ -37,12 +39,18 @@ pub(super) fn open(settings: &NetworkSettings, resolves: bool) -> Vec<String> {
     for chain in forward_chains() {
         let Chain { family, table, name, drops } = &chain;
         if table == FIREWALLD {
-            let trusted = if chain.names(&quoted) { Ok(()) } else { trust(&settings.bridge, "change") };
+            let trusted = if chain.table_names(&quoted) { Ok(()) } else { trust(&settings.bridge, "change") };
             obstacles.extend(trusted.err().map(|error| error.to_string()));
-        } else if !chain.is_of_iptables() && (*drops || chain.has_final_drop()) && !chain.names(&quoted) {
-            obstacles.push(format!(
-                "chain {name} of table {family} {table} drops what it does not know; add to it: iifname {quoted} accept; oifname {quoted} accept"
-            ));
+        } else if !chain.is_of_iptables() && (*drops || chain.has_final_drop()) {
+            let rules = chain.reachable_rules();
+            let bridges = std::iter::once(settings.bridge.as_str()).chain(engine_bridges.iter().copied());
+            let lacking: Vec<String> = bridges.flat_map(|bridge| lacking_accepts(&rules, bridge)).collect();
+            obstacles.extend((!lacking.is_empty()).then(|| {
+                format!(
+                    "chain {name} of table {family} {table} drops what it does not know; add to it: {}",
+                    lacking.join("; ")
+                )
+            }));
         }
     }
     obstacles
@@ -58,7 +66,7 @@ pub(super) fn close(settings: &NetworkSettings) -> io::Result<()> {
         }
     }
     let quoted = format!("\"{}\"", settings.bridge);
-    if forward_chains().iter().any(|chain| chain.table == FIREWALLD && chain.names(&quoted)) {
+    if forward_chains().iter().any(|chain| chain.table == FIREWALLD && chain.table_names(&quoted)) {
         results.push(trust(&settings.bridge, "remove"));
     }
     results.into_iter().collect()
@@ -187,14 +195,49 @@ impl Chain {
         drops_the_rest(&nft(&["-j", "list", "chain", &self.family, &self.table, &self.name]))
     }
 
-    /// Whether it has a rule with such a text; firewalld spreads its rules over its table.
-    fn names(&self, text: &str) -> bool {
-        let (family, table) = (&*self.family, &*self.table);
-        let whole = ["list", "table", family, table];
-        let one = ["list", "chain", family, table, &self.name];
-        let words = if table == FIREWALLD { &whole[..] } else { &one[..] };
-        nft(words).contains(text)
+    /// Whether its table has a rule with such a text; firewalld spreads its rules over many chains.
+    fn table_names(&self, text: &str) -> bool {
+        nft(&["list", "table", &self.family, &self.table]).contains(text)
     }
+
+    /// Lists its rules, and those of the chains that it jumps to.
+    fn reachable_rules(&self) -> String {
+        let (mut chains, mut rules) = (vec![self.name.clone()], String::new());
+        for next in 0..MAX_CHAINS {
+            let Some(chain) = chains.get(next) else { break };
+            let listed = nft(&["list", "chain", &self.family, &self.table, chain]);
+            for (verb, target) in words(&listed).zip(words(&listed).skip(1)) {
+                if matches!(verb, "jump" | "goto") && !chains.iter().any(|known| known == target) {
+                    chains.push(target.to_owned());
+                }
+            }
+            rules += &listed;
+        }
+        rules
+    }
+}
+
+/// Returns a rule for each direction in which none of `rules` mentions a bridge.
+fn lacking_accepts(rules: &str, bridge: &str) -> Vec<String> {
+    // Published ports are all that has to come in.
+    let (mut from, mut to) = (false, rules.contains("ct status dnat"));
+    for rule in rules.lines() {
+        let mut direction = None;
+        for word in words(rule) {
+            match (word, &mut direction) {
+                ("iif" | "iifname", _) => direction = Some(&mut from),
+                ("oif" | "oifname", _) => direction = Some(&mut to),
+                (name, Some(is_open)) => **is_open |= text::matches_wildcard(name, bridge),
+                (_, None) => {}
+            }
+        }
+    }
+    let closed = [("iifname", from), ("oifname", to)].into_iter().filter(|(_, is_open)| !is_open);
+    closed.map(|(direction, _)| format!("{direction} {bridge:?} accept")).collect()
+}
+
+fn words(rules: &str) -> impl Iterator<Item = &str> {
+    rules.split_whitespace().map(|word| word.trim_matches(['"', ',']))
 }
 
 /// Whether the answer to `nft -j list chain` has a rule that drops or rejects without any condition.
@@ -280,6 +323,15 @@ mod tests {
         assert!(check(r#"{"drop": null}"#));
         assert!(check(r#"{"counter": {}}, {"reject": {"type": "icmpx"}}"#));
         assert!(!check(r#"{"match": {}}, {"drop": null}"#));
+    }
+
+    #[test]
+    fn a_bridge_needs_a_rule_for_each_direction() {
+        let outward = r#"iifname { "docker0", "nomad" } oifname "eth0" accept"#;
+        assert_eq!(lacking_accepts(outward, "nomad"), [r#"oifname "nomad" accept"#]);
+        for inward in [r#"oif "nomad" accept"#, r#"oifname "nom*" accept"#, "ct status dnat accept"] {
+            assert!(lacking_accepts(&format!("{outward}\n{inward}"), "nomad").is_empty(), "{inward}");
+        }
     }
 
     #[test]
