@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use crate::CommandError;
-use crate::format::ordered_json;
+use crate::format::{escape_all_but_colours, ordered_json};
 
 /// Longest answer to a question in bytes.
 const MAX_ANSWER: u64 = 4096;
@@ -110,9 +110,11 @@ impl Ui {
 
     /// Prints a line for people to stdout. Does nothing with JSON output.
     pub fn print(&self, text: &str) {
-        if !self.is_json() {
-            self.print_data(text);
+        if self.is_json() {
+            return;
         }
+        // What goes to a file or a pipe may be a value that a script needs unchanged.
+        if self.terminal { self.print_data(&escape_all_but_colours(text)) } else { self.print_data(text) }
     }
 
     /// Prints the one document of a command. Does nothing without JSON output.
@@ -137,7 +139,7 @@ impl Ui {
     /// Prints a warning to stderr.
     pub fn warn(&self, text: &str) {
         if !self.has_json_stderr() {
-            self.write_line(&self.err, text);
+            self.write_line(&self.err, escape_all_but_colours(text));
         } else if !text.trim().is_empty() {
             self.write_line(&self.err, json!({ "warning": text.trim() }));
         }
@@ -210,7 +212,7 @@ impl Ui {
             self.write_line(&self.err, json!({ "question": question.trim() }));
         } else {
             let sink = if self.is_json() { &self.err } else { &self.out };
-            self.write(sink, format!("{question} ").as_bytes());
+            self.write(sink, format!("{} ", escape_all_but_colours(question)).as_bytes());
         }
 
         let mut answer = String::new();
@@ -300,7 +302,7 @@ pub struct Live {
 impl Live {
     /// Shows a text instead of the one before.
     pub fn set(&self, text: &str) {
-        self.bar.set_message(text.to_owned());
+        self.bar.set_message(escape_all_but_colours(text));
         self.bar.tick();
     }
 

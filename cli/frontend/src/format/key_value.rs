@@ -3,6 +3,7 @@
 //! Limits: one line per key; an empty value is shown as `<none>`.
 
 use super::NONE;
+use super::escape::escape_controls;
 
 /// Keys and values in the order they are shown.
 #[derive(Clone, Debug, Default)]
@@ -20,7 +21,7 @@ impl KeyValue {
     /// Adds a line.
     #[must_use]
     pub fn add(mut self, key: impl Into<String>, value: impl std::fmt::Display) -> KeyValue {
-        self.rows.push((key.into(), value.to_string()));
+        self.rows.push((escape_controls(&key.into()), escape_controls(&value.to_string())));
         self
     }
 

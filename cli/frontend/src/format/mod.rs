@@ -6,6 +6,7 @@
 mod colour;
 pub mod document;
 mod duration;
+mod escape;
 mod json;
 mod json_lines;
 mod key_value;
@@ -18,6 +19,7 @@ mod template;
 pub use api::words::{Detail, ibytes, job_diff, mebibytes, short_id, why_lines};
 pub use colour::colour_diff;
 pub use duration::{Clock, go_duration};
+pub(crate) use escape::escape_all_but_colours;
 pub use json::{canonical_json, ordered_json};
 pub use json_lines::JsonLines;
 pub use key_value::KeyValue;

@@ -6,6 +6,7 @@
 use comfy_table::{ContentArrangement, Table as Grid, presets};
 
 use super::NONE;
+use super::escape::escape_controls;
 
 /// The rendering of an empty cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +28,7 @@ impl Table {
     #[must_use]
     pub fn new(header: &[&str]) -> Table {
         Table {
-            header: header.iter().map(|&name| name.to_owned()).collect(),
+            header: header.iter().map(|name| escape_controls(name)).collect(),
             rows: Vec::new(),
             blank: Blank::Marked,
         }
@@ -71,7 +72,7 @@ impl Table {
             (true, Blank::Marked) => NONE.to_owned(),
             (true, Blank::Empty) => String::new(),
             // A cell is one line.
-            (false, _) => text.replace('\n', " "),
+            (false, _) => escape_controls(&text.replace("\r\n", " ").replace('\n', " ")),
         }
     }
 }
