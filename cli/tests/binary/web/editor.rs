@@ -143,3 +143,35 @@ pub(super) fn helps_with_the_text() {
     browser.until("$('h1').textContent === 'Jobs'");
     browser.assert_clean(&[]);
 }
+
+pub(super) fn warns_of_a_newer_version() {
+    let site = Site::small();
+    let deploy = |tag: &str| {
+        site.cluster.dir.write("tag", tag);
+        site.cli("job run -detach job.hcl");
+    };
+    site.cluster.dir.write("job.hcl", &job("web", TICKING, "count = 0\nmeta {\n tag = file(\"tag\")\n}", ""));
+    deploy("first");
+
+    let browser = Browser::start(site.address());
+    browser.open("jobs/run?from=web@default");
+    browser.screenshots("local-files");
+    browser.click("Edit the job as JSON");
+    browser.until("$('#source').value.startsWith('{')");
+    browser.click("Plan");
+    browser.until("!$('#run-job').disabled && $('#overtaken').hidden");
+
+    deploy("second");
+    browser.click("Plan");
+    browser.see("The job has changed since you began to edit it.");
+    browser.screenshots("overtaken");
+    browser.eval("void (window.confirm = () => { window.wasAsked = true; return false; })");
+    browser.click("Run");
+    browser.until("window.wasAsked");
+    assert_eq!(site.get("/v1/job/web")["TaskGroups"][0]["Meta"]["tag"], "second");
+
+    browser.eval("void (window.confirm = () => true)");
+    browser.click("Run");
+    site.await_value("/v1/job/web", "/TaskGroups/0/Meta/tag", "first");
+    browser.assert_clean(&[]);
+}

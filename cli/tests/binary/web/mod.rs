@@ -50,6 +50,7 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_keyboard_is_enough", keyboard::is_enough),
     ("web_palette_changes_nothing_unasked", keyboard::palette_changes_nothing_unasked),
     ("web_editor_keeps_the_values_of_variables", editor::variables_survive),
+    ("web_editor_warns_of_a_newer_version", editor::warns_of_a_newer_version),
     ("web_editor_keeps_unsaved_work", editor::keeps_unsaved_work),
     ("web_editor_keeps_source_and_count_after_scaling", editor::survives_scaling_and_overrides),
     ("web_editor_colours_indents_and_opens_files", editor::helps_with_the_text),

@@ -37,7 +37,7 @@ export function removeAllDrafts() {
   markSaved();
 }
 
-/** The text areas of one editor, stored under the address of its page. */
+/** The text areas of one editor and the version that they began with, stored under the address of its page. */
 export class Draft {
   #key = DRAFT_PREFIX + location.pathname + location.search;
   #editor;
@@ -78,14 +78,18 @@ export class Draft {
     markSaved();
   }
 
+  #fields() {
+    return [...findAll("textarea", this.#editor), ...findAll("input#base-index", this.#editor)];
+  }
+
   #read() {
-    return JSON.stringify(findAll("textarea", this.#editor).map((field) => field.value));
+    return JSON.stringify(this.#fields().map((field) => field.value));
   }
 
   /** @param {string} content */
   #write(content) {
     /** @type {string[]} */
     const texts = JSON.parse(content);
-    for (const [index, field] of findAll("textarea", this.#editor).entries()) field.value = texts[index];
+    for (const [index, field] of this.#fields().entries()) field.value = texts[index] ?? field.value;
   }
 }

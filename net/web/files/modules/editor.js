@@ -73,6 +73,9 @@ class JobEditor {
       const { html, index } = await post(path, { Job: job, Submission: submission, Diff: true });
 
       output.replaceChildren(parseHtml(html));
+      const isSameJob = job.ID === this.#root.dataset.job && namespace === dataOf(this.#root, "namespace");
+      const isOvertaken = isSameJob && index !== Number(find("input#base-index", this.#root).value);
+      find("#overtaken", this.#root).hidden = !isOvertaken;
       this.#runButton.onclick = () => this.#run({ job, submission, namespace, modifyIndex: index });
       this.#runButton.disabled = revision !== this.#revision;
     } catch (error) {
@@ -87,6 +90,9 @@ class JobEditor {
 
   /** @param {Plan} plan */
   async #run({ job, submission, namespace, modifyIndex }) {
+    const warning = find("#overtaken", this.#root);
+    if (!warning.hidden && !confirm(`${warning.textContent} Run it anyway?`)) return;
+
     try {
       await post(`/v1/jobs?namespace=${encodeURIComponent(namespace)}`, {
         Job: job,

@@ -39,7 +39,9 @@ const EXAMPLE: &str = r#"job "example" {
 /// Variables below this path hold job templates, in the item `template`.
 const TEMPLATES: &str = "nomad/job-templates/";
 
-/// The editor: empty but for an example, or with the job (`from`, `version`, `try`) or `template` that the address names.
+const FILE_FUNCTIONS: [&str; 6] = ["abspath", "file", "filebase64", "fileexists", "fileset", "pathexpand"];
+
+/// The editor: empty but for an example, or with the job (`from`, `version`, `try`, `format`) or `template` that the address names.
 ///
 /// # Errors
 /// There is no such job that the reader may see.
@@ -50,7 +52,8 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
         Some(named_job(state, reader, question).ok_or(Missing("job"))?)
     };
     let tried = job.and_then(|job| suggestion::apply(job, question));
-    let written = job.and_then(|job| state.source_of(job)).filter(|_| tried.is_none());
+    let wants_json = question.text("format") == "json";
+    let written = job.and_then(|job| state.source_of(job)).filter(|_| tried.is_none() && !wants_json);
     let json =
         || tried.as_ref().or(job).map_or_else(|| EXAMPLE.to_owned(), |job| format!("{:#}", job.to_json()));
     let text = written.map_or_else(json, |written| written.source.clone());
@@ -68,20 +71,42 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
         p .muted {
             @if tried.is_some() { "This is the job as JSON, with the suggested change. Make the same change in your job file." }
             @else if !question.text("try").is_empty() { "The suggested change could not be applied. Make it by hand." }
+            @else if wants_json { "This is the job as the servers have it. Make the same change in your job file." }
             @else { "A job file in HCL or JSON. Nothing changes until you have seen the plan and run it." }
         }
-        div #job-editor data-widget="editor" data-namespace=(namespace) data-counts=[counts]
+        @if written.is_some_and(|written| reads_files(&written.source)) {
+            p #local-files .card.wait {
+                "This job file seems to use files of the machine that submitted it, which the editor cannot read. "
+                a href=(question.with("format", "json")) { "Edit the job as JSON" }
+            }
+        }
+        div #job-editor data-job=[job.map(|job| &job.id)] data-widget="editor" data-namespace=(namespace) data-counts=[counts]
             data-template=[template] data-plan[tried.is_some()] data-address=(question.with("", "")) {
             (toolbar())
             p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
             div #counts .card.wait hidden { p {} label .check { input type="checkbox" checked; "Keep the current counts" } }
             div .columns {
                 div { (fields(&text, &values)) }
-                div #outcome { div #problems role="alert" {} div #plan {} }
+                div #outcome {
+                    div #problems role="alert" {}
+                    p #overtaken .card.bad role="alert" hidden {
+                        "The job has changed since you began to edit it. Running this text would undo that change."
+                    }
+                    div #plan {}
+                }
             }
+            // Not a parameter of the widget, which would start over with each version.
+            input #base-index type="hidden" value=[job.and_then(|job| state.job(&job.key())).map(|job| job.job_modify_index)];
         }
     };
     Ok(page(state, reader, Section::Jobs, &title, &main))
+}
+
+/// Whether a job file may call a function that only the command line has.
+fn reads_files(source: &str) -> bool {
+    let is_boundary = |character: char| !character.is_alphanumeric() && character != '_';
+    let mut calls = source.split_inclusive(is_boundary).filter_map(|word| word.strip_suffix('('));
+    calls.any(|name| FILE_FUNCTIONS.contains(&name))
 }
 
 /// The count of each group as JSON. After scaling it differs from that in the job's file.
