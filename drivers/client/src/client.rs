@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{ExecRequest, ExecSession, TaskError, TaskId};
 use files::DirLock;
 use lifecycle::alloc::Event;
-use lifecycle::task::STOP_MARGIN;
 use model::{
-    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, Job, Name, Nanos, Node, NodeId, RunState,
+    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, Job, Name, Node, NodeId, RunState,
     TaskEventKind, Timestamp, UsageOf, UsageSeries,
 };
 use parking_lot::Mutex;
@@ -23,34 +22,13 @@ use crate::message::{ControlError, Message};
 use crate::node::metadata::Metadata;
 use crate::node::{self};
 use crate::proxies::is_beside_own_tasks;
-use crate::services::consul;
 use crate::shared::checks::CheckResult;
-use crate::shared::{Shared, SharedAlloc, ShutdownDrain};
+use crate::shared::{Shared, SharedAlloc};
 use crate::state_db::NodeVolume;
 use crate::stats::{self, AllocStats, HostStats, Samples};
-use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
 use crate::usage::UsageFiles;
 use crate::volumes::{self, VolumeError};
-use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings, migrate};
-
-/// The timeout for a client's last messages to the servers.
-const LAST_WORDS: Duration = Duration::from_secs(1);
-/// Time between two looks at what is left of a drain.
-const LOOK: Duration = Duration::from_millis(100);
-/// The timeout for removing directories after everything has ended.
-const CLEANUP: Duration = Duration::from_secs(5);
-
-/// The way in which a client shuts down.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ShutdownMode {
-    /// For good: every task is stopped. An ephemeral client leaves nothing behind.
-    Leave,
-    /// For a while: tasks go on, and the next agent takes them over.
-    Detach {
-        /// The time until it will be back.
-        back_in: Duration,
-    },
-}
+use crate::{AllocWait, Registration, TaskCounts, VaultSettings, migrate};
 
 /// An allocation that is on this node.
 #[derive(Clone, Debug)]
@@ -75,10 +53,10 @@ pub struct LocalAlloc {
 
 /// A running client. Dropping it is like a crash: tasks go on and nobody is told.
 pub struct Client {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     samples: Samples,
-    inbox: mpsc::Sender<Message>,
-    loops: Mutex<Option<Loops>>,
+    pub(crate) inbox: mpsc::Sender<Message>,
+    pub(crate) loops: Mutex<Option<Loops>>,
 }
 
 /// The background loops of a client.
@@ -380,105 +358,10 @@ impl Client {
         Ok(())
     }
 
-    /// Has the servers move the allocations elsewhere, and waits until they have been cleaned up here and their migrating disks
-    /// fetched, or the time is over.
-    ///
-    /// # Errors
-    /// No server takes the request.
-    pub async fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> Result<(), LinkError> {
-        let drain = ShutdownDrain { began: Instant::now(), deadline, ignore_system_jobs };
-        *self.shared.contact.drain.lock() = Some(drain);
-        self.shared.link.drain(deadline, ignore_system_jobs).await?;
-        let stays = |alloc: &LocalAlloc| ignore_system_jobs && alloc.job.kind().is_system();
-        let emptied = async {
-            while self.allocations().iter().any(|alloc| !alloc.ended && !stays(alloc))
-                || self.shared.allocs.is_cleaning_up()
-                || (drain.may_wait_for_disks()
-                    && self.shared.contact.disks.lock().unfetched().next().is_some())
-            {
-                tokio::time::sleep(LOOK).await;
-            }
-        };
-        // At the deadline the servers have the rest stopped, which takes as long as tasks may take to end.
-        let longest = deadline.max(Nanos::ZERO).to_duration() + self.shared.config.max_kill_timeout + CLEANUP;
-        if tokio::time::timeout(longest, emptied).await.is_err() {
-            tracing::warn!("some allocations were not moved in time");
-        }
-        for alloc in self.shared.contact.disks.lock().unfetched() {
-            tracing::warn!(%alloc, "no other node has fetched this allocation's disk; it stays in its directory");
-        }
-        Ok(())
-    }
-
-    /// Ends all tasks because the host shuts down. They count as interrupted.
-    pub async fn halt(&self) {
-        crate::host::halt(&self.shared, &self.inbox).await;
-    }
-
     /// Returns the registry of its lasting failures.
     #[must_use]
     pub fn conditions(&self) -> &conditions::Conditions {
         &self.shared.conditions
-    }
-
-    /// Ends the client. Takes until the tasks have ended when it leaves, at most their kill timeouts and some seconds.
-    pub async fn shutdown(&self, mode: ShutdownMode) {
-        let Some(mut loops) = self.loops.lock().take() else {
-            return;
-        };
-        let back_in = match mode {
-            ShutdownMode::Leave => {
-                self.leave().await;
-                Nanos::ZERO
-            }
-            ShutdownMode::Detach { back_in } => Nanos::from(back_in),
-        };
-        let last_words = async {
-            let _ = self.shared.reports.flush(&*self.shared.link).await;
-            let _ = self.shared.link.leaving(back_in).await;
-            let _ = consul::sync(&self.shared).await;
-        };
-        // A server that does not listen any more finds out by itself.
-        let _ = tokio::time::timeout(LAST_WORDS, last_words).await;
-        let _ = self.shared.db.synced().await;
-        loops.tasks.shutdown().await;
-        if let Some(plugins) = self.shared.drivers.plugins() {
-            plugins.shutdown().await;
-        }
-        self.shared.allocs.close_sockets();
-        if mode == ShutdownMode::Leave && !self.shared.is_simulated() {
-            self.clean_up().await;
-        }
-    }
-
-    /// Removes what nobody needs after the end: everything of an ephemeral client, of others an empty cgroup.
-    async fn clean_up(&self) {
-        let roots = Roots::of(&self.shared.config);
-        let ephemeral = self.shared.config.ephemeral;
-        let swept = tokio::task::spawn_blocking(move || {
-            if ephemeral {
-                return sweep_leftovers(&roots);
-            }
-            if let Some(parent) = &roots.cgroup_parent {
-                remove_empty_cgroup(parent);
-            }
-            let stopped = crate::shared::dns::directory(&roots.state_dir).stop();
-            Vec::from_iter(stopped.err().map(|error| format!("the DNS server: {error}")))
-        });
-        for left in swept.await.unwrap_or_default() {
-            tracing::warn!(left, "not removed");
-        }
-    }
-
-    async fn leave(&self) {
-        let (reply, left) = oneshot::channel();
-        if self.inbox.send(Message::Leave(reply)).await.is_err() {
-            return;
-        }
-        let longest = self.shared.config.max_kill_timeout + STOP_MARGIN.to_duration() + CLEANUP;
-        if tokio::time::timeout(longest, left).await.is_err() {
-            tracing::warn!("some tasks did not end in time");
-        }
     }
 
     async fn send(&self, message: Message) -> Result<(), ControlError> {

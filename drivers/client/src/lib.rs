@@ -62,6 +62,7 @@ mod session;
 mod setup;
 mod setup_error;
 mod shared;
+mod shutdown;
 mod start;
 mod state_db;
 mod stats;
@@ -76,16 +77,17 @@ mod watchers;
 pub use alloc_dir::FileEntry;
 pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
-pub use client::{Client, LocalAlloc, ShutdownMode};
+pub use client::{Client, LocalAlloc};
 pub use config::driver_table::{DRIVERS, DriverRow, Offered};
 pub use config::{
-    AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DnsSettings, DriverSettings,
-    FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus,
-    SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
+    AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DevNetworks, DeviceSettings, DnsSettings,
+    DriverSettings, FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost,
+    SimGpus, SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
 pub use dataplane::Counts as TrafficCounts;
 pub use disk_store::{DeleteDiskError, DiskLabel, DiskOwner, DiskStore, LockedDisks, StoredDisk};
 pub use docker::DockerSettings;
+pub use docker::dev::{context_endpoint as docker_context_endpoint, remove_networks as remove_dev_networks};
 pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
 pub use driver::{BoxFuture, ExecExit, ExecRequest, ExecSession, TerminalSize};
@@ -104,6 +106,7 @@ pub use sandbox::cgroup::GroupName as CgroupName;
 pub use sandbox::mount_table::remove_tree;
 pub use server_link::{DataAnswer, DataPlace, DataRequest, LinkError, Registered, Registration, ServerLink};
 pub use shared::checks::{CheckResult, CheckStatus};
+pub use shutdown::ShutdownMode;
 pub use start::StartError;
 pub use state_db::{NodeVolume, StateError};
 pub use stats::{AllocStats, CpuCore, DiskStats, HostMemory, HostStats, TaskUsage, UsageOfTask};

@@ -5,6 +5,8 @@ use model::link::AllocPush;
 use model::{AllocId, Name};
 use tokio::sync::oneshot;
 
+use crate::config::Config;
+
 /// Something that happened.
 pub(crate) enum Message {
     /// The servers assigned, changed or removed allocations.
@@ -73,6 +75,11 @@ pub(crate) enum Message {
     },
     /// Stop everything; the answer comes when nothing runs any more.
     Leave(oneshot::Sender<()>),
+}
+
+/// Returns the event that ends an allocation when its client leaves.
+pub(crate) const fn leaving_event(config: &Config) -> alloc::Event {
+    if config.ephemeral { alloc::Event::Forget } else { alloc::Event::Stop { no_shutdown_delay: true } }
 }
 
 /// An error from a user's request to the client.

@@ -23,7 +23,7 @@ use crate::node_record::NodeRecord;
 use crate::postponed::remove_postponed;
 use crate::services::consul;
 use crate::shared::dns::Dns;
-use crate::shared::networks::Networks;
+use crate::shared::networks::{DevDocker, Networks};
 use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
@@ -122,7 +122,8 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
     let fixed = node.meta.iter().map(text).collect::<BTreeMap<_, _>>();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
-    let networks = Networks::read(&config.state_dir, &opened.db);
+    let networks =
+        Networks::read(&config.state_dir, &opened.db, DevDocker::of(&config).filter(|_| !has_bridge));
     let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
         drivers.add_plugins(external::start(&config, &node).await);
@@ -132,7 +133,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
         devices.describe(drivers.plugins(), &mut node).await;
         volumes::describe(&config, &opened.db, &mut node).await;
         credentials::describe_providers(&config, &mut node).await;
-        Networks::describe(&config.network, &config.fingerprints, &mut node).await;
+        networks.describe(&config.network, &config.fingerprints, &mut node).await;
         node.attributes.insert(model::USAGE_HISTORY_ATTRIBUTE.into(), "true".into());
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }
@@ -178,6 +179,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
         tasks.spawn(host::run(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(node::refresh::announce_conditions(Arc::clone(shared)).boxed());
         tasks.spawn(network::keep_guards(Arc::clone(shared)).boxed());
+        tasks.spawn(network::dev::keep_reachable(Arc::clone(shared)).boxed());
         tasks.spawn(dns::run(Arc::clone(shared)).boxed());
         tasks.spawn(usage::run(Arc::clone(shared)).boxed());
         tasks.spawn(consul::run(Arc::clone(shared), inbox.clone()).boxed());

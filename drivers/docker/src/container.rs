@@ -74,9 +74,8 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
     let (exposed, networking_config) = network::set(&mut host, settings, config, task)?;
     let unchecked = config.block("healthchecks").and_then(|checks| checks.bool("disable")) == Some(true);
     // In the allocation's namespace, the name comes from the container that holds it.
-    let group_hostname = network::inherited(config, task)
-        .filter(|group| group.namespace.is_none())
-        .and_then(|group| group.hostname);
+    let group_hostname =
+        network::inherited(config, task).filter(|group| !group.is_shared()).and_then(|group| group.hostname);
     let mut body = json!({
         "Image": config.image_as_written(),
         "Hostname": config.filled("hostname").or(group_hostname),

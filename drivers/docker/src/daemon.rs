@@ -69,6 +69,8 @@ pub(crate) struct Info {
     pub(crate) uses_systemd: bool,
     /// Whether containers outlive it.
     pub(crate) live_restore: bool,
+    /// Whether it is a Docker daemon in a user's own network namespace.
+    pub(crate) is_rootless: bool,
     /// The names of its runtimes, in order.
     pub(crate) runtimes: Vec<String>,
 }
@@ -90,6 +92,9 @@ impl Info {
             os_type: text(&found["OSType"]),
             uses_systemd: found["CgroupDriver"] == "systemd",
             live_restore: found["LiveRestoreEnabled"] == true,
+            is_rootless: found["SecurityOptions"]
+                .as_array()
+                .is_some_and(|options| options.contains(&"name=rootless".into())),
             runtimes,
         })
     }

@@ -12,6 +12,7 @@ use driver::{DnsOverrides, StartError, TaskConfig, TaskNetwork};
 use sandbox::beneath::Root;
 
 use crate::config::Config;
+use crate::dev::names::{self, HOSTS_FILE, RESOLV_CONF};
 
 /// The address that stands for the host in `extra_hosts`.
 const HOST: &str = "host-gateway";
@@ -19,12 +20,12 @@ const RESOLVERS: &str = "/etc/resolv.conf";
 
 /// Whether a container finds its hosts in a file of the allocation.
 pub(crate) fn replaces_hosts(network: &TaskNetwork) -> bool {
-    network.hosts.is_some()
+    network.hosts.is_some() || network.dev.is_some()
 }
 
 /// Whether a container finds its resolvers in a file of the allocation, or of its own where it has DNS settings.
 pub(crate) fn replaces_resolvers(network: &TaskNetwork) -> bool {
-    network.resolv_conf.is_some() || network.namespace.is_some()
+    network.resolv_conf.is_some() || network.is_shared()
 }
 
 /// Returns the files that stand in the place of the container's own, as binds. Blocks for two small files.
@@ -49,11 +50,22 @@ pub(crate) fn binds(
     let mut hosts = network.hosts.clone();
     let mut extra = list("extra_hosts");
     let address = network.address.unwrap_or(Ipv4Addr::LOCALHOST.into());
-    extra.extend(config.filled("hostname").map(|name| format!("{name}:{address}")));
-    if let Some(path) = hosts.as_ref().filter(|_| !extra.is_empty()) {
-        let gateway = || gateway(network.namespace.as_deref()?);
+    // Docker's DNS knows the name of a container that is in a dev network by itself.
+    let hostname = config.filled("hostname").filter(|_| network.dev.is_none() || network.is_shared());
+    extra.extend(hostname.map(|name| format!("{name}:{address}")));
+    if network.dev.is_some() && network.is_shared() {
+        let name = network.hostname.clone().unwrap_or_else(|| TaskNetwork::default_hostname(&task.id.alloc));
+        extra.push(format!("{name}:{address}"));
+    }
+    let extra_lines = |gateway: Option<Ipv4Addr>| {
         let lines: Result<String, String> = extra.iter().map(|entry| host(entry, gateway)).collect();
-        hosts = Some(own("etc-hosts", read(path)? + &lines.map_err(StartError::Fatal)?)?);
+        lines.map_err(StartError::Fatal)
+    };
+    if let Some(endpoint) = &network.dev {
+        hosts = Some(own(HOSTS_FILE, names::hosts(endpoint, &extra_lines(Some(endpoint.host))?))?);
+    } else if let Some(path) = hosts.as_ref().filter(|_| !extra.is_empty()) {
+        let lines = extra_lines(network.namespace.as_deref().and_then(gateway))?;
+        hosts = Some(own(HOSTS_FILE, read(path)? + &lines)?);
     }
 
     let mut resolvers = network.resolv_conf.clone();
@@ -63,7 +75,10 @@ pub(crate) fn binds(
         options: &list("dns_options"),
     };
     if replaces_resolvers(network) && overrides != DnsOverrides::default() {
-        let before = read(resolvers.as_deref().unwrap_or(Path::new(RESOLVERS)))?;
+        let before = match &resolvers {
+            None if network.dev.is_some() => RESOLV_CONF.to_owned(),
+            path => read(path.as_deref().unwrap_or(Path::new(RESOLVERS)))?,
+        };
         resolvers = Some(own("etc-resolv.conf", overrides.apply(&before))?);
     }
 
@@ -72,7 +87,7 @@ pub(crate) fn binds(
 }
 
 /// Reads `name:address`, whose address may have colons, as a line of `hosts(5)`.
-fn host(entry: &str, gateway: impl Fn() -> Option<Ipv4Addr>) -> Result<String, String> {
+fn host(entry: &str, gateway: Option<Ipv4Addr>) -> Result<String, String> {
     let parts =
         entry.split_once([':', '=']).filter(|(name, address)| !name.is_empty() && !address.is_empty());
     let (name, address) = parts.ok_or_else(|| format!("extra_hosts: {entry:?} is not name:address"))?;
@@ -80,7 +95,7 @@ fn host(entry: &str, gateway: impl Fn() -> Option<Ipv4Addr>) -> Result<String, S
         return Ok(format!("{} {name}\n", address.trim_start_matches('[').trim_end_matches(']')));
     }
     let address =
-        gateway().ok_or_else(|| format!("extra_hosts: {entry:?}: the network has no way to the host"))?;
+        gateway.ok_or_else(|| format!("extra_hosts: {entry:?}: the network has no way to the host"))?;
     Ok(format!("{address} {name}\n"))
 }
 
@@ -106,7 +121,7 @@ mod tests {
     fn hosts_are_lines_and_one_of_them_is_the_host() {
         let table =
             "Iface Destination Gateway Flags\neth0 00401AAC 00000000 0001\neth0 00000000 01401AAC 0003\n";
-        let line = |entry| host(entry, || default_route(table));
+        let line = |entry| host(entry, default_route(table));
         assert_eq!(line("db:10.0.0.7").as_deref(), Ok("10.0.0.7 db\n"));
         assert_eq!(line("db:fd00::7").as_deref(), Ok("fd00::7 db\n"));
         assert_eq!(line("db=[fd00::7]").as_deref(), Ok("fd00::7 db\n"));

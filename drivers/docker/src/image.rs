@@ -46,7 +46,9 @@ impl Images {
             load(connection, &task.dirs.local, &archive).await?;
         }
         // What has a tag that moves is asked for again, unless it came as a file.
-        let moves = config.image.ends_with(":latest") && config.filled("load").is_none();
+        let moves = config.image.ends_with(":latest")
+            && config.filled("load").is_none()
+            && !settings.prefers_local_images;
         let local =
             if moves || config.on("force_pull") { None } else { self.find(connection, config).await? };
         let id = match local {

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::config::Config;
 use crate::container::{ADVERTISE_LABEL, IPV6_LABEL};
+use crate::dev::names;
 use crate::settings::DockerSettings;
 use crate::{etc_files, mounts, pause};
 
@@ -30,43 +31,58 @@ pub(crate) fn set(
 ) -> Result<(Value, Option<Value>), StartError> {
     let joined = inherited(config, task);
     let joined = joined.as_ref();
-    let mode = match (config.filled("network_mode"), joined.and_then(|network| network.namespace.as_ref())) {
+    let dev = joined.and_then(|network| network.dev.as_ref());
+    let mode = match (config.filled("network_mode"), dev) {
         (Some(mode), _) => mode,
-        (None, Some(_)) => format!("container:{}", pause::name(&task.id.alloc)),
+        (None, _) if joined.is_some_and(TaskNetwork::is_shared) => {
+            format!("container:{}", pause::name(&task.id.alloc))
+        }
+        (None, Some(endpoint)) => endpoint.network.clone(),
         (None, None) => DEFAULT.to_owned(),
     };
-    if let Some(network) = joined
-        && let Some(binds) = host["Binds"].as_array_mut()
-    {
-        binds.extend(
-            etc_files::binds(config, task, network)?
-                .iter()
-                .map(|bind| format!("{bind}{}", mounts::label_suffix(settings)).into()),
-        );
+    if let Some(network) = joined {
+        let mut files = etc_files::binds(config, task, network)?;
+        // The daemon refuses two mounts at one place.
+        files.retain(|bind| !bind.rsplit_once(':').is_some_and(|(_, target)| has_mount_at(host, target)));
+        if let Some(binds) = host["Binds"].as_array_mut() {
+            binds.extend(files.iter().map(|bind| format!("{bind}{}", mounts::label_suffix(settings)).into()));
+        }
     }
     if !joined.is_some_and(etc_files::replaces_hosts) {
         host["ExtraHosts"] = config.list("extra_hosts").into();
     }
     if !joined.is_some_and(etc_files::replaces_resolvers) {
         let of_client = || client_resolver(task, &mode).map(|address| vec![address]);
-        host["Dns"] = config.list("dns_servers").or_else(of_client).into();
-        host["DnsSearch"] = config.list("dns_search_domains").into();
-        host["DnsOptions"] = config.list("dns_options").into();
+        host["Dns"] =
+            config.list("dns_servers").or_else(of_client).or_else(|| Some(dev?.dns.servers.clone())).into();
+        host["DnsSearch"] =
+            config.list("dns_search_domains").or_else(|| Some(dev?.dns.searches.clone())).into();
+        host["DnsOptions"] = config.list("dns_options").or_else(|| Some(dev?.dns.options.clone())).into();
     }
-    let ports = ports(config, task)?;
+    let ports = bindings(published(config, task)?);
     // A container without a network of its own has the ports of the one that it shares.
     let own = mode != "host" && !mode.starts_with("container:");
-    let mut exposed = json!({});
+    let mut open = json!({});
     if own {
-        for port in ports.keys() {
-            exposed[port] = json!({});
-        }
+        open = exposed(&ports);
         host["PortBindings"] = ports.into();
     }
+
+    let mut aliases = config.list("network_aliases");
+    if let Some(dev) = dev.filter(|_| own) {
+        let hostname = config.filled("hostname").or_else(|| joined?.hostname.clone());
+        aliases.get_or_insert_default().extend(names::aliases(&dev.services).chain(hostname));
+    }
     let endpoints =
-        endpoint(config, &mode)?.map(|endpoint| json!({ "EndpointsConfig": { &mode: endpoint } }));
+        endpoint(config, &mode, aliases)?.map(|endpoint| json!({ "EndpointsConfig": { &mode: endpoint } }));
     host["NetworkMode"] = mode.into();
-    Ok((exposed, endpoints))
+    Ok((open, endpoints))
+}
+
+fn has_mount_at(host: &Value, target: &str) -> bool {
+    let list = |key: &str| host[key].as_array().into_iter().flatten();
+    list("Binds").filter_map(Value::as_str).any(|bind| bind.split(':').nth(1) == Some(target))
+        || list("Mounts").any(|mount| mount["Target"] == target)
 }
 
 /// Returns what a container gets of its group's network. With a `network_mode` of its own, that is only the `dns` block.
@@ -110,9 +126,9 @@ pub(crate) fn of_container(container: &Value) -> Option<DriverNetwork> {
     addresses.min().map(|(_, address)| DriverNetwork { advertise, ..DriverNetwork::at(address) })
 }
 
-fn endpoint(config: &Config, mode: &str) -> Result<Option<Value>, StartError> {
+fn endpoint(config: &Config, mode: &str, aliases: Option<Vec<String>>) -> Result<Option<Value>, StartError> {
     let (ipv4_address, ipv6_address) = (config.filled("ipv4_address"), config.filled("ipv6_address"));
-    let (aliases, mac_address) = (config.list("network_aliases"), config.filled("mac_address"));
+    let mac_address = config.filled("mac_address");
     let asked = [
         ("ipv4_address", ipv4_address.is_some()),
         ("ipv6_address", ipv6_address.is_some()),
@@ -151,19 +167,30 @@ pub(crate) fn published<'a>(
                 "port {label:?} not found; the group's network has {known}"
             )));
         };
-        ports.push((port, inner.unwrap_or(if port.to > 0 { port.to } else { port.value })));
+        ports.push((port, inner.unwrap_or(inner_port(port))));
     }
     Ok(ports)
 }
 
-fn ports(config: &Config, task: &TaskConfig) -> Result<Ports, StartError> {
+/// Returns the number that a port has inside a container.
+pub(crate) const fn inner_port(port: &TaskPort) -> u16 {
+    if port.to > 0 { port.to } else { port.value }
+}
+
+/// Returns the `ExposedPorts` that go with these bindings.
+pub(crate) fn exposed(bindings: &Ports) -> Value {
+    bindings.keys().map(|port| (port, json!({}))).collect()
+}
+
+/// Returns the `PortBindings` of ports, each with its number inside.
+pub(crate) fn bindings<'a>(published: impl IntoIterator<Item = (&'a TaskPort, u16)>) -> Ports {
     let mut ports = Ports::new();
-    for (port, inner) in published(config, task)? {
+    for (port, inner) in published {
         for protocol in ["tcp", "udp"] {
             if let Value::Array(bindings) = ports.entry(format!("{inner}/{protocol}")).or_insert(json!([])) {
                 bindings.push(json!({ "HostIp": port.host_ip, "HostPort": port.value.to_string() }));
             }
         }
     }
-    Ok(ports)
+    ports
 }

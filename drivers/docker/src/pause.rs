@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 
 use driver::{StartError, TaskId};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::api::{Call, Error};
 use crate::container::{AGENT_LABEL, ALLOC_LABEL};
@@ -18,7 +18,8 @@ const IMAGE: &str = "nomadctl/pause";
 const TAG: &str = "1";
 const PROGRAM: &str = "pause";
 const FOREIGN_PIDS: &str = "the Docker daemon runs in a virtual machine or another PID namespace, as with Docker Desktop, so its \
-    containers cannot join a group's network: remove the network's `mode`, and publish the task's `ports` instead";
+    containers cannot join a group's network: remove the network's `mode`, and publish the task's `ports` instead, \
+    or run `nomadctl dev` without root";
 /// The load address of the program.
 const BASE: u64 = 0x40_0000;
 /// Bytes of the headers before the instructions.
@@ -50,32 +51,42 @@ pub(crate) async fn make(
     alloc: &str,
     hostname: Option<&str>,
 ) -> Result<PathBuf, StartError> {
-    let failed = |reason: String| StartError::Recoverable(format!("no container for the network: {reason}"));
-    let record = record(endpoint, alloc);
-    records.put(&record).map_err(|error| failed(error.to_string()))?;
-    remove_container(connection, &record.container).await.map_err(|error| failed(error.to_string()))?;
-    let started = async {
-        load(connection).await?;
-        let agent = records.dir().to_string_lossy().into_owned();
-        let body = json!({
-            "Image": record.image,
-            "Hostname": hostname.unwrap_or_default(),
-            "Entrypoint": [format!("/{PROGRAM}")],
-            "Labels": { ALLOC_LABEL: alloc, AGENT_LABEL: agent },
-            "HostConfig": { "NetworkMode": "none" },
-        });
-        let id = connection.create(&record.container, &body).await?;
-        connection.start(&id).await?;
-        connection.inspect(&id).await.map(|found| (id, found))
-    };
-    let (id, found) = started.await.map_err(|error| failed(reason(&error)))?;
+    let settings =
+        json!({ "Hostname": hostname.unwrap_or_default(), "HostConfig": { "NetworkMode": "none" } });
+    let id = create(connection, records, endpoint, alloc, settings).await?;
+    connection.start(&id).await.map_err(|error| not_made(&reason(&error)))?;
+
+    let found = connection.inspect(&id).await.map_err(|error| not_made(&reason(&error)))?;
     let pid = found["State"]["Pid"].as_i64().and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 0);
-    let pid = pid.ok_or_else(|| failed("it does not run".to_owned()))?;
+    let pid = pid.ok_or_else(|| not_made("it does not run"))?;
     // Another process of that number would get the group's link and default route, most likely in the host's own namespace.
     if own_process(pid, &id).is_none() {
         return Err(StartError::Fatal(FOREIGN_PIDS.to_owned()));
     }
     Ok(PathBuf::from(format!("/proc/{pid}/ns/net")))
+}
+
+/// Creates the container with these settings, in place of an earlier one, and returns its id.
+pub(crate) async fn create(
+    connection: &Connection,
+    records: &Records,
+    endpoint: &str,
+    alloc: &str,
+    mut settings: Value,
+) -> Result<String, StartError> {
+    let record = record(endpoint, alloc);
+    records.put(&record).map_err(|error| not_made(&error.to_string()))?;
+    remove_container(connection, &record.container).await.map_err(|error| not_made(&error.to_string()))?;
+    load(connection).await.map_err(|error| not_made(&reason(&error)))?;
+
+    settings["Image"] = record.image.into();
+    settings["Entrypoint"] = json!([format!("/{PROGRAM}")]);
+    settings["Labels"] = json!({ ALLOC_LABEL: alloc, AGENT_LABEL: records.dir().to_string_lossy() });
+    connection.create(&record.container, &settings).await.map_err(|error| not_made(&reason(&error)))
+}
+
+fn not_made(reason: &str) -> StartError {
+    StartError::Recoverable(format!("no container for the network: {reason}"))
 }
 
 /// Removes the container; an allocation without one is fine.

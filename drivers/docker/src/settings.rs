@@ -84,6 +84,8 @@ pub struct DockerSettings {
     pub remove_images: bool,
     /// The time for which an unused image is kept.
     pub image_delay: Duration,
+    /// Whether an image with the tag `latest` is used without a pull if the daemon has it.
+    pub prefers_local_images: bool,
     pub(crate) tls: Option<TlsFiles>,
     pub(crate) auth_config: Option<PathBuf>,
     pub(crate) auth_helper: Option<String>,
@@ -131,6 +133,7 @@ impl Default for DockerSettings {
             volumes: false,
             remove_images: true,
             image_delay: 3 * MINUTE,
+            prefers_local_images: false,
             tls: None,
             auth_config: None,
             auth_helper: None,

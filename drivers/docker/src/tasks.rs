@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{
-    DriverNetwork, ExecRequest, ExecSession, ExitResult, PullObserver, RecoverError, SharedCores, StartError,
-    StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    DriverNetwork, ExecRequest, ExecSession, ExitResult, PortTarget, PullObserver, RecoverError, SharedCores,
+    StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use parking_lot::Mutex;
@@ -30,7 +30,7 @@ use crate::logs::Copier;
 use crate::monitor::{End, MonitoredContainer};
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
-use crate::{monitor, named_volumes, network, stats};
+use crate::{monitor, named_volumes, network, port_target, stats};
 
 /// The time to wait for a stop request; by then the daemon has received it and enforces the timeout itself.
 const ASKED: Duration = Duration::from_millis(250);
@@ -274,6 +274,12 @@ impl Tasks {
         let task = self.running(id).ok()?;
         let connection = self.connection(id).await.ok()?;
         network::of_container(&connection.inspect(&task.record.container).await.ok()?)
+    }
+
+    /// Returns where a published port of a container leads.
+    pub(crate) async fn port_target(&self, id: &TaskId, port: u16) -> Option<PortTarget> {
+        let task = self.running(id).ok()?;
+        port_target::find(&self.connection(id).await.ok()?, &task.record.container, port).await
     }
 
     /// Returns the main process of a container that runs on this host.

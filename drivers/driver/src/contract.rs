@@ -1,7 +1,7 @@
 //! The trait that every driver implements.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -68,6 +68,15 @@ impl DriverNetwork {
     pub const fn at(address: IpAddr) -> Self {
         Self { address, advertise: false, ports: BTreeMap::new() }
     }
+}
+
+/// The place to which a driver's proxy forwards a port of the host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PortTarget {
+    /// An address that this host can connect to.
+    Reachable(SocketAddr),
+    /// An address in a virtual machine or a rootless network.
+    Hidden,
 }
 
 /// The progress of an image pull.
@@ -205,6 +214,11 @@ pub trait Driver: Send + Sync {
 
     /// Returns the host's ID of a running task's main process, if the driver knows it.
     fn pid<'a>(&'a self, _id: &'a TaskId) -> BoxFuture<'a, Option<i32>> {
+        Box::pin(async { None })
+    }
+
+    /// Returns where a TCP port on the host's loopback leads, if the driver forwards it to a running task.
+    fn port_target<'a>(&'a self, _id: &'a TaskId, _port: u16) -> BoxFuture<'a, Option<PortTarget>> {
         Box::pin(async { None })
     }
 

@@ -21,7 +21,7 @@ mod task;
 mod task_name;
 
 pub use contract::{
-    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, ImagePull, KeepAlloc, Leftovers,
+    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, ImagePull, KeepAlloc, Leftovers, PortTarget,
     PullObserver, StopRequest,
 };
 pub use dns::DnsOverrides;
@@ -32,6 +32,6 @@ pub use fingerprint::{Fingerprint, Health};
 pub use handle::{HandleError, TaskHandle};
 pub use stats::{CpuStats, MAX_PROCESSES, MemoryStats, ProcessStats, TaskStats};
 pub use task::{
-    ConfigMap, Device, LogConfig, Mount, Propagation, Resources, SharedCores, TaskConfig, TaskDirs, TaskId,
-    TaskNetwork, TaskPort,
+    ConfigMap, DevEndpoint, Device, GroupDns, LogConfig, Mount, Propagation, Resources, SharedCores,
+    TaskConfig, TaskDirs, TaskId, TaskNetwork, TaskPort,
 };

@@ -1,6 +1,6 @@
 //! One task as the client gives it to a driver: everything is resolved, nothing is interpolated any more.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -80,9 +80,45 @@ pub struct TaskNetwork {
     pub address: Option<std::net::IpAddr>,
     /// The client's DNS server, for a container that has a network of its engine and no DNS settings.
     pub resolver: Option<std::net::IpAddr>,
+    /// Set for a container of a dev cluster without root.
+    pub dev: Option<DevEndpoint>,
+}
+
+/// A container's place in the Docker network of a dev cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DevEndpoint {
+    /// The name of the network.
+    pub network: String,
+    /// Whether it shares the pause container of its group, which then has its ports and names.
+    pub is_shared: bool,
+    /// The services whose names resolve to it.
+    pub services: BTreeSet<String>,
+    /// The address at which it reaches the host.
+    pub host: std::net::Ipv4Addr,
+    /// The services whose names resolve to the host.
+    pub host_services: BTreeSet<String>,
+    /// The `dns` block of its group.
+    pub dns: GroupDns,
+}
+
+/// The settings of a `dns` block, for a container engine whose own DNS server stays in front.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupDns {
+    /// The servers for all other names.
+    pub servers: Vec<String>,
+    /// Search domains.
+    pub searches: Vec<String>,
+    /// Options of the resolver.
+    pub options: Vec<String>,
 }
 
 impl TaskNetwork {
+    /// Whether all tasks of the allocation are in one network of their own.
+    #[must_use]
+    pub fn is_shared(&self) -> bool {
+        self.namespace.is_some() || self.dev.as_ref().is_some_and(|endpoint| endpoint.is_shared)
+    }
+
     /// Returns the host name of an allocation's containers if their job sets none. It has the form of a container's short id.
     #[must_use]
     pub fn default_hostname(alloc: &str) -> String {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::net::Ipv4Addr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
@@ -28,8 +29,7 @@ impl Neighbour {
     /// Finds the processes that listen on a TCP port.
     #[must_use]
     pub fn listening_on(port: u16) -> Vec<Self> {
-        let tables = ["net/tcp", "net/tcp6"].map(|table| Self::own().read(table));
-        let inodes = tables.iter().flat_map(|table| listeners(table, port));
+        let inodes = listeners().filter(|listener| listener.port == port).map(|listener| listener.inode);
         let sockets: BTreeSet<PathBuf> = inodes.map(|inode| format!("socket:[{inode}]").into()).collect();
         if sockets.is_empty() {
             return Vec::new();
@@ -86,18 +86,55 @@ impl Neighbour {
     }
 }
 
-/// Returns the inodes of the sockets in a table of the kernel that listen on a port.
-fn listeners(table: &str, port: u16) -> impl Iterator<Item = &str> {
-    let suffix = format!(":{port:04X}");
-    table.lines().filter_map(move |line| {
-        let fields: Vec<&str> = line.split_ascii_whitespace().collect();
-        (fields.get(1)?.ends_with(&suffix) && *fields.get(3)? == LISTENING).then(|| fields.get(9).copied())?
-    })
+/// Returns the TCP ports on which something listens at 127.0.0.1, rather than at all addresses.
+#[must_use]
+pub fn loopback_listeners() -> BTreeSet<u16> {
+    let address = format!("{:08X}", u32::from_ne_bytes(Ipv4Addr::LOCALHOST.octets()));
+    // Java listens at the IPv4-mapped address.
+    let on_loopback = listeners().filter(|listener| listener.address.ends_with(&address));
+    on_loopback.map(|listener| listener.port).collect()
+}
+
+/// A listening socket, as a row of the kernel's tables.
+struct Listener {
+    /// In hexadecimal, as words of the machine.
+    address: String,
+    port: u16,
+    inode: u64,
+}
+
+impl Listener {
+    fn parse(row: &str) -> Option<Self> {
+        let fields: Vec<&str> = row.split_ascii_whitespace().collect();
+        let (address, port) = fields.get(1).filter(|_| fields.get(3) == Some(&LISTENING))?.split_once(':')?;
+        Some(Self {
+            address: address.to_owned(),
+            port: u16::from_str_radix(port, 16).ok()?,
+            inode: fields.get(9)?.parse().ok()?,
+        })
+    }
+}
+
+fn listeners() -> impl Iterator<Item = Listener> {
+    let tables = ["net/tcp", "net/tcp6"].map(|table| Neighbour::own().read(table));
+    tables.into_iter().flat_map(|table| Vec::from_iter(table.lines().filter_map(Listener::parse)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_listener_on_all_addresses_is_not_one_on_loopback() {
+        let listeners =
+            ["127.0.0.1:0", "0.0.0.0:0"].map(|address| std::net::TcpListener::bind(address).unwrap());
+        let found = loopback_listeners();
+
+        assert_eq!(
+            listeners.map(|listener| found.contains(&listener.local_addr().unwrap().port())),
+            [true, false]
+        );
+    }
 
     #[test]
     fn a_listener_is_found_by_its_port() {

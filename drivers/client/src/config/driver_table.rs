@@ -131,7 +131,7 @@ pub(crate) fn proxies_dir(state_dir: &Path) -> PathBuf {
 }
 
 /// Returns the directory in which containers are remembered.
-fn docker_dir(state_dir: &Path) -> PathBuf {
+pub(crate) fn docker_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("docker")
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Must never do: read a configuration file; know a job.
 
+mod dev_networks;
 pub(crate) mod driver_table;
 mod drivers;
 mod fingerprints;
@@ -15,6 +16,8 @@ mod volumes;
 use std::path::PathBuf;
 use std::time::Duration;
 
+pub use dev_networks::DevNetworks;
+pub(crate) use dev_networks::Presence;
 pub use drivers::DriverSettings;
 use executor::link::Program;
 pub use fingerprints::FINGERPRINTS;
@@ -89,6 +92,8 @@ pub struct Config {
     pub shared_host: Option<SharedHost>,
     /// Set in a dev cluster, whose clients share their sticky disks.
     pub disks: Option<DiskStore>,
+    /// Set in a dev cluster. Containers use these networks if the client cannot make a bridge.
+    pub dev_networks: Option<DevNetworks>,
     /// Makes it a simulated node: no files, no processes, no fingerprint.
     pub sim: Option<SimNode>,
 }
@@ -127,6 +132,7 @@ impl Config {
             eager_checks: false,
             shared_host: None,
             disks: None,
+            dev_networks: None,
             sim: None,
         }
     }

@@ -62,7 +62,7 @@ pub(super) async fn prepare_alloc(
                 tracing::warn!(alloc = %context.id, "{message}");
                 return failed(message);
             }
-            if network::is_isolated(&context) {
+            if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
                 for driver in group.tasks.iter().filter_map(|task| shared.drivers.get(&task.driver)) {
                     await_daemon(shared, context.id, &*driver).await;
                 }
@@ -134,7 +134,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         notes.note(TaskEventKind::Driver { message }).await;
         await_daemon(shared, context.id, &*driver).await;
     }
-    if network::has_vanished(shared, context.id) {
+    if network::has_vanished(shared, context.id) || network::dev::is_gone(shared, context.id).await {
         notes.tell_alloc(Event::Pause(Pause::NetworkLost)).await;
         return task::Event::Interrupted { reason: Pause::NetworkLost.reason() };
     }

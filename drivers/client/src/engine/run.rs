@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use super::overdue::Wait;
 use super::runner::Runner;
 use crate::clock;
-use crate::message::Message;
+use crate::message::{Message, leaving_event};
 use crate::shared::Shared;
 
 /// Messages that may wait; whoever sends more waits.
@@ -135,12 +135,7 @@ impl Engine {
             }
             Message::Leave(reply) => {
                 self.leaving = Some(reply);
-                let event = if self.shared.config.ephemeral {
-                    Event::Forget
-                } else {
-                    Event::Stop { no_shutdown_delay: true }
-                };
-                self.tell_all(&event);
+                self.tell_all(&leaving_event(&self.shared.config));
                 self.resume_unconfirmed();
             }
         }

@@ -21,6 +21,7 @@ pub(crate) fn can_bridge() -> bool {
 impl Networks {
     /// Adds to a node the modes that its allocations can ask for, and the plugins that are installed.
     pub(crate) async fn describe(
+        &self,
         settings: &NetworkSettings,
         fingerprints: &crate::NameFilter,
         node: &mut Node,
@@ -32,17 +33,19 @@ impl Networks {
         }
         let hairpin = Name::from(settings.hairpin.to_string());
         node.attributes.insert(Name::from("nomad.bridge.hairpin_mode"), hairpin);
-        if let Some(obstacle) = host::missing() {
-            return tracing::debug!(obstacle, "allocations can have no network of their own");
-        }
         let mut modes = Vec::new();
-        match rules::program() {
-            Some(_) => modes.push("bridge".to_owned()),
-            None => {
-                tracing::info!("network mode \"bridge\" is off: there is no program nft (package nftables)")
-            }
+        if self.dev.is_some() || can_bridge() {
+            modes.push("bridge".to_owned());
         }
-        modes.extend(cni::configs(&settings.cni_config_dir).into_keys().map(|name| format!("cni/{name}")));
+        if let Some(obstacle) = host::missing() {
+            tracing::debug!(obstacle, "the client cannot make networks for allocations");
+        } else {
+            if modes.is_empty() {
+                tracing::info!("network mode \"bridge\" is off: there is no program nft (package nftables)");
+            }
+            modes
+                .extend(cni::configs(&settings.cni_config_dir).into_keys().map(|name| format!("cni/{name}")));
+        }
         let none = || Name::from("");
         node.resources.networks.extend(modes.into_iter().map(|mode| NodeNetwork {
             mode: Name::from(mode),

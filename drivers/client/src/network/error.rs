@@ -35,6 +35,16 @@ pub(crate) enum MakeError {
     /// A driver that makes networks could not.
     #[error("the driver cannot make a network: {0}")]
     Driver(String),
+    /// Docker makes the networks, and a task is not one of its containers.
+    #[error(
+        "task {task:?} cannot join a bridge network with the driver {driver}: that needs root and nft, so remove `mode = \"bridge\"` or use docker"
+    )]
+    NeedsRoot {
+        /// The task.
+        task: String,
+        /// Its driver.
+        driver: String,
+    },
     /// The system refuses.
     #[error("cannot make the network: {step}: {source}")]
     Io {

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::error::MakeError;
 use super::plan::plan;
 use super::request::{Mode, NetworkRequest};
-use super::{cni, files, forward, guard, rules};
+use super::{cni, dev, files, forward, guard, rules};
 use crate::shared::Shared;
 use crate::shared::networks::dir;
 use crate::state_db::{Made, Network, PortMap, Subject};
@@ -48,7 +48,9 @@ pub(crate) async fn prepare(
     let (settings, alloc) = (&shared.config.network, context.id);
     let Some(group) = context.task_group() else { return Ok(None) };
     let wanted = NetworkRequest::of(settings, context, group, &shared.node.current(), &shared.config.region)?;
-    if wanted.is_of_host() && !(wanted.takes_resolver && shared.dns.is_offered) {
+    // Outside the lock, since it may wait for another network to be removed.
+    let in_docker = dev::join(shared, context, &wanted).await?;
+    if in_docker.is_none() && wanted.is_of_host() && !(wanted.takes_resolver && shared.dns.is_offered) {
         return Ok(None);
     }
     let _one_at_a_time = shared.networks.changing.lock().await;
@@ -56,7 +58,7 @@ pub(crate) async fn prepare(
         // By an agent that was killed meanwhile.
         cni::remove(settings, &begun).await;
     }
-    let mut network = plan(shared, context, &wanted)?;
+    let mut network = in_docker.map_or_else(|| plan(shared, context, &wanted), Ok)?;
     let drivers = group.tasks.iter().map(|task| task.driver.as_str()).collect();
     if network.namespace.is_some()
         && let Some(made) = shared

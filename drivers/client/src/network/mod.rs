@@ -11,6 +11,7 @@
 
 mod bridge;
 mod cni;
+pub(crate) mod dev;
 mod dns_path;
 mod error;
 mod fetcher_rule;

@@ -4,7 +4,8 @@
 
 use std::time::Duration;
 
-use connector::{ConnectError, Connector, Endpoint, Tls};
+use connector::{ConnectError, Connector, Tls};
+use driver::PortTarget;
 use hyper::StatusCode;
 use model::{AllocId, Name};
 use text::with_causes;
@@ -12,7 +13,7 @@ use text::with_causes;
 use super::digest::digest;
 use super::redirect::Step;
 use super::script::{self, Script};
-use super::{grpc, http};
+use super::{grpc, http, tcp};
 use crate::network::closed_to;
 use crate::shared::Shared;
 
@@ -122,7 +123,7 @@ impl Outcome {
         Self { passing: false, warning: false, status_code: 0, output }
     }
 
-    fn passed(output: &str) -> Self {
+    pub(super) fn passed(output: &str) -> Self {
         Self { passing: true, warning: false, status_code: 0, output: output.to_owned() }
     }
 
@@ -139,10 +140,22 @@ impl Outcome {
 
 /// Makes a check of an allocation, within its timeout.
 pub(super) async fn make(shared: &Shared, alloc: AllocId, spec: &CheckSpec) -> Outcome {
+    let connector = connector().forbidding(closed_to(shared, alloc));
+    // A slow daemon must not use up the check's time.
+    let target = if let CheckKind::Tcp(address) = &spec.kind {
+        tcp::target(shared, alloc, address).await
+    } else {
+        None
+    };
     let made = async {
-        match &spec.kind {
-            CheckKind::Script(script) => script::run(shared, alloc, script).await,
-            asking => ask_for(&connector().forbidding(closed_to(shared, alloc)), asking).await,
+        match (&spec.kind, target) {
+            (CheckKind::Script(script), _) => script::run(shared, alloc, script).await,
+            (_, Some(PortTarget::Reachable(inner))) => tcp::probe(&connector, &inner.to_string(), None).await,
+            // A healthy service may hang up at once, too: a risk that only a laptop can take.
+            (CheckKind::Tcp(address), Some(PortTarget::Hidden)) if shared.config.dev_networks.is_some() => {
+                tcp::probe(&connector, address, Some(spec.timeout / 2)).await
+            }
+            (asking, _) => ask_for(&connector, asking).await,
         }
     };
     let late = |_| Outcome::failed(format!("timeout: no answer within {} ms", spec.timeout.as_millis()));
@@ -158,13 +171,7 @@ pub(super) fn connector() -> Connector {
 async fn ask_for(connector: &Connector, kind: &CheckKind) -> Outcome {
     let passed = |what: &str| Outcome::passed(&format!("nomad: {what} ok"));
     match kind {
-        CheckKind::Tcp(address) => match connector.connect(&Endpoint::Tcp(address.clone()), None).await {
-            Ok(_) => passed("tcp"),
-            Err(ConnectError::Dial(error) | ConnectError::Lookup(error)) => {
-                Outcome::failed(format!("dial tcp {address}: {error}"))
-            }
-            Err(error) => Outcome::failed(with_causes(&error)),
-        },
+        CheckKind::Tcp(address) => tcp::probe(connector, address, None).await,
         CheckKind::Http { address, .. } => match ask(connector, kind, address).await {
             Ok(outcome) => outcome,
             Err(error) => Outcome::failed(format!("http {address}: {}", with_causes(&error))),

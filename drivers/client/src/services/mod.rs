@@ -17,6 +17,7 @@ mod redirect;
 mod registration;
 mod script;
 mod sidecar;
+mod tcp;
 mod watch;
 
 pub(crate) use crate::shared::consul::OfConsul;

@@ -8,6 +8,8 @@ use model::AllocId;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::config::driver_table::docker_dir;
+use crate::config::{Config, DevNetworks};
 use crate::state_db::{Network, StateDb};
 
 /// The networks of this node.
@@ -26,6 +28,24 @@ pub(crate) struct Networks {
     pub(crate) dns_detour: Mutex<Option<DnsDetour>>,
     pub(crate) fetchers: Mutex<BTreeSet<Fetcher>>,
     pub(crate) fetcher_search: tokio::sync::Mutex<FetcherSearch>,
+    /// Set in a dev cluster without root.
+    pub(crate) dev: Option<DevDocker>,
+}
+
+/// Docker as the maker of networks.
+#[derive(Debug)]
+pub(crate) struct DevDocker {
+    pub(crate) cluster: DevNetworks,
+    pub(crate) daemon: docker::dev::Networks,
+}
+
+impl DevDocker {
+    pub(crate) fn of(config: &Config) -> Option<Self> {
+        let (cluster, settings) = (config.dev_networks.clone()?, config.drivers.unless_off("docker")?);
+        let daemon =
+            docker::dev::Networks::new(&settings, docker_dir(&config.state_dir), cluster.dir.clone())?;
+        Some(Self { cluster, daemon })
+    }
 }
 
 /// A program on the host that fetches for jobs, as a firewall rule recognises its sockets.
@@ -67,11 +87,12 @@ pub(crate) struct DnsDetour {
 
 impl Networks {
     /// Those that an earlier agent recorded. Blocks.
-    pub(crate) fn read(state_dir: &Path, db: &StateDb) -> Self {
+    pub(crate) fn read(state_dir: &Path, db: &StateDb, dev: Option<DevDocker>) -> Self {
         let known = Mutex::new(db.read_networks());
         Self {
             dir: dir(state_dir),
             known,
+            dev,
             changing: tokio::sync::Mutex::default(),
             changes: watch::Sender::default(),
             guards: Mutex::default(),

@@ -23,7 +23,7 @@ mod write;
 
 pub(crate) use identity::IssuedIdentity;
 pub(crate) use mount::{MountArguments, MountProgress, MountRecord};
-pub(crate) use network::{Config, Made, Network, PortMap, Subject};
+pub(crate) use network::{Config, DevNetwork, Made, Network, PortMap, Subject};
 pub use open::StateError;
 pub(crate) use read::Recorded;
 pub(crate) use show::as_json;

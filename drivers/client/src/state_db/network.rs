@@ -6,7 +6,8 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
-use driver::TaskNetwork;
+use docker::dev::HostAccess;
+use driver::{DevEndpoint, GroupDns, TaskNetwork};
 use model::{NetworkStatus, TaskGroup};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -42,6 +43,18 @@ pub(crate) struct Network {
     /// Whether it drops traffic around its sidecars.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) meshed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) dev: Option<DevNetwork>,
+}
+
+/// The Docker network of a dev cluster that an allocation's containers are in.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct DevNetwork {
+    pub(crate) name: String,
+    pub(crate) host: HostAccess,
+    /// Whether they share a pause container.
+    pub(crate) is_shared: bool,
+    pub(crate) dns: GroupDns,
 }
 
 impl Network {
@@ -63,13 +76,19 @@ impl Network {
     }
 
     /// As tasks join it.
-    pub(crate) fn of_tasks(&self, group: &TaskGroup, settings: &NetworkSettings) -> TaskNetwork {
+    pub(crate) fn of_tasks(
+        &self,
+        group: &TaskGroup,
+        settings: &NetworkSettings,
+        dev: Option<DevEndpoint>,
+    ) -> TaskNetwork {
         TaskNetwork {
             resolver: self.resolves.then(|| settings.resolver().into()),
             namespace: self.namespace.clone(),
             hostname: self.hostname.clone(),
             hosts: self.hosts.clone(),
-            resolv_conf: self.resolv_conf.clone(),
+            resolv_conf: self.resolv_conf.clone().filter(|_| dev.is_none()),
+            dev,
             has_dns_block: group.networks.first().is_some_and(|network| network.dns.is_some()),
             address: self.status.as_ref().and_then(|status| status.address.parse().ok()),
         }

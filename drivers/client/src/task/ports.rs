@@ -40,6 +40,13 @@ pub(super) fn publish_own_ports(assigned: &Assigned, task: &Task, config: &mut C
     }
 }
 
+/// Whether a task is a container that publishes the port with this label.
+pub(super) fn is_published_by(task: &Task, label: &str) -> bool {
+    let listed = task.config.as_ref().and_then(|config| config.entries()?.get("ports")?.as_array());
+    is_container(task)
+        && (listed.into_iter().flatten().any(|port| port == label) || mapped(task, label).is_some())
+}
+
 fn is_container(task: &Task) -> bool {
     matches!(task.driver.as_str(), "docker" | "podman")
 }

@@ -10,6 +10,7 @@ use driver::{
 };
 use model::{AssignedPort, Nanos, Node, Task, VolumeMount};
 
+use super::dev_endpoint::dev_endpoint;
 use super::driver_config::{EvaluateError, evaluate};
 use super::env::{Inputs, environment};
 use super::env_file::env_of_templates;
@@ -220,12 +221,13 @@ pub(crate) fn resolve(
         logs: logs(task, alloc),
         kill_signal: task.kill_signal.parse().ok(),
         kill_timeout: task.kill_timeout.max(Nanos::ZERO).to_duration().min(config.max_kill_timeout),
-        ports: known_ports(&alloc.assigned, group, Some(task)).iter().map(port).collect(),
+        ports: known_ports(&alloc.assigned, group, Some(task)).iter().map(task_port).collect(),
         labels: labels(node, alloc, name),
         cgroup_parent: config.cgroup_parent.clone(),
         mounts,
         devices: block_devices(&shared.csi_mounts, alloc, task),
-        network: network.map(|network| network.of_tasks(group, &config.network)),
+        network: network
+            .map(|network| network.of_tasks(group, &config.network, dev_endpoint(shared, alloc, name))),
     };
     if !rendered.is_empty() {
         alloc.credentials.put_interpolated(name, interpolated(rendered, &resolved));
@@ -233,7 +235,8 @@ pub(crate) fn resolve(
     Ok(resolved)
 }
 
-fn port(port: &AssignedPort) -> TaskPort {
+/// Returns a port as drivers take it.
+pub(crate) fn task_port(port: &AssignedPort) -> TaskPort {
     TaskPort {
         label: port.label.to_string(),
         host_ip: port.host_ip.to_string(),

@@ -1,6 +1,7 @@
 //! Data for the templates of a task, and fetching more of it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use crate::shared::Shared;
 use crate::shared::access::Access;
 use crate::shared::render_budget::MAX_TASK_FILES;
 use crate::shared::watchers::{Problem, certificate_file};
-use crate::task::{AllocContext, TemplateError, ask};
+use crate::task::{AllocContext, TemplateError, ask, dev_endpoint};
 use crate::watchers::{self, OverLimit, is_watched};
 
 /// The interval at which files are checked.
@@ -216,12 +217,15 @@ impl TemplateData {
         if !asked.is_empty() {
             let questions = asked.iter().map(|(_, question)| question.clone()).collect();
             let newer_than = if wait { self.index } else { 0 };
-            let found = ask(
+            let mut found = ask(
                 shared,
                 LookUp { alloc: context.id, task: Name::from(plan.task.as_str()), questions, newer_than },
             )
             .await;
             index = found.index;
+            if let Some(endpoint) = dev_endpoint(shared, context, &plan.task) {
+                found.answers.iter_mut().for_each(|finding| replace_loopback(finding, endpoint.host));
+            }
             self.variable_memory.resize(shared, found.answers.iter().map(item_bytes).sum())?;
 
             let mut revisions = found.revisions.into_iter();
@@ -286,6 +290,16 @@ async fn read_files(
     let (texts, bytes, _turn) = shared.block(read).await.ok_or(TemplateError::ShuttingDown)??;
     memory.resize(shared, bytes)?;
     Ok(texts)
+}
+
+/// Lists services at the address that the host has for a container, which has a loopback of its own.
+fn replace_loopback(finding: &mut Finding, host: Ipv4Addr) {
+    let Finding::Service(instances) = finding else { return };
+    for instance in
+        instances.iter_mut().filter(|instance| instance.address.parse() == Ok(Ipv4Addr::LOCALHOST))
+    {
+        instance.address = host.to_string().into();
+    }
 }
 
 fn item_bytes(finding: &Finding) -> usize {

@@ -8,8 +8,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PullObserver, RecoverError, Resources,
-    SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PortTarget, PullObserver, RecoverError,
+    Resources, SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use futures::future::join_all;
@@ -213,6 +213,10 @@ impl Driver for Podman {
 
     fn pid<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<i32>> {
         Box::pin(self.tasks_of(id).pid(id))
+    }
+
+    fn port_target<'a>(&'a self, id: &'a TaskId, port: u16) -> BoxFuture<'a, Option<PortTarget>> {
+        Box::pin(self.tasks_of(id).port_target(id, port))
     }
 
     fn keep_limits<'a>(

@@ -117,6 +117,7 @@ fn joined() {
         std::fs::write(&hosts, "127.0.0.1 localhost\n").expect("file");
         let link = std::fs::read_link(&namespace).expect("namespace").display().to_string();
         task.network = Some(TaskNetwork {
+            dev: None,
             namespace: Some(namespace.clone()),
             resolv_conf: Some(resolv_conf),
             hosts: Some(hosts),
