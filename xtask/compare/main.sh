@@ -14,6 +14,7 @@ report_failure() {
 source /run/work/.harness/steps.sh
 source /run/work/.harness/servers.sh
 source /run/work/.harness/hosts.sh
+source /run/work/.harness/laptop.sh
 
 if needs docker; then start_docker; fi
 if needs consul; then start_consul; fi

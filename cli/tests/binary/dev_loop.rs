@@ -135,3 +135,81 @@ pub(crate) fn detaches_and_resumes() {
         assert_eq!(starts, expected);
     }
 }
+
+pub(crate) fn builds_before_it_starts() {
+    let (dir, port) = (WorkDir::new("dev-build"), free_port().to_string());
+    dir.write("app.hcl", &job("app", "", r#"cat ${abspath("built")}; exec sleep 900"#));
+    dir.write("code.sh", "exit 1");
+
+    let args = format!(
+        "dev -servers 1 -clients 1 -http-port {port} -persist state -logs -watch-path app=code.sh -build"
+    );
+    let args: Vec<&str> = args.split(' ').chain(["app=sh code.sh > built", "app.hcl"]).collect();
+    let mut process = Running::start(dir.path(), &args);
+    process.await_line("Watching for changes", SETTLE);
+    assert!(!process.output().contains("Running app.hcl"));
+
+    for (code, expected) in
+        [("echo first", "| first"), ("exit 7", "exit status: 7"), ("echo second", "| second")]
+    {
+        dir.write("code.sh", code);
+        process.await_line(expected, SETTLE);
+    }
+    assert_eq!(process.output().matches("restarting").count(), 1);
+
+    process.signal("KILL");
+    process.wait(SETTLE);
+    dir.write("code.sh", "echo third");
+    let mut process = Running::start(dir.path(), &args);
+    process.await_line("| third", SETTLE);
+
+    dir.write("app.hcl", &job("renamed", "", "exec sleep 900"));
+    process.await_line("no job, group or task is called", SETTLE);
+    process.signal("INT");
+    assert_eq!(process.wait(SETTLE), 0);
+}
+
+pub(crate) fn second_interrupt_kills() {
+    let (dir, port) = (WorkDir::new("dev-stubborn"), free_port().to_string());
+    let stubborn = job("app", "", "trap '' INT TERM; echo deaf; exec sleep 900");
+    dir.write("app.hcl", &stubborn.replace("driver =", "kill_timeout = \"9m\"\ndriver ="));
+    dir.write("agent.hcl", "client { max_kill_timeout = \"9m\" }");
+
+    let args = format!("dev -servers 1 -clients 1 -http-port {port} -config agent.hcl -logs app.hcl");
+    let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
+    process.await_line("| deaf", SETTLE);
+    process.signal("INT");
+    process.await_line("Waiting for app.g.t", SETTLE);
+    process.signal("INT");
+    assert_eq!(process.wait(SETTLE), 0);
+}
+
+pub(crate) fn stops_in_reverse_and_after_a_kill() {
+    let (dir, port) = (WorkDir::new("dev-stop"), free_port().to_string());
+    let dev = |args: &str| -> Finished {
+        let mut command = Command::new(binary());
+        command.args(["dev", "-http-port", &port, "-persist", "state"]).args(args.split(' '));
+        run(command
+            .envs([("NOMAD_NAMESPACE", "elsewhere"), ("NOMAD_REGION", "elsewhere")])
+            .current_dir(dir.path()))
+    };
+    let stops = dir.write("stops", "");
+    for (name, delay) in [("db", 0), ("api", 1)] {
+        let on_stop = format!("sleep {delay}; echo {name} >> {}; kill $!; exit", stops.display());
+        let script = format!("trap '{on_stop}' INT TERM; sleep 900 & wait");
+        dir.write(name, &job(name, "update { min_healthy_time = \"100ms\" }", &script));
+    }
+
+    dev("-servers 1 -clients 1 -detach db api").expect(0);
+    assert_eq!(fs::read_to_string(dir.path().join("state/.gitignore")).unwrap(), "*\n");
+    dev("stop").expect(0);
+    assert_eq!(fs::read_to_string(&stops).unwrap(), "api\ndb\n");
+
+    dev("-detach db api").expect(0);
+    let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
+    run(Command::new("kill").args(["-KILL", &status["PID"].to_string()])).expect(0);
+    eventually(SETTLE, || dev("status").stderr.contains("was killed").then_some(()));
+    dev("stop").expect(0);
+    assert_eq!(fs::read_to_string(&stops).unwrap().lines().count(), 4);
+    dev("stop").expect(1);
+}

@@ -43,6 +43,7 @@ mod tokens;
 
 pub use client::remove_tree;
 pub use error::AgentError;
+pub use host::HostError;
 pub use host::signals::StopSignal;
 pub use reload::Reload;
 pub use run::{AgentReport, run_agent};

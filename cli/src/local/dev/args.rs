@@ -9,6 +9,7 @@ use frontend::{CommandError, CommandResult, Context, ErrorKind};
 use super::control::Request;
 use super::disks::DisksRequest;
 use super::{detach, serve};
+use crate::runtime::many_threads;
 
 /// Port of the first server's HTTP API unless told otherwise.
 const DEFAULT_PORT: u16 = 4646;
@@ -52,7 +53,7 @@ pub(crate) struct DevArgs {
 
     /// Port of the first server's HTTP API on 127.0.0.1. Default: 4646
     #[arg(long, value_name = "port")]
-    http_port: Option<u16>,
+    pub(super) http_port: Option<u16>,
 
     /// Directory to keep the cluster's state in, so that the next start resumes from it
     #[arg(long, value_name = "dir")]
@@ -82,6 +83,15 @@ pub(crate) struct DevArgs {
     /// Implies -watch. May be repeated
     #[arg(long = "watch-path", value_name = "path")]
     pub(super) watch_paths: Vec<String>,
+
+    /// Files below a -watch-path that restart nothing: a name or the end of a path, with * for any text. May be repeated
+    #[arg(long = "watch-ignore", value_name = "pattern", requires = "watch_paths")]
+    pub(super) watch_ignores: Vec<String>,
+
+    /// Run a shell command before the job, group or task of that name first starts, and before -watch-path restarts it.
+    /// May be repeated
+    #[arg(long = "build", value_name = "name=command")]
+    pub(super) builds: Vec<String>,
 
     /// Return once the jobs have started, and keep the cluster running in the background
     #[arg(long)]
@@ -113,7 +123,7 @@ impl DevArgs {
             return disks.run(self.http_port, self.persist.as_deref(), context);
         }
         if let Some(request) = request {
-            return one_thread()?.block_on(request.send(self.http_port, self.persist.as_deref(), context));
+            return many_threads()?.block_on(request.send(self, context));
         }
 
         if self.background {
@@ -128,13 +138,20 @@ impl DevArgs {
         self.watch || !self.watch_paths.is_empty()
     }
 
+    pub(super) const fn simulates_nodes(&self) -> bool {
+        self.sim_nodes > 0 || self.sim_fleet.is_some()
+    }
+
     /// Refuses flags that would have no effect.
     fn check_flags(&self, is_request: bool) -> Result<(), CommandError> {
-        let needs_jobs = self.watches() || !self.vars.is_empty() || !self.var_files.is_empty();
-        let problem = if is_request && (needs_jobs || self.logs || self.detach || !self.config.is_empty()) {
-            "-config, -detach, -logs, -var, -var-file and -watch are for starting a cluster"
+        let needs_jobs =
+            self.watches() || !self.vars.is_empty() || !self.var_files.is_empty() || !self.builds.is_empty();
+        // A killed cluster needs its configuration in order to stop.
+        let is_configured = !self.config.is_empty() && self.jobs != ["stop"];
+        let problem = if is_request && (needs_jobs || self.logs || self.detach || is_configured) {
+            "-build, -config, -detach, -logs, -var, -var-file and -watch are for starting a cluster"
         } else if needs_jobs && self.jobs.is_empty() {
-            "-var, -var-file, -watch and -watch-path need a job file"
+            "-build, -var, -var-file, -watch and -watch-path need a job file"
         } else if self.watches() && self.jobs.iter().any(|path| path == "-") {
             "-watch cannot follow a job on standard input"
         } else if self.watches() && self.jobs.iter().any(|path| Path::new(path).is_dir()) {
@@ -146,7 +163,11 @@ impl DevArgs {
     }
 
     /// Reads the configuration, and returns the cluster that the flags describe.
-    pub(super) fn options(&self, context: &Context<'_>) -> Result<DevOptions, CommandError> {
+    pub(super) fn options(
+        &self,
+        persist: Option<PathBuf>,
+        context: &Context<'_>,
+    ) -> Result<DevOptions, CommandError> {
         let mut config = load_config(&self.config)
             .map_err(|error| CommandError::caused_by(error).of_kind(ErrorKind::Invalid))?;
         if let Some(level) = &self.log_level {
@@ -154,7 +175,7 @@ impl DevArgs {
         }
 
         let wanted = WantedShape { regions: self.regions, servers: self.servers, clients: self.clients };
-        let shape = wanted.resolve(self.persist.as_deref());
+        let shape = wanted.resolve(persist.as_deref());
         if !wanted.is_met_by(shape) {
             context.ui.warn(&format!(
                 "Resuming with {shape}, since the kept cluster needs these agents. See 'nomadctl help development'."
@@ -171,7 +192,7 @@ impl DevArgs {
                 None => Vec::new(),
             },
             http_port: self.http_port.unwrap_or(DEFAULT_PORT),
-            persist: self.persist.clone(),
+            persist,
             config,
         })
     }

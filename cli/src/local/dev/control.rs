@@ -1,16 +1,18 @@
 //! Requests to a running dev cluster: `status`, `stop`, and the orders that inject faults.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use agent::dev::Order;
+use agent::dev::leftovers::Abandoned;
 use agent::dev::owner::Record;
 use agent::dev::socket::{ControlError, find_cluster, send_order};
 use frontend::{CommandError, CommandResult, Context, ErrorKind, Exit, span};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
+use super::DevArgs;
 use super::status::ClusterStatus;
+use super::stop::abandoned;
 
 /// The time limit for a cluster to stop its tasks and end.
 const STOP_TIMEOUT: Duration = Duration::from_mins(2);
@@ -55,13 +57,22 @@ impl Request {
     }
 
     /// Sends the request to the cluster with that port and data directory, or to the only one.
-    pub(super) async fn send(
-        &self,
-        http_port: Option<u16>,
-        dir: Option<&Path>,
-        context: &Context<'_>,
-    ) -> CommandResult {
-        let cluster = find_cluster(http_port, dir).map_err(control_error)?;
+    pub(super) async fn send(&self, args: &DevArgs, context: &Context<'_>) -> CommandResult {
+        let (http_port, dir) = (args.http_port, args.persist.as_deref());
+        let cluster = find_cluster(http_port, dir);
+        if matches!(cluster, Err(ControlError::NoCluster))
+            && let Some(killed) = Abandoned::find(http_port, dir)
+        {
+            if !matches!(self, Self::Stop) {
+                let hint = "One was killed, and its tasks may still run: 'dev stop' ends them.";
+                return Err(control_error(ControlError::NoCluster).hint(hint));
+            }
+            let cluster = abandoned(killed, args, context).await?;
+            report_stop("the tasks of a killed dev cluster", &cluster, context);
+            return Ok(Exit::OK);
+        }
+
+        let cluster = cluster.map_err(control_error)?;
         match self {
             // In this network namespace, its address would be that of another cluster.
             Self::Status | Self::Stop if !cluster.shares_network() => {
@@ -75,11 +86,7 @@ impl Request {
             }
             Self::Stop => {
                 stop(&cluster).await?;
-                let mut text = format!("Stopped the dev cluster at {}", cluster.http_address());
-                if cluster.persist {
-                    text += &format!("; its data is kept in {}", cluster.dir.display());
-                }
-                context.ui.report(&text, &json!(ClusterStatus::without_jobs(&cluster)));
+                report_stop(&format!("the dev cluster at {}", cluster.http_address()), &cluster, context);
             }
             Self::Fault(order) => {
                 let message = send_order(&cluster, order).await.map_err(control_error)?;
@@ -90,6 +97,14 @@ impl Request {
         }
         Ok(Exit::OK)
     }
+}
+
+fn report_stop(subject: &str, cluster: &Record, context: &Context<'_>) {
+    let mut text = format!("Stopped {subject}");
+    if cluster.persist {
+        text += &format!("; its data is kept in {}", cluster.dir.display());
+    }
+    context.ui.report(&text, &json!(ClusterStatus::without_jobs(cluster)));
 }
 
 /// Asks the process of a cluster to stop its tasks and end.

@@ -14,9 +14,9 @@ use model::Timestamp;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::DevArgs;
 use super::job_status::{JobHandle, JobState, JobStatus};
-use super::restart::replace_failed;
+use super::restart::{Tasks, replace_failed, restart};
+use super::{DevArgs, privileges};
 
 /// A job file and its job.
 pub(super) struct JobSource {
@@ -33,6 +33,10 @@ pub(super) struct JobSource {
     pub(super) status: Option<JobStatus>,
     /// Whether the last version had errors.
     pub(super) is_rejected: bool,
+    /// Whether a failed build keeps it from being submitted.
+    pub(super) awaits_build: bool,
+    /// The edited tasks whose restart waits for a build to pass.
+    pub(super) outdated: Tasks,
     pub(super) failures: FailureReporter,
     /// The warnings about the last version, which are not repeated for the next.
     warnings: Vec<String>,
@@ -48,6 +52,8 @@ impl JobSource {
             registered: None,
             status: None,
             is_rejected: false,
+            awaits_build: false,
+            outdated: Tasks::new(),
             failures: FailureReporter::new(args),
             warnings: Vec::new(),
         }
@@ -64,8 +70,12 @@ impl JobSource {
         };
         let global = GlobalArgs { no_color: args.detach, ..GlobalArgs::default() };
 
-        let file = JobFile::load_tracked(&self.path, &flags, &global, context, &mut self.inputs);
-        if let Ok(file) = &file {
+        let mut file = JobFile::load_tracked(&self.path, &flags, &global, context, &mut self.inputs);
+        if let Ok(file) = &mut file {
+            // Simulated nodes claim drivers that this machine lacks.
+            if !args.simulates_nodes() {
+                file.warnings.extend(privileges::warnings(&file.job));
+            }
             self.outline = JobView::deserialize(&file.job).unwrap_or_default();
         }
         self.unsubmitted = Some(file);
@@ -88,16 +98,26 @@ impl JobSource {
         supplied.simple.contains_key(name) || supplied.complex.contains_key(name)
     }
 
-    /// Registers the job. If the file held another job before, that one is stopped.
+    /// Registers the job. If the file held another job before, that one is stopped. `built` are the tasks that have a build.
     pub(super) async fn submit(
         &mut self,
         file: JobFile,
+        built: &Tasks,
         client: &Client,
         context: &Context<'_>,
     ) -> Result<(), CommandError> {
         let failed = |error| CommandError::request("submitting job", &error);
         let job =
             JobHandle { client: file.scope(client), id: file.text("ID").unwrap_or_default().to_owned() };
+
+        // What a kept cluster runs already is older than the build.
+        if self.registered.is_none()
+            && !built.is_empty()
+            && !self.outline.job_type.ends_with("batch")
+            && let Err(error) = restart(&job, built).await
+        {
+            context.ui.error(&CommandError::request("restarting tasks", &error));
+        }
 
         let request = RegisterRequest {
             job: file.job,

@@ -3,16 +3,19 @@
 //! `serve` owns the cluster, and `project` the loop that submits job files and reacts to edits.
 
 mod args;
+mod build;
 mod control;
 mod detach;
 mod disks;
 mod job_source;
 mod job_status;
 mod output;
+mod privileges;
 mod project;
 mod restart;
 mod serve;
 mod status;
+mod stop;
 mod watch;
 
 pub(crate) use args::DevArgs;

@@ -7,14 +7,16 @@ use std::time::{Duration, Instant};
 use api::Client;
 use frontend::job_file::JobFile;
 use frontend::{CommandError, Context};
+use model::JobKey;
 use serde_json::json;
 
 use super::DevArgs;
+use super::build::Build;
 use super::job_source::{FailureReporter, JobSource};
 use super::job_status::{JobState, JobStatus};
 use super::output::Output;
 use super::restart::{RestartRule, Tasks, restart};
-use super::watch::{Changes, MAX_ENTRIES, Watcher};
+use super::watch::{Changes, Exclusions, MAX_ENTRIES, Watcher};
 
 /// Time between two readings of the jobs while one of them starts.
 const STARTING_POLL: Duration = Duration::from_millis(100);
@@ -30,10 +32,17 @@ pub(super) struct Project<'a> {
     output: &'a Output<'a>,
     sources: Vec<JobSource>,
     rules: Vec<RestartRule>,
+    builds: Vec<Build>,
     watcher: Watcher,
     /// Whether each file waits for those before it. With `depends_on` the jobs have an order of their own.
     is_sequential: bool,
     pause: Duration,
+}
+
+/// A change below a watched path, with the tasks of one job that it restarts.
+struct Edit {
+    file: PathBuf,
+    tasks: Tasks,
 }
 
 impl<'a> Project<'a> {
@@ -49,7 +58,11 @@ impl<'a> Project<'a> {
             output,
             sources: args.jobs.iter().map(|path| JobSource::new(path, args)).collect(),
             rules: args.watch_paths.iter().map(|flag| RestartRule::parse(flag)).collect::<Result<_, _>>()?,
-            watcher: Watcher::new(args.persist.clone()),
+            builds: args.builds.iter().map(|flag| Build::parse(flag)).collect::<Result<_, _>>()?,
+            watcher: Watcher::new(Exclusions {
+                data_dir: args.persist.clone(),
+                patterns: args.watch_ignores.iter().map(PathBuf::from).collect(),
+            }),
             is_sequential: true,
             pause: STARTING_POLL,
         };
@@ -62,7 +75,7 @@ impl<'a> Project<'a> {
         match project.sources.iter().find_map(|source| source.unsubmitted.as_ref()?.as_ref().err()) {
             Some(error) if args.detach => return Err(error.clone()),
             Some(_) => {}
-            None => project.check_flags()?,
+            None => project.check_targets().and(project.check_variables())?,
         }
         Ok(project)
     }
@@ -80,9 +93,22 @@ impl<'a> Project<'a> {
         self.sources.iter().filter_map(|source| source.status.as_ref())
     }
 
-    /// Tells whether the last version of some file was not accepted.
+    /// Tells whether the last version of some file was not accepted, or could not be built.
     pub(super) fn has_errors(&self) -> bool {
-        self.sources.iter().any(|source| source.is_rejected)
+        self.sources.iter().any(|source| source.is_rejected || source.awaits_build)
+    }
+
+    /// Returns the jobs in the order of their files, unless `depends_on` gives them another.
+    pub(super) fn start_order(&self) -> Vec<JobKey> {
+        let jobs = self.statuses().filter(|_| self.is_sequential);
+        jobs.map(|job| JobKey::new(job.namespace.as_str(), job.id.as_str())).collect()
+    }
+
+    /// Runs every build, in the order of the flags.
+    pub(super) async fn build_all(&mut self) {
+        for build in &mut self.builds {
+            build.run(self.output).await;
+        }
     }
 
     /// Takes steps without end.
@@ -100,7 +126,9 @@ impl<'a> Project<'a> {
 
         if let Ok(changes) = tokio::time::timeout(self.pause, self.watcher.next()).await {
             self.reload_files(&changes);
-            self.restart_tasks(&changes).await;
+            let edits = self.edits(&changes);
+            self.rebuild(&edits).await;
+            self.restart_tasks(edits).await;
             self.pause = STARTING_POLL;
         } else {
             let start = Instant::now();
@@ -118,9 +146,12 @@ impl<'a> Project<'a> {
         let mut earlier_have_settled = true;
         for source in &mut self.sources {
             let is_due = earlier_have_settled || !self.is_sequential || source.registered.is_some();
-            if let Some(file) = source.unsubmitted.take_if(|_| is_due) {
+            let is_readable = matches!(source.unsubmitted, Some(Ok(_)));
+            source.awaits_build = is_readable && !unbuilt(&self.builds, source).is_empty();
+            if let Some(file) = source.unsubmitted.take_if(|_| is_due && !source.awaits_build) {
                 self.output.say(&format!("Running {}", source.path), "Run", json!({ "File": source.path }));
-                let outcome = async { source.submit(file?, client, self.context).await }.await;
+                let built = self.builds.iter().flat_map(|build| build.tasks(&source.outline)).collect();
+                let outcome = async { source.submit(file?, &built, client, self.context).await }.await;
                 source.is_rejected = outcome.is_err();
                 match outcome {
                     Ok(()) => {}
@@ -134,7 +165,8 @@ impl<'a> Project<'a> {
         }
     }
 
-    fn check_flags(&self) -> Result<(), CommandError> {
+    /// Checks that each `-watch-path` and `-build` has an effect.
+    fn check_targets(&self) -> Result<(), CommandError> {
         for rule in &self.rules {
             let path = rule.path.display();
             if self.watcher.is_truncated(&rule.path) {
@@ -150,6 +182,15 @@ impl<'a> Project<'a> {
             }
         }
 
+        let is_unused =
+            |build: &&Build| self.sources.iter().all(|source| build.tasks(&source.outline).is_empty());
+        if let Some(Build { target, .. }) = self.builds.iter().find(is_unused) {
+            return Err(CommandError::usage(format!("-build: no job, group or task is called {target:?}")));
+        }
+        Ok(())
+    }
+
+    fn check_variables(&self) -> Result<(), CommandError> {
         let mut names = self.args.vars.iter().filter_map(|flag| Some(flag.split_once('=')?.0));
         match names.find(|name| !self.sources.iter().any(|source| source.takes_variable(name))) {
             Some(name) => {
@@ -172,10 +213,17 @@ impl<'a> Project<'a> {
                 source.load(self.args, self.context);
             }
         }
+        // A task may have been renamed.
+        if self.sources.iter().any(|source| matches!(source.unsubmitted, Some(Ok(_))))
+            && let Err(error) = self.check_targets()
+        {
+            self.context.ui.warn(&format!("Warning: {}", error.message));
+        }
         self.watch_inputs();
     }
 
-    async fn restart_tasks(&mut self, changes: &Changes) {
+    /// Returns the edit of each source's code, if there was one.
+    fn edits(&self, changes: &Changes) -> Vec<Option<Edit>> {
         // Editing a job file is no reason to restart what it leaves unchanged, and neither is our own redirected output.
         let own_files =
             self.args.jobs.iter().map(String::as_str).chain(["/dev/stdout", "/dev/stderr"]).map(Path::new);
@@ -184,8 +232,12 @@ impl<'a> Project<'a> {
         let is_source_code =
             |file: &&PathBuf| !file.canonicalize().is_ok_and(|file| own_files.contains(&file));
 
-        for source in &mut self.sources {
+        let edit_of = |source: &JobSource| {
             let (mut tasks, mut cause) = (Tasks::new(), None);
+            // Saving a job file gives its failed builds another try.
+            if let Some(input) = source.inputs.iter().find(|input| changes.contains_key(*input)) {
+                (tasks, cause) = (unbuilt(&self.builds, source), Some(input));
+            }
             for rule in &self.rules {
                 let file = changes.get(&rule.path).and_then(|files| files.iter().find(is_source_code));
                 let matching = rule.tasks(&source.outline);
@@ -194,7 +246,35 @@ impl<'a> Project<'a> {
                     cause = file;
                 }
             }
-            let (Some(job), Some(file)) = (&source.registered, cause) else { continue };
+            Some(Edit { file: cause?.clone(), tasks })
+        };
+        self.sources.iter().map(edit_of).collect()
+    }
+
+    /// Runs the builds of edited tasks.
+    async fn rebuild(&mut self, edits: &[Option<Edit>]) {
+        for build in &mut self.builds {
+            let is_due = self.sources.iter().zip(edits).any(|(source, edit)| {
+                edit.as_ref().is_some_and(|edit| !edit.tasks.is_disjoint(&build.tasks(&source.outline)))
+            });
+            if is_due {
+                build.run(self.output).await;
+            }
+        }
+    }
+
+    /// Restarts edited tasks. Those whose build has failed wait until it passes.
+    async fn restart_tasks(&mut self, edits: Vec<Option<Edit>>) {
+        let Some(any_file) = edits.iter().flatten().next().map(|edit| edit.file.clone()) else { return };
+        for (source, edit) in self.sources.iter_mut().zip(edits) {
+            let Some(job) = &source.registered else { continue };
+            let file = edit.as_ref().map_or(&any_file, |edit| &edit.file).clone();
+            source.outdated.extend(edit.into_iter().flat_map(|edit| edit.tasks));
+            let unbuilt = unbuilt(&self.builds, source);
+            let tasks: Tasks = source.outdated.extract_if(.., |task| !unbuilt.contains(task)).collect();
+            if tasks.is_empty() {
+                continue;
+            }
 
             let file = file.to_string_lossy();
             let names: Vec<String> = tasks.iter().map(|(group, task)| format!("{group}.{task}")).collect();
@@ -230,7 +310,12 @@ impl<'a> Project<'a> {
     }
 }
 
+/// Returns the tasks of a source whose last build has failed.
+fn unbuilt(builds: &[Build], source: &JobSource) -> Tasks {
+    builds.iter().filter(|build| build.has_failed).flat_map(|build| build.tasks(&source.outline)).collect()
+}
+
 fn is_settled(source: &JobSource) -> bool {
     let has_started = source.status.as_ref().is_some_and(|status| status.state != JobState::Starting);
-    source.unsubmitted.is_none() && (source.registered.is_none() || has_started)
+    (source.unsubmitted.is_none() || source.awaits_build) && (source.registered.is_none() || has_started)
 }

@@ -34,16 +34,21 @@ impl RestartRule {
 
     /// Returns the tasks of a job that the rule restarts.
     pub(super) fn tasks(&self, job: &JobView) -> Tasks {
-        let mut tasks = Tasks::new();
-        for group in &job.task_groups {
-            let matching = group.tasks.iter().filter(|task| match &self.target {
-                Some(target) => [&job.id, &group.name, &task.name].contains(&target),
-                None => !job.job_type.ends_with("batch"),
-            });
-            tasks.extend(matching.map(|task| (group.name.clone(), task.name.clone())));
-        }
-        tasks
+        tasks_called(self.target.as_ref(), job)
     }
+}
+
+/// Returns the tasks of a job, group or task with this name. Without a name, those of any job but batch work.
+pub(super) fn tasks_called(name: Option<&String>, job: &JobView) -> Tasks {
+    let mut tasks = Tasks::new();
+    for group in &job.task_groups {
+        let matching = group.tasks.iter().filter(|task| match name {
+            Some(name) => [&job.id, &group.name, &task.name].contains(&name),
+            None => !job.job_type.ends_with("batch"),
+        });
+        tasks.extend(matching.map(|task| (group.name.clone(), task.name.clone())));
+    }
+    tasks
 }
 
 /// Restarts tasks in place. Those that have crashed start at once, since the edit may be the fix.

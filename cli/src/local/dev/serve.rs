@@ -8,8 +8,11 @@ use std::time::{Duration, Instant};
 
 use agent::dev::owner::Record;
 use agent::dev::{DevCluster, DevReport};
+use agent::{AgentError, HostError};
+use api::{Client, Query};
 use frontend::logs::{Labels, Prefixes, Selection, follow_tasks};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, contexts};
+use serde::de::IgnoredAny;
 use serde_json::json;
 use telemetry::log;
 use tokio::sync::Notify;
@@ -18,7 +21,7 @@ use super::job_status::JobState;
 use super::output::Output;
 use super::project::Project;
 use super::status::{ClusterStatus, connect};
-use super::{DevArgs, detach};
+use super::{DevArgs, detach, stop};
 use crate::runtime;
 
 /// The longest time that `-detach` waits for jobs. A dependency may never come.
@@ -29,7 +32,7 @@ pub(super) fn run(args: &DevArgs, context: &Context<'_>) -> CommandResult {
     let output = Output { ui: context.ui, prints_events: Cell::new(!args.detach) };
     let project = Project::load(args, context, &output)?;
 
-    let options = args.options(context)?;
+    let options = args.options(args.persist.clone(), context)?;
     log::start(&options.config.log_settings().map_err(CommandError::caused_by)?)
         .map_err(CommandError::caused_by)?;
     for note in options.config.notes.iter().cloned().chain(options.config.gap_warnings()) {
@@ -37,11 +40,21 @@ pub(super) fn run(args: &DevArgs, context: &Context<'_>) -> CommandResult {
     }
 
     runtime::many_threads()?.block_on(async {
-        let cluster = DevCluster::start(options).await.map_err(CommandError::caused_by)?;
+        let cluster = DevCluster::start(options).await.map_err(start_error)?;
         let (record, report) = (cluster.record().clone(), cluster.report().clone());
         let session = Session { args, context, output: &output, record, report, detached: Notify::new() };
         Box::pin(session.serve(cluster, project)).await
     })
+}
+
+fn start_error(error: AgentError) -> CommandError {
+    let is_port_taken = matches!(error, AgentError::Host(HostError::Port { .. }));
+    let error = CommandError::caused_by(error);
+    if is_port_taken {
+        error.hint("Choose another port with -http-port, and point other commands to it with NOMAD_ADDR.")
+    } else {
+        error
+    }
 }
 
 /// A started cluster, as the command sees it.
@@ -70,7 +83,7 @@ impl Session<'_> {
 
         self.context.ui.print("\n==> Stopping every task");
         tokio::select! {
-            () = cluster.shutdown() => {}
+            () = stop::shut_down(cluster, project.start_order(), self.context.ui) => {}
             never = logs => match never {},
         }
         self.output.say("Stopped", "Stopped", json!({}));
@@ -87,7 +100,8 @@ impl Session<'_> {
             self.context.ui.warn(&notice);
         }
 
-        let client = connect(&self.record, self.context)?;
+        let client = self.client_for_jobs().await?;
+        project.build_all().await;
         project.submit_due(&client).await;
         resume_scheduling();
 
@@ -106,6 +120,34 @@ impl Session<'_> {
         let watching = if self.args.watches() { "Watching for changes. " } else { "" };
         self.context.ui.print(&format!("{watching}Press Ctrl-C to stop every task and end the cluster."));
         Ok(project.follow(&client).await)
+    }
+
+    /// Connects to the cluster. A region or namespace that it lacks was exported for another cluster, and is ignored.
+    async fn client_for_jobs(&self) -> Result<Client, CommandError> {
+        let mut client = connect(&self.record, self.context)?;
+        let ignore = |variable: &str, value: &str| {
+            self.context.ui.warn(&format!(
+                "Ignoring {variable}={value}, which this cluster does not have. Unset it for other commands."
+            ));
+        };
+
+        let regions: Vec<&str> = self.report.regions.iter().map(|region| region.name.as_str()).collect();
+        if let Some(region) = client.config().region.as_deref().filter(|region| !regions.contains(region)) {
+            ignore("NOMAD_REGION", region);
+            client = client.scoped(regions.first().copied(), None);
+        }
+        if let Some(namespace) = &client.config().namespace {
+            let path = format!("/v1/namespace/{}", api::segment(namespace));
+            if client
+                .get::<IgnoredAny>(&path, Query::default())
+                .await
+                .is_err_and(|error| error.status() == Some(404))
+            {
+                ignore("NOMAD_NAMESPACE", namespace);
+                client = client.scoped(None, Some("default"));
+            }
+        }
+        Ok(client)
     }
 
     /// Gives the caller its verdict, and returns the log. The cluster stays even if a job has failed, so that one can look into it.

@@ -12,6 +12,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use text::matches_wildcard;
+
 pub(super) const MAX_ENTRIES: usize = 100_000;
 const SCAN_INTERVAL: Duration = Duration::from_millis(100);
 /// The pause after a scan is at least this many times as long as the scan.
@@ -50,24 +52,45 @@ struct Burst {
     last_change: Instant,
 }
 
+/// The parts of watched directories that are left out, beyond the files of common tools.
+pub(super) struct Exclusions {
+    /// The cluster's own data, which changes all the time.
+    pub(super) data_dir: Option<PathBuf>,
+    /// Those of `-watch-ignore`.
+    pub(super) patterns: Vec<PathBuf>,
+}
+
+impl Exclusions {
+    /// Whether the last components of a path match those of a pattern.
+    fn matches(&self, path: &Path) -> bool {
+        self.patterns.iter().any(|pattern| {
+            let mut names = path.iter().rev().map(|name| name.to_string_lossy());
+            let mut parts = pattern.iter().rev().filter(|part| *part != ".").peekable();
+            parts.peek().is_some()
+                && parts.all(|part| {
+                    names.next().is_some_and(|name| matches_wildcard(&part.to_string_lossy(), &name))
+                })
+        })
+    }
+}
+
 /// Watches files and directories.
 pub(super) struct Watcher {
     trees: BTreeMap<PathBuf, Tree>,
-    /// The cluster's own data, which changes all the time.
-    excluded: Option<PathBuf>,
+    excluded: Exclusions,
     burst: Option<Burst>,
     next_scan: Instant,
 }
 
 impl Watcher {
-    pub(super) fn new(excluded: Option<PathBuf>) -> Self {
+    pub(super) fn new(excluded: Exclusions) -> Self {
         Self { trees: BTreeMap::new(), excluded, burst: None, next_scan: Instant::now() }
     }
 
     /// Watches a path from now on. It need not exist.
     pub(super) fn add(&mut self, path: &Path) {
         self.trees.entry(path.to_owned()).or_insert_with(|| {
-            let snapshot = Snapshot::take(path, self.excluded.as_deref());
+            let snapshot = Snapshot::take(path, &self.excluded);
             Tree { reported: snapshot.clone(), latest: snapshot }
         });
     }
@@ -93,7 +116,7 @@ impl Watcher {
 
     fn scan(&mut self, now: Instant) -> Changes {
         for (path, tree) in &mut self.trees {
-            let snapshot = Snapshot::take(path, self.excluded.as_deref());
+            let snapshot = Snapshot::take(path, &self.excluded);
             if snapshot != tree.latest {
                 tree.latest = snapshot;
                 self.burst.get_or_insert(Burst { start: now, last_change: now }).last_change = now;
@@ -121,9 +144,10 @@ impl Tree {
 }
 
 impl Snapshot {
-    fn take(root: &Path, excluded: Option<&Path>) -> Self {
+    fn take(root: &Path, exclusions: &Exclusions) -> Self {
         let identity = |metadata: &Metadata| (metadata.dev(), metadata.ino());
-        let excluded = excluded.and_then(|dir| dir.metadata().ok()).as_ref().map(identity);
+        let excluded =
+            exclusions.data_dir.as_ref().and_then(|dir| dir.metadata().ok()).as_ref().map(identity);
 
         let mut files = BTreeMap::new();
         let mut unvisited = vec![root.to_owned()];
@@ -135,7 +159,7 @@ impl Snapshot {
             } else if path == root || !(path.is_symlink() || Some(identity(&metadata)) == excluded) {
                 let entries = fs::read_dir(&path).into_iter().flatten().flatten().take(MAX_ENTRIES);
                 let watched = entries.filter(|entry| !is_ignored(&entry.file_name().to_string_lossy()));
-                unvisited.extend(watched.map(|entry| entry.path()));
+                unvisited.extend(watched.map(|entry| entry.path()).filter(|path| !exclusions.matches(path)));
             }
         }
         Self { files, is_truncated: !unvisited.is_empty() }
@@ -161,7 +185,8 @@ mod tests {
     impl Fixture {
         fn watching(name: &str) -> Self {
             let dir = tempfile::tempdir().unwrap();
-            let watcher = Watcher::new(Some(dir.path().join("src/state")));
+            let patterns = ["*.sqlite3*", "./src/dist/", ""].map(PathBuf::from).into();
+            let watcher = Watcher::new(Exclusions { data_dir: Some(dir.path().join("src/state")), patterns });
             let mut fixture = Self { dir, watcher, now: Instant::now() };
             fixture.write("src/app.py");
             fixture.watcher.add(&fixture.dir.path().join(name));
@@ -219,6 +244,15 @@ mod tests {
         fixture.rename("src", "old");
         assert_eq!(fixture.reports(10), [1]);
         fixture.write("src/app.py");
+        assert_eq!(fixture.reports(10), [1]);
+    }
+
+    #[test]
+    fn a_pattern_matches_the_end_of_a_path() {
+        let mut fixture = Fixture::watching("src");
+        for name in ["db.sqlite3", "data/db.sqlite3-wal", "dist/app.js", "lib/dist/watched.js"] {
+            fixture.write(&format!("src/{name}"));
+        }
         assert_eq!(fixture.reports(10), [1]);
     }
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, ConfigError};
-use client::{DiskStore, SharedHost, ShutdownMode};
+use client::{DevNetworks, DiskStore, SharedHost, ShutdownMode};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use model::JobKind;
@@ -121,6 +121,11 @@ pub(super) struct Stage {
     pub(super) config: AgentConfig,
     pub(super) dir: PathBuf,
     pub(super) pid: u32,
+    /// The number in the names of its networks.
+    pub(super) id: u32,
+    pub(super) docker_networks: DevNetworks,
+    /// The endpoint of the user's Docker context.
+    pub(super) docker_context: Option<String>,
     pub(super) host: SharedHost,
     pub(super) persist: bool,
     /// Whether servers start without scheduling. A kept cluster waits for all its clients, or the first one back would get
@@ -255,9 +260,9 @@ impl Stage {
         client.shared_host = (self.clients > 1).then(|| self.host.clone());
         // The first client has all devices, so that a task can still get several.
         client.devices.withheld = actor.number > 0;
-        let cluster = if self.persist { network::lasting_id(&self.dir) } else { self.pid };
-        network::configure(&mut client, cluster, actor.number);
-        set_driver_defaults(&mut client.drivers, &config);
+        network::configure(&mut client, self.id, actor.number);
+        client.dev_networks = Some(self.docker_networks.clone());
+        set_driver_defaults(&mut client.drivers, &config, self.docker_context.clone());
         client.ephemeral = !self.persist;
         client.disks = Some(DiskStore { dir: self.dir.clone(), persists: self.persist });
         client.eager_checks = true;

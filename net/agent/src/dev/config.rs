@@ -114,8 +114,23 @@ pub fn load_config(paths: &[PathBuf]) -> Result<AgentConfig, ConfigError> {
     Ok(config)
 }
 
+/// Returns the endpoint of the user's Docker context, unless the configuration names one.
+pub(super) fn docker_context(config: &AgentConfig) -> Option<String> {
+    if config.written.contains("plugin.docker.config.endpoint") {
+        return None;
+    }
+    client::docker_context_endpoint(|name| std::env::var(name).ok()).unwrap_or_else(|error| {
+        tracing::warn!("{error}, so containers run on the default daemon; set DOCKER_HOST to choose another");
+        None
+    })
+}
+
 /// Opens the drivers up for a laptop, except where the configuration has its own say.
-pub(super) fn set_driver_defaults(drivers: &mut DriverSettings, config: &AgentConfig) {
+pub(super) fn set_driver_defaults(
+    drivers: &mut DriverSettings,
+    config: &AgentConfig,
+    docker_context: Option<String>,
+) {
     let is_set = |key: &str| config.written.contains(&format!("plugin.{key}"));
     if !is_set("raw_exec") {
         drivers.set("raw_exec", RawExecSettings::default());
@@ -128,6 +143,8 @@ pub(super) fn set_driver_defaults(drivers: &mut DriverSettings, config: &AgentCo
     drivers.change("docker", |docker: &mut DockerSettings| {
         docker.volumes |= !is_set("docker.config.volumes.enabled");
         docker.remove_images &= is_set("docker.config.gc.image");
+        docker.prefers_local_images = true;
+        docker.endpoint = docker.endpoint.take().or(docker_context);
     });
     if !is_set("podman.config.volumes.enabled") && !is_set("nomad-driver-podman.config.volumes.enabled") {
         drivers.change("podman", |podman: &mut PodmanSettings| podman.containers.volumes = true);

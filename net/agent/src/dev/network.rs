@@ -4,6 +4,8 @@ use std::net::Ipv4Addr;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
+/// The directory in a cluster's own where its Docker networks are recorded.
+pub(super) const DOCKER_NETWORKS: &str = "docker-networks";
 const LOOPBACK: &str = "lo";
 const FIRST_SUBNET: Ipv4Addr = Ipv4Addr::new(172, 26, 80, 0);
 /// The bridges of dev clusters, Docker and Podman.

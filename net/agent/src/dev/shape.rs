@@ -81,10 +81,18 @@ impl LastRun {
             .map_err(|source| HostError::File { path, source })
     }
 
+    /// Whether the cluster in a directory has started, and has not stopped its tasks since.
+    pub(super) fn was_cut_short(dir: &Path) -> bool {
+        Self::saved(dir).is_some_and(|run| !run.stopped)
+    }
+
+    fn saved(dir: &Path) -> Option<Self> {
+        serde_json::from_slice(&fs::read(dir.join(FILE)).ok()?).ok()
+    }
+
     /// Earlier versions saved nothing. Their shape follows from the agents' directories, given the number of regions.
     fn read(dir: &Path, regions: usize) -> Option<Self> {
-        let saved: Option<Self> =
-            fs::read(dir.join(FILE)).ok().and_then(|json| serde_json::from_slice(&json).ok());
+        let saved = Self::saved(dir);
         let regions = saved.as_ref().map_or(regions, |saved| saved.shape.regions);
         let count = |role: &str| {
             let agents = (0..MAX_AGENTS).take_while(|number| dir.join(format!("{role}-{number}")).is_dir());

@@ -4,11 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use client::{Roots, ShutdownMode, sweep_leftovers};
+use client::{DevNetworks, ShutdownMode};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
-use model::NodeStatus;
+use model::{JobKey, NodeStatus};
 use server::{Server, WorkerSettings};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -18,11 +18,14 @@ use trust::certificates;
 use wire::{Region, Role};
 
 use super::actor::{self, Actor, Stage, cgroup};
+use super::config::docker_context;
 use super::folder;
-use super::network::bridge;
+use super::leftovers::{clean, sweep};
+use super::network::{DOCKER_NETWORKS, lasting_id};
 use super::shape::{LastRun, Shape};
 use super::sim_runtime::SimRuntime;
 use super::suspend::suspend;
+use super::tasks::Tasks;
 use crate::dev::owner::{self, Record};
 use crate::dev::socket::PendingOrder;
 use crate::dev::{DevOptions, MAX_REGIONS};
@@ -98,11 +101,11 @@ impl DevCluster {
         let started = Instant::now();
         // First of all, so that nothing was touched when the port is taken.
         let http = ports::listen(&format!("127.0.0.1:{}", options.http_port)).await?;
-        let swept = sweep().await;
+        let swept = sweep(options.persist.as_deref()).await;
         let mut cluster = Self::prepare(&options, swept)?;
         let result = cluster.assemble(&options, http).await;
         if let Err(error) = result {
-            cluster.shutdown().await;
+            cluster.shutdown(Vec::new()).await;
             return Err(error);
         }
         cluster.report.ready_after = started.elapsed();
@@ -124,7 +127,7 @@ impl DevCluster {
             None => temp_dir.join(name),
         };
         if options.persist.is_some() {
-            make_passable_dir(&dir)?;
+            make_kept_dir(&dir)?;
         } else {
             make_temporary_dir(&dir)?;
         }
@@ -172,7 +175,11 @@ impl DevCluster {
     }
 
     async fn assemble(&mut self, options: &DevOptions, http: TcpListener) -> Result<(), AgentError> {
+        let id = if self.record.persist { lasting_id(&self.record.dir) } else { self.record.pid };
         let stage = self.stage.insert(Stage {
+            id,
+            docker_networks: DevNetworks::new(id, self.record.dir.join(DOCKER_NETWORKS)),
+            docker_context: docker_context(&options.config),
             ca: certificates::new_ca()?,
             dir: self.record.dir.clone(),
             host: client::SharedHost::default(),
@@ -333,8 +340,14 @@ impl DevCluster {
         }
     }
 
-    /// Stops every task and agent, and removes everything unless it is to persist.
-    pub fn shutdown(mut self) -> LocalBoxFuture<'static, ()> {
+    /// Returns a handle of its tasks, which lasts through the shutdown.
+    #[must_use]
+    pub fn tasks(&self) -> Tasks {
+        Tasks(self.actors.iter().filter_map(|actor| actor.agent.as_ref()?.client.clone()).collect())
+    }
+
+    /// Stops every task and agent, and removes everything unless it is to persist. The jobs of `start_order` stop in reverse.
+    pub fn shutdown(mut self, start_order: Vec<JobKey>) -> LocalBoxFuture<'static, ()> {
         Box::pin(async move {
             // Tasks are stopped by way of the servers, which a bad network would keep from hearing of it.
             self.actors.iter().filter(|one| one.agent.is_some()).for_each(|one| one.faults.heal());
@@ -346,6 +359,7 @@ impl DevCluster {
                 let actors = self.actors.iter().filter(|actor| actor.region.as_str() == region.name);
                 suspend(&actors.filter_map(Actor::server).collect::<Vec<_>>()).await;
             }
+            self.tasks().stop_dependents(&start_order).await;
 
             let (servers, clients): (Vec<Actor>, Vec<Actor>) =
                 std::mem::take(&mut self.actors).into_iter().partition(|actor| actor.role == Role::Server);
@@ -366,7 +380,7 @@ impl DevCluster {
                 }
                 stopping.join_all().await;
             }
-            // The block takes only the fields that it names, and the fleet needs its threads until here.
+            // The fleet needs its threads until here.
             drop(self.sim_runtime);
             self.tasks.shutdown().await;
             if let Some(Err(error)) =
@@ -377,6 +391,16 @@ impl DevCluster {
             clean(&self.record).await;
         })
     }
+}
+
+/// Makes the directory of a persistent cluster. It holds keys, so git is told to ignore it, unless the user has files there too.
+fn make_kept_dir(dir: &Path) -> Result<(), HostError> {
+    make_passable_dir(dir)?;
+    if fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_none()) {
+        let path = dir.join(".gitignore");
+        fs::write(&path, "*\n").map_err(|source| HostError::File { path, source })?;
+    }
+    Ok(())
 }
 
 fn gossips(actors: &[Actor]) -> impl Iterator<Item = (&Actor, &Gossip)> {
@@ -408,44 +432,6 @@ async fn start_simulated(
     let count = u32::try_from(options.simulated()).unwrap_or(u32::MAX);
     let machines = options.sim_fleet.clone();
     Ok(runtime.start(FleetOptions { first: 0, count, machines, region, servers }, credentials).await?)
-}
-
-/// Removes what killed predecessors left; returns how many there were.
-async fn sweep() -> usize {
-    let orphans = owner::orphans();
-    for record in &orphans {
-        clean(record).await;
-    }
-    orphans.len()
-}
-
-/// Ends the tasks of a cluster whose agents are gone and removes its files.
-async fn clean(record: &Record) {
-    let roots = |(number, ((state_dir, alloc_dir), cgroup)): (usize, (&(PathBuf, PathBuf), &String))| Roots {
-        state_dir: state_dir.clone(),
-        alloc_dir: alloc_dir.clone(),
-        cgroup_parent: Some(cgroup.clone()),
-        bridge: Some(bridge(record.pid, number)),
-    };
-    let persist = record.persist;
-    if !persist {
-        for roots in record.clients.iter().zip(&record.cgroups).enumerate().map(roots) {
-            // The rest is worth removing whatever happens to a part of it.
-            let swept = tokio::task::spawn_blocking(move || sweep_leftovers(&roots)).await;
-            tracing::debug!(?swept, "swept");
-        }
-        remove(&record.dir);
-    }
-    // Without its record nobody looks for it again.
-    let _ = fs::remove_file(record.socket());
-    let _ = fs::remove_file(record.log());
-    let _ = fs::remove_file(record.path());
-}
-
-fn remove(dir: &Path) {
-    if let Err(error) = client::remove_tree(dir) {
-        tracing::warn!(dir = %dir.display(), %error, "cannot remove the directory of a dev cluster");
-    }
 }
 
 /// Memory of the host in MB.

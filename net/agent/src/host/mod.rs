@@ -12,4 +12,4 @@ pub(crate) mod signals;
 pub(crate) mod task_unit;
 pub(crate) mod tls_files;
 
-pub(crate) use error::HostError;
+pub use error::HostError;
