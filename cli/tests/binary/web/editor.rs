@@ -173,5 +173,6 @@ pub(super) fn warns_of_a_newer_version() {
     browser.eval("void (window.confirm = () => true)");
     browser.click("Run");
     site.await_value("/v1/job/web", "/TaskGroups/0/Meta/tag", "first");
-    browser.assert_clean(&[]);
+    // The stored file is parsed for its counts, which the server refuses because of `file()`.
+    browser.assert_clean(&["/v1/jobs/parse"]);
 }
