@@ -52,3 +52,9 @@ fn the_first_seeds_with_wrong_clocks_keep_every_promise() {
         assert_eq!(violation, None, "repeat with: cargo xtask sim --world clocks --seed {seed}");
     }
 }
+
+/// The deployment is promoted for the sake of another canary, and the old allocation fails before it is updated.
+#[test]
+fn a_dead_canary_does_not_take_over_the_disk_of_its_instance() {
+    assert_eq!(run(920_376, Clocks::Wrong, false).violation, None);
+}

@@ -25,12 +25,35 @@ pub fn unclaimed_disks<'a, I: Iterator<Item = &'a Arc<Alloc>>>(job: &Job, allocs
 
 /// Returns the last interrupted allocation of one instance, unless another has taken over since.
 fn unclaimed_disk<'a>(allocs: &[&'a Arc<Alloc>]) -> Option<&'a Arc<Alloc>> {
+    if let Some(survivor) =
+        allocs.iter().find(|alloc| may_be_unclaimed(alloc) && has_outlived_canaries(alloc, allocs))
+    {
+        return Some(survivor);
+    }
+
     let last =
         *allocs.iter().filter(|alloc| may_be_unclaimed(alloc)).max_by_key(|alloc| took_over_at(alloc))?;
     // A promoted canary can be older than the allocations of the version that it replaced.
     let has_given_way = |other: &Alloc| other.is_terminal() && other.job.version < last.job.version;
     let has_taken_over = |other: &Alloc| took_over_at(other) > took_over_at(last) && !has_given_way(other);
     (!allocs.iter().any(|other| has_taken_over(other))).then_some(last)
+}
+
+/// Whether all later allocations of an instance were canaries that failed beside this one.
+///
+/// A promotion takes the mark from dead canaries too, so they are recognised by their history.
+fn has_outlived_canaries(alloc: &Alloc, allocs: &[&Arc<Alloc>]) -> bool {
+    let has_failed_beside = |other: &Alloc| {
+        let is_unproven = other.health.is_some_and(|health| {
+            health.healthy != Some(true) && health.modify_index.max(other.create_index) < alloc.modify_index
+        });
+        is_unproven && other.is_terminal() && other.job.version > alloc.job.version
+    };
+    let mut later = allocs
+        .iter()
+        .filter(|other| other.id != alloc.id && took_over_at(other) >= took_over_at(alloc))
+        .peekable();
+    alloc.next.is_none() && later.peek().is_some() && later.all(|other| has_failed_beside(other))
 }
 
 /// The part of [`unclaimed_disks`] that needs no look at other allocations.
