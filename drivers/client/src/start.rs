@@ -180,6 +180,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
         tasks.spawn(node::refresh::announce_conditions(Arc::clone(shared)).boxed());
         tasks.spawn(network::keep_guards(Arc::clone(shared)).boxed());
         tasks.spawn(network::dev::keep_reachable(Arc::clone(shared)).boxed());
+        tasks.spawn(network::dev::watch_holders(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(dns::run(Arc::clone(shared)).boxed());
         tasks.spawn(usage::run(Arc::clone(shared)).boxed());
         tasks.spawn(consul::run(Arc::clone(shared), inbox.clone()).boxed());

@@ -114,8 +114,8 @@ impl NetworkRequest {
 
 /// Whether a task outside a group network is a container in its engine's default network.
 fn is_in_engine_network(task: &Task) -> bool {
-    let mode = task.config.as_ref().and_then(|config| config.entries()?.get("network_mode")?.as_str());
-    matches!(&*task.driver, "docker" | "podman") && matches!(mode, None | Some("" | "bridge" | "default"))
+    matches!(&*task.driver, "docker" | "podman")
+        && matches!(task.network_mode(), None | Some("bridge" | "default"))
 }
 
 /// Returns the arguments that tell CNI plugins whose network they make, except for values that `CNI_ARGS` cannot hold.

@@ -11,8 +11,7 @@ use crate::shared::Shared;
 
 /// Whether a task is a Docker container that has not chosen a network.
 pub(crate) fn joins_dev_network(task: &Task) -> bool {
-    let mode = task.config.as_ref().and_then(|config| config.entries()?.get("network_mode")?.as_str());
-    task.driver == "docker" && mode.is_none_or(str::is_empty)
+    task.driver == "docker" && task.network_mode().is_none()
 }
 
 /// Returns a task's place in the network; none if it is not in one.

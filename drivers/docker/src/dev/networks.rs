@@ -18,6 +18,7 @@ use super::names::{self, HOST_NAME};
 use crate::address::Address;
 use crate::api::{Call, Error};
 use crate::daemon::{Connection, Daemon, Unreachable, is_missing, reason};
+use crate::exit::{ContainerState, nanoseconds};
 use crate::record::Records;
 use crate::tasks::AGAIN;
 use crate::{DockerSettings, container, network, pause};
@@ -178,6 +179,21 @@ impl Networks {
             connection.api.get(&format!("/networks/{network}")).await.map(|_| false)
         };
         has_ended.unwrap_or_else(|error| is_missing(&error))
+    }
+
+    /// Whether a task runs in a network that its pause container has left, by ending or by a restart.
+    pub async fn is_cut_off(&self, task: &TaskId) -> bool {
+        let Ok(connection) = self.daemon.connect().await else { return false };
+        let holder = connection.state(&pause::name(&task.alloc)).await;
+        let Ok(own @ ContainerState { running: true, .. }) = connection.state(&container::name(task)).await
+        else {
+            return false;
+        };
+        let start = |state: &ContainerState| state.started_at.as_deref().and_then(nanoseconds);
+        holder.map_or_else(
+            |error| is_missing(&error),
+            |holder| holder.has_ended() || start(&holder) > start(&own),
+        )
     }
 
     /// Gives a running task, or its group's pause container, the names of these services. A change reconnects it.
