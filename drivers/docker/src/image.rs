@@ -49,11 +49,15 @@ impl Images {
         let moves = config.image.ends_with(":latest")
             && config.filled("load").is_none()
             && !settings.prefers_local_images;
-        let local =
-            if moves || config.on("force_pull") { None } else { self.find(connection, config).await? };
+        let local = if (moves && task.may_pull) || config.on("force_pull") {
+            None
+        } else {
+            self.find(connection, config).await?
+        };
         let id = match local {
             Some(id) => id,
             None => {
+                require_pull(config, task)?;
                 self.pull(connection, settings, config, Vec::new(), observer).await?;
                 let found = self.find(connection, config).await?;
                 found
@@ -102,6 +106,17 @@ impl Images {
             false => StartError::Recoverable(error.to_string()),
         })
     }
+}
+
+/// Refuses a pull that the client has ruled out.
+pub(crate) fn require_pull(config: &Config, task: &TaskConfig) -> Result<(), StartError> {
+    if task.may_pull {
+        return Ok(());
+    }
+    Err(StartError::Recoverable(format!(
+        "cannot pull {}: this node's container daemon could reach isolated namespaces; see the node's conditions",
+        config.image
+    )))
 }
 
 /// Loads an archive of images from below a directory, and returns the daemon's last message.

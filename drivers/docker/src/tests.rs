@@ -52,6 +52,7 @@ pub(crate) fn task(dir: &Path, config: Value) -> TaskConfig {
             ("job_name".to_owned(), "j".to_owned()),
             ("node_id".to_owned(), "n".to_owned()),
         ]),
+        may_pull: true,
         cgroup_parent: Some("nomad.slice".to_owned()),
         mounts: vec![Mount {
             source: "/srv/data".into(),

@@ -61,6 +61,8 @@ pub struct TaskConfig {
     pub devices: Vec<Device>,
     /// The network that it joins; `None` is the host's as it is.
     pub network: Option<TaskNetwork>,
+    /// False if a pull of its image could be led into an isolated namespace.
+    pub may_pull: bool,
 }
 
 /// The network of an allocation, as its tasks join it.

@@ -36,6 +36,7 @@ fn task(dir: &Path, name: &str, config: Value) -> TaskConfig {
         kill_timeout: Duration::from_secs(5),
         ports: Vec::new(),
         labels: BTreeMap::new(),
+        may_pull: true,
         cgroup_parent: None,
         mounts: Vec::new(),
         devices: Vec::new(),

@@ -120,6 +120,7 @@ pub(crate) fn task(dir: &Path) -> TaskConfig {
         kill_timeout: std::time::Duration::from_secs(5),
         ports: Vec::new(),
         labels: BTreeMap::new(),
+        may_pull: true,
         cgroup_parent: None,
         mounts: Vec::new(),
         devices: Vec::new(),

@@ -69,6 +69,7 @@ impl Host {
             kill_timeout: std::time::Duration::from_secs(5),
             ports: Vec::new(),
             labels: BTreeMap::new(),
+            may_pull: true,
             cgroup_parent: self.by_cgroup.then(|| self.cgroup_parent().as_str().to_owned()),
             mounts: Vec::new(),
             devices: Vec::new(),

@@ -139,11 +139,12 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         return task::Event::Interrupted { reason: Pause::NetworkLost.reason() };
     }
     let network = shared.networks.of(context.id);
-    let config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref()) {
+    let mut config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref())
+    {
         Ok(config) => config,
         Err(error) => return failed(with_causes(&error), false),
     };
-    if let Err(error) = network::admit_pull(shared, context.id, &config).await {
+    if let Err(error) = network::admit_pull(shared, context.id, &mut config).await {
         return failed(error.to_string(), error.is_recoverable());
     }
     let isolation = driver.capabilities().fs_isolation;

@@ -13,9 +13,10 @@ use model::{AllocId, ConditionKind};
 use sandbox::cgroup::Hierarchies;
 use sandbox::neighbours::Neighbour;
 
+use super::tenants::is_beside_isolated;
 use super::{closed_to, fetcher_rule, repair};
 use crate::shared::Shared;
-use crate::shared::networks::{Fetcher, FetcherSearch};
+use crate::shared::networks::{Fetch, Fetcher, FetcherSearch};
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 const PROXY_VARIABLES: [&str; 3] = ["http_proxy", "https_proxy", "all_proxy"];
@@ -24,23 +25,38 @@ const DOCKER_CONFIG: &str = "/etc/docker/daemon.json";
 
 /// The error from [`confine_fetchers`]. The node's conditions have the cause.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot set the rules that keep downloads out of other namespaces")]
-pub(crate) struct Unconfined;
+pub(crate) enum Unconfined {
+    #[error("cannot set the rules that keep downloads out of other namespaces")]
+    Rules,
+    #[error(
+        "this node downloads nothing through its proxy, which could reach isolated namespaces; see its conditions"
+    )]
+    Program,
+}
 
 /// Makes sure that the rules name the current fetchers before anything is fetched for an allocation.
-pub(crate) async fn confine_fetchers(shared: &Arc<Shared>, alloc: AllocId) -> Result<(), Unconfined> {
+pub(crate) async fn confine_fetchers(
+    shared: &Arc<Shared>,
+    alloc: AllocId,
+    fetch: Fetch,
+) -> Result<(), Unconfined> {
     if closed_to(shared, alloc).is_empty() {
         return Ok(());
     }
 
     find_fetchers(shared).await;
+    if shared.networks.fetcher_search.lock().await.unconfined.contains(&fetch)
+        && is_beside_isolated(shared, alloc)
+    {
+        return Err(Unconfined::Program);
+    }
     let is_done = || {
         let fetchers = shared.networks.fetchers.lock().clone();
         fetchers
             .iter()
             .all(|fetcher| shared.networks.written.lock().text.contains(&fetcher_rule::text(*fetcher)))
     };
-    if is_done() || repair(shared).await || is_done() { Ok(()) } else { Err(Unconfined) }
+    if is_done() || repair(shared).await || is_done() { Ok(()) } else { Err(Unconfined::Rules) }
 }
 
 /// Records the fetchers for the next rules, if any network has a guard. Callers that wait for each other share one search.
@@ -57,12 +73,14 @@ pub(crate) async fn find_fetchers(shared: &Shared) {
     let found = if has_guards { look_around(shared, &mut search).await } else { Some(Found::default()) };
     let Some(Found { fetchers, services, unconfined }) = found else { return };
     search.services = services;
+    search.unconfined = unconfined.iter().map(|(fetch, _)| *fetch).collect();
+    let unconfined: BTreeSet<String> = unconfined.into_iter().map(|(_, program)| program).collect();
     *shared.networks.fetchers.lock() = fetchers;
 
     let is_exposed = !unconfined.is_empty() && networks.values().any(|network| network.isolated);
     let failure = is_exposed.then(|| {
         format!(
-            "downloads through {} can reach isolated namespaces; run it as a service with its own cgroup (v2) or user",
+            "downloads through {} are refused, since they could reach isolated namespaces; run it as a service with its own cgroup (v2) or user",
             Vec::from_iter(unconfined).join(" and ")
         )
     });
@@ -79,15 +97,16 @@ pub(crate) async fn fetcher_directories(shared: &Shared) -> Vec<PathBuf> {
 struct Found {
     fetchers: BTreeSet<Fetcher>,
     services: BTreeSet<String>,
-    /// The programs that no rule can tell from the agent.
-    unconfined: BTreeSet<String>,
+    /// The programs that no rule can tell from the agent, and what they fetch.
+    unconfined: BTreeSet<(Fetch, String)>,
 }
 
 /// Finds the container daemons, and the proxies on this host that they or the agent use. None if the client is ending.
 async fn look_around(shared: &Shared, search: &mut FetcherSearch) -> Option<Found> {
-    let (mut processes, proxies) = shared.block(daemons_and_proxies).await?;
-    search.local_ports.retain(|proxy, _| proxies.contains(proxy));
-    for proxy in proxies {
+    let (daemons, proxies) = shared.block(daemons_and_proxies).await?;
+    let addresses: BTreeSet<String> = proxies.iter().map(|(_, proxy)| proxy.clone()).collect();
+    search.local_ports.retain(|proxy, _| addresses.contains(proxy));
+    for proxy in addresses {
         // Without an answer the last one holds.
         if let Ok(Ok(mut addresses)) =
             tokio::time::timeout(LOOKUP_TIMEOUT, tokio::net::lookup_host(proxy.clone())).await
@@ -97,27 +116,36 @@ async fn look_around(shared: &Shared, search: &mut FetcherSearch) -> Option<Foun
         }
     }
 
-    let ports: BTreeSet<u16> = search.local_ports.values().flatten().copied().collect();
+    let ports: BTreeSet<(Fetch, u16)> = proxies
+        .iter()
+        .filter_map(|(fetch, proxy)| Some((*fetch, (*search.local_ports.get(proxy)?)?)))
+        .collect();
     let known = shared.networks.fetchers.lock().clone();
     let services = search.services.clone();
     let identify = move || {
-        processes.extend(ports.into_iter().flat_map(Neighbour::listening_on));
+        let mut processes: Vec<_> = daemons.into_iter().map(|daemon| (Fetch::Image, daemon)).collect();
+        for (fetch, port) in ports {
+            processes.extend(Neighbour::listening_on(port).into_iter().map(|proxy| (fetch, proxy)));
+        }
         identify(&processes, services, &known)
     };
     shared.block(identify).await
 }
 
 /// Returns the container daemons, and the addresses of their proxies and of the agent's. Blocks.
-fn daemons_and_proxies() -> (Vec<Neighbour>, BTreeSet<String>) {
+fn daemons_and_proxies() -> (Vec<Neighbour>, BTreeSet<(Fetch, String)>) {
     // A rootless Docker connects through the second.
     let mut daemons = Neighbour::named(&["dockerd", "rootlesskit"]);
     let is_service = |podman: &Neighbour| podman.arguments().iter().any(|argument| argument == "service");
     daemons.extend(Neighbour::named(&["podman"]).into_iter().filter(is_service));
 
-    let mut environments: Vec<_> =
-        daemons.iter().chain([&Neighbour::own()]).map(Neighbour::environment).collect();
-    environments.extend(proxies_of_docker());
-    (daemons, environments.iter().flat_map(proxies_in).collect())
+    let of_daemons = daemons.iter().map(Neighbour::environment).chain(proxies_of_docker());
+    let for_images =
+        of_daemons.flat_map(|environment| proxies_in(&environment)).map(|proxy| (Fetch::Image, proxy));
+    let for_artifacts =
+        proxies_in(&Neighbour::own().environment()).into_iter().map(|proxy| (Fetch::Artifact, proxy));
+    let proxies = for_images.chain(for_artifacts).collect();
+    (daemons, proxies)
 }
 
 /// Returns every address that a program may take for its proxy. Programs differ in the variable that wins, and in the default port.
@@ -144,13 +172,17 @@ fn proxies_of_docker() -> Option<BTreeMap<String, String>> {
 }
 
 /// Finds what tells each process from the agent, whose checks have to get through. Blocks.
-fn identify(processes: &[Neighbour], services: BTreeSet<String>, known: &BTreeSet<Fetcher>) -> Found {
+fn identify(
+    processes: &[(Fetch, Neighbour)],
+    services: BTreeSet<String>,
+    known: &BTreeSet<Fetcher>,
+) -> Found {
     let is_usable = |fetcher: &Fetcher| known.contains(fetcher) || fetcher_rule::is_supported(*fetcher);
     let usable = |cgroup: &str| by_cgroup(cgroup).filter(is_usable);
     let fetchers = services.iter().filter_map(|cgroup| usable(cgroup)).collect();
     let mut found = Found { fetchers, services, unconfined: BTreeSet::new() };
 
-    for process in processes {
+    for (fetch, process) in processes {
         if let Some(cgroup) = process.cgroup()
             && let Some(fetcher) = usable(&cgroup)
         {
@@ -159,7 +191,7 @@ fn identify(processes: &[Neighbour], services: BTreeSet<String>, known: &BTreeSe
         } else if let Some(user) = process.user().filter(|user| Some(*user) != Neighbour::own().user()) {
             found.fetchers.insert(Fetcher::User(user));
         } else {
-            found.unconfined.extend(process.arguments().into_iter().next());
+            found.unconfined.extend(process.arguments().into_iter().next().map(|program| (*fetch, program)));
         }
     }
     found

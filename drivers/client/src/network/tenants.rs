@@ -9,6 +9,7 @@ use model::AllocId;
 
 use super::fetchers::{Unconfined, confine_fetchers};
 use crate::shared::Shared;
+use crate::shared::networks::Fetch;
 use crate::task::AllocContext;
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -42,6 +43,13 @@ pub(crate) fn closed_to(shared: &Shared, alloc: AllocId) -> Vec<IpAddr> {
     guarded.iter().map(|(_, address)| IpAddr::from(*address)).chain(v6.map(IpAddr::from)).collect()
 }
 
+/// Whether another namespace than that of an allocation has an isolated network on this node.
+pub(super) fn is_beside_isolated(shared: &Shared, alloc: AllocId) -> bool {
+    let context = shared.allocs.context(alloc);
+    let is_foreign = |owner| context.as_ref().is_none_or(|context| !is_peer(shared, context, owner));
+    shared.networks.all().into_iter().any(|(owner, network)| network.isolated && is_foreign(owner))
+}
+
 /// The reason why a container's image may not be pulled.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PullRefusal {
@@ -58,16 +66,21 @@ impl PullRefusal {
 }
 
 /// Checks that the daemon, which pulls from the host, cannot be led into another namespace by a task's image.
+/// If nothing confines the daemon, the task has to do with the images that are here.
 pub(crate) async fn admit_pull(
     shared: &Arc<Shared>,
     alloc: AllocId,
-    task: &TaskConfig,
+    task: &mut TaskConfig,
 ) -> Result<(), PullRefusal> {
     let Some(image) = task.config.get("image").and_then(|image| image.as_str()) else { return Ok(()) };
-    match closed_registry(shared, alloc, image).await {
-        Some(registry) => Err(PullRefusal::Closed(registry)),
-        None => Ok(confine_fetchers(shared, alloc).await?),
+    if let Some(registry) = closed_registry(shared, alloc, image).await {
+        return Err(PullRefusal::Closed(registry));
     }
+    match confine_fetchers(shared, alloc, Fetch::Image).await {
+        Err(Unconfined::Program) => task.may_pull = false,
+        other => other?,
+    }
+    Ok(())
 }
 
 /// Returns the registry of an image if it is at a guarded address of another namespace.

@@ -13,6 +13,7 @@ use crate::network::{confine_fetchers, team_of};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
+use crate::shared::networks::Fetch;
 use crate::task::{AllocContext, Scene, Scope};
 
 /// Fetches every artifact.
@@ -27,7 +28,9 @@ pub(super) async fn fetch(
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
     let getter = getter(shared, context);
     for wanted in &spec.artifacts {
-        confine_fetchers(shared, context.id).await.map_err(|error| SetupError::new(&error, true))?;
+        confine_fetchers(shared, context.id, Fetch::Artifact)
+            .await
+            .map_err(|error| SetupError::new(&error, true))?;
         let failed = |error: &dyn std::error::Error, recoverable| {
             let message = format!(
                 "failed to download artifact {:?}: {}",

@@ -59,6 +59,13 @@ pub(crate) enum Fetcher {
     User(u32),
 }
 
+/// The kinds of download, which pass through different programs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fetch {
+    Image,
+    Artifact,
+}
+
 /// What the last search for fetchers leaves to the next.
 #[derive(Debug, Default)]
 pub(crate) struct FetcherSearch {
@@ -67,6 +74,8 @@ pub(crate) struct FetcherSearch {
     pub(crate) local_ports: BTreeMap<String, Option<u16>>,
     /// The cgroups of the systemd services that have been fetchers. After a restart, such a cgroup is there before its process.
     pub(crate) services: BTreeSet<String>,
+    /// The downloads that pass through a program which no rule can recognise.
+    pub(crate) unconfined: BTreeSet<Fetch>,
 }
 
 #[derive(Debug, Default)]

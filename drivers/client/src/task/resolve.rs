@@ -223,6 +223,7 @@ pub(crate) fn resolve(
         kill_timeout: task.kill_timeout.max(Nanos::ZERO).to_duration().min(config.max_kill_timeout),
         ports: known_ports(&alloc.assigned, group, Some(task)).iter().map(task_port).collect(),
         labels: labels(node, alloc, name),
+        may_pull: true,
         cgroup_parent: config.cgroup_parent.clone(),
         mounts,
         devices: block_devices(&shared.csi_mounts, alloc, task),

@@ -7,7 +7,7 @@ use driver::{PullObserver, StartError, TaskConfig};
 use super::Libpod;
 use crate::config::Config;
 use crate::daemon::{Connection, is_missing, reason};
-use crate::image::{Images, load};
+use crate::image::{Images, load, require_pull};
 use crate::mounts::{DISABLED, plain};
 use crate::settings::DockerSettings;
 
@@ -40,6 +40,7 @@ pub(super) async fn acquire(
             found => return found.map_err(failed),
         }
     }
+    require_pull(config, task)?;
     let verify = config.block("auth").and_then(|auth| auth.bool("tls_verify"));
     parameters.extend(verify.map(|verify| ("tlsVerify", verify.to_string())));
     images.pull(connection, settings, config, parameters, observer).await?;

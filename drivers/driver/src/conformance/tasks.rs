@@ -57,6 +57,7 @@ pub fn task(dir: &Path, cgroup_parent: &str, config: serde_json::Value) -> TaskC
         kill_timeout: Duration::from_secs(5),
         ports: Vec::new(),
         labels: BTreeMap::new(),
+        may_pull: true,
         cgroup_parent: Some(cgroup_parent.to_owned()),
         mounts: Vec::new(),
         devices: Vec::new(),
