@@ -121,7 +121,7 @@ async fn store<C: Cluster>(call: &Call<C>, namespace: Namespace) -> Result<Reply
     }
     let names: Vec<_> = jobs.iter().take(NAMED).map(|job| job.key().to_string()).collect();
     let warnings = format!(
-        "{} job(s) were registered before isolation held, and can reach isolated namespaces from the host's network \
+        "{} job(s) were registered before isolation held, and leave a way open into isolated namespaces \
          until they are updated or stopped: {}",
         jobs.len(),
         names.join(", ")

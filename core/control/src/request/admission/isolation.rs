@@ -1,6 +1,7 @@
 //! Protection of isolated namespaces from the host's network, which their guards let in.
 //!
 //! While any namespace is isolated, those that forbid the network mode `host` get no other way into that network either.
+//! An isolated namespace keeps its own containers out of the networks of their engines, which have no guards.
 
 use model::{Job, JobStatus, Namespace, Service, Task, TaskGroup};
 use state::State;
@@ -20,6 +21,29 @@ pub(super) enum HostAccess<'a> {
          use a script check, or provider = \"nomad\""
     )]
     ConsulCheck { namespace: &'a str, service: &'a str },
+}
+
+/// A container of an isolated namespace in a network that other namespaces can join.
+#[derive(Debug, Clone, Copy, thiserror::Error)]
+#[error(
+    "namespace {namespace:?} is isolated, but others could reach task {task:?} in the network of its container engine; \
+     give group {group:?} a network with mode = \"bridge\", and its containers no network_mode"
+)]
+pub(super) struct Exposure<'a> {
+    namespace: &'a str,
+    group: &'a str,
+    task: &'a str,
+}
+
+/// Lists the containers of a job that the isolation of its namespace could not protect.
+pub(super) fn exposures<'a>(namespace: &Namespace, job: &'a Job) -> Vec<Exposure<'a>> {
+    let groups = job.task_groups.iter().filter(|_| namespace.isolate_network);
+    groups
+        .flat_map(|group| group.tasks.iter().map(move |task| (group, task)))
+        .filter(|(_, task)| matches!(&*task.driver, "docker" | "podman") && !task.is_mesh_proxy())
+        .filter(|(group, task)| !stays_in_group(group, task) && task.network_mode() != Some("host"))
+        .map(|(group, task)| Exposure { namespace: &job.namespace, group: &group.name, task: &task.name })
+        .collect()
 }
 
 /// The rule for the jobs of one namespace.
@@ -60,11 +84,15 @@ impl Confinement {
 
 /// A rootless Podman connects through a process on the host in every network but its group's, and any node's may be rootless.
 fn may_connect_from_host(group: &TaskGroup, task: &Task) -> bool {
-    let stays_in_group = || match task.network_mode() {
+    group.is_in_host_network(task) || (task.driver == "podman" && !stays_in_group(group, task))
+}
+
+/// Whether a container has no network but that of its group.
+fn stays_in_group(group: &TaskGroup, task: &Task) -> bool {
+    match task.network_mode() {
         Some(mode) => mode == "none" || mode.starts_with("task:"),
         None => group.networks.first().is_some_and(|network| !matches!(&*network.mode, "" | "host")),
-    };
-    group.is_in_host_network(task) || (task.driver == "podman" && !stays_in_group())
+    }
 }
 
 /// Consul resolves any name, follows redirects, and shows what it got.
@@ -73,16 +101,23 @@ fn is_probed_by_consul(service: &Service) -> bool {
         && service.checks.iter().any(|check| !check.check_type.eq_ignore_ascii_case("script"))
 }
 
-/// Returns the stored jobs that could reach isolated namespaces although their own namespace's rules are against it.
+/// Returns the stored jobs that open a way into an isolated namespace although their own namespace's rules are against it.
 /// They were registered before those rules held, and keep running.
 #[must_use]
 pub fn unconfined_jobs(state: &State) -> Vec<&Job> {
     let mut jobs = Vec::new();
     for namespace in state.namespaces() {
-        let Some(confinement) = Confinement::of(state, namespace) else { continue };
-        let is_unconfined = |job: &&Job| {
+        let confinement = Confinement::of(state, namespace);
+        if confinement.is_none() && !namespace.isolate_network {
+            continue;
+        }
+        let uses_host = |job: &Job, confinement: &Confinement| {
             job.task_groups.iter().any(|group| network_modes(group).contains(&"host"))
                 || !confinement.breaches(job).is_empty()
+        };
+        let is_unconfined = |job: &&Job| {
+            confinement.as_ref().is_some_and(|confinement| uses_host(job, confinement))
+                || !exposures(namespace, job).is_empty()
         };
         let live = state
             .jobs()

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use model::{Job, Namespace, NamespaceCapabilities, Nanos, Task, TaskGroup, errors_occurred};
 use state::State;
 
-use super::isolation::Confinement;
+use super::isolation::{Confinement, exposures};
 use crate::request::RequestError;
 
 /// The limit in a namespace with limits. Work keeps its room for that long beyond its time, or after an eviction.
@@ -26,6 +26,7 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
 
     let breaches = Confinement::of(state, namespace).map(|confinement| confinement.breaches(job));
     let mut problems: Vec<String> = breaches.iter().flatten().map(ToString::to_string).collect();
+    problems.extend(exposures(namespace, job).iter().map(ToString::to_string));
     problems.extend(exceeded_limits(namespace, job));
     if !pools.allows(&job.node_pool) {
         problems.push(forbidden(format!("node pool {:?}", job.node_pool)));
@@ -63,8 +64,10 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
             .push(format!("node pool \"all\" includes the pools that namespace {name:?} denies: {denied}"));
     }
     if state.is_isolated(name) {
-        let is_outside =
-            |group: &&TaskGroup| !matches!(network_modes(group).first(), Some(&("bridge" | "none")));
+        let is_outside = |group: &&TaskGroup| {
+            !matches!(network_modes(group).first(), Some(&("bridge" | "none")))
+                || group.tasks.iter().any(|task| group.is_in_host_network(task))
+        };
         warnings.extend(job.task_groups.iter().filter(is_outside).map(|group| {
             format!(
                 "group {:?} is not in bridge mode, so the isolation of namespace {name:?} does not cover it",

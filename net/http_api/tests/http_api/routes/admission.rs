@@ -187,6 +187,26 @@ async fn a_network_without_a_mode_is_the_hosts() {
 }
 
 #[tokio::test]
+async fn an_isolated_namespace_keeps_its_containers_in_their_groups() {
+    let world = World::one_node();
+    let docker = |mode: &str| json!({ "Driver": "docker", "Config": { "image": "x", "network_mode": mode } });
+    accepted(world.put("/v1/jobs", &job(json!({ "ID": "earlier" }), Value::Null, docker(""))).await);
+    let isolated =
+        accepted(world.put("/v1/namespace", &json!({ "Name": "default", "IsolateNetwork": true })).await);
+    assert!(isolated.text.contains("earlier"), "{}", isolated.text);
+
+    let on_bridge = |mode| job(Value::Null, json!({ "Networks": [{ "Mode": "bridge" }] }), docker(mode));
+    for job in
+        [task_with(docker("")), task_with(docker("shared")), on_bridge("bridge"), on_bridge("${meta.net}")]
+    {
+        refused_everywhere(&world, &job, r#"others could reach task "t""#).await;
+    }
+    for job in [on_bridge(""), task_with(docker("none")), task_with(docker("host"))] {
+        accepted(world.put("/v1/jobs", &job).await);
+    }
+}
+
+#[tokio::test]
 async fn beside_an_isolated_namespace_nothing_connects_from_the_host() {
     let world = World::one_node();
     let mut node = testkit::node(2);
