@@ -55,9 +55,10 @@ pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
         find(number, format!("a function of {length} lines, at most {most}"));
     }
     let is_root = name == "lib.rs" || (name == "main.rs" && path.iter().any(|part| part == "src"));
-    let may_be_unsafe = ["drivers/sandbox", "cli/src"].iter().any(|folder| path.starts_with(folder));
+    let may_be_unsafe =
+        ["drivers/os", "drivers/sandbox", "cli/src"].iter().any(|folder| path.starts_with(folder));
     if is_root && !may_be_unsafe && name == "lib.rs" && !text.contains("#![forbid(unsafe_code)]") {
-        find(1, "a crate outside drivers/sandbox and cli/src forbids unsafe code".to_owned());
+        find(1, "a crate outside drivers/os, drivers/sandbox and cli/src forbids unsafe code".to_owned());
     }
 }
 

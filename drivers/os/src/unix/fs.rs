@@ -1,0 +1,61 @@
+//! Modes, owners and identities of files, and their way to the disk. Errors are the system's.
+
+use std::fs::{File, Metadata};
+use std::io;
+pub use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::unix::fs::{MetadataExt as _, fchown, lchown};
+use std::path::Path;
+
+use rustix::fs::{FallocateFlags, fallocate, statvfs};
+
+pub use super::backend::forget_cached;
+
+/// Returns the permissions of a file.
+#[must_use]
+pub fn mode(file: &Metadata) -> u32 {
+    file.mode()
+}
+
+/// Whether two files belong to one user.
+#[must_use]
+pub fn have_same_owner(file: &Metadata, other: &Metadata) -> bool {
+    file.uid() == other.uid()
+}
+
+/// Gives a file the owner and group of another.
+pub fn copy_owner(from: &Metadata, to: &Path) -> io::Result<()> {
+    lchown(to, Some(from.uid()), Some(from.gid()))
+}
+
+/// The same for an open file, whose name may lead elsewhere by now.
+pub fn copy_owner_to_open(from: &Metadata, to: &File) -> io::Result<()> {
+    fchown(to, Some(from.uid()), Some(from.gid()))
+}
+
+/// Returns what tells a file from one that has taken its name: device and inode.
+#[must_use]
+pub fn identity(file: &Metadata) -> (u64, u64) {
+    (file.dev(), file.ino())
+}
+
+/// Returns a value that differs after every change of a file.
+#[must_use]
+pub fn last_change(file: &Metadata) -> (i64, i64) {
+    (file.ctime(), file.ctime_nsec())
+}
+
+/// Makes the names in a directory survive a power failure.
+pub fn sync_dir(dir: &Path) -> io::Result<()> {
+    File::open(dir)?.sync_all()
+}
+
+/// Returns the bytes that this user may still write to a file system.
+pub fn free_bytes(dir: &Path) -> io::Result<u64> {
+    let disk = statvfs(dir)?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// Gives a file this length, in blocks that are its own.
+pub fn reserve(file: &File, bytes: u64) -> io::Result<()> {
+    Ok(fallocate(file, FallocateFlags::empty(), 0, bytes)?)
+}
