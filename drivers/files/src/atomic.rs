@@ -5,9 +5,9 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use os::fs::OpenOptionsExt as _;
 use tempfile::TempPath;
 
 /// Follows the name of a file while its new content is written.
@@ -105,7 +105,7 @@ fn remove_if_present(path: &Path) -> io::Result<()> {
 fn sync_parent(path: &Path) -> io::Result<()> {
     use ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
 
-    match File::open(path.with_file_name(".")).and_then(|dir| dir.sync_all()) {
+    match os::fs::sync_dir(&path.with_file_name(".")) {
         // A directory may be write-only, and some network file systems cannot sync one.
         Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => Ok(()),
         result => result,

@@ -2,7 +2,6 @@
 
 use std::fs::{self, Metadata};
 use std::io;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -17,7 +16,7 @@ pub struct Followed<T> {
 
 #[derive(Debug, PartialEq, Eq)]
 struct Version {
-    inode: u64,
+    identity: (u64, u64),
     size: u64,
     changed: (i64, i64),
 }
@@ -25,9 +24,9 @@ struct Version {
 impl Version {
     fn of(metadata: &Metadata) -> Self {
         Self {
-            inode: metadata.ino(),
+            identity: os::fs::identity(metadata),
             size: metadata.len(),
-            changed: (metadata.ctime(), metadata.ctime_nsec()),
+            changed: os::fs::last_change(metadata),
         }
     }
 }

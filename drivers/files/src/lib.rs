@@ -1,6 +1,6 @@
 //! File operations that servers, clients and commands all rely on.
 //!
-//! Must never do: depend on another crate of ours, so that both `net` and `drivers` may use it.
+//! Must never do: depend on a crate of ours but `os`, so that both `net` and `drivers` may use it.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]

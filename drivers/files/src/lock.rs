@@ -4,8 +4,9 @@
 
 use std::fs::{File, TryLockError};
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+
+use os::fs::OpenOptionsExt as _;
 
 /// Failure to lock a directory.
 #[derive(Debug, thiserror::Error)]

@@ -1,8 +1,6 @@
 //! A connection to a gRPC server.
 
-use std::fs::File;
 use std::io;
-use std::os::fd::AsRawFd;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -13,14 +11,12 @@ use h2::client::SendRequest;
 use http::Request;
 use prost::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, UnixStream};
+use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
 use crate::stream::decode;
 use crate::{Code, Receiver, Sender, Status};
 
-/// Longest path that fits into the address of a Unix socket.
-const MAX_SOCKET_PATH: usize = 107;
 /// Largest block of headers or trailers.
 const MAX_HEADERS: u32 = 64 << 10;
 /// Unread bytes of all calls together. Each call has 64 KiB, so a few slow readers do not hold up the rest.
@@ -60,7 +56,8 @@ impl Channel {
     /// # Errors
     /// [`Code::Unavailable`] if nobody listens.
     pub async fn unix(path: &Path) -> Result<Channel, Status> {
-        let stream = connect_unix(path).await.map_err(|error| unreachable(path.display(), &error))?;
+        let stream =
+            os::net::connect_local(path).await.map_err(|error| unreachable(path.display(), &error))?;
         Channel::over(stream, "http://localhost").await
     }
 
@@ -179,17 +176,6 @@ impl Channel {
             request = request.header("grpc-timeout", format!("{millis}m"));
         }
         request.body(()).map_err(|error| Status::new(Code::InvalidArgument, error.to_string()))
-    }
-}
-
-async fn connect_unix(path: &Path) -> io::Result<UnixStream> {
-    match (path.parent(), path.file_name()) {
-        (Some(directory), Some(name)) if path.as_os_str().len() > MAX_SOCKET_PATH => {
-            let directory = File::open(directory)?;
-            UnixStream::connect(Path::new(&format!("/proc/self/fd/{}", directory.as_raw_fd())).join(name))
-                .await
-        }
-        _ => UnixStream::connect(path).await,
     }
 }
 

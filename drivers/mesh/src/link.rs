@@ -63,12 +63,12 @@ impl Link {
         // They fail only for a socket that is broken already, which its first use shows.
         let socket = SockRef::from(&stream);
         socket.set_tcp_nodelay(true).ok();
-        socket.set_tcp_notsent_lowat(MAX_UNSENT_BYTES).ok();
+        os::net::limit_unsent(&socket, MAX_UNSENT_BYTES).ok();
         socket
             .set_tcp_keepalive(if peer == Peer::Instance { &QUICK_KEEPALIVE } else { &SLOW_KEEPALIVE })
             .ok();
         if peer == Peer::Visitor {
-            socket.set_tcp_user_timeout(Some(STALL_TIMEOUT)).ok();
+            os::net::limit_stall(&socket, STALL_TIMEOUT).ok();
         }
         if !memory.allows(Use::LargeBuffer) {
             socket.set_recv_buffer_size(SMALL_BUFFER_BYTES).ok();

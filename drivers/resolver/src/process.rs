@@ -52,7 +52,7 @@ fn listen(address: SocketAddr) -> io::Result<(UdpSocket, TcpListener)> {
     let open = |kind| {
         let socket = Socket::new(Domain::for_address(address), kind, None)?;
         // The address comes and goes with the bridge.
-        socket.set_freebind_v4(true)?;
+        os::net::allow_absent_address(&socket)?;
         socket.set_reuse_address(kind == Type::STREAM)?;
         socket.set_nonblocking(true)?;
         socket.bind(&address.into())?;

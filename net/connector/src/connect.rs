@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, UnixStream, lookup_host};
+use tokio::net::{TcpStream, lookup_host};
 
 use crate::proxy::{Proxies, Proxy};
 use crate::system_cas::SystemCas;
@@ -133,7 +133,7 @@ impl Connector {
 
 async fn dial(endpoint: &Endpoint, forbidden: &[IpAddr]) -> Result<Box<dyn Stream>, ConnectError> {
     match endpoint {
-        Endpoint::Unix(path) => Ok(Box::new(UnixStream::connect(path).await.map_err(ConnectError::Dial)?)),
+        Endpoint::Unix(path) => Ok(Box::new(os::net::connect_local(path).await.map_err(ConnectError::Dial)?)),
         Endpoint::Tcp(address) => {
             let addresses: Vec<_> = lookup_host(address).await.map_err(ConnectError::Lookup)?.collect();
             if addresses.iter().any(|address| forbidden.contains(&address.ip().to_canonical())) {

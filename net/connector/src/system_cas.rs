@@ -2,6 +2,7 @@
 //!
 //! As in Go and OpenSSL, `SSL_CERT_FILE` replaces only the system's bundle and `SSL_CERT_DIR` only its directories, so
 //! setting one of them for a private CA keeps the public ones. Files that cannot be read are skipped.
+//! Either variable replaces the store of macOS and Windows.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -29,10 +30,12 @@ pub struct CaLocations {
 impl CaLocations {
     pub(crate) fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Self {
         // Absolute paths also work in a child process with another working directory.
-        let absolute = |path: &str| std::path::absolute(path).ok();
+        let absolute = |path: PathBuf| std::path::absolute(path).ok();
         Self {
-            file: variable("SSL_CERT_FILE").as_deref().and_then(absolute),
-            dirs: variable("SSL_CERT_DIR").unwrap_or_default().split(':').filter_map(absolute).collect(),
+            file: variable("SSL_CERT_FILE").map(PathBuf::from).and_then(absolute),
+            dirs: std::env::split_paths(&variable("SSL_CERT_DIR").unwrap_or_default())
+                .filter_map(absolute)
+                .collect(),
         }
     }
 
@@ -49,6 +52,9 @@ impl CaLocations {
         let mut dirs = dirs.iter().map(PathBuf::as_path);
         let mut certificates = load_certs_from_paths(file.as_deref(), dirs.next()).certs;
         certificates.extend(dirs.flat_map(|dir| load_certs_from_paths(None, Some(dir)).certs));
+        if os::net::HAS_CA_STORE {
+            certificates.extend(rustls_native_certs::load_native_certs().certs);
+        }
         certificates
     }
 }

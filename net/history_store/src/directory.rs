@@ -2,11 +2,11 @@
 
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use history::{Record, fold_repeats};
 use model::{DateTrust, Nanos, Timestamp};
+use os::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 
 use crate::segment::{Segment, Span};
 use crate::{Retention, frame};
@@ -216,8 +216,7 @@ impl Directory {
     }
 
     fn limit(&self) -> u64 {
-        let free = rustix::fs::statvfs(&self.path)
-            .map_or(u64::MAX, |disk| disk.f_bavail.saturating_mul(disk.f_frsize));
+        let free = os::fs::free_bytes(&self.path).unwrap_or(u64::MAX);
         let affordable = self.bytes().saturating_add(free.saturating_sub(RESERVED_BYTES));
         self.retention.max_bytes.min(affordable.max(2 * SEGMENT_BYTES))
     }

@@ -124,7 +124,7 @@ impl<B: Backend + ?Sized> Api<B> {
     }
 
     /// Answers a request that came by the socket of a task, where nobody is anonymous.
-    pub(crate) async fn answer_task(&self, request: Request) -> Response {
+    pub async fn answer_task(&self, request: Request) -> Response {
         let known = match Token::from_headers(request.headers()) {
             None => Err(ApiError::new(StatusCode::UNAUTHORIZED, "Unauthorized")),
             Some(token) => match self.0.backend.knows(&token).await {

@@ -2,8 +2,9 @@
 
 use std::fs::{self, DirBuilder};
 use std::io;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+
+use os::fs::DirBuilderExt as _;
 
 /// The directory of a keyring.
 pub(crate) struct Files(PathBuf);

@@ -9,7 +9,6 @@
 //! removed from the log; entries of which nobody knows whether they were committed count from then on.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -72,8 +71,8 @@ fn give_to_owner(dir: &Path) -> std::io::Result<()> {
     let owner = std::fs::metadata(dir)?;
     for entry in std::fs::read_dir(dir)? {
         let entry = entry?;
-        if entry.metadata()?.uid() != owner.uid() {
-            std::os::unix::fs::chown(entry.path(), Some(owner.uid()), Some(owner.gid()))?;
+        if !os::fs::have_same_owner(&entry.metadata()?, &owner) {
+            os::fs::copy_owner(&owner, &entry.path())?;
         }
     }
     Ok(())

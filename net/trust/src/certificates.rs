@@ -92,13 +92,12 @@ impl From<FileError> for String {
 
 /// Replaces the text of a file, whole or not at all. Its mode, its owner and links to it stay.
 pub fn overwrite(path: &Path, text: &str) -> Result<(), FileError> {
-    use std::os::unix::fs::MetadataExt as _;
     let failed = |source| FileError::Write { path: path.to_owned(), source };
     let real = fs::canonicalize(path).map_err(failed)?;
     let before = fs::metadata(&real).map_err(failed)?;
-    files::write_atomic(&real, text, before.mode()).map_err(failed)?;
+    files::write_atomic(&real, text, os::fs::mode(&before)).map_err(failed)?;
     // Only root can give a file away; whoever else has written it can read it.
-    let _ = std::os::unix::fs::chown(&real, Some(before.uid()), Some(before.gid()));
+    let _ = os::fs::copy_owner(&before, &real);
     Ok(())
 }
 

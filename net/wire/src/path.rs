@@ -6,8 +6,6 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::Duration;
 
-use rustix::net::sockopt::{self, Ipv4PathMtuDiscovery, Ipv6PathMtuDiscovery};
-
 /// The UDP payload that every QUIC path must carry unfragmented (RFC 9000, section 14).
 pub const QUIC_PAYLOAD: u16 = 1_200;
 /// A UDP payload that fits through any link and is still answered.
@@ -58,7 +56,7 @@ impl Obstacle {
         }
 
         let required = required_mtu(peer);
-        match route_mtu(local, peer) {
+        match connect(local, peer).and_then(|socket| os::net::route_mtu(&socket)) {
             Ok(mtu) => (mtu < required).then_some(Self::SmallMtu { mtu, required }),
             Err(error) => {
                 matches!(error.kind(), io::ErrorKind::NetworkUnreachable | io::ErrorKind::HostUnreachable)
@@ -88,7 +86,7 @@ pub enum ProbeError {
 impl From<io::Error> for ProbeError {
     fn from(error: io::Error) -> Self {
         match error.kind() {
-            io::ErrorKind::ConnectionRefused => Self::Closed,
+            io::ErrorKind::ConnectionRefused | io::ErrorKind::ConnectionReset => Self::Closed,
             io::ErrorKind::PermissionDenied => Self::BlockedLocally,
             _ => Self::Socket(error),
         }
@@ -102,9 +100,11 @@ pub async fn probe(local: Option<IpAddr>, peer: SocketAddr, payload: u16) -> Res
     let socket = tokio::net::UdpSocket::from_std(connect(local, canonical(peer))?)?;
     let packet = vec![SHORT_HEADER; payload.into()];
 
+    // A reset is shorter than its cause. Windows reports a datagram that does not fit as an error.
+    let mut answer = packet.clone();
     for _ in 0..PROBE_ATTEMPTS {
         socket.send(&packet).await?;
-        if let Ok(received) = tokio::time::timeout(PROBE_INTERVAL, socket.recv(&mut [0])).await {
+        if let Ok(received) = tokio::time::timeout(PROBE_INTERVAL, socket.recv(&mut answer)).await {
             received?;
             return Ok(());
         }
@@ -132,20 +132,10 @@ pub(crate) fn canonical(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-fn route_mtu(local: Option<IpAddr>, peer: SocketAddr) -> io::Result<u32> {
-    let socket = connect(local, peer)?;
-    Ok(if peer.is_ipv4() { sockopt::ip_mtu(&socket)? } else { sockopt::ipv6_mtu(&socket)? })
-}
-
 /// Opens a socket that, like QUIC's, never fragments.
 fn connect(local: Option<IpAddr>, peer: SocketAddr) -> io::Result<UdpSocket> {
     let socket = UdpSocket::bind(source_address(local, peer))?;
-    if peer.is_ipv4() {
-        sockopt::set_ip_mtu_discover(&socket, Ipv4PathMtuDiscovery::DO)?;
-    } else {
-        sockopt::set_ipv6_mtu_discover(&socket, Ipv6PathMtuDiscovery::DO)?;
-    }
-
+    os::net::forbid_fragments(&socket)?;
     socket.set_nonblocking(true)?;
     socket.connect(peer)?;
     Ok(socket)

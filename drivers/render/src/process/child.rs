@@ -1,17 +1,20 @@
 //! The child's side: it reads one request, confines itself and replies.
 
 use std::io;
-use std::os::fd::AsFd as _;
-use std::os::unix::net::UnixStream;
 
-use super::confine::confine;
+use os::HelperLimits;
+use os::helper::confine;
+
 use super::protocol::{Request, receive, send};
 use crate::format;
-use crate::limits::Usage;
+use crate::limits::{MAX_CPU_SECONDS, MAX_MEMORY, MAX_STACK, Usage};
 use crate::template::render;
 
 /// The first argument with which the program must call [`main`].
 pub const SUBCOMMAND: &str = "template-renderer";
+
+const LIMITS: HelperLimits =
+    HelperLimits { memory: MAX_MEMORY, stack: MAX_STACK, cpu_seconds: MAX_CPU_SECONDS };
 
 /// Serves the request on standard input, and returns the exit code.
 ///
@@ -23,10 +26,10 @@ pub fn main() -> i32 {
 }
 
 fn serve() -> io::Result<()> {
-    let parent = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
+    let parent = os::helper::parent()?;
     match receive(&parent)? {
         Request::Render { templates, inputs } => {
-            confine()?;
+            confine(LIMITS)?;
 
             let mut usage = Usage::default();
             templates.iter().try_for_each(|template| {
@@ -40,7 +43,7 @@ fn serve() -> io::Result<()> {
         Request::Format { template, document, env } => {
             // The response of a large cluster does not count against the template.
             let document = gotmpl::to_value(&*document).map_err(io::Error::other)?;
-            confine()?;
+            confine(LIMITS)?;
 
             send(&parent, &format::execute(&template, &document, env))
         }

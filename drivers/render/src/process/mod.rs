@@ -9,7 +9,6 @@
 //! ```
 
 mod child;
-mod confine;
 mod protocol;
 mod renderer;
 

@@ -2,17 +2,15 @@
 
 use std::borrow::Cow;
 use std::io;
-use std::os::fd::OwnedFd;
-use std::os::unix::net::UnixStream;
-use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ExitStatus};
 use std::time::Duration;
 
+use os::HelperLimit;
+use os::helper::{self, Channel, exceeded_limit};
 use serde::de::DeserializeOwned;
 
 use super::child::SUBCOMMAND;
-use super::confine::exceeded_limit;
 use super::protocol::{Request, receive, send};
 use crate::format::{FormatError, environment};
 use crate::limits::Limit;
@@ -87,34 +85,18 @@ impl Renderer {
     }
 
     fn start(&self, request: &Request<'_>) -> Result<Replies, ProcessError> {
-        let mut replies = self.spawn().map_err(ProcessError::Start)?;
+        let (child, socket) =
+            helper::spawn(&self.program, SUBCOMMAND, SOCKET_TIMEOUT).map_err(ProcessError::Start)?;
+        let mut replies = Replies { child, socket };
         send(&replies.socket, request).map_err(|error| replies.diagnose(error))?;
         Ok(replies)
-    }
-
-    fn spawn(&self) -> io::Result<Replies> {
-        let (socket, child_socket) = UnixStream::pair()?;
-        socket.set_read_timeout(Some(SOCKET_TIMEOUT))?;
-        socket.set_write_timeout(Some(SOCKET_TIMEOUT))?;
-
-        let child = Command::new(&self.program)
-            .arg0("nomadctl")
-            .arg(SUBCOMMAND)
-            .env_clear()
-            // A signal from the agent's terminal must not fail a task.
-            .process_group(0)
-            .stdin(OwnedFd::from(child_socket))
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()?;
-        Ok(Replies { child, socket })
     }
 }
 
 /// The replies of a child. It is killed when this is dropped, or when the thread that started it ends.
 pub struct Replies {
     child: Child,
-    socket: UnixStream,
+    socket: Channel,
 }
 
 impl Replies {
@@ -138,7 +120,12 @@ impl Replies {
         }
 
         match self.child.wait() {
-            Ok(status) => exceeded_limit(status).map_or(ProcessError::Ended(status), ProcessError::Limit),
+            Ok(status) => match exceeded_limit(status) {
+                Some(HelperLimit::Memory) => Limit::Memory.into(),
+                Some(HelperLimit::Stack) => Limit::Stack.into(),
+                Some(HelperLimit::Time) => Limit::Time.into(),
+                None => ProcessError::Ended(status),
+            },
             Err(error) => ProcessError::Connection(error),
         }
     }

@@ -6,15 +6,19 @@
 //! how long an idle connection is kept. A listener ends, with all its connections, when its future is dropped.
 
 mod connection;
+#[cfg(unix)]
 mod task;
 mod tcp;
 mod tls;
+#[cfg(unix)]
 mod unix;
 mod write_timeout;
 
+#[cfg(unix)]
 pub use task::serve_task;
 pub use tcp::{TcpConfig, serve_tcp};
 pub use tls::{TlsError, TlsFiles, tls_config};
+#[cfg(unix)]
 pub use unix::{UnixError, bind_unix, serve_unix};
 pub use wire::http::accept_loop as serve_quic;
 pub use wire::limit::Limits;

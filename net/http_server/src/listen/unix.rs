@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use axum::extract::Request;
+use os::net::SocketPath;
 use tokio::net::UnixListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
@@ -40,14 +41,14 @@ pub enum UnixError {
 /// Makes a socket of mode 0600, in the place of one that a dead process left.
 pub fn bind_unix(path: &Path) -> Result<UnixListener, UnixError> {
     let failed = |source| UnixError::Bind { path: path.to_owned(), source };
-    if std::os::unix::net::UnixStream::connect(path).is_ok() {
+    if SocketPath::new(path).and_then(std::os::unix::net::UnixStream::connect).is_ok() {
         return Err(UnixError::InUse(path.to_owned()));
     }
     // Made under another name first: a socket is open to others between `bind` and `chmod`.
     let mut hidden = path.as_os_str().to_owned();
     hidden.push(format!(".{}", std::process::id()));
     let hidden = PathBuf::from(hidden);
-    let listener = UnixListener::bind(&hidden).map_err(failed)?;
+    let listener = SocketPath::new(&hidden).and_then(UnixListener::bind).map_err(failed)?;
     let placed = std::fs::set_permissions(&hidden, Permissions::from_mode(0o600))
         .and_then(|()| std::fs::rename(&hidden, path));
     if let Err(error) = placed {

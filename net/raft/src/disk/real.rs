@@ -5,15 +5,14 @@
 
 use std::fs::{DirBuilder, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use files::{DirLock, LockError};
 use futures::future::BoxFuture;
+use os::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use parking_lot::{RwLock, RwLockReadGuard};
-use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate, statvfs};
 
 use super::{Disk, DiskFile, Done};
 use crate::OpenError;
@@ -120,7 +119,7 @@ impl Disk for RealDisk {
         let made = options.create(true).truncate(true).read(true).write(true).mode(0o600).open(&path);
         let file = self.notes.heed(made)?;
         if reserve > 0
-            && let Err(error) = fallocate(&file, FallocateFlags::empty(), 0, reserve).map_err(io::Error::from)
+            && let Err(error) = os::fs::reserve(&file, reserve)
         {
             if is_full(&error) {
                 // What was reserved of it is needed more urgently.
@@ -151,7 +150,7 @@ impl Disk for RealDisk {
     fn sync_dir(&self) -> Done<'_> {
         Box::pin(async {
             self.notes.syncs.fetch_add(1, Ordering::Relaxed);
-            self.notes.heed(File::open(&self.dir)?.sync_all())
+            self.notes.heed(os::fs::sync_dir(&self.dir))
         })
     }
 
@@ -165,10 +164,7 @@ impl Disk for RealDisk {
     }
 
     fn give_way(&self) {
-        // Only Linux has a priority for each thread. Where it is refused, the job is done all the same.
-        if cfg!(target_os = "linux") {
-            let _ = rustix::process::nice(NICER);
-        }
+        os::process::lower_thread_priority(NICER);
     }
 
     fn release(&self) {
@@ -181,7 +177,7 @@ impl Disk for RealDisk {
 
     fn find_room(&self, bytes: u64) -> bool {
         // A quota shows only when something is reserved, and not every file system can do that.
-        let is_free = statvfs(&self.dir).is_ok_and(|now| now.f_bavail.saturating_mul(now.f_frsize) >= bytes);
+        let is_free = os::fs::free_bytes(&self.dir).is_ok_and(|free| free >= bytes);
         let found = is_free && self.create(ROOM, bytes).is_ok();
         if found {
             self.notes.filled.store(false, Ordering::Relaxed);
@@ -236,12 +232,11 @@ impl DiskFile for RealFile {
 
     fn forget_cached(&self) {
         // What is still to be written stays, and its sync will tell. Without an answer the cache is as good as ever.
-        let _ = fadvise(&self.file, 0, None, Advice::DontNeed);
+        os::fs::forget_cached(&self.file);
     }
 }
 
 #[cfg(test)]
-#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
     use crate::disk::run_on;

@@ -4,9 +4,10 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use os::fs::OpenOptionsExt as _;
 
 /// Name of the file where only a folder is given.
 const NAME: &str = "nomad.log";
@@ -83,7 +84,7 @@ impl LogFile {
 
     /// Opens the path again if the file was moved away, as logrotate does. If that fails, the old file still takes the lines.
     fn follow_rename(&mut self) {
-        let identity = |file: io::Result<fs::Metadata>| file.ok().map(|file| (file.dev(), file.ino()));
+        let identity = |file: io::Result<fs::Metadata>| file.ok().map(|file| os::fs::identity(&file));
         if identity(fs::metadata(&self.path)) != identity(self.file.metadata())
             && let Ok(reopened) = Self::open(self.settings.clone())
         {

@@ -11,7 +11,6 @@
 
 mod file;
 mod follow;
-mod journal;
 mod level;
 mod line;
 mod repeats;

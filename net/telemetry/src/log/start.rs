@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use super::file::LogFile;
 use super::subscriber::{OWN, Sinks};
 use super::syslog::Syslog;
-use super::{Level, Settings, journal};
+use super::{Level, Settings};
 
 /// An error from starting the log.
 #[derive(Debug, thiserror::Error)]
@@ -40,7 +40,7 @@ pub fn start(settings: &Settings) -> Result<(), StartError> {
     let syslog = settings.syslog.map(Syslog::connect).transpose().map_err(StartError::Syslog)?;
     set_level(settings.level);
     let repeats = Mutex::default();
-    let journal = journal::reads_standard_error();
+    let journal = os::process::logs_to_journal();
     let sinks = Sinks { json: settings.json, place: settings.place, journal, file, syslog, repeats };
     // It fails when the log was started before, which is what a second dev cluster in one process does.
     let _ = tracing::subscriber::set_global_default(sinks);

@@ -1,9 +1,10 @@
 //! The system's log, over its socket (RFC 3164 as `/dev/log` reads it).
 
 use std::io;
-use std::os::unix::net::UnixDatagram;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::str::FromStr;
+
+use os::net::LocalSender;
 
 use super::Level;
 
@@ -43,8 +44,7 @@ pub(super) const fn severity(level: Level) -> u8 {
 /// A connection to the system's log.
 #[derive(Debug)]
 pub(super) struct Syslog {
-    socket: UnixDatagram,
-    path: PathBuf,
+    socket: LocalSender,
     facility: Facility,
 }
 
@@ -54,23 +54,20 @@ impl Syslog {
     }
 
     fn connect_to(path: &Path, facility: Facility) -> io::Result<Self> {
-        // Only to learn now whether anybody listens.
-        UnixDatagram::unbound()?.connect(path)?;
-        let socket = UnixDatagram::unbound()?;
-        socket.set_nonblocking(true)?;
-        Ok(Self { socket, path: path.to_owned(), facility })
+        Ok(Self { socket: LocalSender::connect(path)?, facility })
     }
 
     pub(super) fn write(&self, level: Level, text: &str) -> io::Result<()> {
         let priority = self.facility.0 * 8 + severity(level);
         let text = format!("<{priority}>nomadctl[{}]: {text}", std::process::id());
-        // By its path: a daemon that was restarted has a new socket there.
-        self.socket.send_to(text.as_bytes(), &self.path).map(|_| ())
+        self.socket.send(text.as_bytes())
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::net::UnixDatagram;
+
     use super::*;
 
     #[test]

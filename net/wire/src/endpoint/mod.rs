@@ -13,6 +13,7 @@ mod gate;
 mod handshake;
 mod hello;
 mod newcomer;
+mod plain_socket;
 mod queue;
 mod reset;
 mod roam;

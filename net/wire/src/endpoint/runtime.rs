@@ -118,7 +118,11 @@ impl Runtime for QuicRuntime {
     }
 
     fn wrap_udp_socket(&self, socket: std::net::UdpSocket) -> io::Result<Arc<dyn AsyncUdpSocket>> {
-        TokioRuntime.wrap_udp_socket(socket)
+        if os::net::HAS_UDP_OFFLOAD {
+            TokioRuntime.wrap_udp_socket(socket)
+        } else {
+            Ok(Arc::new(super::plain_socket::PlainSocket::new(socket)?))
+        }
     }
 
     fn now(&self) -> Instant {

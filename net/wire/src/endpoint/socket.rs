@@ -25,11 +25,10 @@ const KERNEL_BUFFER: usize = 16 << 20;
 /// Binds a UDP socket with large buffers.
 pub(super) fn bind(addr: SocketAddr) -> io::Result<UdpSocket> {
     let socket = Socket::new(Domain::for_address(addr), Type::DGRAM, Some(Protocol::UDP))?;
-    let forced = rustix::net::sockopt::set_socket_recv_buffer_size_force(&socket, KERNEL_BUFFER);
-    if forced.is_err() {
-        socket.set_recv_buffer_size(KERNEL_BUFFER)?;
+    if os::net::force_receive_buffer(&socket, KERNEL_BUFFER).is_err() {
+        enlarge(|bytes| socket.set_recv_buffer_size(bytes));
     }
-    socket.set_send_buffer_size(KERNEL_BUFFER)?;
+    enlarge(|bytes| socket.set_send_buffer_size(bytes));
     if let Ok(size) = socket.recv_buffer_size()
         && size < KERNEL_BUFFER
     {
@@ -41,6 +40,15 @@ pub(super) fn bind(addr: SocketAddr) -> io::Result<UdpSocket> {
     }
     socket.bind(&addr.into())?;
     Ok(socket.into())
+}
+
+/// Sets the largest size that is granted. Linux lowers one that is too large, but macOS refuses it.
+fn enlarge(set: impl Fn(usize) -> io::Result<()>) {
+    const SMALLEST: usize = 256 << 10;
+    let mut bytes = KERNEL_BUFFER;
+    while set(bytes).is_err() && bytes > SMALLEST {
+        bytes /= 2;
+    }
 }
 
 /// Like [`bind`]. If the system chooses the port, it is one that is free for TCP as well.

@@ -7,7 +7,6 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use rustix::process::{Resource, getrlimit};
 use socket2::SockRef;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::mpsc;
@@ -45,7 +44,7 @@ pub(in crate::endpoint) fn accept_streams(
 }
 
 async fn serve(endpoint: Endpoint, listener: TcpListener, counter: Counter, arrivals: mpsc::Sender<Arrival>) {
-    let descriptors = getrlimit(Resource::Nofile).current.and_then(|limit| usize::try_from(limit).ok());
+    let descriptors = os::process::open_file_limit().and_then(|limit| usize::try_from(limit).ok());
     let limits = endpoint.config.limits;
     let of_servers = Limits { per_address: STREAMS_OF_SERVER, ..limits };
     let of_others = Limits {

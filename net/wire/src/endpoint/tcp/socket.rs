@@ -18,6 +18,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use super::framing::{decode, encode};
+use crate::endpoint::plain_socket::AlwaysWritable;
 use crate::endpoint::runtime::sends_singly;
 
 /// The unsent bytes in this process, and again in the kernel. Pings wait behind them.
@@ -41,7 +42,7 @@ impl StreamSocket {
     pub(super) fn new(stream: TcpStream) -> io::Result<Self> {
         stream.set_nodelay(true)?;
         // Without it only the queue is longer.
-        SockRef::from(&stream).set_tcp_notsent_lowat(MAX_QUEUED).ok();
+        os::net::limit_unsent(&SockRef::from(&stream), MAX_QUEUED).ok();
         Ok(Self {
             peer: stream.peer_addr()?,
             stream,
@@ -148,14 +149,5 @@ impl AsyncUdpSocket for StreamSocket {
 
     fn may_fragment(&self) -> bool {
         false
-    }
-}
-
-#[derive(Debug)]
-struct AlwaysWritable;
-
-impl UdpPoller for AlwaysWritable {
-    fn poll_writable(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
     }
 }
