@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use driver::ConfigMap;
+use driver::config::tasks::docker::LOGGING;
 use driver::config::{ConfigError, ConfigErrors, Decoded, Field, Kind, decode};
 use sandbox::isolate::CapabilitySet;
 
@@ -42,12 +43,6 @@ const TLS: &[Field] = &[
     Field::optional("cert", Kind::Text),
     Field::optional("key", Kind::Text),
     Field::optional("ca", Kind::Text),
-];
-/// The schema of the daemon's logging options, both in the agent's block and in a task's.
-pub(crate) const LOGGING: &[Field] = &[
-    Field::optional("type", Kind::Text),
-    Field::optional("driver", Kind::Text),
-    Field::optional("config", Kind::TextMap),
 ];
 const GC: &[Field] = &[
     Field::optional("image", Kind::Bool),

@@ -5,7 +5,6 @@
 
 #![forbid(unsafe_code)]
 
-pub mod config;
 #[cfg(feature = "conformance")]
 pub mod conformance;
 mod contract;
@@ -25,6 +24,7 @@ pub use contract::{
     PullObserver, StopRequest,
 };
 pub use dns::DnsOverrides;
+pub use driver_config as config;
 pub use error::{RecoverError, StartError, TaskError};
 pub use exec::{ExecExit, ExecRequest, ExecSession, TerminalSize};
 pub use exit::{ExitResult, exit_code};

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::signal::Signal;
 
 /// The `config` block of a task.
-pub type ConfigMap = serde_json::Map<String, serde_json::Value>;
+pub type ConfigMap = driver_config::ConfigMap;
 
 /// Names one task of one allocation.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -3,20 +3,9 @@
 use std::path::Path;
 
 use driver::ConfigMap;
-use driver::config::{ConfigError, ConfigErrors, Field, Kind, decode};
+pub(crate) use driver::config::tasks::exec::FIELDS;
+use driver::config::{ConfigError, ConfigErrors, decode};
 use sandbox::isolate::{CapabilitySet, Share};
-
-pub(crate) const FIELDS: &[Field] = &[
-    Field::required("command", Kind::Text),
-    Field::optional("args", Kind::TextList),
-    Field::optional("work_dir", Kind::Text),
-    Field::optional("pid_mode", Kind::Text),
-    Field::optional("ipc_mode", Kind::Text),
-    Field::optional("cap_add", Kind::TextList),
-    Field::optional("cap_drop", Kind::TextList),
-    Field::optional("oom_score_adj", Kind::Int { min: 0, max: 1000 }),
-    Field::optional("cpu_hard_limit", Kind::Bool),
-];
 
 /// A checked block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,22 +1,10 @@
 //! The `config` block of a `java` task.
 
 use driver::ConfigMap;
-use driver::config::{ConfigError, ConfigErrors, Field, Kind, decode};
+pub(crate) use driver::config::tasks::java::FIELDS;
+use driver::config::{ConfigError, ConfigErrors, decode};
 
 use crate::exec;
-
-pub(crate) const FIELDS: &[Field] = &[
-    Field::optional("class", Kind::Text),
-    Field::optional("class_path", Kind::Text),
-    Field::optional("jar_path", Kind::Text),
-    Field::optional("jvm_options", Kind::TextList),
-    Field::optional("args", Kind::TextList),
-    Field::optional("work_dir", Kind::Text),
-    Field::optional("pid_mode", Kind::Text),
-    Field::optional("ipc_mode", Kind::Text),
-    Field::optional("cap_add", Kind::TextList),
-    Field::optional("cap_drop", Kind::TextList),
-];
 
 /// Name of the program.
 pub(super) const PROGRAM: &str = "java";

@@ -3,19 +3,8 @@
 use std::collections::BTreeMap;
 
 use driver::ConfigMap;
-use driver::config::{ConfigError, ConfigErrors, Field, Kind, decode};
-
-pub(crate) const FIELDS: &[Field] = &[
-    Field::required("image_path", Kind::Text),
-    Field::optional("emulator", Kind::Text),
-    Field::optional("machine_type", Kind::Text),
-    Field::optional("accelerator", Kind::Text),
-    Field::optional("drive_interface", Kind::Text),
-    Field::optional("graceful_shutdown", Kind::Bool),
-    Field::optional("guest_agent", Kind::Bool),
-    Field::optional("args", Kind::TextList),
-    Field::optional("port_map", Kind::TextMap),
-];
+pub(crate) use driver::config::tasks::qemu::FIELDS;
+use driver::config::{ConfigError, ConfigErrors, decode};
 
 /// The interfaces through which a disk can be attached to a machine.
 const INTERFACES: [&str; 8] = ["ide", "scsi", "sd", "mtd", "floppy", "pflash", "virtio", "none"];

@@ -4,17 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use driver::ConfigMap;
-use driver::config::{ConfigError, ConfigErrors, Field, Kind, decode};
-
-pub(crate) const FIELDS: &[Field] = &[
-    Field::required("command", Kind::Text),
-    Field::optional("args", Kind::TextList),
-    Field::optional("work_dir", Kind::Text),
-    Field::optional("oom_score_adj", Kind::Int { min: 0, max: 1000 }),
-    Field::optional("cgroup_v2_override", Kind::Text),
-    Field::optional("cgroup_v1_override", Kind::TextMap),
-    Field::optional("denied_envvars", Kind::TextList),
-];
+pub(crate) use driver::config::tasks::raw_exec::FIELDS;
+use driver::config::{ConfigError, ConfigErrors, decode};
 
 /// A checked block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

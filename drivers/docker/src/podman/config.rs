@@ -3,73 +3,12 @@
 use std::net::IpAddr;
 
 use driver::ConfigMap;
-use driver::config::{ConfigError, ConfigErrors, Decoded, Field, Kind};
+pub(crate) use driver::config::tasks::podman::FIELDS;
+use driver::config::{ConfigError, ConfigErrors, Decoded};
 use serde_json::json;
 
 use crate::config::Config;
 use crate::settings::Logging;
-
-pub(super) const FIELDS: &[Field] = &[
-    Field::required("image", Kind::Text),
-    Field::optional("apparmor_profile", Kind::Text),
-    Field::optional("arch", Kind::Text),
-    Field::optional("args", Kind::TextList),
-    Field::optional("auth", Kind::Block(AUTH)),
-    Field::optional("auth_soft_fail", Kind::Bool),
-    Field::optional("cap_add", Kind::TextList),
-    Field::optional("cap_drop", Kind::TextList),
-    Field::optional("command", Kind::Text),
-    Field::optional("cpu_cfs_period", Kind::Int { min: 1_000, max: 1_000_000 }),
-    Field::optional("cpu_hard_limit", Kind::Bool),
-    Field::optional("devices", Kind::TextList),
-    Field::optional("entrypoint", Kind::TextList),
-    Field::optional("extra_hosts", Kind::TextList),
-    Field::optional("force_pull", Kind::Bool),
-    Field::optional("hostname", Kind::Text),
-    Field::optional("image_pull_timeout", Kind::Duration),
-    Field::optional("init", Kind::Bool),
-    Field::optional("init_path", Kind::Text),
-    Field::optional("ipc_mode", Kind::Text),
-    Field::optional("ipv4_address", Kind::Text),
-    Field::optional("ipv6_address", Kind::Text),
-    Field::optional("labels", Kind::TextMap),
-    Field::optional("logging", Kind::Block(LOGGING)),
-    Field::optional("memory_reservation", Kind::Text),
-    Field::optional("memory_swap", Kind::Text),
-    Field::optional("memory_swappiness", Kind::Int { min: 0, max: 100 }),
-    Field::optional("network_mode", Kind::Text),
-    Field::optional("oom_score_adj", Kind::Int { min: -1000, max: 1000 }),
-    Field::optional("os", Kind::Text),
-    Field::optional("pids_limit", Kind::Int { min: 0, max: 4_194_304 }),
-    Field::optional("port_map", Kind::TextMap),
-    Field::optional("ports", Kind::TextList),
-    Field::optional("privileged", Kind::Bool),
-    Field::optional("readonly_rootfs", Kind::Bool),
-    Field::optional("security_opt", Kind::TextList),
-    Field::optional("selinux_opts", Kind::TextList),
-    Field::optional("shm_size", Kind::Text),
-    Field::optional("socket", Kind::Text),
-    Field::optional("static_ips", Kind::TextList),
-    Field::optional("static_mac", Kind::Text),
-    Field::optional("sysctl", Kind::TextMap),
-    Field::optional("tmpfs", Kind::TextList),
-    Field::optional("tty", Kind::Bool),
-    Field::optional("ulimit", Kind::TextMap),
-    Field::optional("userns", Kind::Text),
-    Field::optional("variant", Kind::Text),
-    Field::optional("volumes", Kind::TextList),
-    Field::optional("working_dir", Kind::Text),
-];
-const AUTH: &[Field] = &[
-    Field::optional("username", Kind::Text),
-    Field::optional("password", Kind::Text),
-    Field::optional("tls_verify", Kind::Bool),
-];
-pub(super) const LOGGING: &[Field] = &[
-    Field::optional("driver", Kind::Text),
-    Field::optional("type", Kind::Text),
-    Field::optional("options", Kind::TextMap),
-];
 
 /// The log driver that writes straight to the task's log files.
 pub(super) const DIRECT_LOGS: &str = "nomad";

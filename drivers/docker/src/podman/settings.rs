@@ -5,9 +5,10 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use driver::ConfigMap;
+use driver::config::tasks::podman::LOGGING;
 use driver::config::{ConfigError, ConfigErrors, Decoded, Field, Kind, decode};
 
-use super::config::{DIRECT_LOGS, LOGGING, logging};
+use super::config::{DIRECT_LOGS, logging};
 use crate::settings::{AUTH, DockerSettings, Logging, VOLUMES};
 
 pub(super) const FIELDS: &[Field] = &[
