@@ -74,3 +74,6 @@ pub use usage::*;
 pub use variable::*;
 pub use volume::*;
 pub use word::ParseWordError;
+
+/// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
+pub const COMPATIBLE_WITH: &str = "2.0.5";

@@ -11,12 +11,11 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
-use landlock::{ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreatedAttr, path_beneath_rules};
-use nix::mount::{MsFlags, mount};
-use nix::sched::{CloneFlags, unshare};
-use nix::unistd::{Gid, Group, Uid, setgroups, setresgid, setresuid};
-use rustix::thread::set_no_new_privs;
+use nix::unistd::{Gid, Group};
+use sandbox::landlock::{forbid_new_rights, restrict_to_working_dir};
+use sandbox::mount_table::show_working_dir_at;
 use sandbox::own_limits::{self, Resource};
+use sandbox::spawn::Identity;
 
 use crate::error::FetchError;
 use crate::groups::SHARED;
@@ -60,20 +59,17 @@ pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
         own_limits::set_hard(resource, limit).map_err(FetchError::io("cannot set a limit"))?;
     }
 
-    let failed = |what: &'static str| move |error: nix::Error| FetchError::io(what)(error.into());
     if let Some((uid, gid)) = request.identity {
         let private = private_group(request.group)?;
         show_staging(&request.extra_paths, private)?;
-        let (uid, gid) = (Uid::from_raw(uid), Gid::from_raw(gid));
-        setgroups(&[gid]).map_err(failed("cannot leave groups"))?;
-        setresgid(private, private, private).map_err(failed("cannot change the group"))?;
-        setresuid(uid, uid, uid).map_err(failed("cannot change the user"))?;
+        let identity = Identity { uid, gid: private.as_raw(), groups: vec![gid] };
+        sandbox::user::switch_to(&identity).map_err(FetchError::io("cannot change the user"))?;
     }
     if request.unconfined {
-        return set_no_new_privs(true)
-            .map_err(|error| FetchError::io("cannot forbid new rights")(error.into()));
+        return forbid_new_rights().map_err(FetchError::io("cannot forbid new rights"));
     }
-    restrict(&request.extra_paths)
+    let readable = READABLE.iter().map(Path::new).chain(request.extra_paths.iter().map(PathBuf::as_path));
+    restrict_to_working_dir(&readable.collect::<Vec<_>>())
         .map_err(|error| FetchError::Unusable(format!("cannot confine the download: {error}")))
 }
 
@@ -89,35 +85,11 @@ fn private_group(preferred: Option<u32>) -> Result<Gid, FetchError> {
 fn show_staging(extra: &[PathBuf], group: Gid) -> Result<(), FetchError> {
     let hides = |place: &&&str| extra.iter().any(|path| path.starts_with(place));
     let place = Path::new(PLACES.iter().find(|place| !hides(place)).unwrap_or(&PLACES[0]));
-    match unshare(CloneFlags::CLONE_NEWNS) {
-        // A container without the right to mount: the real path has to do.
-        Err(nix::Error::EPERM) => {
-            return chown("..", None, Some(group.as_raw()))
-                .and_then(|()| fs::set_permissions("..", fs::Permissions::from_mode(0o710)))
-                .map_err(FetchError::io("cannot open the way to the staging directory"));
-        }
-        other => {
-            other.map_err(|error| FetchError::io("cannot leave the mounts of the host")(error.into()))?
-        }
+    if show_working_dir_at(place).map_err(FetchError::io("cannot show the staging directory"))? {
+        return Ok(());
     }
-    let none: Option<&Path> = None;
-    let private = mount(none, Path::new("/"), none, MsFlags::MS_REC | MsFlags::MS_PRIVATE, none);
-    let shown = private.and_then(|()| mount(Some(Path::new(".")), place, none, MsFlags::MS_BIND, none));
-    let shown = shown.map_err(std::io::Error::from).and_then(|()| std::env::set_current_dir(place));
-    shown.map_err(FetchError::io("cannot show the staging directory"))
-}
-
-fn restrict(extra: &[PathBuf]) -> Result<(), landlock::RulesetError> {
-    let abi = ABI::V5;
-    let read = AccessFs::from_read(abi);
-    Ruleset::default()
-        .handle_access(AccessFs::from_all(abi))?
-        .create()?
-        .add_rules(path_beneath_rules(READABLE, read))?
-        .add_rules(path_beneath_rules(extra, read))?
-        .add_rules(path_beneath_rules(["/dev/null"], read | AccessFs::WriteFile))?
-        // Not by its absolute path: the directories above it are closed to this user.
-        .add_rules(path_beneath_rules(["."], AccessFs::from_all(abi)))?
-        .restrict_self()
-        .map(drop)
+    // Without the right to mount, the real path has to do.
+    chown("..", None, Some(group.as_raw()))
+        .and_then(|()| fs::set_permissions("..", fs::Permissions::from_mode(0o710)))
+        .map_err(FetchError::io("cannot open the way to the staging directory"))
 }

@@ -12,11 +12,11 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, chownat, fchmod, fchown, mkdirat, openat, readlinkat,
-    renameat, statat, symlinkat, unlinkat,
+    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, fchmod, fchown, mkdirat, openat, readlinkat, renameat,
+    statat, symlinkat, unlinkat,
 };
 use rustix::io::Errno;
-use sandbox::beneath::{Links, Root};
+use sandbox::beneath::{Links, Root, mode_of, permissions};
 
 use crate::Owner;
 use crate::fetch::RESULT;
@@ -88,7 +88,7 @@ pub(crate) fn take_over(
 
 fn own(file: impl std::os::fd::AsFd, owner: Owner, mode: u32) -> io::Result<()> {
     fchown(&file, Some(Uid::from_raw(owner.uid)), Some(Gid::from_raw(owner.gid)))?;
-    Ok(fchmod(&file, Mode::from_raw_mode(mode & 0o777))?)
+    Ok(fchmod(&file, permissions(mode & 0o777))?)
 }
 
 /// A directory of fetched files and the owner they are to get.
@@ -166,14 +166,7 @@ impl Mover<'_> {
         let target = readlinkat(from, name, Vec::new())?;
         remove_if_present(to, name)?;
         symlinkat(target.as_c_str(), to, name)?;
-
-        // A running task may have put something else there by now, so the owner goes to what was opened and checked.
-        let link = openat(to, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
-        if FileType::from_raw_mode(rustix::fs::fstat(&link)?.st_mode) != FileType::Symlink {
-            return Err(Errno::EXIST.into());
-        }
-        let (uid, gid) = (Uid::from_raw(self.owner.uid), Gid::from_raw(self.owner.gid));
-        Ok(chownat(&link, "", Some(uid), Some(gid), AtFlags::EMPTY_PATH)?)
+        to.own_link(name, self.owner.uid, self.owner.gid)
     }
 
     /// Renames a file, or copies it if `to` is on another file system, as `secrets` is.
@@ -226,8 +219,8 @@ fn remove_if_present(dir: &Root, name: &OsStr) -> io::Result<()> {
 }
 
 fn kind(dir: &Root, name: &OsStr) -> io::Result<(FileType, u32)> {
-    let mode = statat(dir, name, AtFlags::SYMLINK_NOFOLLOW)?.st_mode;
-    Ok((FileType::from_raw_mode(mode), mode))
+    let found = statat(dir, name, AtFlags::SYMLINK_NOFOLLOW)?;
+    Ok((FileType::from_raw_mode(found.st_mode), mode_of(&found)))
 }
 
 fn names(dir: &Root) -> io::Result<Vec<std::ffi::OsString>> {

@@ -13,7 +13,6 @@ use futures::stream::BoxStream;
 use hyper::body::Bytes;
 use lifecycle::disk::{Absence, Outcome};
 use model::{AllocId, Name};
-use rustix::pipe::{PipeFlags, pipe_with};
 use text::with_causes;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::unix::pipe;
@@ -61,7 +60,7 @@ pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Re
     let Some(view) = shared.allocs.get(alloc).filter(SharedAlloc::has_ended) else { return Ok(None) };
     let Ok(permit) = Arc::clone(&shared.throttles.packing).try_acquire_owned() else { return Ok(None) };
     let tasks: Vec<Name> = view.tasks.into_iter().map(|(name, _)| name).collect();
-    let (from, to) = pipe_with(PipeFlags::CLOEXEC)?;
+    let (from, to) = sandbox::streams::pipe()?;
     tokio::task::spawn_blocking(move || {
         // Whoever reads sees that the end is missing.
         if let Err(error) = pack(&paths, &tasks, BufWriter::with_capacity(64 << 10, File::from(to))) {
@@ -91,7 +90,7 @@ pub(crate) async fn fetch(
         DataAnswer::Unreachable(reason) => return Err(MoveError::Unreachable(reason)),
     };
 
-    let (from, to) = pipe_with(PipeFlags::CLOEXEC).map_err(io::Error::from)?;
+    let (from, to) = sandbox::streams::pipe()?;
     let to = pipe::Sender::from_owned_fd(to)?;
     // What is free is for others, too.
     let room = stats::disk(&shared.config.alloc_dir).map_or(0, |disk| disk.available / 10 * 9);

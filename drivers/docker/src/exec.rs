@@ -193,7 +193,7 @@ impl Drop for Killer {
 
 /// Returns a process if it is one of the container: the daemon may count in another namespace than this agent.
 pub(crate) fn own_process(pid: i32, container: &str) -> Option<PidFd> {
-    let process = PidFd::open(pid).ok()?;
+    let process = PidFd::open(pid).ok().filter(|_| os::IS_LINUX)?;
     let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).ok()?;
     groups.contains(container).then_some(process)
 }

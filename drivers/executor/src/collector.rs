@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::fs::{CWD, Mode, OFlags, mkfifoat, open};
+use rustix::fs::{Mode, OFlags, open};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
@@ -102,10 +102,7 @@ impl Collector {
 }
 
 fn create_pipe(path: &Path, owner: Option<u32>) -> io::Result<File> {
-    match mkfifoat(CWD, path, Mode::from_raw_mode(0o600)) {
-        Ok(()) | Err(Errno::EXIST) => {}
-        Err(error) => return Err(error.into()),
-    }
+    sandbox::streams::ensure_fifo(path)?;
     // Opened for writing too, so that it does not end between two writers.
     let pipe = open_pipe(path, OFlags::RDWR)?;
     std::os::unix::fs::fchown(&pipe, owner, None)?;

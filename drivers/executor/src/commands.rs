@@ -58,6 +58,10 @@ impl Commands {
     pub(crate) fn ended(&mut self, pid: i32, exit: Exit) -> Option<(u64, CommandExit)> {
         let at = self.running.iter().position(|(running, _)| *running == pid)?;
         let (_, connection) = self.running.swap_remove(at);
+        if let Some(group) = Pid::from_raw(pid).filter(|_| !os::IS_LINUX) {
+            // Nothing would find its orphans later. Most commands leave none.
+            let _ = kill_process_group(group, Signal::KILL);
+        }
         let exit = match exit {
             Exit::Code(code) => CommandExit { code, signal: 0 },
             Exit::Signal(signal) => CommandExit { code: 0, signal },

@@ -12,7 +12,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rustix::io::Errno;
-use rustix::pipe::{PipeFlags, pipe_with};
 use sandbox::beneath::{Links, Root};
 
 const BUFFER: usize = 16 << 10;
@@ -33,7 +32,7 @@ pub(crate) struct Stream {
 impl Stream {
     /// Opens a stream; returns it with the write end for the task.
     pub(crate) fn open(files: RotatingFiles) -> io::Result<(Self, OwnedFd)> {
-        let (read, write) = pipe_with(PipeFlags::CLOEXEC)?;
+        let (read, write) = sandbox::streams::pipe()?;
         rustix::io::ioctl_fionbio(&read, true)?;
         Ok((Self { pipe: Some(read), files }, write))
     }

@@ -8,9 +8,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use rustix::stdio;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
+use sandbox::descendants::Family;
 use sandbox::session::{self, Signals};
 use sandbox::spawn::NO_INTERPRETER;
-use sandbox::{open_files, pidfd, proc_stat};
+use sandbox::{open_files, pidfd};
 use serde::{Deserialize, Serialize};
 use text::with_causes;
 
@@ -72,8 +73,8 @@ pub(crate) type Reply = Result<State, StartFailure>;
 /// Runs an executor in `state_dir`; see [`crate::main`].
 pub(crate) fn run(state_dir: &Path) -> i32 {
     session::close_inherited();
-    // `ps` and systemd would show "exe". Not "nomadctl": `pkill nomadctl` is meant for the agent.
-    let _ = rustix::thread::set_name(c"executor");
+    // Not "nomadctl": `pkill nomadctl` is meant for the agent.
+    session::set_name(c"executor");
     let started = prepare(state_dir).and_then(Prepared::start);
     let reply: Reply = started.as_ref().map(|task| task.state.clone()).map_err(Clone::clone);
     // An agent that has died meanwhile finds the task by the state file.
@@ -96,6 +97,7 @@ struct Prepared {
     state: State,
     socket: Socket,
     signals: Signals,
+    family: Family,
     group: Option<Group>,
     lock: File,
 }
@@ -123,6 +125,7 @@ fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
     let _ = session::leave_session();
     session::adopt_orphans().map_err(other("cannot become a subreaper"))?;
     let signals = Signals::open().map_err(other("cannot watch for children"))?;
+    let family = Family::new().map_err(other("cannot start a watchdog"))?;
     if let Some(entry) = &spec.network {
         sandbox::network::join(entry).map_err(|error| StartFailure::Isolation(error.to_string()))?;
     }
@@ -142,7 +145,7 @@ fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
         remove_unused(group.as_ref());
         return Err(not_recorded(&error));
     }
-    Ok(Prepared { spec, state_dir, state, socket, signals, group, lock })
+    Ok(Prepared { spec, state_dir, state, socket, signals, family, group, lock })
 }
 
 /// Removes a group that nothing was started in.
@@ -167,11 +170,13 @@ impl Prepared {
                 return Err(error);
             }
         };
+        self.family.follow(pid);
         let task = process_id(pid).map_err(other("cannot read the task's start time"))?;
         self.state.phase = Phase::Running { task, started_ns: now_ns() };
         let recorded = state_file::advance(&self.state_dir, &self.state);
-        let Self { spec, state, state_dir, group, signals, socket, lock } = self;
-        let task = Task { spec, task, state, state_dir, group, signals, socket, streams, _lock: lock };
+        let Self { spec, state, state_dir, group, signals, family, socket, lock } = self;
+        let task =
+            Task { spec, task, state, state_dir, group, signals, family, socket, streams, _lock: lock };
         match recorded {
             Ok(()) => Ok(task),
             Err(error) => {
@@ -248,7 +253,7 @@ fn own_group(plan: &CgroupPlan, known: Option<Hierarchies>) -> Result<Option<Gro
 }
 
 fn process_id(pid: i32) -> io::Result<ProcessId> {
-    Ok(ProcessId { pid, start_ticks: proc_stat::read(pid)?.start_ticks })
+    Ok(ProcessId { pid, start_ticks: pidfd::start_ticks(pid)? })
 }
 
 /// Lets go of the agent's pipes, so that it sees their end. The agent gives every executor `/dev/null` for its errors.

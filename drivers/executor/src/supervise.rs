@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 use sandbox::cgroup::Group;
-use sandbox::descendants;
+use sandbox::descendants::Family;
 use sandbox::pidfd::Exit;
 use sandbox::session::{Signals, Terminator};
 
@@ -36,6 +36,7 @@ pub(crate) struct Task {
     pub(crate) state: State,
     pub(crate) state_dir: PathBuf,
     pub(crate) group: Option<Group>,
+    pub(crate) family: Family,
     pub(crate) signals: Signals,
     pub(crate) socket: Socket,
     pub(crate) streams: Vec<Stream>,
@@ -209,10 +210,10 @@ impl Shell {
             // A process that hangs in the kernel: the supervisor tries again.
             let _ = group.kill(KILL);
         }
-        let own = self.task.state.executor.pid;
+        self.commands.hang_up(&[]);
         let (task, exit) = (self.task.task, &mut self.exit);
         let commands = &mut self.commands;
-        descendants::kill_all(own, KILL, || {
+        self.task.family.kill(KILL, || {
             // Whoever waits for a command learns by the end of the connection that the task is over.
             collect_ended(task, exit, |pid, exit| {
                 let _ = commands.ended(pid, exit);

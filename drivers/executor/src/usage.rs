@@ -1,7 +1,8 @@
 //! Resource usage of a task: from its cgroup, or summed over its processes.
 
+pub use os::process::ProcessUsage;
+use os::process::usage_below;
 use sandbox::cgroup::{Group, Stats};
-use sandbox::{descendants, proc_stat};
 use serde::{Deserialize, Serialize};
 
 /// Usage of one task.
@@ -15,32 +16,6 @@ pub struct Usage {
     pub at_ns: u64,
 }
 
-/// The resource usage of one process of a task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ProcessUsage {
-    /// Its pid.
-    pub pid: i32,
-    /// CPU in user mode since its start, in nanoseconds.
-    pub user_ns: u64,
-    /// CPU in the kernel since its start, in nanoseconds.
-    pub system_ns: u64,
-    /// Resident memory in bytes.
-    pub rss: u64,
-}
-
-/// Reads the processes of the task below an executor.
-pub(crate) fn processes(executor: i32) -> impl Iterator<Item = ProcessUsage> {
-    let tick_ns = 1_000_000_000 / rustix::param::clock_ticks_per_second().max(1);
-    let page = rustix::param::page_size() as u64;
-    let living = descendants::of(executor).into_iter().filter_map(|pid| proc_stat::read(pid).ok());
-    living.map(move |stat| ProcessUsage {
-        pid: stat.pid,
-        user_ns: stat.user_ticks * tick_ns,
-        system_ns: stat.system_ticks * tick_ns,
-        rss: proc_stat::rss_pages(stat.pid).unwrap_or(0) * page,
-    })
-}
-
 /// Reads the usage of the task below this executor.
 pub(crate) fn read(group: Option<&Group>, executor: i32, at_ns: u64) -> Usage {
     match group {
@@ -51,7 +26,7 @@ pub(crate) fn read(group: Option<&Group>, executor: i32, at_ns: u64) -> Usage {
 
 fn by_process(executor: i32) -> Stats {
     let mut stats = Stats::default();
-    for process in processes(executor) {
+    for process in usage_below(executor) {
         stats.cpu_user_ns += process.user_ns;
         stats.cpu_system_ns += process.system_ns;
         stats.rss += process.rss;

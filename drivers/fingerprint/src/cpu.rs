@@ -49,6 +49,9 @@ impl Core {
 impl Cpu {
     /// Reads the processors of the host.
     pub(crate) fn read(sources: &Sources) -> Self {
+        if let Some(host) = os::host::survey() {
+            return Self::of_survey(host);
+        }
         let info = read(&sources.proc, "cpuinfo").unwrap_or_default();
         let by_info = speeds(&info);
         let numa = numa::read(sources);
@@ -76,6 +79,21 @@ impl Cpu {
         };
         let cores = online.unwrap_or_default().into_iter().map(core).collect();
         Self { model: field(&info, "model name").unwrap_or_default(), cores }
+    }
+
+    fn of_survey(host: os::host::Survey) -> Self {
+        let cores = (0..).zip(host.cores).map(|(id, core)| {
+            let base_mhz = Some(mhz(core.mhz)).filter(|speed| PLAUSIBLE_MHZ.contains(speed)).unwrap_or(0);
+            Core {
+                id,
+                numa: 0,
+                socket: 0,
+                base_mhz,
+                max_mhz: 0,
+                guess_mhz: if base_mhz == 0 { GUESS_MHZ } else { 0 },
+            }
+        });
+        Self { model: host.model, cores: cores.collect() }
     }
 
     /// Returns the speed of all cores together, in MHz.

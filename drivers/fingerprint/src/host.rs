@@ -13,6 +13,9 @@ pub(crate) struct OperatingSystem {
 
 /// Reads the operating system of the host.
 pub(crate) fn operating_system(sources: &Sources) -> OperatingSystem {
+    if let Some(host) = os::host::survey() {
+        return OperatingSystem { name: host.system, version: host.version };
+    }
     let text = read(&sources.etc, "os-release").unwrap_or_default();
     let field = |name: &str| {
         let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('='));

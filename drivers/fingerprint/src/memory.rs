@@ -3,7 +3,11 @@
 use crate::sources::{Sources, read};
 
 /// Returns the memory of the host in bytes; 0 when the kernel does not tell.
-pub(crate) fn total_bytes(sources: &Sources) -> u64 {
+#[must_use]
+pub fn total_bytes(sources: &Sources) -> u64 {
+    if let Some(host) = os::host::survey() {
+        return host.total_memory;
+    }
     let text = read(&sources.proc, "meminfo").unwrap_or_default();
     let kib = text
         .lines()

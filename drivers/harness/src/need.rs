@@ -27,7 +27,11 @@ pub enum Need {
 }
 
 /// A Docker daemon of the test's own.
-pub const DOCKER: Need = Need::All(&[Need::Cgroups, Need::Program("dockerd"), STATIC_BUSYBOX]);
+pub const DOCKER: Need = Need::All(&[
+    if os::IS_LINUX { Need::Cgroups } else { Need::Root },
+    Need::Program("dockerd"),
+    STATIC_BUSYBOX,
+]);
 
 /// A Podman service of the test's own.
 pub const PODMAN: Need = Need::All(&[
@@ -96,7 +100,7 @@ impl Need {
 
 /// Root in an ordinary container has the user ID, but not the capabilities.
 fn is_privileged() -> bool {
-    sandbox::user::current().uid == 0 && sandbox::network::missing().is_none()
+    sandbox::user::current().uid == 0 && (!os::IS_LINUX || sandbox::network::missing().is_none())
 }
 
 fn cgroup_obstacle() -> Option<String> {

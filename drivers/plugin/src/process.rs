@@ -46,6 +46,9 @@ pub(crate) struct Identity {
 
 impl Process {
     pub(crate) fn spawn(config: &PluginConfig, host: &Host, dir: &Path) -> io::Result<Self> {
+        if !os::IS_LINUX {
+            return Err(os::needs_linux("an external plugin"));
+        }
         fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
         let mut command = Command::new(&config.path);
         for name in &host.denied_environment {

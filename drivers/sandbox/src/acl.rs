@@ -86,6 +86,10 @@ fn grant(dir: &File, metadata: &Metadata, mode: u32, users: &[User]) -> io::Resu
 }
 
 fn extend_list(dir: &File, mode: u32, users: &[User]) -> Result<(), Errno> {
+    // macOS would store the attribute, and take no notice of it.
+    if !os::IS_LINUX {
+        return Err(Errno::OPNOTSUPP);
+    }
     let bits = |shift: u32| u16::try_from((mode >> shift) & 0o7).unwrap_or(0);
     let mut entries = read_list(dir)?;
     entries.entry(GROUP).or_insert(bits(3));

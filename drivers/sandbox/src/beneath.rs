@@ -1,21 +1,21 @@
 //! Paths that a task may have prepared: opened below a root, with no way out of it.
 //!
-//! Everything goes through `openat2` with `RESOLVE_BENEATH` and without magic links, relative to a directory that was
-//! opened once; a checked path is never opened again by name.
+//! Every path is resolved from a directory that was opened once; a checked path is never opened again by name.
 
-use std::ffi::OsString;
-use std::fs::{File, Permissions};
+use std::ffi::{OsStr, OsString};
+use std::fs::File;
 use std::io;
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::os::unix::ffi::OsStringExt;
-use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixListener;
 use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, CWD, Dir, FileType, Mode, OFlags, ResolveFlags, fstat, mkdirat, openat, openat2, unlinkat,
+    AtFlags, CWD, Dir, FileType, Gid, Mode, OFlags, Stat, Uid, fstat, mkdirat, openat, unlinkat,
 };
 use rustix::io::Errno;
+
+use crate::backend::resolve::{self, Origin};
 
 /// Whether inner symbolic links may be followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +30,7 @@ pub enum Links {
 #[derive(Debug)]
 pub struct Root {
     dir: OwnedFd,
+    origin: Origin,
 }
 
 impl Root {
@@ -39,7 +40,7 @@ impl Root {
     /// As `open`; a root that is a symbolic link is refused.
     pub fn open(path: &Path) -> io::Result<Self> {
         let flags = OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC | OFlags::RDONLY;
-        Ok(Self { dir: openat(CWD, path, flags, Mode::empty())? })
+        Ok(Self { dir: openat(CWD, path, flags, Mode::empty())?, origin: Origin::new(path) })
     }
 
     /// Opens a regular file for reading.
@@ -56,7 +57,7 @@ impl Root {
     /// As [`Root::open_file`].
     pub fn append_file(&self, path: &Path, mode: u32) -> io::Result<File> {
         let flags = OFlags::WRONLY | OFlags::APPEND | OFlags::CREATE;
-        self.regular(path, flags, Mode::from_raw_mode(mode), Links::Refused)
+        self.regular(path, flags, permissions(mode), Links::Refused)
     }
 
     /// Creates or truncates a regular file with `mode`.
@@ -64,8 +65,7 @@ impl Root {
     /// # Errors
     /// As [`Root::open_file`].
     pub fn create_file(&self, path: &Path, mode: u32) -> io::Result<File> {
-        let file =
-            self.regular(path, OFlags::WRONLY | OFlags::CREATE, Mode::from_raw_mode(mode), Links::Refused)?;
+        let file = self.regular(path, OFlags::WRONLY | OFlags::CREATE, permissions(mode), Links::Refused)?;
         // Truncated only now: the file is known to be a regular one below the root.
         file.set_len(0)?;
         Ok(file)
@@ -82,7 +82,7 @@ impl Root {
             Ok(()) | Err(_) => {}
         }
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL;
-        self.regular(Path::new(name), flags, Mode::from_raw_mode(mode), Links::Refused)
+        self.regular(Path::new(name), flags, permissions(mode), Links::Refused)
     }
 
     /// Checks that a path leads to something below the root, links included.
@@ -90,7 +90,7 @@ impl Root {
     /// # Errors
     /// `NotFound` for one that leads to nothing, `EXDEV` for one that leaves the root.
     pub fn resolves(&self, path: &Path) -> io::Result<()> {
-        self.open_any(path, OFlags::PATH, Mode::empty(), Links::Inside).map(drop)
+        resolve::check(self, path)
     }
 
     /// Opens a directory as a root of its own.
@@ -98,8 +98,8 @@ impl Root {
     /// # Errors
     /// As [`Root::open_file`].
     pub fn open_dir(&self, path: &Path, links: Links) -> io::Result<Self> {
-        let dir = self.open_any(path, OFlags::DIRECTORY | OFlags::RDONLY, Mode::empty(), links)?;
-        Ok(Self { dir })
+        let dir = resolve::open(self, path, OFlags::DIRECTORY | OFlags::RDONLY, Mode::empty(), links)?;
+        Ok(Self { dir, origin: self.origin.join(path) })
     }
 
     /// Creates the directory `path` and its parents with `mode`; existing ones are kept. Returns it as a root.
@@ -115,7 +115,7 @@ impl Root {
                 _ => return Err(io::Error::from_raw_os_error(libc::EXDEV)),
             };
             let parent = deepest.as_ref().unwrap_or(self);
-            match mkdirat(&parent.dir, name, Mode::from_raw_mode(mode)) {
+            match mkdirat(&parent.dir, name, permissions(mode)) {
                 Ok(()) | Err(Errno::EXIST) => {}
                 Err(error) => return Err(error.into()),
             }
@@ -123,7 +123,7 @@ impl Root {
         }
         match deepest {
             Some(made) => Ok(made),
-            None => Ok(Self { dir: self.dir.try_clone()? }),
+            None => Ok(Self { dir: self.dir.try_clone()?, origin: self.origin.clone() }),
         }
     }
 
@@ -174,49 +174,45 @@ impl Root {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => {}
         }
-        // By way of the open directory: there is no link on it, and an address has room for 107 bytes only.
-        let listener = UnixListener::bind(format!("{}/{name}", self.path()))?;
-        let socket = self.open_any(Path::new(name), OFlags::PATH, Mode::empty(), Links::Refused)?;
-        if FileType::from_raw_mode(fstat(&socket)?.st_mode) != FileType::Socket {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, "not a socket"));
-        }
-        std::fs::set_permissions(place(&socket), Permissions::from_mode(0o666))?;
-        Ok(listener)
+        resolve::bind(self, &self.origin, name)
     }
 
-    /// A path that leads to this directory whatever became of its name, as long as it is open here.
-    pub(crate) fn path(&self) -> String {
-        place(&self.dir)
+    /// Opens a file for writing that was opened at `path` for reading.
+    ///
+    /// # Errors
+    /// As [`Root::open_file`].
+    pub fn reopen_for_writing(&self, path: &Path, file: &File) -> io::Result<File> {
+        resolve::reopen_for_writing(self, path, file)
+    }
+
+    /// Changes the owner of the symbolic link `name` directly below the root.
+    ///
+    /// # Errors
+    /// `EEXIST` if something else has its name by now.
+    pub fn own_link(&self, name: &OsStr, uid: u32, gid: u32) -> io::Result<()> {
+        resolve::own_link(self, name, Uid::from_raw(uid), Gid::from_raw(gid))
     }
 
     fn regular(&self, path: &Path, flags: OFlags, mode: Mode, links: Links) -> io::Result<File> {
         // Non-blocking, so that a FIFO in the place of a file cannot hold us.
-        let fd = self.open_any(path, flags | OFlags::NONBLOCK, mode, links)?;
+        let fd = resolve::open(self, path, flags | OFlags::NONBLOCK, mode, links)?;
         if FileType::from_raw_mode(fstat(&fd)?.st_mode) != FileType::RegularFile {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "not a regular file"));
         }
         Ok(File::from(fd))
     }
-
-    fn open_any(&self, path: &Path, flags: OFlags, mode: Mode, links: Links) -> io::Result<OwnedFd> {
-        let resolve = ResolveFlags::BENEATH
-            | ResolveFlags::NO_MAGICLINKS
-            | match links {
-                Links::Inside => ResolveFlags::empty(),
-                Links::Refused => ResolveFlags::NO_SYMLINKS,
-            };
-        loop {
-            match openat2(&self.dir, path, flags | OFlags::CLOEXEC, mode, resolve) {
-                // The kernel could not be sure because of a concurrent rename.
-                Err(Errno::AGAIN) => {}
-                other => return Ok(other?),
-            }
-        }
-    }
 }
 
-fn place(open: &OwnedFd) -> String {
-    format!("/proc/self/fd/{}", open.as_raw_fd())
+/// Converts permissions to the system's type, which has 16 bits on macOS.
+#[must_use]
+pub const fn permissions(mode: u32) -> Mode {
+    Mode::from_raw_mode(mode as _)
+}
+
+/// Returns the type and permissions of a file in 32 bits.
+#[must_use]
+pub const fn mode_of(file: &Stat) -> u32 {
+    file.st_mode as _
 }
 
 impl AsFd for Root {
@@ -258,6 +254,26 @@ mod tests {
         assert!(root.create_dir(Path::new("a/../../b"), 0o755).is_err());
         assert!(root.remove_file("../secret").is_err());
         assert!(outer.path().join("secret").exists());
+    }
+
+    #[test]
+    fn links_may_wander_inside_the_root_but_not_in_circles() {
+        let outer = tempfile::tempdir().expect("directory");
+        fs::create_dir_all(outer.path().join("a/b")).expect("directory");
+        fs::write(outer.path().join("a/file"), "").expect("file");
+        for (target, link) in
+            [("a/b", "deep"), ("../..", "a/b/top"), ("circle", "circle"), ("none", "dangling")]
+        {
+            symlink(target, outer.path().join(link)).expect("link");
+        }
+        let root = Root::open(outer.path()).expect("root");
+        let error = |path| root.resolves(Path::new(path)).err().and_then(|error| error.raw_os_error());
+
+        assert_eq!(["deep/../file", "deep/top/a/./file", "deep/top", "."].map(error), [None; 4]);
+        assert_eq!(
+            ["deep/top/..", "circle", "dangling", "a/file/x", ""].map(error),
+            [libc::EXDEV, libc::ELOOP, libc::ENOENT, libc::ENOTDIR, libc::ENOENT].map(Some)
+        );
     }
 
     #[test]

@@ -13,11 +13,15 @@ use rustix::process::{Resource, Rlimit, getrlimit};
 
 use crate::own_limits;
 
+/// The most that macOS grants where the hard limit is infinite, which it cannot be on Linux.
+pub(crate) const OPEN_MAX: u16 = 10_240;
+
 static ORIGINAL: OnceLock<u64> = OnceLock::new();
 
 /// Raises the limit of this process to its hard limit. Where the system refuses, it stays as it is.
 pub fn raise() {
-    if let Rlimit { current: Some(soft), maximum: Some(hard) } = getrlimit(Resource::Nofile)
+    if let Rlimit { current: Some(soft), maximum } = getrlimit(Resource::Nofile)
+        && let hard = maximum.unwrap_or(OPEN_MAX.into())
         && soft < hard
         && set(hard).is_ok()
     {

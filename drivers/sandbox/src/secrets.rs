@@ -8,8 +8,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use rustix::fs::{Mode, fchmod, fstat};
-use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 
+use crate::backend::mounts::{detach, mount_secrets};
 use crate::beneath::Root;
 
 /// The kind of storage that holds the secrets.
@@ -39,15 +39,7 @@ pub fn create(dir: &Path, size_mb: u32) -> io::Result<Secrets> {
     if fstat(&made)?.st_dev != fstat(&parent)?.st_dev {
         return Ok(Secrets::Tmpfs);
     }
-    let options =
-        std::ffi::CString::new(format!("size={}m,mode=0700", size_mb.max(1))).expect("no NUL in options");
-    let flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOEXEC;
-    // By way of the open directory: its name may lead elsewhere by now.
-    match mount("nomad-secrets", made.path(), "tmpfs", flags, Some(options.as_c_str())) {
-        Ok(()) => Ok(Secrets::Tmpfs),
-        Err(rustix::io::Errno::PERM | rustix::io::Errno::ACCESS) => Ok(Secrets::Directory),
-        Err(error) => Err(error.into()),
-    }
+    Ok(if mount_secrets(&made, size_mb.max(1))? { Secrets::Tmpfs } else { Secrets::Directory })
 }
 
 /// Unmounts what [`create`] mounted and removes the directory; a missing one is fine.
@@ -60,7 +52,7 @@ pub fn remove(dir: &Path) -> io::Result<()> {
     }
     if is_mounted(dir)? {
         // Detached, because a task's orphan may still have a file open for a moment.
-        unmount(dir, UnmountFlags::DETACH | UnmountFlags::NOFOLLOW)?;
+        detach(dir)?;
     }
     crate::mount_table::remove_tree(dir)
 }

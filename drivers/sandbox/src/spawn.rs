@@ -12,6 +12,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
+#[cfg(posix)]
+use crate::user::switch_to as become_user;
 use crate::{own_limits, streams};
 
 /// The numbers of the standard signals.
@@ -141,11 +143,12 @@ pub(crate) fn new_session() -> io::Result<()> {
 /// Makes standard input the terminal of the session.
 pub(crate) fn take_terminal() -> io::Result<()> {
     // SAFETY: takes numbers only; 0 means not to take it from another session.
-    check(unsafe { libc::ioctl(0, libc::TIOCSCTTY, 0) }.into())
+    check(unsafe { libc::ioctl(0, libc::TIOCSCTTY as _, 0) }.into())
 }
 
 /// Drops to the user: groups first, because afterwards it is no longer allowed. Raw calls change this thread, and
 /// a forked child has only one.
+#[cfg(not(posix))]
 pub(crate) fn become_user(identity: &Identity) -> io::Result<()> {
     // SAFETY: the list is alive for its length.
     check(unsafe { libc::syscall(libc::SYS_setgroups, identity.groups.len(), identity.groups.as_ptr()) })?;

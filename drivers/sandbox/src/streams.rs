@@ -1,10 +1,13 @@
 //! Standard streams of a command that somebody else reads and writes: pipes, or a terminal.
 
+use std::ffi::CString;
 use std::io::{self, IsTerminal as _};
 use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStrExt as _;
+use std::path::Path;
 
 use rustix::fs::{FileType, Mode, OFlags, fstat, open};
-use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
+use rustix::pty::{grantpt, ptsname, unlockpt};
 use rustix::termios::{Winsize, tcsetwinsize};
 
 /// Both sides of a command's standard streams.
@@ -42,7 +45,7 @@ impl Streams {
     /// # Errors
     /// When the system has no terminals left.
     pub fn terminal(rows: u16, columns: u16) -> io::Result<Self> {
-        let own = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC)?;
+        let own = open("/dev/ptmx", OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC, Mode::empty())?;
         grantpt(&own)?;
         unlockpt(&own)?;
         let name = ptsname(&own, Vec::new())?;
@@ -55,6 +58,28 @@ impl Streams {
             errors: None,
         })
     }
+}
+
+/// Makes a pipe, and returns its read end and its write end.
+///
+/// # Errors
+/// When the system has no descriptors left.
+pub fn pipe() -> io::Result<(OwnedFd, OwnedFd)> {
+    io::pipe().map(|(reader, writer)| (reader.into(), writer.into()))
+}
+
+/// Makes a named pipe for its owner alone, unless something has that name.
+///
+/// # Errors
+/// As `mkfifo`.
+pub fn ensure_fifo(path: &Path) -> io::Result<()> {
+    let path = CString::new(path.as_os_str().as_bytes())?;
+    // SAFETY: the path is a C string that outlives the call.
+    if unsafe { libc::mkfifo(path.as_ptr(), 0o600) } == 0 {
+        return Ok(());
+    }
+    let error = io::Error::last_os_error();
+    if error.kind() == io::ErrorKind::AlreadyExists { Ok(()) } else { Err(error) }
 }
 
 /// Gives pipes and terminals to the user of their process, who cannot otherwise open `/dev/stdout` and its like.

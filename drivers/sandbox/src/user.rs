@@ -130,7 +130,8 @@ fn groups(name: &CStr, gid: u32) -> Vec<u32> {
         let mut list = vec![0_u32; size];
         let mut filled = libc::c_int::try_from(size).unwrap_or(libc::c_int::MAX);
         // SAFETY: `list` has room for `filled` entries, and the name is a C string.
-        let result = unsafe { libc::getgrouplist(name.as_ptr(), gid, list.as_mut_ptr(), &raw mut filled) };
+        let result =
+            unsafe { libc::getgrouplist(name.as_ptr(), gid as _, list.as_mut_ptr().cast(), &raw mut filled) };
         if result >= 0 {
             list.truncate(usize::try_from(filled).unwrap_or(0));
             return list;
@@ -145,19 +146,29 @@ fn groups(name: &CStr, gid: u32) -> Vec<u32> {
 /// Makes a process of root one of `nobody` for good. Any other process stays as it is.
 ///
 /// # Errors
-/// As `setgroups`, `setresgid` and `setresuid`.
+/// As [`switch_to`].
 pub fn give_up_root() -> io::Result<()> {
-    use nix::unistd::{Gid, Uid, setgroups, setresgid, setresuid};
     const NOBODY: u32 = 65_534;
-
-    if Uid::effective().is_root() {
-        let (user, group) = (Uid::from_raw(NOBODY), Gid::from_raw(NOBODY));
-        setgroups(&[])?;
-        setresgid(group, group, group)?;
-        setresuid(user, user, user)?;
+    if rustix::process::geteuid().is_root() {
+        switch_to(&Identity { uid: NOBODY, gid: NOBODY, groups: Vec::new() })?;
     }
     // Other processes of that user must not get at this one's memory or directories.
-    Ok(rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?)
+    os::own_limits::keep_memory_private()
+}
+
+/// Makes a process of root one of another user for good: root sets the real, effective and saved ids at once.
+///
+/// # Errors
+/// As `setgroups`, `setgid` and `setuid`.
+pub fn switch_to(identity: &Identity) -> io::Result<()> {
+    let Identity { uid, gid, groups } = identity;
+    // SAFETY: the list is alive for its length; the rest are plain numbers.
+    let has_switched = unsafe {
+        libc::setgroups(groups.len() as _, groups.as_ptr()) == 0
+            && libc::setgid(*gid) == 0
+            && libc::setuid(*uid) == 0
+    };
+    if has_switched { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
 #[cfg(test)]

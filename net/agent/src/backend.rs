@@ -424,7 +424,7 @@ impl Cluster for AgentBackend {
             datacenter: self.config.datacenter.clone(),
             config: self.reload.shown(&self.config, self.dev),
             stats: self.figures(),
-            version: client::COMPATIBLE_WITH,
+            version: model::COMPATIBLE_WITH,
         }
     }
 

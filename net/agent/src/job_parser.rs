@@ -28,7 +28,7 @@ const REFUSED: u8 = 2;
 /// Returns the JSON of a job file, parsed within `memory` bytes. Dropping the future kills the child.
 pub(crate) async fn parse(request: &ParseRequest, memory: usize) -> Result<Vec<u8>, ParseJobError> {
     let input = serde_json::to_vec(request).map_err(io::Error::from)?;
-    let mut child = Command::new("/proc/self/exe")
+    let mut child = Command::new(os::process::own_program())
         .arg0("nomadctl")
         .args([SUBCOMMAND, &memory.to_string()])
         .env_clear()

@@ -79,7 +79,7 @@ pub(crate) async fn tcp(listener: TcpListener, config: TcpConfig, api: Api<Agent
 pub(crate) async fn unix(path: PathBuf, api: Api<AgentBackend>) {
     // A socket of an agent that was killed; the lock on the data directory says that none lives.
     let _ = std::fs::remove_file(&path);
-    let opened = UnixListener::bind(&path).and_then(|listener| {
+    let opened = os::net::SocketPath::new(&path).and_then(UnixListener::bind).and_then(|listener| {
         std::fs::set_permissions(&path, Permissions::from_mode(0o600)).map(|()| listener)
     });
     match opened {

@@ -436,7 +436,7 @@ impl AgentConfig {
         config.log_level = "DEBUG".to_owned();
         (config.server.enabled, config.server.bootstrap_expect) = (true, 1);
         config.client.enabled = true;
-        config.client.network_interface = "lo".to_owned();
+        config.client.network_interface = os::host::LOOPBACK.to_owned();
         (config.client.gc.disk_percent, config.client.gc.inode_percent) = (99, 99);
         (config.leave_on_interrupt, config.leave_on_terminate, config.ephemeral) = (true, true, true);
         config.server.introductions.enforcement = Enforcement::None;

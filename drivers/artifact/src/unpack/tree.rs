@@ -4,8 +4,8 @@ use std::io::{self, Read, Write};
 use std::os::fd::AsFd;
 use std::path::{Component, Path, PathBuf};
 
-use rustix::fs::{Mode, fchmod, symlinkat};
-use sandbox::beneath::{Links, Root};
+use rustix::fs::{fchmod, symlinkat};
+use sandbox::beneath::{Links, Root, permissions};
 
 use super::budget::Counted;
 use crate::error::FetchError;
@@ -45,7 +45,7 @@ impl Tree {
         let mut counted = Counted::new(from, left, limit, "bytes in the archive");
         io::copy(&mut counted, &mut file)
             .and_then(|_| file.flush())
-            .and_then(|()| Ok(fchmod(&file, Mode::from_raw_mode(mode & 0o777))?))
+            .and_then(|()| Ok(fchmod(&file, permissions(mode & 0o777))?))
             .map_err(FetchError::io("cannot unpack a file"))
     }
 

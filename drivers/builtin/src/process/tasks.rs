@@ -14,6 +14,7 @@ use driver::{
 };
 use executor::link::{self, Attached, LaunchError, Program};
 use executor::{LaunchSpec, LogSpec, ProcessUsage, StartFailure, Usage};
+use os::signals::from_linux;
 use parking_lot::Mutex;
 use sandbox::network::Entry;
 use text::with_causes;
@@ -118,7 +119,7 @@ impl Tasks {
     pub(crate) async fn stop(&self, id: &TaskId, request: StopRequest) -> Result<(), TaskError> {
         let StopRequest { signal, timeout } = request;
         let signal = signal.unwrap_or(Signal::INTERRUPT);
-        match self.get(id)?.ask(move |executor| executor.stop(signal.number(), timeout)).await {
+        match self.get(id)?.ask(move |executor| executor.stop(from_linux(signal.number()), timeout)).await {
             Err(TaskError::NotRunning(_)) => Ok(()),
             other => other,
         }
@@ -135,7 +136,7 @@ impl Tasks {
 
     /// Sends a signal to a task.
     pub(crate) async fn signal(&self, id: &TaskId, signal: Signal) -> Result<(), TaskError> {
-        self.get(id)?.ask(move |executor| executor.signal(signal.number())).await
+        self.get(id)?.ask(move |executor| executor.signal(from_linux(signal.number()))).await
     }
 
     /// Runs a command in a task; `candidates` are the places of its program, by its name.

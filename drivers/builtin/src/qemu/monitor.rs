@@ -1,10 +1,8 @@
 //! Talking to a running machine. Blocks shortly.
 
-use std::fs::File;
 use std::io::{self, Read, Write};
-use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 /// Name of the monitor's socket in the task's directory.
@@ -18,10 +16,7 @@ const MAX_ANSWER: usize = 64 << 10;
 /// # Errors
 /// When nobody listens: the machine ends, or was started without a monitor.
 pub(super) fn press_power_button(dir: &Path) -> io::Result<()> {
-    // By way of a descriptor: the full path may be longer than the 107 bytes of a socket's address.
-    let dir = File::open(dir)?;
-    let path = PathBuf::from(format!("/proc/self/fd/{}/{SOCKET}", dir.as_raw_fd()));
-    let mut monitor = UnixStream::connect(path)?;
+    let mut monitor = UnixStream::connect(os::net::SocketPath::new(&dir.join(SOCKET))?)?;
     monitor.set_write_timeout(Some(ANSWER))?;
     monitor.set_read_timeout(Some(ANSWER))?;
     await_prompt(&mut monitor)?;

@@ -14,8 +14,12 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 /// Starts processes, also outside the session, and prints their pids.
-pub(crate) const FAMILY: &str = "setsid sleep 60 & echo $!; (setsid sh -c 'echo $$; exec sleep 60' &); \
-                                 sleep 60 & echo $!; sleep 0.1; echo family; wait";
+/// The POSIX back end promises only the process group, so there nobody leaves it.
+pub(crate) const FAMILY: &str = if os::IS_LINUX {
+    "setsid sleep 60 & echo $!; (setsid sh -c 'echo $$; exec sleep 60' &); sleep 60 & echo $!; sleep 0.1; echo family; wait"
+} else {
+    "(sh -c 'echo $$; exec sleep 60' &); sleep 60 & echo $!; sleep 0.1; echo family; wait"
+};
 /// Keeps 200 MB in memory; each of the fixture's tasks may have 64 MiB.
 pub(crate) const HOG: &str = "head -c 200000000 /dev/zero | tail";
 

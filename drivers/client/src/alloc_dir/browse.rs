@@ -8,7 +8,7 @@ use std::path::{Component, Path, PathBuf};
 
 use model::Timestamp;
 use rustix::fs::{AtFlags, FileType, Stat, fstat, statat};
-use sandbox::beneath::{Links, Root};
+use sandbox::beneath::{Links, Root, mode_of};
 
 use super::AllocPaths;
 
@@ -122,13 +122,13 @@ fn file_entry(name: String, stat: &Stat) -> FileEntry {
         name,
         is_dir: kind == FileType::Directory,
         size: u64::try_from(stat.st_size).unwrap_or(0),
-        mode: mode_text(kind, stat.st_mode),
+        mode: mode_text(kind, mode_of(stat)),
         modified: modified(stat),
     }
 }
 
 fn modified(stat: &Stat) -> Timestamp {
-    let nanos = i64::try_from(stat.st_mtime_nsec).unwrap_or(0);
+    let nanos: i64 = stat.st_mtime_nsec as _;
     Timestamp(stat.st_mtime.saturating_mul(1_000_000_000).saturating_add(nanos))
 }
 

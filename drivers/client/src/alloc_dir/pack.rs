@@ -16,7 +16,7 @@ use std::path::Path;
 
 use model::Name;
 use rustix::fs::{AtFlags, FileType, Stat, readlinkat, statat};
-use sandbox::beneath::{Links, Root};
+use sandbox::beneath::{Links, Root, mode_of};
 use tar::{Builder, EntryType, Header};
 
 use super::layout::{AllocPaths, SHARED, check_task_name};
@@ -124,7 +124,7 @@ fn header(found: &Stat, kind: EntryType, size: u64) -> Header {
     let mut header = Header::new_gnu();
     header.set_entry_type(kind);
     header.set_size(size);
-    header.set_mode(found.st_mode & kept_mode_bits(kind));
+    header.set_mode(mode_of(found) & kept_mode_bits(kind));
     header.set_uid(u64::from(found.st_uid));
     header.set_gid(u64::from(found.st_gid));
     header.set_mtime(u64::try_from(found.st_mtime).unwrap_or(0));

@@ -13,7 +13,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
 use rustix::fs::{AtFlags, Gid, Mode, Uid, chownat, fchmod, fchown, linkat, symlinkat};
-use sandbox::beneath::{Links, Root};
+use sandbox::beneath::{Links, Root, permissions};
 use tar::{Archive, Entry, EntryType};
 
 use super::layout::SHARED;
@@ -68,7 +68,7 @@ impl Tree {
     fn add(&mut self, path: &Path, entry: &mut Entry<'_, impl Read>) -> io::Result<()> {
         let header = entry.header();
         let kind = header.entry_type();
-        let (mode, (uid, gid)) = (Mode::from_raw_mode(header.mode()? & kept_mode_bits(kind)), owner(header)?);
+        let (mode, (uid, gid)) = (permissions(header.mode()? & kept_mode_bits(kind)), owner(header)?);
         match kind {
             EntryType::Directory => {
                 let dir = self.root.create_dir(path, 0o700)?;

@@ -10,8 +10,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use model::{CsiError, CsiErrorKind, csi_backoff};
-use rustix::mount::{UnmountFlags, unmount};
-use sandbox::mount_table::{mounts_below, remove_tree};
+use sandbox::mount_table::{detach, mounts_below, remove_tree, unmount};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -177,12 +176,11 @@ pub(crate) fn unmount_leftovers(state_dir: &Path) -> io::Result<()> {
 fn unmount_below(path: &Path) -> io::Result<()> {
     for point in mounts_below(path)? {
         let ((done, outcome), own) = (std::sync::mpsc::channel(), point.clone());
-        std::thread::Builder::new().spawn(move || done.send(unmount(&own, UnmountFlags::NOFOLLOW)))?;
-        let detach = |_| unmount(&point, UnmountFlags::NOFOLLOW | UnmountFlags::DETACH);
-        if let Err(error) = outcome.recv_timeout(UNMOUNT_TIMEOUT).unwrap_or_else(detach)
+        std::thread::Builder::new().spawn(move || done.send(unmount(&own)))?;
+        if let Err(error) = outcome.recv_timeout(UNMOUNT_TIMEOUT).unwrap_or_else(|_| detach(&point))
             && !mounts_below(&point)?.is_empty()
         {
-            return Err(error.into());
+            return Err(error);
         }
     }
     Ok(())

@@ -37,7 +37,7 @@ pub(crate) enum MakeError {
     Driver(String),
     /// Docker makes the networks, and a task is not one of its containers.
     #[error(
-        "task {task:?} cannot join a bridge network with the driver {driver}: that needs root and nft, so remove `mode = \"bridge\"` or use docker"
+        "task {task:?} cannot join a bridge network with the driver {driver}: that needs root and nft on Linux, so remove `mode = \"bridge\"` or use docker"
     )]
     NeedsRoot {
         /// The task.

@@ -7,13 +7,12 @@ use fingerprint::{Fingerprint, Interface, Options};
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::host_networks;
-use crate::config::COMPATIBLE_WITH;
 use crate::identity::Identity;
 use crate::{AddressFamily, Config, ResourceSettings};
 
 /// Returns what is to be fingerprinted.
 pub(crate) fn options(config: &Config) -> Options {
-    let mut options = Options::new(config.alloc_dir.clone(), COMPATIBLE_WITH);
+    let mut options = Options::new(config.alloc_dir.clone(), model::COMPATIBLE_WITH);
     options.interface.clone_from(&config.resources.network_interface);
     options.agent_address = config.node.http_addr.parse().ok().map(|address: SocketAddr| address.ip());
     options.cpu_total_mhz = config.resources.cpu_total_mhz;

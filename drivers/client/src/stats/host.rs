@@ -96,7 +96,7 @@ pub(crate) fn host(shared: &Shared, samples: &Samples) -> HostStats {
         disks.push(alloc_dir.clone());
     }
     let mhz = shared.node.current().resources.cores.first().map_or(0, |core| core.mhz);
-    HostStats {
+    let stats = HostStats {
         cpus: cpus(&samples.replace_times(times(&read("/proc/stat"))), f64::from(mhz)),
         memory: memory(&read("/proc/meminfo")),
         alloc_dir,
@@ -105,7 +105,26 @@ pub(crate) fn host(shared: &Shared, samples: &Samples) -> HostStats {
         plugin_devices: shared.drivers.plugins().map(plugin::Plugins::device_stats).unwrap_or_default(),
         uptime_s: read("/proc/uptime").split('.').next().and_then(|text| text.parse().ok()).unwrap_or(0),
         at,
+    };
+    match os::host::survey() {
+        Some(host) => with_survey(stats, &host, mhz.into()),
+        None => stats,
     }
+}
+
+/// Fills in what a host without `/proc` tells.
+fn with_survey(stats: HostStats, host: &os::host::Survey, mhz: f64) -> HostStats {
+    let cpus = host.cores.iter().enumerate().map(|(number, core)| CpuCore {
+        name: format!("cpu{number}"),
+        user: core.busy_percent,
+        system: 0.0,
+        idle: 100.0 - core.busy_percent,
+        ticks: mhz * core.busy_percent / 100.0,
+    });
+    let (total, available) = (host.total_memory, host.available_memory);
+    let memory =
+        HostMemory { total, available, free: host.free_memory, used: total.saturating_sub(available) };
+    HostStats { cpus: cpus.collect(), memory, uptime_s: host.uptime_s, ..stats }
 }
 
 /// Times of each core in ticks: user, nice, system, idle, and so on.

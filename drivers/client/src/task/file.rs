@@ -2,13 +2,13 @@
 
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::os::fd::{AsFd, AsRawFd};
+use std::os::fd::AsFd;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use model::Template;
-use rustix::fs::{Gid, Mode, Uid, fchmod, fchown, renameat};
-use sandbox::beneath::{Links, Root};
+use rustix::fs::{Gid, Uid, fchmod, fchown, renameat};
+use sandbox::beneath::{Links, Root, permissions};
 
 /// Longest file that a template reads, or is.
 const MAX_FILE: u64 = 16 << 20;
@@ -49,7 +49,7 @@ impl Rights {
     fn apply(&self, file: &File) -> io::Result<()> {
         // Owner first: a change of it takes special bits away.
         fchown(file, self.uid.map(Uid::from_raw), self.gid.map(Gid::from_raw))?;
-        Ok(fchmod(file, Mode::from_raw_mode(self.mode & 0o777))?)
+        Ok(fchmod(file, permissions(self.mode & 0o777))?)
     }
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn write(
         && let Ok(file) = root.open_file(path, Links::Refused)
         && file.metadata()?.nlink() == 1
     {
-        let written = overwrite(&file, &render::to_bytes(text));
+        let written = overwrite(&root, path, &file, &render::to_bytes(text));
         return written.and(rights.apply(&file));
     }
     let parent = path.parent().unwrap_or(Path::new(""));
@@ -89,11 +89,11 @@ pub(crate) fn write(
 }
 
 /// Replaces the content of a file that is open for reading. It is never empty in between.
-fn overwrite(file: &File, bytes: &[u8]) -> io::Result<()> {
+fn overwrite(root: &Root, path: &Path, file: &File, bytes: &[u8]) -> io::Result<()> {
     let before = file.metadata()?;
     // An agent without root could not open a read-only file.
-    fchmod(file, Mode::from_raw_mode((before.mode() & 0o777) | 0o200))?;
-    let file = File::options().write(true).open(format!("/proc/self/fd/{}", file.as_raw_fd()))?;
+    fchmod(file, permissions((before.mode() & 0o777) | 0o200))?;
+    let file = root.reopen_for_writing(path, file)?;
     // The growth comes first, so that a full disk leaves the old content intact.
     let (head, growth) = bytes.split_at(usize::try_from(before.len()).unwrap_or(usize::MAX).min(bytes.len()));
     if let Err(error) = file.write_all_at(growth, before.len()) {

@@ -142,7 +142,7 @@ pub(super) async fn is_mount_point(path: &str) -> Result<bool, Absence> {
     let owned = PathBuf::from(path);
     let looked = tokio::task::spawn_blocking(move || -> io::Result<bool> {
         let real = owned.canonicalize()?;
-        Ok(real.parent().is_none() || sandbox::mount_table::mounts_below(&real)?.contains(&real))
+        Ok(real.parent().is_none() || sandbox::mount_table::is_mount_point(&real)?)
     });
     let found = looked.await.unwrap_or_else(|error| Err(io::Error::other(error)));
     found.map_err(|error| Absence::Path { path: path.to_owned(), error: Arc::new(error) })

@@ -1,6 +1,6 @@
 //! Finding an executor again, and learning how its task ended.
 
-use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::os::fd::{BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use sandbox::pidfd::{self, PidFd};
 use super::{LinkError, RunningCommand, command, leftovers, request};
 use crate::protocol::{Command, Request, Response};
 use crate::state_file::{self, Phase, ProcessId, State, TaskExit};
-use crate::usage::{self, ProcessUsage, Usage};
+use crate::usage::{ProcessUsage, Usage};
 
 /// The result of attaching to a state directory.
 #[derive(Debug)]
@@ -71,8 +71,7 @@ impl Executor {
         if state.boot_id != pidfd::boot_id().map_err(LinkError::Process)? {
             return Err(LinkError::Ended);
         }
-        let ProcessId { pid, start_ticks } = state.executor;
-        let pidfd = match PidFd::open_exact(pid, start_ticks) {
+        let pidfd = match process_of(state_dir, state) {
             Ok(pidfd) => Some(pidfd),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Err(LinkError::Ended),
             Err(error) => return Err(LinkError::Process(error)),
@@ -94,7 +93,7 @@ impl Executor {
     /// Returns the descriptor to wait on; `None` when the executor has ended already.
     #[must_use]
     pub fn fd(&self) -> Option<BorrowedFd<'_>> {
-        self.pidfd.as_ref().map(AsFd::as_fd)
+        self.pidfd.as_ref().and_then(PidFd::fd)
     }
 
     /// Returns the directory with the executor's state.
@@ -194,7 +193,7 @@ impl Executor {
     /// Reads what up to `most` processes of the task use; none once it has ended.
     #[must_use]
     pub fn processes(&self, most: usize) -> Vec<ProcessUsage> {
-        self.pid().map(|executor| usage::processes(executor).take(most).collect()).unwrap_or_default()
+        self.pid().map(|executor| os::process::usage_below(executor).take(most).collect()).unwrap_or_default()
     }
 
     /// Sends a signal to the task's first process.
@@ -245,12 +244,17 @@ impl Executor {
     }
 }
 
+/// Opens the process of the executor that `state` names; `NotFound` if it has ended.
+pub(super) fn process_of(state_dir: &Path, state: &State) -> std::io::Result<PidFd> {
+    PidFd::open_listener(state.executor.pid, state.executor.start_ticks, &state_dir.join(crate::socket::FILE))
+}
+
 fn outcome(state_dir: &Path) -> Result<Outcome, LinkError> {
     let state = state_file::read(state_dir)?;
     if let Phase::Ended { exit, .. } = state.phase {
         return Ok(Outcome::Ended(exit));
     }
-    leftovers::kill(&state)?;
+    leftovers::kill(state_dir, &state)?;
     Ok(Outcome::Lost)
 }
 

@@ -1,19 +1,17 @@
 //! A command in a running task, from the agent's side.
 
-use std::fs::File;
 use std::io::IoSlice;
 use std::mem::MaybeUninit;
-use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
 
 use super::LinkError;
-use super::request::ANSWER;
+use super::request::connect;
 use crate::envelope;
 use crate::protocol::{self, Command, CommandExit, MAX_FRAME, ProtocolError, Request, Response};
-use crate::socket;
 
 /// A started command. Dropping the connection kills it.
 #[derive(Debug)]
@@ -27,12 +25,7 @@ pub(super) fn start(
     command: Command,
     streams: [OwnedFd; 3],
 ) -> Result<RunningCommand, LinkError> {
-    // By way of a descriptor: the full path may be longer than the 107 bytes of a socket address.
-    let dir = File::open(state_dir).map_err(ProtocolError::from)?;
-    let path = PathBuf::from(format!("/proc/self/fd/{}/{}", dir.as_raw_fd(), socket::FILE));
-    let mut stream = UnixStream::connect(path).map_err(ProtocolError::from)?;
-    stream.set_read_timeout(Some(ANSWER)).map_err(ProtocolError::from)?;
-    stream.set_write_timeout(Some(ANSWER)).map_err(ProtocolError::from)?;
+    let mut stream = connect(state_dir).map_err(ProtocolError::from)?;
     send(&stream, &protocol::frame(&Request::Exec(command), MAX_FRAME)?, &streams)?;
     match protocol::receive(&mut stream, MAX_FRAME)? {
         Response::Done => Ok(RunningCommand { stream }),
@@ -47,7 +40,7 @@ fn send(stream: &UnixStream, frame: &[u8], descriptors: &[OwnedFd; 3]) -> Result
     let mut control = SendAncillaryBuffer::new(&mut space);
     // There is room for exactly these.
     control.push(SendAncillaryMessage::ScmRights(&borrowed));
-    let sent = sendmsg(stream, &[IoSlice::new(frame)], &mut control, SendFlags::NOSIGNAL)
+    let sent = sendmsg(stream, &[IoSlice::new(frame)], &mut control, SendFlags::empty())
         .map_err(std::io::Error::from)?;
     // The descriptors went with the first byte.
     std::io::Write::write_all(&mut &*stream, &frame[sent..])?;

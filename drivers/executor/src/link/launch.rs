@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use sandbox::cgroup::Hierarchies;
-use sandbox::open_files;
+use sandbox::{open_files, pidfd};
 
 use super::attach::Executor;
 use super::{LaunchError, LinkError, leftovers};
@@ -39,10 +39,10 @@ impl Program {
         Self { path: binary, args: vec![OsString::from(crate::SUBCOMMAND)] }
     }
 
-    /// Returns the running binary, also when its file was replaced by an upgrade: the kernel resolves it.
+    /// Returns the running binary.
     #[must_use]
     pub fn current() -> Self {
-        Self::subcommand_of(PathBuf::from("/proc/self/exe"))
+        Self::subcommand_of(os::process::own_program())
     }
 }
 
@@ -100,7 +100,10 @@ fn start(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Execu
     };
 
     match Executor::open(state_dir, &state) {
-        Ok(executor) => Ok(executor),
+        Ok(executor) => {
+            pidfd::reap_later(child);
+            Ok(executor)
+        }
         // A short task: its executor has recorded the end and is gone; it is still ours to collect.
         Err(LinkError::Ended) => {
             let _ = child.wait();

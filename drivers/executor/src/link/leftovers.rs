@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use sandbox::cgroup::CgroupError;
 use sandbox::descendants;
-use sandbox::pidfd::{self, PidFd};
+use sandbox::pidfd;
 
+use super::attach::process_of;
 use super::{Executor, LinkError};
 use crate::state_file::{self, Phase, State, StateError};
 
@@ -76,16 +77,16 @@ fn end(state_dir: &Path, state: State) -> Result<(), LinkError> {
         let _ = executor.outcome();
     }
     let state = state_file::read(state_dir).unwrap_or(state);
-    kill(&state)
+    kill(state_dir, &state)
 }
 
 /// Kills whatever of this state still lives. One that has ended is at most a group that could not be removed.
-pub(super) fn kill(state: &State) -> Result<(), LinkError> {
+pub(super) fn kill(state_dir: &Path, state: &State) -> Result<(), LinkError> {
     if pidfd::boot_id().ok().as_ref() != Some(&state.boot_id) {
         return Ok(());
     }
     // First the executor, so that it does not start or record anything meanwhile.
-    if let Ok(executor) = PidFd::open_exact(state.executor.pid, state.executor.start_ticks) {
+    if let Ok(executor) = process_of(state_dir, state) {
         let _ = executor.signal(rustix::process::Signal::KILL.as_raw());
         let _ = executor.wait_ended(KILL);
         let _ = executor.reap();

@@ -7,6 +7,8 @@ mod amd;
 mod card;
 mod gpus;
 mod nvidia;
+#[cfg(not(target_os = "linux"))]
+mod nvml_fallback;
 mod reading;
 mod settings;
 

@@ -13,6 +13,8 @@ use nvml_wrapper::{Device, Nvml};
 use primitives::{Name, TypedValue};
 
 use super::card::numa_node;
+#[cfg(not(target_os = "linux"))]
+use super::nvml_fallback::LinuxMethods as _;
 use super::{Gpu, GpuSettings, MAX_GPUS, Reading, Vendor};
 use crate::sources::{Sources, read};
 

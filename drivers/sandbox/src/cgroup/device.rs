@@ -54,7 +54,7 @@ impl DeviceRule {
         if !block && !found.file_type().is_char_device() {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "not a device"));
         }
-        let (major, minor) = (rustix::fs::major(found.rdev()), rustix::fs::minor(found.rdev()));
+        let (major, minor) = (rustix::fs::major(found.rdev() as _), rustix::fs::minor(found.rdev() as _));
         Ok(Self { major, minor: Some(minor), block })
     }
 }

@@ -74,6 +74,9 @@ impl Hierarchies {
     /// # Errors
     /// [`CgroupError::Unsupported`] when there is no hierarchy at all, or `/proc` cannot be read.
     pub fn detect() -> Result<Self, CgroupError> {
+        if !os::IS_LINUX {
+            return Err(CgroupError::Unsupported { reason: "cgroups need Linux".to_owned() });
+        }
         let path = Path::new("/proc/self/mountinfo");
         let text = fs::read_to_string(path).map_err(|source| CgroupError::io("read", path, source))?;
         Self::from_mountinfo(&text)

@@ -177,6 +177,7 @@ impl CapabilitySet {
     }
 
     /// The kernel's bits.
+    #[cfg(not(posix))]
     pub(super) const fn bits(self) -> u64 {
         self.0
     }

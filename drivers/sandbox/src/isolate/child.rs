@@ -21,9 +21,9 @@ use super::merge::HostEntry;
 use super::mounts::{self, READ_ONLY};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
+use super::texts::Texts;
 use super::{CapabilitySet, fence};
 use crate::spawn::{Identity, default_signals, join_group, new_session, take_terminal, write_oom_score};
-use crate::texts::Texts;
 
 /// Steps by number, as errors name them.
 pub(super) const STEPS: [&str; 17] = [

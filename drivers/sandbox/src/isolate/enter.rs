@@ -9,7 +9,8 @@ use std::os::fd::AsFd;
 
 use super::child::at;
 use super::plan::Rights;
-use super::spawn::{Isolated, SpawnError, start};
+use super::request::{Isolated, SpawnError};
+use super::spawn::start;
 use super::{Plan, Share, fence, filter};
 
 /// The way into the world of a running task. Only for the process that started it: its children are in the pid

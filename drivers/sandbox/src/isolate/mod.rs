@@ -20,21 +20,43 @@
 //! by the filter.
 
 pub mod capability;
-mod child;
-mod enter;
-mod fence;
-mod filter;
-mod merge;
-pub(crate) mod mounts;
 mod plan;
+mod request;
+#[cfg(posix)]
+mod unavailable;
+
+#[cfg(not(posix))]
+mod child;
+#[cfg(not(posix))]
+mod enter;
+#[cfg(not(posix))]
+mod fence;
+#[cfg(not(posix))]
+mod filter;
+#[cfg(not(posix))]
+mod merge;
+#[cfg(not(posix))]
+pub(crate) mod mounts;
+#[cfg(not(posix))]
 mod prepare;
+#[cfg(not(posix))]
 mod rules;
+#[cfg(not(posix))]
 mod spawn;
+#[cfg(not(posix))]
 mod support;
+#[cfg(not(posix))]
+mod texts;
 
 pub use capability::{CapabilityChange, CapabilitySet};
-pub use enter::Entrance;
 pub use plan::{Bind, Plan, PrepareError, Rights, Share, Spread};
-pub use prepare::{Prepared, prepare};
-pub use spawn::{Isolated, SpawnError, spawn};
-pub use support::missing;
+pub use request::{Isolated, SpawnError};
+#[cfg(posix)]
+pub use unavailable::{Entrance, Prepared, missing, prepare, spawn};
+#[cfg(not(posix))]
+pub use {
+    enter::Entrance,
+    prepare::{Prepared, prepare},
+    spawn::spawn,
+    support::missing,
+};

@@ -6,20 +6,9 @@ use std::os::fd::AsFd;
 
 use rustix::mount::{MountPropagationFlags, mount_change};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
-use serde::{Deserialize, Serialize};
 
+use super::Entry;
 use super::cover::cover;
-
-/// The way into a network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Entry {
-    /// Path of the namespace; `None` stays in the host's.
-    pub namespace: Option<String>,
-    /// Host name; `None` keeps the host's.
-    pub hostname: Option<String>,
-    /// Files that stand in the place of files of the host, as (file, place).
-    pub files: Vec<(String, String)>,
-}
 
 /// Moves this process into a network. For processes of one thread; everything that it starts comes along.
 ///

@@ -9,7 +9,7 @@ use std::path::Path;
 use rustix::net::netdevice::name_to_index;
 
 use super::netlink::{CREATE, EXCLUSIVE, LIST, Request, Socket, find, put, text};
-use super::{INNER, namespace};
+use super::{Attachment, INNER, namespace};
 
 const FORWARDING: &str = "/proc/sys/net/ipv4/ip_forward";
 
@@ -29,38 +29,6 @@ const KIND_DATA: u16 = 2;
 const PEER: u16 = 1;
 const NAMESPACE: u16 = 28;
 const UP: u32 = 1;
-
-/// The connection of an allocation to a bridge.
-#[derive(Clone, Copy, Debug)]
-pub struct Attachment<'a> {
-    /// The bridge, which exists.
-    pub bridge: &'a str,
-    /// Name of the host's end of the link; at most 15 bytes.
-    pub outer: &'a str,
-    /// Address within the namespace.
-    pub address: Ipv4Addr,
-    /// MAC address within the namespace; `None` for a random one.
-    pub mac: Option<[u8; 6]>,
-    /// Bits of the network that it shares with the gateway.
-    pub prefix: u8,
-    /// Address of the bridge.
-    pub gateway: Ipv4Addr,
-    /// The same for IPv6, if the bridge speaks it.
-    pub v6: Option<Attachment6>,
-    /// Whether the bridge sends packets back to where they came from.
-    pub hairpin: bool,
-}
-
-/// Addresses of IPv6.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Attachment6 {
-    /// Address within the namespace.
-    pub address: Ipv6Addr,
-    /// Bits of the network that it shares with the gateway.
-    pub prefix: u8,
-    /// Address of the bridge.
-    pub gateway: Ipv6Addr,
-}
 
 /// Makes a bridge with an address, or takes the one that is there, and has the host forward packets for it.
 ///
@@ -97,7 +65,8 @@ fn hardware_address(socket: &Socket, name: &str) -> io::Result<[u8; 6]> {
     request.iter_mut().zip(name.bytes().take(libc::IFNAMSIZ - 1)).for_each(|(place, byte)| *place = byte);
 
     // SAFETY: the buffer has the size of the struct that the call reads and fills, and outlives the call.
-    if unsafe { libc::ioctl(socket.as_fd().as_raw_fd(), libc::SIOCGIFHWADDR, request.as_mut_ptr()) } < 0 {
+    if unsafe { libc::ioctl(socket.as_fd().as_raw_fd(), libc::SIOCGIFHWADDR as _, request.as_mut_ptr()) } < 0
+    {
         return Err(io::Error::last_os_error());
     }
     Ok(std::array::from_fn(|at| request[DATA + at]))

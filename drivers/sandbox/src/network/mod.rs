@@ -6,21 +6,37 @@
 //! Limits: nothing but the bridge and the links that the caller names is touched, and the host's switches for forwarding.
 //! Which addresses and ports are used is the caller's to decide.
 
+mod request;
+#[cfg(posix)]
+mod unavailable;
+
+#[cfg(not(posix))]
 mod cover;
+#[cfg(not(posix))]
 mod join;
+#[cfg(not(posix))]
 mod link;
+#[cfg(not(posix))]
 mod namespace;
+#[cfg(not(posix))]
 mod netlink;
+#[cfg(not(posix))]
 mod tracked;
 
-pub use cover::cover_again;
-pub use join::{Entry, join};
-pub use link::{
-    Attachment, Attachment6, add_bridge_address, add_bridge_address6, attach, has_link, is_bridge_intact,
-    make_bridge, ports_of, remove_link,
+pub use request::{Attachment, Attachment6, Entry};
+#[cfg(posix)]
+pub use unavailable::*;
+#[cfg(not(posix))]
+pub use {
+    cover::cover_again,
+    join::join,
+    link::{
+        add_bridge_address, add_bridge_address6, attach, has_link, is_bridge_intact, make_bridge, ports_of,
+        remove_link,
+    },
+    namespace::{create, enter_new, exists, inside, remove},
+    tracked::{forget_queries_to, forget_udp},
 };
-pub use namespace::{create, enter_new, exists, inside, remove};
-pub use tracked::{forget_queries_to, forget_udp};
 
 /// Name of the interface within a namespace.
 pub const INNER: &str = "eth0";
@@ -30,6 +46,9 @@ pub const INNER: &str = "eth0";
 pub fn missing() -> Option<&'static str> {
     const NET_ADMIN: u32 = 12;
     const SYS_ADMIN: u32 = 21;
+    if !os::IS_LINUX {
+        return Some("network namespaces need Linux");
+    }
     let held = crate::isolate::CapabilitySet::held();
     if held.has(NET_ADMIN) && held.has(SYS_ADMIN) { None } else { Some("the agent does not run as root") }
 }

@@ -4,9 +4,10 @@ use std::net::Ipv4Addr;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
+use os::host::LOOPBACK;
+
 /// The directory in a cluster's own where its Docker networks are recorded.
 pub(super) const DOCKER_NETWORKS: &str = "docker-networks";
-const LOOPBACK: &str = "lo";
 const FIRST_SUBNET: Ipv4Addr = Ipv4Addr::new(172, 26, 80, 0);
 /// The bridges of dev clusters, Docker and Podman.
 const LOCAL_BRIDGES: &[&str] = &["nd*", "docker0", "podman*"];

@@ -2,7 +2,9 @@
 //! left.
 //!
 //! A record says pid and start time of the process, so that a pid that was reused is not taken for its owner.
+//! The POSIX back end knows no start times: there the owner holds a lock on its record.
 
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -42,12 +44,21 @@ pub struct Record {
 impl Record {
     /// Whether the process that wrote it still runs.
     pub fn is_alive(&self) -> bool {
-        start_time(self.pid) == Some(self.start_time)
+        if os::IS_LINUX {
+            return start_time(self.pid) == Some(self.start_time);
+        }
+        // In doubt it lives: what a dead one has left is deleted.
+        File::open(self.path()).map_or_else(
+            |error| error.kind() != io::ErrorKind::NotFound,
+            |record| record.try_lock_shared().is_err(),
+        )
     }
 
     /// Whether its process is in the network namespace of this one.
     pub fn shares_network(&self) -> bool {
-        fs::read_link(format!("/proc/{}/ns/net", self.pid)).ok() == fs::read_link("/proc/self/ns/net").ok()
+        !os::IS_LINUX
+            || fs::read_link(format!("/proc/{}/ns/net", self.pid)).ok()
+                == fs::read_link("/proc/self/ns/net").ok()
     }
 
     /// Returns the path of this process's record.
@@ -73,6 +84,12 @@ impl Record {
     /// Writes the record.
     pub fn save(&self) -> io::Result<()> {
         let text = serde_json::to_vec_pretty(self).map_err(io::Error::other)?;
+        if !os::IS_LINUX && !self.is_alive() {
+            let record = File::create(self.path())?;
+            record.lock()?;
+            // It is released when the process ends.
+            std::mem::forget(record);
+        }
         fs::write(self.path(), text)
     }
 }
@@ -105,12 +122,9 @@ fn read(path: &Path) -> Option<Record> {
 
 /// Returns the start time of a process, in clock ticks since boot; none if it is gone.
 pub fn start_time(pid: u32) -> Option<u64> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name may hold spaces and parentheses: fields are counted from its end.
-    let (_, rest) = stat.rsplit_once(") ")?;
-    let mut fields = rest.split_whitespace();
-    if fields.next() == Some("Z") {
+    if !os::IS_LINUX {
         return None;
     }
-    fields.nth(18)?.parse().ok()
+    let stat = os::proc_stat::read(pid.try_into().ok()?).ok()?;
+    (!stat.is_zombie()).then_some(stat.start_ticks)
 }

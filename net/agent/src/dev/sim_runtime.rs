@@ -43,8 +43,5 @@ impl Drop for SimRuntime {
 }
 
 fn lower_priority() {
-    // Only Linux has a priority for each thread. If it refuses, the nodes run all the same.
-    if cfg!(target_os = "linux") {
-        let _ = rustix::process::nice(NICENESS);
-    }
+    os::process::lower_thread_priority(NICENESS);
 }

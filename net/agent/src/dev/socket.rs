@@ -101,7 +101,7 @@ pub fn find_cluster(http_port: Option<u16>, dir: Option<&Path>) -> Result<Record
 /// It does not answer, or refuses.
 pub async fn send_order(cluster: &Record, order: &Order) -> Result<String, ControlError> {
     let talk = async {
-        let mut stream = UnixStream::connect(cluster.socket()).await?;
+        let mut stream = os::net::connect_local(&cluster.socket()).await?;
         let mut line = serde_json::to_string(order)?;
         line.push('\n');
         stream.write_all(line.as_bytes()).await?;

@@ -436,8 +436,5 @@ async fn start_simulated(
 
 /// Memory of the host in MB.
 pub(super) fn total_memory_mb() -> u64 {
-    let text = fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    let total = text.lines().find_map(|line| line.strip_prefix("MemTotal:"));
-    let kilobytes = total.and_then(|rest| rest.split_whitespace().next()?.parse::<u64>().ok());
-    kilobytes.unwrap_or(0) / 1024
+    fingerprint::total_memory(&fingerprint::Sources::default()) >> 20
 }

@@ -1,6 +1,5 @@
 //! Telling a service manager how the agent is (sd_notify(3)).
 
-use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 
@@ -32,7 +31,7 @@ pub(crate) fn tell(state: &str) {
 
 fn send(path: &str, state: &str) {
     let address = match path.strip_prefix('@') {
-        Some(name) => SocketAddr::from_abstract_name(name),
+        Some(name) => os::net::abstract_address(name),
         None => SocketAddr::from_pathname(path),
     };
     let sent = address.and_then(|address| UnixDatagram::unbound()?.send_to_addr(state.as_bytes(), &address));

@@ -1,9 +1,10 @@
 //! Listening, and naming the owner of a port that is taken.
 
 use std::fs;
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 
 use crate::host::HostError;
 
@@ -12,7 +13,11 @@ use crate::host::HostError;
 /// # Errors
 /// The address is taken; the error names the process that has it where that can be found out.
 pub(crate) async fn listen(address: &str) -> Result<TcpListener, HostError> {
-    TcpListener::bind(address).await.map_err(|source| {
+    // macOS would let it take the local traffic of a program that listens on all addresses.
+    let is_loopback = address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback());
+    let is_taken = !os::IS_LINUX && is_loopback && TcpStream::connect(address).await.is_ok();
+    let bound = if is_taken { Err(ErrorKind::AddrInUse.into()) } else { TcpListener::bind(address).await };
+    bound.map_err(|source| {
         let owner = address.parse().ok().and_then(owner_of);
         HostError::Port { address: address.to_owned(), owner, source }
     })

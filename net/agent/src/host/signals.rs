@@ -27,14 +27,11 @@ pub(crate) async fn stop_requested() -> StopSignal {
 
 /// Waits until the terminal is closed. Under `nohup` that is never.
 pub(crate) async fn terminal_closed() {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    if ignores_hangups(&status) { std::future::pending().await } else { Hangups::catch().next().await }
-}
-
-/// Reads the mask of ignored signals in a process's `status`; its lowest bit is SIGHUP.
-fn ignores_hangups(status: &str) -> bool {
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+    if os::signals::is_ignored(SignalKind::hangup().as_raw_value()) {
+        std::future::pending().await
+    } else {
+        Hangups::catch().next().await
+    }
 }
 
 /// The signals that ask to read the configuration again. One that comes while nobody waits is kept.

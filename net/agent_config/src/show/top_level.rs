@@ -90,7 +90,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
             "Version",
             json!({
                 "BuildDate": null, "Revision": concat!("nomadctl ", env!("CARGO_PKG_VERSION")),
-                "Version": ::client::COMPATIBLE_WITH, "VersionMetadata": "", "VersionPrerelease": "",
+                "Version": model::COMPATIBLE_WITH, "VersionMetadata": "", "VersionPrerelease": "",
             }),
         ),
     ] {

@@ -80,6 +80,12 @@ pub(super) fn restrict(group: &Path, allowed: &[DeviceRule]) -> io::Result<()> {
     bpf(ATTACH, &AttachRequest { group, program, place: PLACE, flags: TOGETHER }).map(drop)
 }
 
+#[cfg(posix)]
+fn bpf<T>(_command: libc::c_long, _request: &T) -> io::Result<i32> {
+    Err(os::needs_linux("a filter of devices"))
+}
+
+#[cfg(not(posix))]
 fn bpf<T>(command: libc::c_long, request: &T) -> io::Result<i32> {
     // SAFETY: a request of this size that is alive, as is all that it points to; the kernel only reads.
     let result = unsafe { libc::syscall(libc::SYS_bpf, command, &raw const *request, size_of::<T>()) };

@@ -3,31 +3,35 @@
 //! The walk needs the caller to be a child subreaper, so that an orphan comes back to it. Bounds: 65,536 processes
 //! per pass, passes until the deadline.
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::io;
 use std::thread;
 use std::time::{Duration, Instant};
+
+pub use os::process::descendants as of;
 
 use crate::pidfd::PidFd;
 use crate::proc_stat::{self, ProcStat};
 
-const MAX_PROCESSES: usize = 65_536;
+/// The processes of this executor's task.
+#[derive(Debug)]
+pub struct Family(());
 
-/// Returns all living descendants of `root`, without `root`.
-#[must_use]
-pub fn of(root: i32) -> Vec<i32> {
-    let mut found = Vec::new();
-    let mut queue = vec![root];
-    let mut seen = BTreeSet::from([root]);
-    while let Some(parent) = queue.pop() {
-        for child in children(parent) {
-            if found.len() < MAX_PROCESSES && seen.insert(child) {
-                found.push(child);
-                queue.push(child);
-            }
-        }
+impl Family {
+    /// Prepares for a task.
+    ///
+    /// # Errors
+    /// None in this back end.
+    pub const fn new() -> io::Result<Self> {
+        Ok(Self(()))
     }
-    found
+
+    /// Takes note of the task's first process. A subreaper needs none.
+    pub const fn follow(&mut self, _leader: i32) {}
+
+    /// Kills them as [`kill_all`] does.
+    pub fn kill(&mut self, deadline: Duration, reap: impl FnMut()) {
+        kill_all(std::process::id().cast_signed(), deadline, reap);
+    }
 }
 
 /// Kills all descendants of `root` and waits until they are gone or zombies; returns how many are left.
@@ -87,22 +91,4 @@ fn kill_if(pid: i32, expected: impl Fn(&ProcStat) -> bool) {
         // A process that ended meanwhile is what we want.
         let _ = pidfd.signal(libc::SIGKILL);
     }
-}
-
-/// Returns the children of all threads of a process.
-fn children(parent: i32) -> Vec<i32> {
-    let Ok(threads) = fs::read_dir(format!("/proc/{parent}/task")) else { return Vec::new() };
-    let mut found = Vec::new();
-    for thread in threads.flatten() {
-        match fs::read_to_string(thread.path().join("children")) {
-            Ok(text) => found.extend(text.split_whitespace().filter_map(|pid| pid.parse::<i32>().ok())),
-            // Kernels without CONFIG_PROC_CHILDREN.
-            Err(_) => return by_parent(parent),
-        }
-    }
-    found
-}
-
-fn by_parent(parent: i32) -> Vec<i32> {
-    proc_stat::read_all().iter().filter(|stat| stat.parent == parent).map(|stat| stat.pid).collect()
 }

@@ -1,26 +1,19 @@
 //! A grip on one process that a reused pid cannot mislead.
 
-use std::fs;
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
-use std::sync::OnceLock;
+use std::path::Path;
+use std::process::Child;
 use std::time::Duration;
 
+pub use os::host::boot_id;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{
     Pid, PidfdFlags, Signal, WaitId, WaitIdOptions, pidfd_open, pidfd_send_signal, waitid,
 };
 
+pub use crate::endings::Exit;
 use crate::proc_stat;
-
-/// The exit status of a process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
-    /// It returned this code.
-    Code(i32),
-    /// This signal killed it.
-    Signal(i32),
-}
 
 /// A process held by file descriptor. Readable (poll) once the process has ended.
 #[derive(Debug)]
@@ -51,6 +44,20 @@ impl PidFd {
             Ok(stat) if stat.start_ticks == start_ticks && !stat.is_zombie() => Ok(fd),
             _ => Err(io::ErrorKind::NotFound.into()),
         }
+    }
+
+    /// As [`Self::open_exact`], for a process that listens on a Unix socket all its life. This back end does not need that.
+    ///
+    /// # Errors
+    /// `NotFound` when it has ended.
+    pub fn open_listener(pid: i32, start_ticks: u64, _socket: &Path) -> io::Result<Self> {
+        Self::open_exact(pid, start_ticks)
+    }
+
+    /// Returns the descriptor that becomes readable when the process ends.
+    #[must_use]
+    pub fn fd(&self) -> Option<BorrowedFd<'_>> {
+        Some(self.fd.as_fd())
     }
 
     /// Returns the pid.
@@ -95,30 +102,16 @@ impl PidFd {
     }
 }
 
-impl AsFd for PidFd {
-    fn as_fd(&self) -> BorrowedFd<'_> {
-        self.fd.as_fd()
-    }
-}
-
-impl From<PidFd> for OwnedFd {
-    fn from(pidfd: PidFd) -> Self {
-        pidfd.fd
-    }
-}
-
-/// Returns the id of this boot: pids and start times of another boot mean nothing.
+/// Returns the start of a process, which with its pid names it for ever.
 ///
 /// # Errors
-/// When `/proc` cannot be read.
-pub fn boot_id() -> io::Result<String> {
-    static KNOWN: OnceLock<String> = OnceLock::new();
-    if let Some(id) = KNOWN.get() {
-        return Ok(id.clone());
-    }
-    let text = fs::read_to_string("/proc/sys/kernel/random/boot_id")?;
-    Ok(KNOWN.get_or_init(|| text.trim().to_owned()).clone())
+/// `NotFound` when there is none.
+pub fn start_ticks(pid: i32) -> io::Result<u64> {
+    Ok(proc_stat::read(pid)?.start_ticks)
 }
+
+/// Leaves a child to [`PidFd::reap`].
+pub fn reap_later(_child: Child) {}
 
 #[cfg(test)]
 mod tests {

@@ -4,16 +4,7 @@ use std::io;
 use std::os::fd::{AsFd, AsRawFd as _};
 use std::time::Duration;
 
-/// The state of what was written to a connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
-    /// The peer has acknowledged all of it.
-    Complete,
-    /// It is on its way, or the peer answers that it has no room yet.
-    Pending,
-    /// Repeated packets get no answer, and the last one came this long ago.
-    Unanswered(Duration),
-}
+pub use crate::endings::Delivery;
 
 /// Looks at a connection.
 ///

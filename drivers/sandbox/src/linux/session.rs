@@ -1,10 +1,14 @@
 //! Session setup of the executor: its own session, the parent of all orphans below it, its signals as a descriptor.
 
+use std::ffi::CStr;
 use std::io;
 use std::mem::{MaybeUninit, offset_of};
 use std::os::fd::{AsFd, BorrowedFd, FromRawFd, OwnedFd};
 
-use rustix::process::{set_child_subreaper, setsid};
+pub use os::process::adopt_orphans;
+use rustix::process::setsid;
+
+pub use crate::endings::Terminator;
 
 /// Leaves the session of the agent, so that neither its terminal nor its process group takes this process along.
 ///
@@ -23,22 +27,9 @@ pub fn close_inherited() {
     unsafe { libc::syscall(libc::SYS_close_range, 3_u32, u32::MAX, 0_u32) };
 }
 
-/// Makes orphaned descendants children of this process instead of init.
-///
-/// # Errors
-/// As `prctl`.
-pub fn adopt_orphans() -> io::Result<()> {
-    let own = rustix::process::getpid();
-    Ok(set_child_subreaper(Some(own))?)
-}
-
-/// The sender of a SIGTERM.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Terminator {
-    /// Process 1, which sends it to every process when the host shuts down.
-    Init,
-    /// Any other.
-    Other,
+/// Sets the name that `ps` and systemd show, which would be "exe".
+pub fn set_name(name: &CStr) {
+    let _ = rustix::thread::set_name(name);
 }
 
 /// SIGCHLD and SIGTERM as a descriptor that becomes readable when one of them has come.

@@ -1,0 +1,67 @@
+//! Killing a task's processes by their process group. One that leaves the group, as a daemon does, escapes.
+//!
+//! The number of a group may be another program's soon after the group has ended. So the task of a killed executor is ended at
+//! once, by a watchdog, and never by whoever finds its state later.
+
+use std::io;
+use std::time::{Duration, Instant};
+
+pub use os::process::descendants as of;
+use os::watchdog::Watchdog;
+use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
+
+/// The time that a watchdog is given.
+const WATCHDOG_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The processes of this executor's task.
+#[derive(Debug)]
+pub struct Family {
+    watchdog: Watchdog,
+    group: Option<Pid>,
+}
+
+impl Family {
+    /// Starts the watchdog.
+    pub fn new() -> io::Result<Self> {
+        Ok(Self { watchdog: Watchdog::start()?, group: None })
+    }
+
+    /// Takes note of the task's first process, which leads its group.
+    pub fn follow(&mut self, leader: i32) {
+        self.group = Pid::from_raw(leader);
+        self.watchdog.watch(leader);
+    }
+
+    /// Kills them and waits until they are gone. `reap` is called in every pass: the caller collects its zombies there.
+    pub fn kill(&mut self, deadline: Duration, mut reap: impl FnMut()) {
+        let Some(group) = self.group else { return };
+        let is_gone = wait_until(deadline, || {
+            let is_gone = kill_process_group(group, Signal::KILL).is_err();
+            reap();
+            is_gone
+        });
+        if is_gone {
+            self.group = None;
+            self.watchdog.release();
+        }
+    }
+}
+
+/// Waits for the watchdog of a dead executor. Returns 0 survivors: a group that is still there is taken for another program's.
+pub fn kill_session(leader: i32, _start_ticks: u64, deadline: Duration) -> usize {
+    let is_gone = || Pid::from_raw(leader).is_none_or(|group| test_kill_process_group(group).is_err());
+    wait_until(deadline.min(WATCHDOG_TIMEOUT), is_gone);
+    0
+}
+
+/// Polls a condition, and returns whether it has come true in time.
+pub(super) fn wait_until(timeout: Duration, mut is_done: impl FnMut() -> bool) -> bool {
+    let start = Instant::now();
+    while !is_done() {
+        if start.elapsed() >= timeout {
+            return false;
+        }
+        std::thread::sleep(Duration::from_millis(1));
+    }
+    true
+}

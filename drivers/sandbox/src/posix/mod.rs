@@ -1,0 +1,11 @@
+//! The POSIX back end, for macOS. Errors are the system's, or say that something needs Linux.
+
+pub mod descendants;
+#[cfg(feature = "tokio")]
+pub mod host_events;
+pub mod landlock;
+pub(crate) mod mounts;
+pub mod pidfd;
+pub(crate) mod resolve;
+pub mod session;
+pub mod tcp;

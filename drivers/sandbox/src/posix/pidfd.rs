@@ -1,0 +1,96 @@
+//! A grip on one process without a pidfd: an idle connection to its socket, which ends when the process does.
+
+use std::io::{self, ErrorKind};
+use std::os::fd::{AsFd, BorrowedFd};
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::process::Child;
+use std::time::Duration;
+
+pub use os::host::boot_id;
+use os::net::SocketPath;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::Errno;
+use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+
+use super::descendants::wait_until;
+pub use crate::endings::Exit;
+
+/// A process.
+#[derive(Debug)]
+pub struct PidFd {
+    pid: Pid,
+    /// Without one, a reused pid can mislead.
+    lifeline: Option<UnixStream>,
+}
+
+impl PidFd {
+    /// Takes the process that has this pid now.
+    pub fn open(pid: i32) -> io::Result<Self> {
+        let pid = Pid::from_raw(pid).ok_or(ErrorKind::InvalidInput)?;
+        test_kill_process(pid)?;
+        Ok(Self { pid, lifeline: None })
+    }
+
+    /// Fails: start times are not known.
+    pub fn open_exact(_pid: i32, _start_ticks: u64) -> io::Result<Self> {
+        Err(os::needs_linux("finding a process again"))
+    }
+
+    /// Takes a process that listens on a Unix socket all its life, and says nothing unasked. `NotFound` when it has ended.
+    pub fn open_listener(pid: i32, _start_ticks: u64, socket: &Path) -> io::Result<Self> {
+        let pid = Pid::from_raw(pid).ok_or(ErrorKind::InvalidInput)?;
+        match SocketPath::new(socket).and_then(UnixStream::connect) {
+            Err(error) if error.kind() == ErrorKind::ConnectionRefused => Err(ErrorKind::NotFound.into()),
+            lifeline => Ok(Self { pid, lifeline: Some(lifeline?) }),
+        }
+    }
+
+    /// Returns the descriptor that becomes readable when a listener ends.
+    #[must_use]
+    pub fn fd(&self) -> Option<BorrowedFd<'_>> {
+        self.lifeline.as_ref().map(AsFd::as_fd)
+    }
+
+    /// Returns the pid.
+    #[must_use]
+    pub fn pid(&self) -> i32 {
+        self.pid.as_raw_pid()
+    }
+
+    /// Sends a signal by number, unless the process has ended.
+    pub fn signal(&self, number: i32) -> io::Result<()> {
+        let signal = Signal::from_named_raw(number).ok_or(ErrorKind::InvalidInput)?;
+        if self.wait_ended(Duration::ZERO)? {
+            return Err(Errno::SRCH.into());
+        }
+        Ok(kill_process(self.pid, signal)?)
+    }
+
+    /// Waits, at most `timeout`, for the process to end; returns whether it has.
+    pub fn wait_ended(&self, timeout: Duration) -> io::Result<bool> {
+        let Some(lifeline) = &self.lifeline else {
+            return Ok(wait_until(timeout, || test_kill_process(self.pid).is_err()));
+        };
+        match poll(&mut [PollFd::new(lifeline, PollFlags::IN)], Timespec::try_from(timeout).ok().as_ref()) {
+            Err(Errno::INTR) => Ok(false),
+            ready => Ok(ready? > 0),
+        }
+    }
+
+    /// Returns none; see [`reap_later`].
+    #[must_use]
+    pub const fn reap(&self) -> Option<Exit> {
+        None
+    }
+}
+
+/// Returns 0: start times are not known.
+pub const fn start_ticks(_pid: i32) -> io::Result<u64> {
+    Ok(0)
+}
+
+/// Has a thread collect a child when it ends. Without a thread it stays a zombie.
+pub fn reap_later(mut child: Child) {
+    let _ = std::thread::Builder::new().name("reaper".to_owned()).spawn(move || child.wait());
+}
