@@ -8,18 +8,11 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::LazyLock;
 
 use mimalloc::MiMalloc;
-use rustix::fs::{Mode, OFlags};
 
-const HELPERS: [&str; 5] = [
-    executor::SUBCOMMAND,
-    mesh::SUBCOMMAND,
-    resolver::SUBCOMMAND,
-    render::SUBCOMMAND,
-    agent::job_parser::SUBCOMMAND,
-];
+use crate::local::platform::SMALL_HELPERS;
 
 /// Decided at the first allocation, which may come before `main`.
-static IS_HELPER: LazyLock<bool> = LazyLock::new(is_helper);
+static IS_HELPER: LazyLock<bool> = LazyLock::new(|| os::process::has_first_argument(SMALL_HELPERS));
 
 /// The global allocator of the program.
 #[derive(Debug)]
@@ -52,27 +45,4 @@ unsafe impl GlobalAlloc for Allocator {
             }
         }
     }
-}
-
-unsafe extern "C" {
-    /// Part of mimalloc, which the global allocator links.
-    safe fn mi_collect(force: bool);
-}
-
-/// Gives memory back that the calling thread's heap holds and nobody uses. mimalloc does so by itself only with what a
-/// thread both allocates and frees.
-pub(crate) fn collect_heap(at_once: bool) {
-    mi_collect(at_once);
-}
-
-/// Looks at the first argument without allocating, which rules out `std::env::args`.
-fn is_helper() -> bool {
-    // Room for the longest path of the program, and for a subcommand.
-    let mut buffer = [0_u8; 4_096 + 64];
-    let length = rustix::fs::open(c"/proc/self/cmdline", OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty())
-        .and_then(|file| rustix::io::read(file, &mut buffer))
-        .unwrap_or(0);
-
-    let subcommand = buffer[..length].split(|byte| *byte == 0).nth(1);
-    HELPERS.iter().any(|helper| subcommand == Some(helper.as_bytes()))
 }

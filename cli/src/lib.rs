@@ -13,10 +13,10 @@ mod json_flags;
 mod local;
 mod manual;
 mod run;
-mod runtime;
 
 pub use allocator::Allocator;
 pub use command_tree::command_paths;
+pub use local::platform::run_helper;
 pub use run::{Invocation, NOMAD, run};
 
 /// Version of the program, without a `v`.

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use text::nearest_name;
 
 use crate::go_flags::{self, Parsed};
-use crate::local::Cli;
+use crate::local::{Cli, platform};
 use crate::{VERSION, command_tree, completion, help, json_flags, manual};
 
 /// The name that scripts know, by which the program can be called as well.
@@ -39,7 +39,10 @@ impl Invocation {
     #[must_use]
     pub fn from_process() -> Invocation {
         let text = |word: OsString| word.to_string_lossy().into_owned();
-        let called = std::env::args_os().next().is_some_and(|path| Path::new(&path).ends_with(NOMAD));
+        let called = std::env::args_os().next().is_some_and(|path| {
+            let path = Path::new(&path);
+            path.ends_with(NOMAD) || path.ends_with("nomad.exe")
+        });
         Invocation {
             program: if called { NOMAD } else { PROGRAM },
             args: std::env::args_os().skip(1).map(text).collect(),
@@ -117,12 +120,12 @@ pub(crate) fn version_text(program: &str) -> String {
 
 /// Returns the versions for scripts.
 pub(crate) fn version_document() -> Value {
-    json!({ "Name": PROGRAM, "Version": VERSION, "NomadVersion": client::COMPATIBLE_WITH })
+    json!({ "Name": PROGRAM, "Version": VERSION, "NomadVersion": model::COMPATIBLE_WITH })
 }
 
 /// Returns which Nomad this program stands in for, as that one says it.
 pub(crate) fn nomad_version() -> String {
-    format!("Nomad v{}", client::COMPATIBLE_WITH)
+    format!("Nomad v{}", model::COMPATIBLE_WITH)
 }
 
 /// Returns a help text with the name that the program was called by.
@@ -237,6 +240,9 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
         error_code(path)
     };
 
+    if let Some(error) = platform::refusal(path) {
+        return refuse(error);
+    }
     let ours = go_flags::are_allowed_anywhere(path);
     let words = if ours { go_flags::flags_first(command, words) } else { words.to_vec() };
     let mut flags = match go_flags::rewrite(command, &words) {
@@ -296,6 +302,7 @@ fn execute(invocation: &Invocation, ui: &Ui, hints: &Hints, cli: Cli) -> i32 {
         clock: &invocation.clock,
         args: &invocation.args,
         hints,
+        agent_host: &platform::ThisHost,
         leaderless: &leaderless,
         wanted_ui: &parking_lot::Mutex::default(),
     };

@@ -68,7 +68,7 @@ impl ExternalService {
             .clone()
             .or_else(|| env.get("VAULT_TOKEN").or_else(|| env.get("BAO_TOKEN")).map(str::to_owned));
         // Where `vault login` and `bao login` leave it.
-        let token = token.or_else(|| read_token(&PathBuf::from(env.get("HOME")?).join(".vault-token")).ok());
+        let token = token.or_else(|| read_token(&PathBuf::from(env.home()?).join(".vault-token")).ok());
         let mut config = config(address, false, env)?;
         config.tls = tls(told, env, "VAULT");
         config.tls.ca_cert = config.tls.ca_cert.take().or_else(|| env.get("BAO_CACERT").map(PathBuf::from));

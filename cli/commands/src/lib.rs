@@ -67,7 +67,6 @@ use self::system::SystemCommand;
 use self::unlicensed::{LicenseCommand, RecommendationCommand, SentinelCommand};
 use self::var::VarCommand;
 use self::volume::VolumeCommand;
-pub use var::lock_supervisor;
 
 subcommands! {
     /// The top-level commands of this crate.

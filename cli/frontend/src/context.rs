@@ -11,6 +11,7 @@ use api::{Client, ClientConfig, LeaderlessReads};
 use parking_lot::Mutex;
 use wire::ca::Expiry;
 
+use crate::agent_host::AgentHost;
 use crate::format::Clock;
 use crate::{CommandError, Environment, GlobalArgs, Hints, Ui};
 
@@ -31,6 +32,8 @@ pub struct Context<'a> {
     pub args: &'a [String],
     /// Builds the commands that are suggested to the user.
     pub hints: &'a Hints,
+    /// The files of an agent on this host.
+    pub agent_host: &'a dyn AgentHost,
     /// Whether answers came from a server that knows no leader.
     pub leaderless: &'a Arc<LeaderlessReads>,
     /// The address of the web interface, from `-ui` until a page of it has been named.
@@ -42,7 +45,9 @@ impl Context<'_> {
     pub fn client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
         let client = self.client_without_signals(global)?;
         if let Some(closer) = client.quic_closer() {
-            crate::signals::close_on_signal(closer).map_err(CommandError::caused_by)?;
+            // The kernel closes only TCP connections. An agent would take the silence for an outage, and keep the command of an
+            // interrupted `alloc exec` running for minutes.
+            os::signals::on_fatal(move |end| closer.close_then(end)).map_err(CommandError::caused_by)?;
         }
         Ok(client)
     }
@@ -117,18 +122,19 @@ impl Context<'_> {
 
     /// Has the desktop open an address, if there is one.
     pub fn open_in_browser(&self, address: &str) {
-        let desktop = ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| self.env.get(name).is_some());
-        if !desktop || !self.ui.is_terminal() || !address.starts_with("http") {
+        let Some((program, args)) = os::desktop::opener(|name| self.env.get(name).is_some()) else { return };
+        if !self.ui.is_terminal() || !address.starts_with("http") {
             return;
         }
-        let opened = Command::new("xdg-open")
+        let opened = Command::new(program)
+            .args(args)
             .arg(address)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn();
         if opened.is_err() {
-            self.ui.warn("No program that opens addresses was found: xdg-open is missing.");
+            self.ui.warn(&format!("No program that opens addresses was found: {program} is missing."));
         }
     }
 }

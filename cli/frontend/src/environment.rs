@@ -35,7 +35,12 @@ impl Environment {
     /// Returns a variable that is set and not empty.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.variables.get(name).map(String::as_str).filter(|value| !value.is_empty())
+        let value = if os::desktop::VARIABLES_IGNORE_CASE {
+            self.iter().find_map(|(known, value)| known.eq_ignore_ascii_case(name).then_some(value))
+        } else {
+            self.variables.get(name).map(String::as_str)
+        };
+        value.filter(|value| !value.is_empty())
     }
 
     /// Returns a switch: `None` when it is not set or no boolean.
@@ -50,11 +55,21 @@ impl Environment {
         api::Connector::from_variables(|name| self.get(name).map(str::to_owned))
     }
 
+    /// Returns the user's home directory.
+    #[must_use]
+    pub fn home(&self) -> Option<&str> {
+        os::desktop::HOME_VARIABLES.iter().find_map(|name| self.get(name))
+    }
+
     /// Returns the directory in which programs keep the user's settings.
     #[must_use]
     pub fn config_home(&self) -> Option<PathBuf> {
-        let in_home = || Some(PathBuf::from(self.get("HOME")?).join(".config"));
-        self.get("XDG_CONFIG_HOME").map(PathBuf::from).or_else(in_home)
+        let in_home = || Some(PathBuf::from(self.home()?).join(".config"));
+        os::desktop::CONFIG_VARIABLES
+            .iter()
+            .find_map(|name| self.get(name))
+            .map(PathBuf::from)
+            .or_else(in_home)
     }
 
     /// Returns the directory of the user's settings for this program.

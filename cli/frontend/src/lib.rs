@@ -3,6 +3,7 @@
 //! Limits: prints only through [`Ui`]; reads the environment only through [`Environment`]. It knows a cluster through `api` alone.
 #![forbid(unsafe_code)]
 
+pub mod agent_host;
 mod context;
 pub mod contexts;
 mod environment;
@@ -16,7 +17,6 @@ mod http_address;
 pub mod job_file;
 pub mod logs;
 pub mod session;
-mod signals;
 mod span;
 pub mod subcommands;
 mod ui;
@@ -27,7 +27,6 @@ pub use error::{CommandError, CommandResult, Exit};
 pub use error_kind::ErrorKind;
 pub use global::GlobalArgs;
 pub use hints::{Hints, shell_quote};
-pub use signals::is_signal_ignored;
 pub use span::span;
 pub use ui::{Captured, OutputMode, Ui};
 

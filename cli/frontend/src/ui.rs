@@ -6,13 +6,11 @@
 //! [`Ui::is_closed`] tells endless commands to stop.
 
 use std::io::{BufRead, BufReader, ErrorKind, IsTerminal, Read, Write};
-use std::os::unix::fs::FileTypeExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use parking_lot::Mutex;
-use rustix::io::Errno;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
@@ -60,13 +58,14 @@ impl Ui {
     /// The standard streams of this process.
     #[must_use]
     pub fn standard() -> Ui {
+        let [out, err] = os::terminal::outputs().map(Mutex::new);
         Ui {
-            out: Mutex::new(Box::new(RawStdout)),
-            err: Mutex::new(Box::new(std::io::stderr())),
+            out,
+            err,
             input: Arc::new(Mutex::new(Box::new(BufReader::new(std::io::stdin())))),
             terminal: std::io::stdout().is_terminal(),
             input_terminal: std::io::stdin().is_terminal(),
-            has_input: std::fs::metadata("/dev/stdin").is_ok_and(|input| !input.file_type().is_char_device()),
+            has_input: os::terminal::has_input(),
             mode: Mutex::default(),
             closed: AtomicBool::new(false),
             write_error: OnceLock::new(),
@@ -280,7 +279,7 @@ impl Ui {
         let Err(error) = sink.write_all(bytes).and_then(|()| sink.flush()) else { return };
 
         self.closed.store(true, Ordering::Relaxed);
-        let has_hung_up = self.terminal && Errno::from_io_error(&error) == Some(Errno::IO);
+        let has_hung_up = self.terminal && os::terminal::is_hangup(&error);
         if error.kind() != ErrorKind::BrokenPipe && !has_hung_up {
             self.write_error.get_or_init(|| error);
         }
@@ -328,19 +327,6 @@ impl Captured {
 
 fn text(bytes: &Mutex<Vec<u8>>) -> String {
     String::from_utf8_lossy(&bytes.lock()).into_owned()
-}
-
-/// Standard output without the standard library's wrapper, which reports success if it is not open for writing.
-struct RawStdout;
-
-impl Write for RawStdout {
-    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        Ok(rustix::io::write(std::io::stdout().lock(), bytes)?)
-    }
-
-    fn flush(&mut self) -> std::io::Result<()> {
-        Ok(())
-    }
 }
 
 struct Shared(Arc<Mutex<Vec<u8>>>);

@@ -13,10 +13,11 @@ use crate::Invocation;
 /// <(nomadctl completion bash)' with the name of your shell; in fish, 'nomadctl completion fish | source'.
 ///
 /// 'nomadctl -autocomplete-install' sets it up for every new shell, and 'nomadctl -autocomplete-uninstall' undoes that.
+/// For PowerShell, add 'nomadctl completion powershell | Out-String | Invoke-Expression' to the file $PROFILE.
 #[derive(clap::Args, Debug)]
 #[group(id = WITHOUT_JSON)]
 pub(crate) struct CompletionArgs {
-    /// bash, zsh or fish
+    /// bash, zsh, fish or powershell
     #[arg(value_name = "shell")]
     shell: Shell,
 }

@@ -4,10 +4,8 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use clap::ValueEnum as _;
 use frontend::{CommandError, CommandResult, Exit, Ui};
 
 use super::shell::Shell;
@@ -19,7 +17,10 @@ pub(super) fn install(invocation: &Invocation, ui: &Ui) -> CommandResult {
     setups.retain(|setup| setup.is_shell_used);
     if setups.is_empty() {
         return Err(CommandError::not_found("Error: found no configuration of bash, zsh or fish").hint(
-            format!("Set SHELL, or load the output of '{} completion' yourself.", invocation.program),
+            format!(
+                "Set SHELL, or load the output of '{} completion' yourself, as PowerShell needs.",
+                invocation.program
+            ),
         ));
     }
 
@@ -78,14 +79,16 @@ struct Setup {
 
 impl Setup {
     fn all(invocation: &Invocation) -> Result<Vec<Setup>, CommandError> {
-        let setups: Option<Vec<_>> =
-            Shell::value_variants().iter().map(|&shell| Setup::new(shell, invocation)).collect();
+        let setups: Option<Vec<_>> = [Shell::Bash, Shell::Zsh, Shell::Fish]
+            .iter()
+            .map(|&shell| Setup::new(shell, invocation))
+            .collect();
         setups.ok_or_else(|| CommandError::because("HOME is not set"))
     }
 
     fn new(shell: Shell, invocation: &Invocation) -> Option<Setup> {
         let (env, program) = (&invocation.env, invocation.program);
-        let home = env.get("HOME")?;
+        let home = env.home()?;
         let fish_dir = env.config_home()?.join("fish");
 
         let (dir, startup) = match shell {
@@ -94,6 +97,8 @@ impl Setup {
                 (env.config_dir()?, Some(Path::new(env.get("ZDOTDIR").unwrap_or(home)).join(".zshrc")))
             }
             Shell::Fish => (fish_dir.clone(), None),
+            // Only it knows where its profile is.
+            Shell::Powershell => return None,
         };
         let script = dir.join(format!("completions/{program}.{}", shell.name()));
 
@@ -160,7 +165,7 @@ impl Setup {
         let replacement = files::AtomicFile::create(&startup.canonicalize()?, 0o600)?;
         replacement.as_file().write_all(&kept)?;
         replacement.as_file().set_permissions(metadata.permissions())?;
-        std::os::unix::fs::fchown(replacement.as_file(), Some(metadata.uid()), Some(metadata.gid()))?;
+        os::fs::copy_owner_to_open(&metadata, replacement.as_file())?;
         replacement.commit()?;
         Ok(true)
     }

@@ -12,6 +12,7 @@ pub(super) enum Shell {
     Bash,
     Zsh,
     Fish,
+    Powershell,
 }
 
 impl Shell {
@@ -20,6 +21,7 @@ impl Shell {
             Shell::Bash => "bash",
             Shell::Zsh => "zsh",
             Shell::Fish => "fish",
+            Shell::Powershell => "powershell",
         }
     }
 
@@ -29,6 +31,7 @@ impl Shell {
             Shell::Bash => include_str!("scripts/bash"),
             Shell::Zsh => include_str!("scripts/zsh"),
             Shell::Fish => include_str!("scripts/fish"),
+            Shell::Powershell => include_str!("scripts/powershell"),
         };
         script.replace(PROGRAM, program)
     }
@@ -39,6 +42,12 @@ impl Shell {
             Shell::Bash => BashLine::parse(args)
                 .map(|line| format_reply(&line.words, env, |candidate| line.replacement(&candidate.value)))
                 .unwrap_or_default(),
+            // It drops empty arguments and splits some that look like flags, so its script puts a sign before each word.
+            Shell::Powershell => {
+                let words: Vec<String> =
+                    args.iter().map(|word| word.strip_prefix('=').unwrap_or(word).to_owned()).collect();
+                Shell::Fish.reply(&words, env)
+            }
             Shell::Zsh => format_reply(args, env, |candidate| {
                 let value = candidate.value.replace('\\', r"\\").replace(':', r"\:");
                 Some(described(value, ':', &candidate.description))

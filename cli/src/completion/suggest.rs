@@ -8,7 +8,7 @@ use frontend::contexts::{self, Contexts};
 use super::cluster;
 use super::line::Line;
 use super::value::ValueKind;
-use crate::local::dev;
+use crate::local::platform::DEV_VERBS;
 use crate::{command_tree, go_flags, manual};
 
 /// Flags that come without a command.
@@ -49,7 +49,7 @@ pub(super) fn suggest(before: &[String], current: &str, env: &Environment) -> Su
         candidates.extend(subcommands(line.command, current));
     }
     if before == ["dev"] && !is_help {
-        candidates.extend(dev::VERBS.map(|verb| Candidate::new(verb, "")));
+        candidates.extend(DEV_VERBS.map(|verb| Candidate::new(verb, "")));
     }
     if before.is_empty() && is_help {
         candidates.extend(manual::TOPICS.iter().map(|topic| Candidate::new(topic.name, topic.about)));

@@ -2,9 +2,17 @@
 //!
 //! All other commands are in the crate `commands`.
 
+#[cfg(unix)]
 mod agent;
+#[cfg(unix)]
 mod config;
-pub(crate) mod dev;
+#[cfg(unix)]
+mod dev;
+#[cfg_attr(unix, path = "unix.rs")]
+#[cfg_attr(windows, path = "windows.rs")]
+pub(crate) mod platform;
+#[cfg(unix)]
+mod runtime;
 mod version;
 
 use clap::{Parser, Subcommand};
@@ -28,11 +36,11 @@ subcommands! {
     /// The top-level commands.
     #[derive(Subcommand, Debug)]
     enum Command {
-        Dev(dev::DevArgs),
-        Agent(Box<agent::AgentArgs>),
+        Dev(platform::DevArgs),
+        Agent(Box<platform::AgentArgs>),
         /// Work with configuration files of agents
         #[command(subcommand)]
-        Config(config::ConfigCommand),
+        Config(platform::ConfigCommand),
         Completion(crate::completion::CompletionArgs),
         Version(version::VersionArgs),
         #[command(flatten)]

@@ -1,10 +1,9 @@
 //! Showing a page of the manual, in a pager where somebody reads it.
 
-use std::io::{Write as _, stdout};
+use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use frontend::{Environment, Ui};
-use rustix::termios::tcgetwinsize;
 
 use super::layout::lay_out;
 use super::topics::Topic;
@@ -21,7 +20,7 @@ pub(crate) fn show(topic: &Topic, ui: &Ui, env: &Environment) {
     if !ui.is_terminal() {
         return ui.print(topic.text.trim_end());
     }
-    let columns = tcgetwinsize(stdout()).map_or(80, |size| size.ws_col).clamp(NARROWEST, WIDEST);
+    let columns = os::terminal::size().map_or(80, |size| size.columns).clamp(NARROWEST, WIDEST);
     let text = lay_out(topic.text, columns, env.get("NO_COLOR").is_none());
     if page(&text, env).is_none() {
         ui.print(text.trim_end());

@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 28] = [
+pub(crate) const TOPICS: [Topic; 29] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -24,6 +24,11 @@ pub(crate) const TOPICS: [Topic; 28] = [
         name: "development",
         about: "An app of several parts on a laptop: logs, watching files, keeping data",
         text: include_str!("../../docs/development.md"),
+    },
+    Topic {
+        name: "platforms",
+        about: "Linux, macOS, Windows and the static program: what runs where",
+        text: include_str!("../../docs/platforms.md"),
     },
     Topic {
         name: "job-files",

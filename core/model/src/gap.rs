@@ -156,8 +156,7 @@ gaps! {
     /// Operating systems besides Linux.
     OTHER_SYSTEMS {
         feature: "macOS and Windows",
-        effect: "The agent and the command line run on Linux only.",
-        workaround: "Leave those clients on Nomad. From such a desktop, use the web interface or the `nomad` \
-                     command.",
+        effect: "Agents run on Linux only.",
+        workaround: "Leave those clients on Nomad. For the command line and `dev`, see `nomadctl help platforms`.",
     }
 }

@@ -42,7 +42,6 @@ mod gc;
 mod host;
 mod identity;
 mod inspect;
-mod job_lint;
 mod message;
 mod migrate;
 mod network;
@@ -80,9 +79,9 @@ pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc};
 pub use config::driver_table::{DRIVERS, DriverRow, Offered};
 pub use config::{
-    AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DevNetworks, DeviceSettings, DnsSettings,
-    DriverSettings, FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost,
-    SimGpus, SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
+    AddressFamily, ArtifactSettings, Config, DevNetworks, DeviceSettings, DnsSettings, DriverSettings,
+    FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus,
+    SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
 pub use dataplane::Counts as TrafficCounts;
 pub use disk_store::{DeleteDiskError, DiskLabel, DiskOwner, DiskStore, LockedDisks, StoredDisk};
@@ -97,7 +96,6 @@ pub use fingerprint::is_container_bridge;
 pub use identity::IdentityError;
 pub use inspect::kept_state;
 pub use integrations::{ConsulSettings, KeptConnection, RemoteError, RetryPolicy, VaultSettings};
-pub use job_lint::lint_job;
 pub use message::ControlError;
 pub use node::metadata::Metadata;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};

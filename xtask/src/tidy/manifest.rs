@@ -11,6 +11,7 @@ const NOT_FOR_CORE: &[&str] = &[
     "mio",
     "nix",
     "openraft",
+    "os",
     "quinn",
     "rand",
     "redb",
@@ -63,6 +64,9 @@ const NET: &[&str] = &[
     "wire",
 ];
 
+/// Ours that need a Unix host: not for the commands, which also run on Windows.
+const NOT_FOR_COMMANDS: &[&str] = &["agent", "agent_config", "client", "driver", "executor", "sandbox"];
+
 /// Checks the dependencies of one manifest.
 pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
     let folder = path.parent().and_then(Path::file_name).and_then(|name| name.to_str()).unwrap_or("");
@@ -70,6 +74,7 @@ pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
         "core" => NOT_FOR_CORE,
         "net" if !WHERE_BOTH_MEET.contains(&folder) => DRIVERS,
         "drivers" => NET,
+        "cli" if folder != "cli" => NOT_FOR_COMMANDS,
         _ => return,
     };
     let mut table = "";

@@ -4,6 +4,7 @@
 
 mod circles;
 mod manifest;
+mod platforms;
 mod source;
 
 use std::fmt;
@@ -37,6 +38,7 @@ pub(crate) fn tidy() -> Result<()> {
         if path.extension().is_some_and(|extension| extension == "rs") {
             let text = read()?;
             source::check(path, &text, &mut findings);
+            platforms::check(path, &text, &mut findings);
             sources.push((path.clone(), text));
         } else if path.file_name().is_some_and(|name| name == "Cargo.toml") {
             manifest::check(path, &read()?, &mut findings);

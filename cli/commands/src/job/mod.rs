@@ -13,6 +13,7 @@ mod history;
 mod init;
 mod inspect;
 mod launch;
+mod lint;
 mod periodic;
 mod plan;
 mod promote;

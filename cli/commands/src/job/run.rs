@@ -185,7 +185,7 @@ impl RunArgs {
 /// Warns of mistakes that servers accept and that will fail a task on its client.
 fn warn_of_mistakes(context: &Context<'_>, file: &JobFile) {
     let Ok(draft) = JobDraft::from_json(&file.job) else { return };
-    for warning in client::lint_job(&draft.into_job("global")) {
+    for warning in super::lint::lint_job(&draft.into_job("global")) {
         context.ui.warn(&format!("Warning: {warning}"));
     }
 }

@@ -120,7 +120,7 @@ fn split_warnings(text: &str) -> Vec<String> {
 /// Formats the given warnings, followed by those that they lack: no server knows drivers and templates, and an older one
 /// does not know every gap.
 fn list_warnings(job: &Job, mut warnings: Vec<String>) -> String {
-    for warning in job.gap_warnings().into_iter().chain(client::lint_job(job)) {
+    for warning in job.gap_warnings().into_iter().chain(super::lint::lint_job(job)) {
         if !warnings.contains(&warning) {
             warnings.push(warning);
         }

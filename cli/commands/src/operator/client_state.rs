@@ -19,7 +19,7 @@ impl ClientStateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let below = self.dir.join("client");
         let dir = if below.is_dir() { &below } else { &self.dir };
-        let state = client::kept_state(dir).map_err(CommandError::caused_by)?;
+        let state = context.agent_host.client_state(dir).map_err(|error| CommandError::caused_by(&*error))?;
         context.ui.print_data(&ordered_json(&state));
         Ok(Exit::OK)
     }

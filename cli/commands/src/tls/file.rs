@@ -3,11 +3,11 @@
 //! Limits: an existing file is never overwritten; keys are readable by their owner only.
 
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use frontend::format::Clock;
 use frontend::{CommandError, ErrorKind};
+use os::fs::OpenOptionsExt as _;
 use serde_json::{Value, json};
 use wire::ca::CertInfo;
 

@@ -1,5 +1,6 @@
 //! `tls init`.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -50,7 +51,7 @@ impl InitArgs {
             }
             None => {
                 let region = self.region.as_deref().or_else(|| context.env.get("NOMAD_REGION"));
-                found(region.unwrap_or("global"), &dir)?;
+                found(region.unwrap_or("global"), &dir, &context.agent_host.addresses())?;
                 true
             }
         };
@@ -65,7 +66,7 @@ impl InitArgs {
 }
 
 /// Makes the first certificates, and an authority unless the folder has one.
-fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
+fn found(region: &str, dir: &Path, addresses: &[IpAddr]) -> Result<(), CommandError> {
     let region = Region::new(region).map_err(CommandError::because)?;
     let now = SystemTime::now();
     let [own, own_key, trusted, key] =
@@ -89,7 +90,7 @@ fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
         let mut request = LeafRequest::new(role, region.clone());
         if role == Role::Server {
             // So that HTTPS works at the address of this host, too.
-            request.additional_addresses = agent_config::host_addresses();
+            request.additional_addresses = addresses.to_vec();
         }
         let pair = ca.issue(&request, now).map_err(CommandError::caused_by)?;
         write(dir, name, &pair.cert_pem, &pair.key_pem)?;

@@ -10,15 +10,14 @@ use std::time::Duration;
 
 use api::view::VariableView;
 use api::{Client, LockAction, Query};
-use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, is_signal_ignored, span};
-use futures::stream::{self, Stream, StreamExt as _};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
+use futures::StreamExt as _;
+use os::supervisor::Supervisor;
+use os::{FatalSignal, Outcome};
 use serde_json::json;
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep};
 
 use super::lease::Lease;
-use super::lock_supervisor::{Outcome, Supervisor};
 
 /// Time between two tries while nobody holds the lock but it is not given out yet.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -152,12 +151,14 @@ impl LockArgs {
         }
     }
 
-    fn command_line(&self, context: &Context<'_>) -> Vec<String> {
+    fn spawn(&self, context: &Context<'_>) -> io::Result<Supervisor> {
         if !self.shell {
-            return self.program.clone();
+            return Supervisor::spawn(&self.program);
         }
-        let shell = context.env.get("SHELL").unwrap_or("/bin/sh");
-        vec![shell.to_owned(), "-c".to_owned(), self.program.join(" ")]
+        match context.env.get("SHELL") {
+            Some(shell) => Supervisor::spawn(&[shell.to_owned(), "-c".to_owned(), self.program.join(" ")]),
+            None => Supervisor::spawn_in_shell(self.program.join(" ")),
+        }
     }
 
     /// Runs the program and renews the lock until all its processes are gone. Fails only if nothing was started.
@@ -169,8 +170,8 @@ impl LockArgs {
         if !lease.is_valid() {
             return Err(io::Error::new(io::ErrorKind::TimedOut, "acquiring the lock took most of its TTL"));
         }
-        let mut signals = catch_signals()?;
-        let mut supervisor = Supervisor::spawn(&self.command_line(context))?;
+        let mut signals = os::signals::catch_fatal()?;
+        let mut supervisor = self.spawn(context)?;
         let mut lost = Box::pin(lease.keep_alive());
         let mut signal_exit = None;
 
@@ -180,10 +181,10 @@ impl LockArgs {
                     let exit = if outcome == Outcome::Succeeded { Exit::OK } else { Exit::FAILED };
                     return Ok((outcome, Ok(signal_exit.unwrap_or(exit))));
                 }
-                Some(number) = signals.next() => {
+                Some(signal) = signals.next() => {
                     // The terminal sends Ctrl-C to the program as well, which decides what it means.
-                    if number != SIGINT {
-                        signal_exit = Some(Exit(128 + number));
+                    if signal != FatalSignal::Interrupt {
+                        signal_exit = Some(Exit(signal.exit_code()));
                         supervisor.terminate();
                     }
                 }
@@ -194,16 +195,6 @@ impl LockArgs {
             }
         }
     }
-}
-
-/// Catches the signals that would end this process, and yields their numbers.
-fn catch_signals() -> io::Result<impl Stream<Item = i32> + Unpin> {
-    let mut streams = Vec::new();
-    for number in [SIGHUP, SIGINT, SIGTERM].into_iter().filter(|number| !is_signal_ignored(*number)) {
-        let mut caught = signal(SignalKind::from_raw(number))?;
-        streams.push(stream::poll_fn(move |task| caught.poll_recv(task)).map(move |()| number));
-    }
-    Ok(stream::select_all(streams))
 }
 
 /// Waits until the variable has no lock, and a moment in case of its delay.

@@ -7,7 +7,6 @@ mod input;
 mod lease;
 mod list;
 mod lock;
-pub mod lock_supervisor;
 mod output;
 mod purge;
 mod put;

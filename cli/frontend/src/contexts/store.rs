@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 use std::fs::{DirBuilder, File};
 use std::io::{self, Read as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
+use os::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use serde::{Deserialize, Serialize};
 
 use super::{NONE, SavedContext};
@@ -108,7 +108,9 @@ impl From<ContextError> for CommandError {
 fn lock(dir: &Path) -> io::Result<File> {
     DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
 
-    let file = File::options().append(true).create(true).mode(0o600).open(dir.join(".contexts.lock"))?;
+    // Windows cannot lock a file that is open only for appending.
+    let file =
+        File::options().read(true).append(true).create(true).mode(0o600).open(dir.join(".contexts.lock"))?;
     file.lock()?;
     Ok(file)
 }

@@ -23,7 +23,7 @@ pub fn set_renderer(renderer: Renderer) {
 /// Renders a template over JSON.
 pub fn render_template(template: &str, data: &Value) -> Result<String, TemplateError> {
     let result = match RENDERER.get().map(|renderer| renderer.format(template, data)) {
-        // No child starts in a chroot without `/proc`. The template is the user's own, and can only end this command.
+        // No child starts on Windows, or in a chroot without `/proc`. The template is the user's own, and can only end this command.
         None | Some(Err(ProcessError::Start(_))) => {
             render::format(template, data).map_err(ProcessError::from)
         }

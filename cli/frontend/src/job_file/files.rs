@@ -28,7 +28,7 @@ pub(super) struct LocalFiles {
 
 impl LocalFiles {
     pub(super) fn new(env: &Environment) -> LocalFiles {
-        LocalFiles { home: env.get("HOME").map(str::to_owned), accessed: RefCell::default() }
+        LocalFiles { home: env.home().map(str::to_owned), accessed: RefCell::default() }
     }
 }
 
@@ -62,7 +62,7 @@ impl FileAccess for LocalFiles {
 
     fn absolute(&self, path: &str) -> Result<String, FileAccessError> {
         let path = std::path::absolute(path).map_err(|error| failed(path, &error))?;
-        Ok(path.to_string_lossy().into_owned())
+        Ok(with_slashes(&path))
     }
 
     fn home(&self) -> Result<String, FileAccessError> {
@@ -88,13 +88,18 @@ fn list_below(
         } else if let Ok(below) = path.strip_prefix(root)
             && path.is_file()
         {
-            found.push(below.to_string_lossy().into_owned());
+            found.push(with_slashes(below));
         }
         if found.len() > MAX_LISTED {
             return Err(FileAccessError(format!("more than {MAX_LISTED} files below {}", root.display())));
         }
     }
     Ok(())
+}
+
+/// The functions of job files know no other separator.
+fn with_slashes(path: &Path) -> String {
+    path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 
 fn failed(path: &str, error: &std::io::Error) -> FileAccessError {

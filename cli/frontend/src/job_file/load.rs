@@ -225,7 +225,6 @@ fn environment_variables(env: &Environment) -> Vec<(String, String)> {
 /// Draws the seed of `uuidv4` and `bcrypt`.
 fn seed() -> Result<[u8; 32], CommandError> {
     let mut seed = [0; 32];
-    let read = std::fs::File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut seed));
-    read.map_err(|error| failed(format!("cannot draw random numbers: {error}")))?;
+    getrandom::fill(&mut seed).map_err(|error| failed(format!("cannot draw random numbers: {error}")))?;
     Ok(seed)
 }

@@ -6,7 +6,6 @@
 mod escape;
 mod flags;
 mod run;
-mod terminal;
 
 pub use flags::SessionArgs;
 pub use run::run_session;

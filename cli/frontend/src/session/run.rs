@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use api::{ExecError, ExecInput, ExecOutput, ExecReceiver, ExecSender};
-use tokio::signal::unix::{SignalKind, signal};
+use os::terminal::{RawMode, Resizes};
 
 use super::SessionArgs;
 use super::flags::Manner;
-use super::terminal::{Raw, size};
 use crate::Context;
 use crate::{CommandError, CommandResult, Exit};
 
@@ -24,7 +23,7 @@ pub async fn run_session(
     let mut manner = args.manner(terminal)?;
     let failed =
         |error: &dyn std::fmt::Display| CommandError::failed(format!("failed to exec into task: {error}"));
-    let raw = if manner.raw { Some(Raw::enter().map_err(|error| failed(&error))?) } else { None };
+    let raw = if manner.raw { Some(RawMode::enter().map_err(|error| failed(&error))?) } else { None };
     let ended = tokio::select! {
         // Typing the way out is no failure, and there is no exit code either.
         () = listen(&mut sender, &mut manner, context) => Ok(0),
@@ -37,7 +36,7 @@ pub async fn run_session(
 /// Passes input and sizes on; returns only when the person at the terminal ends the session.
 async fn listen(sender: &mut ExecSender, manner: &mut Manner, context: &Context<'_>) {
     let mut input = manner.interactive.then(|| context.ui.stream_input());
-    let mut resized = if manner.raw { signal(SignalKind::window_change()).ok() } else { None };
+    let mut resized = if manner.raw { Resizes::watch() } else { None };
     let mut next = match (&input, size().filter(|_| manner.raw)) {
         (None, _) => Some(ExecInput::End),
         (Some(_), size) => size,
@@ -64,10 +63,15 @@ async fn listen(sender: &mut ExecSender, manner: &mut Manner, context: &Context<
                         Some(ExecInput::End)
                     }
                 },
-            Some(()) = async { resized.as_mut()?.recv().await }, if resized.is_some() => size(),
+            Some(()) = async { resized.as_mut()?.changed().await }, if resized.is_some() => size(),
             () = tokio::time::sleep(SIGN) => Some(ExecInput::Alive),
         };
     }
+}
+
+/// Returns the size of the terminal, as the command is told it.
+fn size() -> Option<ExecInput> {
+    os::terminal::size().map(|size| ExecInput::Size { rows: size.rows, columns: size.columns })
 }
 
 async fn print(mut receiver: ExecReceiver, context: &Context<'_>) -> Result<i32, ExecError> {

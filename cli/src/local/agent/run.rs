@@ -4,7 +4,7 @@ use agent::{AgentReport, Reload, StopSignal, log, run_agent};
 use frontend::{CommandError, CommandResult, Context, Exit};
 
 use super::AgentArgs;
-use crate::runtime;
+use crate::local::runtime;
 
 impl AgentArgs {
     /// Runs the agent until a signal ends it.

@@ -9,7 +9,7 @@ use frontend::{CommandError, CommandResult, Context, ErrorKind};
 use super::control::Request;
 use super::disks::DisksRequest;
 use super::{detach, serve};
-use crate::runtime::many_threads;
+use crate::local::runtime::many_threads;
 
 /// Port of the first server's HTTP API unless told otherwise.
 const DEFAULT_PORT: u16 = 4646;

@@ -61,7 +61,7 @@ fn spawn(context: &Context<'_>) -> io::Result<(Child, tokio::net::UnixStream)> {
     ours.set_nonblocking(true)?;
     let ours = tokio::net::UnixStream::from_std(ours)?;
 
-    let mut command = Command::new(std::env::current_exe()?);
+    let mut command = Command::new(std::fs::canonicalize(os::process::own_program())?);
     command.args(["dev", "-background"]).args(context.args.iter().skip(1)).stdin(OwnedFd::from(theirs));
     Ok((command.spawn()?, ours))
 }

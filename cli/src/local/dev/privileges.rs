@@ -1,14 +1,15 @@
-//! The features of a job that a dev cluster lacks without root.
+//! The features of a job that a dev cluster lacks without root, or on macOS.
 
 use serde_json::Value;
 
 /// Returns a sentence for each group of a job that cannot be placed for that reason.
 pub(super) fn warnings(job: &Value) -> Vec<String> {
-    if rustix::process::geteuid().is_root() {
+    if os::IS_LINUX && rustix::process::geteuid().is_root() {
         return Vec::new();
     }
+    let need = if os::IS_LINUX { "root" } else { "Linux" };
     let sentence =
-        |group: &Value| Some(format!("group {} uses {}, which needs root", group["Name"], feature(group)?));
+        |group: &Value| Some(format!("group {} uses {}, which needs {need}", group["Name"], feature(group)?));
     items(&job["TaskGroups"]).filter_map(sentence).collect()
 }
 

@@ -225,12 +225,12 @@ impl<'a> Project<'a> {
     /// Returns the edit of each source's code, if there was one.
     fn edits(&self, changes: &Changes) -> Vec<Option<Edit>> {
         // Editing a job file is no reason to restart what it leaves unchanged, and neither is our own redirected output.
-        let own_files =
-            self.args.jobs.iter().map(String::as_str).chain(["/dev/stdout", "/dev/stderr"]).map(Path::new);
-        let own_files = own_files.chain(self.args.var_files.iter().map(PathBuf::as_path));
-        let own_files: Vec<PathBuf> = own_files.filter_map(|path| path.canonicalize().ok()).collect();
-        let is_source_code =
-            |file: &&PathBuf| !file.canonicalize().is_ok_and(|file| own_files.contains(&file));
+        let inputs =
+            self.args.jobs.iter().map(Path::new).chain(self.args.var_files.iter().map(PathBuf::as_path));
+        let identity = |path: &Path| path.metadata().ok().map(|file| os::fs::identity(&file));
+        let own_files: Vec<_> =
+            inputs.map(identity).chain(os::process::output_identities()).flatten().collect();
+        let is_source_code = |file: &&PathBuf| !identity(file).is_some_and(|file| own_files.contains(&file));
 
         let edit_of = |source: &JobSource| {
             let (mut tasks, mut cause) = (Tasks::new(), None);

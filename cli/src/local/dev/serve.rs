@@ -22,7 +22,7 @@ use super::output::Output;
 use super::project::Project;
 use super::status::{ClusterStatus, connect};
 use super::{DevArgs, detach, stop};
-use crate::runtime;
+use crate::local::runtime;
 
 /// The longest time that `-detach` waits for jobs. A dependency may never come.
 const DETACH_TIMEOUT: Duration = Duration::from_mins(5);

@@ -32,9 +32,6 @@ pub use volumes::VolumeSettings;
 
 use crate::disk_store::DiskStore;
 
-/// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
-pub const COMPATIBLE_WITH: &str = "2.0.5";
-
 /// The configuration of a client.
 #[derive(Clone, Debug)]
 pub struct Config {

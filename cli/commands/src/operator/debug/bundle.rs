@@ -2,11 +2,11 @@
 
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use os::fs::OpenOptionsExt as _;
 
 /// A bundle that is being written.
 pub(super) struct Bundle {

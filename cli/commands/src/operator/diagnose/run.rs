@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agent_config::{AgentConfig, addresses};
 use api::view::ConditionView;
 use api::{Address, ClientConfig, Query, TlsFiles, TlsSetupError};
+use frontend::agent_host::ConnectionSetup;
 use frontend::format::OutputArgs;
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, contexts};
 use futures::future::join_all;
@@ -50,12 +50,7 @@ impl DiagnoseArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         self.output.check()?;
         let api = self.global.client_config(context.env)?;
-        let config = self.agent_config()?;
-        let origin = match &config {
-            Some(config) => origin_of_agent(config)?,
-            None => origin_of_command_line(&api.tls),
-        };
-
+        let config = self.agent_config(context)?;
         let agent = self.agent_flags(config.as_ref()).client_config(context.env)?;
         let servers = self.servers(config.as_ref(), agent.clone()).await;
         let servers: BTreeSet<String> = servers.iter().map(|server| with_port(server)).collect();
@@ -64,6 +59,7 @@ impl DiagnoseArgs {
                 .hint("Name them as arguments, or give the agent's configuration with -config."));
         }
 
+        let origin = config.map_or_else(|| origin_of_command_line(&api.tls), origin_of_agent);
         let reports = join_all(servers.iter().map(|server| origin.check(server))).await;
         let mut reports: Vec<Section> = reports.into_iter().flatten().map(Report::finish).collect();
         reports.extend(conditions_of_agent(context, agent).await.and_then(Section::of_conditions));
@@ -76,36 +72,32 @@ impl DiagnoseArgs {
         Ok(if failed == 0 { Exit::OK } else { Exit::FAILED })
     }
 
-    fn agent_config(&self) -> Result<Option<AgentConfig>, CommandError> {
+    fn agent_config(&self, context: &Context<'_>) -> Result<Option<ConnectionSetup>, CommandError> {
         let use_default = self.config.is_empty() && Path::new(DEFAULT_CONFIG).read_dir().is_ok();
         let paths = if use_default { vec![DEFAULT_CONFIG.into()] } else { self.config.clone() };
 
-        let mut config = AgentConfig::default();
-        agent_config::load(&paths, &mut config).map_err(CommandError::caused_by)?;
-        config.settle_address();
-        Ok((!config.files.is_empty()).then_some(config))
+        context.agent_host.connection(&paths).map_err(|error| CommandError::caused_by(&*error))
     }
 
     /// Returns the flags for reaching this host's agent, unless the user has named another.
-    fn agent_flags(&self, config: Option<&AgentConfig>) -> GlobalArgs {
+    fn agent_flags(&self, config: Option<&ConnectionSetup>) -> GlobalArgs {
         let mut flags = self.global.clone();
         if flags.address.is_none() && flags.context.as_deref().is_none_or(|name| name == contexts::NONE) {
-            let socket = config.and_then(|config| config.data_dir.as_ref()).map(|dir| dir.join("http.sock"));
+            let socket = config.and_then(|config| config.socket.clone());
             flags.address = socket.map(|path| Address::Unix { path }.to_string());
         }
         flags
     }
 
-    async fn servers(&self, config: Option<&AgentConfig>, api: ClientConfig) -> Vec<String> {
+    async fn servers(&self, config: Option<&ConnectionSetup>, api: ClientConfig) -> Vec<String> {
         if !self.servers.is_empty() {
             return self.servers.clone();
         }
         let Some(config) = config else { return known_to_agent(api).await };
 
-        let mut servers = [config.to_join(), config.client.all_servers(), known_to_agent(api).await].concat();
-        if servers.is_empty() && config.server.enabled {
-            let bound = addresses::bind(config, "rpc", config.ports.rpc);
-            servers.extend(bound.and_then(|bound| addresses::advertise(config, "rpc", bound[0])));
+        let mut servers = [config.servers.clone(), known_to_agent(api).await].concat();
+        if servers.is_empty() {
+            servers.extend(config.advertised.clone());
         }
         servers
     }
@@ -139,17 +131,16 @@ async fn conditions_of_agent(context: &Context<'_>, api: ClientConfig) -> Option
     Some(reply.ok()?.value)
 }
 
-fn origin_of_agent(config: &AgentConfig) -> Result<Origin, CommandError> {
-    let bound = addresses::bind_on_host(config, "rpc", 0).map_err(CommandError::caused_by)?;
-    let credentials = match config.first_credentials() {
-        Ok((_, Some(start))) if !start.is_complete() => Err(Outcome::Skip(
+fn origin_of_agent(config: ConnectionSetup) -> Origin {
+    let credentials = match config.credentials {
+        Ok(None) => Err(Outcome::Skip(
             "this agent has no tls block and has not been given a certificate; if it runs, its log says why"
                 .to_owned(),
         )),
-        Ok((credentials, _)) => Ok(credentials),
-        Err(error) => Err(Outcome::Fail(with_causes(&error))),
+        Ok(Some(credentials)) => Ok(credentials),
+        Err(error) => Err(Outcome::Fail(with_causes(&*error))),
     };
-    Ok(Origin { ip: Some(bound[0].ip()), carrier: config.rpc_transport, credentials })
+    Origin { ip: Some(config.ip), carrier: config.carrier, credentials }
 }
 
 fn origin_of_command_line(files: &TlsFiles) -> Origin {

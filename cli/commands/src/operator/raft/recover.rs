@@ -3,13 +3,12 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
-use agent_config::{AgentConfig, load};
 use frontend::format::NONE;
 use frontend::{CommandError, CommandResult, Context, Exit};
 use serde_json::{Value, json};
 use server::{AskedPeer, ProbeResult, Recovery};
 use trust::certificates;
-use wire::{Endpoint, EndpointConfig, Region, Role, with_causes};
+use wire::{Credentials, Endpoint, EndpointConfig, Region, Role, with_causes};
 
 /// Recover a server whose peers are permanently lost
 ///
@@ -52,13 +51,11 @@ impl RecoverArgs {
                 "Give the configuration of the server's agent with -config, or its -data-dir",
             ));
         }
-        let (config, dir) = match &self.data_dir {
+        let (credentials, dir) = match &self.data_dir {
             Some(dir) => (None, dir.clone()),
             None => {
-                let mut config = AgentConfig::default();
-                load(&self.config, &mut config).map_err(|error| failed(&error))?;
-                let dir = config.raft_dir().map_err(|error| failed(&error))?;
-                (Some(config), dir)
+                let server = context.agent_host.server(&self.config).map_err(|error| failed(&*error))?;
+                (Some(server.credentials), server.raft_dir)
             }
         };
         let recovery = Recovery::plan(&dir, &self.keep).map_err(|error| match error.process() {
@@ -66,7 +63,8 @@ impl RecoverArgs {
             None => failed(&error),
         })?;
         context.ui.warn("Asking the other servers whether they are there...");
-        let found = look_around(&recovery, config.as_ref()).await?;
+        let credentials = credentials.transpose().map_err(|error| failed(&*error))?;
+        let found = look_around(&recovery, credentials).await?;
         let description = describe(&recovery, &found, context);
         // Nobody should confirm without having seen what is lost.
         if context.ui.is_json() && !self.yes {
@@ -75,9 +73,9 @@ impl RecoverArgs {
         context.ui.print(&description);
         if let Some(objection) = recovery.objection(&found) {
             let failed = CommandError::failed(format!("Not recovered: {objection}."));
-            return Err(match config {
-                Some(_) => failed,
-                None => failed
+            return Err(match self.data_dir {
+                None => failed,
+                Some(_) => failed
                     .hint("With -config instead of -data-dir the other servers can be asked who they are."),
             });
         }
@@ -161,11 +159,11 @@ fn state(found: &ProbeResult) -> String {
 /// they take anybody's certificate.
 async fn look_around(
     recovery: &Recovery,
-    config: Option<&AgentConfig>,
+    credentials: Option<Credentials>,
 ) -> Result<Vec<AskedPeer>, CommandError> {
     let region = Region::new(&recovery.region).map_err(|error| failed(&error))?;
-    let credentials = match config {
-        Some(config) => config.credentials().map_err(|error| failed(&error))?,
+    let credentials = match credentials {
+        Some(credentials) => credentials,
         None => certificates::everybodys_ca()
             .and_then(|ca| certificates::issue(&ca, Role::Server, &region))
             .map_err(|error| failed(&error))?,

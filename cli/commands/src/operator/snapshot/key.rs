@@ -2,13 +2,13 @@
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontend::{CommandError, CommandResult, Context, Exit};
 use keyring::SnapshotKey;
+use os::fs::OpenOptionsExt as _;
 use serde_json::json;
 
 /// Size of a key in bytes.

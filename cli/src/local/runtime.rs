@@ -6,8 +6,6 @@ use std::time::{Duration, Instant};
 use frontend::CommandError;
 use rustix::process::{Resource, getrlimit};
 
-use crate::allocator::collect_heap;
-
 /// Descriptors for which an agent has room from its start: those of a thousand tasks, in 33 kB of the kernel's memory.
 const DESCRIPTORS: u64 = 4_096;
 /// Time between two collections of a thread's heap, each of which takes a millisecond for a gigabyte.
@@ -31,6 +29,18 @@ pub(crate) fn many_threads() -> Result<tokio::runtime::Runtime, CommandError> {
         .on_thread_park(collect_heap_if_due)
         .build()
         .map_err(|error| CommandError::failed(format!("Error starting the runtime: {error}")))
+}
+
+#[expect(unsafe_code, reason = "the crate has no binding for it")]
+unsafe extern "C" {
+    /// Part of mimalloc, which the global allocator links.
+    safe fn mi_collect(force: bool);
+}
+
+/// Gives memory back that the calling thread's heap holds and nobody uses. mimalloc does so by itself only with what a
+/// thread both allocates and frees.
+fn collect_heap(at_once: bool) {
+    mi_collect(at_once);
 }
 
 /// mimalloc keeps what one thread allocated and another freed until the first one collects it: 170 MB after ten thousand

@@ -2,16 +2,13 @@
 //!
 //! Limits: built-in drivers and embedded templates only. Values are not checked, since they are interpolated on the client.
 
-use driver::ConfigMap;
-use driver::config::{Field, Kind, objects, unknown_key};
+use driver_config::tasks::fields_of;
+use driver_config::{ConfigMap, Field, Kind, objects, unknown_key};
 use model::{Gap, Job, Task, Template};
 use render::FunctionSupport;
 
-use crate::config::driver_table::DRIVERS;
-
 /// Returns a warning for each mistake.
-#[must_use]
-pub fn lint_job(job: &Job) -> Vec<String> {
+pub(super) fn lint_job(job: &Job) -> Vec<String> {
     let mut warnings = Vec::new();
     for group in &job.task_groups {
         for task in &group.tasks {
@@ -25,10 +22,9 @@ pub fn lint_job(job: &Job) -> Vec<String> {
 }
 
 fn lint_config(task: &Task) -> Vec<String> {
-    let driver = DRIVERS.iter().find(|row| row.keys.driver == task.driver);
     let config = task.config.as_ref().and_then(|config| config.entries());
-    let (Some(driver), Some(config)) = (driver, config) else { return Vec::new() };
-    unknown_keys(&format!("{} config", task.driver), driver.keys.task, config)
+    let (Some(fields), Some(config)) = (fields_of(&task.driver), config) else { return Vec::new() };
+    unknown_keys(&format!("{} config", task.driver), fields, config)
 }
 
 fn unknown_keys(path: &str, fields: &[Field], config: &ConfigMap) -> Vec<String> {
