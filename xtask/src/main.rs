@@ -10,6 +10,7 @@ mod cgroup2;
 mod churn;
 mod compare;
 mod compat;
+mod conda;
 mod crash;
 mod dist;
 mod fix;
@@ -18,6 +19,7 @@ mod install;
 mod lanes;
 mod nightly;
 mod openapi;
+mod platforms;
 mod python;
 mod released;
 mod run;
@@ -59,6 +61,9 @@ Usage: cargo xtask <tool>
                      planted bugs, 3,000 seeds of ten minutes, 20 seeds of each drill (a test that kills or damages
                      agents), 500 crash points, 200 killed servers, an hour of churn, the binary's tests against the
                      release build; in parts of less than an hour each (an unknown PART lists them)
+  nightly posix|macos|windows|musl
+                     tests the POSIX back end; links for macOS; uses the Windows program under Wine, and the static
+                     one in an empty root
   nightly readers [--for DURATION] [--nodes N] [--built DIR] [--binary PATH]
                      20 readers on the most expensive routes of three servers, with 120 allocations for each of 1,000
                      nodes; fails on an election, a lost client or a failed request

@@ -7,7 +7,7 @@
 use anyhow::{Result, bail};
 
 use crate::run::{cargo_optimised, release, stage, tests, tests_of_release};
-use crate::{bench, cgroup2, churn, compare, crash, host, install, openapi, released, sim};
+use crate::{bench, cgroup2, churn, compare, crash, host, install, openapi, platforms, released, sim};
 
 /// Generated cases of each property.
 const CASES: &str = "100000";
@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 36] = [
+const PARTS: [Part; 40] = [
     ("contention", || properties("control")),
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
@@ -42,6 +42,10 @@ const PARTS: [Part; 36] = [
     ("released-0.1.0", || released::released(Some("0.1.0"))),
     ("cgroup2", || cgroup2::cgroup2(&[])),
     ("host", || host::host(&[])),
+    ("posix", platforms::posix),
+    ("macos", platforms::macos),
+    ("windows", platforms::windows),
+    ("musl", platforms::musl),
     ("web", || stage("web interface", tests_of_release("binary", "web_")?.env("NOMADCTL_WEB_FULL", "1"))),
     ("secrets", || crate::secrets::nightly("--skip=changes::")),
     ("secrets-hour", || crate::secrets::nightly("changes::")),

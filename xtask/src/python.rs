@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 
-use crate::run::{root, stage};
+use crate::run::{root, stage, target_dir};
 
 /// The version that tests run.
 const PACKAGE: &str = "python-nomad==2.1.0";
@@ -13,6 +13,12 @@ const PACKAGE: &str = "python-nomad==2.1.0";
 /// Returns the folder of the environment with python-nomad, a client that nobody here wrote.
 pub(crate) fn environment() -> Result<PathBuf> {
     install(root().join("target").join("venv"), &[PACKAGE])
+}
+
+/// Returns the folder of the environment with Zig and cargo-zigbuild.
+pub(crate) fn zig() -> Result<PathBuf> {
+    install(target_dir().join("zig"), &["cargo-zigbuild==0.24.1", "ziglang==0.15.2"])
+        .context("cannot install Zig from PyPI, which needs Python (apt install python3-venv)")
 }
 
 /// Makes an environment with these packages unless it is there already; returns its folder.

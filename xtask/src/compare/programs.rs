@@ -5,14 +5,13 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
+use crate::conda;
 use crate::install::find_program;
 use crate::run::{cargo, stage, target_dir};
 
 /// Packages of conda-forge, each named after its program.
 const VERSIONS: [(&str, &str); 4] =
     [("consul", "1.7.3"), ("nomad", "1.11.3"), ("traefik", "3.7.1"), ("vault", "2.0.1")];
-
-const MICROMAMBA_PACKAGE: &str = "micromamba-2.3.2-0.tar.bz2";
 
 /// The program that a scenario calls `nomad`.
 #[derive(Debug)]
@@ -68,29 +67,5 @@ pub(super) fn locate(name: &str) -> Result<PathBuf> {
 
     let pinned = VERSIONS.iter().find(|(package, _)| *package == name);
     let (_, version) = pinned.with_context(|| format!("{name} has no pinned version"))?;
-    let prefix = target_dir().join(format!("conda/{name}-{version}"));
-    let path = prefix.join("bin").join(name);
-
-    if !path.exists() {
-        let mut install = Command::new(micromamba()?);
-        install.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]);
-        stage(name, install.arg("--prefix").arg(prefix).arg(format!("{name}=={version}")))?;
-    }
-    Ok(path)
-}
-
-/// Finds micromamba on the `PATH`, or else unpacks conda-forge's build below `target`.
-fn micromamba() -> Result<PathBuf> {
-    let prefix = target_dir().join("conda/micromamba");
-    let path = find_program("micromamba").unwrap_or_else(|| prefix.join("bin/micromamba"));
-    if path.exists() {
-        return Ok(path);
-    }
-
-    let platform = if cfg!(target_arch = "aarch64") { "linux-aarch64" } else { "linux-64" };
-    let url = format!("https://conda.anaconda.org/conda-forge/{platform}/{MICROMAMBA_PACKAGE}");
-    std::fs::create_dir_all(&prefix)?;
-    stage("download", Command::new("curl").args(["-fsSLO", &url]).current_dir(&prefix))?;
-    stage("unpack", Command::new("tar").args(["-xf", MICROMAMBA_PACKAGE]).current_dir(&prefix))?;
-    Ok(path)
+    Ok(conda::install(&format!("{name}-{version}"), &[name], version)?.join("bin").join(name))
 }

@@ -14,8 +14,6 @@ use super::target::{GLIBC, Target};
 use crate::python;
 use crate::run::{root, stage, target_dir};
 
-const PYTHON_PACKAGES: [&str; 2] = ["cargo-zigbuild==0.24.1", "ziglang==0.15.2"];
-
 /// Installed tools that build for one target.
 pub(super) struct Toolchain {
     target: Target,
@@ -37,8 +35,7 @@ impl Toolchain {
         let objcopy = rustc_path("target-libdir")?.with_file_name("bin").join("rust-objcopy");
         ensure!(objcopy.exists(), "{} is missing: install Rust with rustup", objcopy.display());
 
-        let venv = python::install(target_dir().join("zig"), &PYTHON_PACKAGES)
-            .context("cannot install Zig from PyPI, which needs Python (apt install python3-venv)")?;
+        let venv = python::zig()?;
         Ok(Self { target, sysroot, objcopy, venv })
     }
 

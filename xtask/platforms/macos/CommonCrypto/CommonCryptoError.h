@@ -1,0 +1,4 @@
+/* What mimalloc uses of this header. */
+#pragma once
+
+enum { kCCSuccess = 0 };
