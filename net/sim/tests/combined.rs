@@ -58,3 +58,9 @@ fn the_first_seeds_with_wrong_clocks_keep_every_promise() {
 fn a_dead_canary_does_not_take_over_the_disk_of_its_instance() {
     assert_eq!(run(920_376, Clocks::Wrong, false).violation, None);
 }
+
+/// The job is scaled up during a reschedule delay, and the new instance takes the failed one's room.
+#[test]
+fn a_failed_instance_that_loses_its_room_is_not_replaced_by_a_canary() {
+    assert_eq!(run(940_268, Clocks::Wrong, false).violation, None);
+}

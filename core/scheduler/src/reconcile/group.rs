@@ -94,7 +94,7 @@ pub(crate) fn reconcile_group(
     .stop(scope, &mut outcome, &mut names);
     let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
 
-    let missing = missing_canaries(group, &state, &updates, &canaries);
+    let missing = missing_canaries(scope, group, &state, &updates, &canaries);
     if missing > 0 {
         state.desired_canaries = update_of(group).map_or(0, |update| update.canary.try_into().unwrap_or(0));
         place_canaries(scope, &mut outcome, &mut names, &updates, &kinds.untainted, &canaries, missing);
@@ -307,8 +307,9 @@ fn planned(kinds: &Kinds, outcome: &GroupOutcome) -> impl Iterator<Item = u32> {
 }
 
 /// Counts the canaries that are still to be placed. A deployment that began with canaries needs them even when nothing of an
-/// older version is left.
+/// older version is left. One that began without gets none later, since nothing would promote them.
 fn missing_canaries(
+    scope: &Scope<'_>,
     group: &TaskGroup,
     state: &DeploymentGroup,
     updates: &Updates,
@@ -317,7 +318,11 @@ fn missing_canaries(
     let Some(update) = update_of(group) else { return 0 };
     let wanted = usize::try_from(update.canary).unwrap_or(0);
     let begun = state.desired_canaries > 0;
-    let none = state.promoted || (updates.destructive.is_empty() && !begun);
+    let is_deployed = scope
+        .deployment
+        .as_ref()
+        .is_some_and(|deployment| deployment.groups.contains_key(group.name.as_str()));
+    let none = state.promoted || (!begun && (is_deployed || !updates.needs_canaries));
     if none { 0 } else { wanted.saturating_sub(canaries.len()) }
 }
 

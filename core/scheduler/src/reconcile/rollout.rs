@@ -20,6 +20,8 @@ pub(super) struct Updates {
     pub(super) doubles: Vec<Arc<Alloc>>,
     /// The number of failed ones that keep their version. They cannot become healthy, so no deployment waits for them.
     pub(super) failed: u32,
+    /// Whether a replacement is more than the move of a failed allocation whose room was taken.
+    pub(super) needs_canaries: bool,
 }
 
 impl Updates {
@@ -60,6 +62,7 @@ pub(super) fn sort_updates(
             && alloc.job.version == scope.job.version;
         let done = same || scope.held || (scope.batch && alloc.ran_successfully());
         if !done && (differs(&alloc.job) || !can_stay(alloc, group)) {
+            updates.needs_canaries |= !alloc.client_terminal() || differs(&alloc.job);
             updates.destructive.push(Arc::clone(alloc));
         } else if doubles.contains(&alloc.id) {
             updates.doubles.push(Arc::clone(alloc));

@@ -30,7 +30,8 @@ pub(super) fn serving_count<'a>(
     // Without a replacement among those that remain, this is plain scaling.
     let mut remaining = older.iter().filter(|alloc| i64::from(alloc.index) < group.count);
     let is_replaced = |alloc: &&Arc<Alloc>| {
-        needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)
+        needs_replacement(&alloc.job, scope.job, &group.name)
+            || (!alloc.client_terminal() && !can_stay(alloc, group))
     };
     let is_new = scope.deployment.is_none() && current.is_empty();
     let awaits_canaries = state.desired_canaries > 0 || (is_new && remaining.any(is_replaced));
