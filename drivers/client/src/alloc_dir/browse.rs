@@ -34,7 +34,7 @@ pub struct FileEntry {
 pub(crate) fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>> {
     let path = public(path)?;
     let dir = Root::open(&paths.root)
-        .and_then(|root| root.open_dir(&path, Links::Inside))
+        .and_then(|root| root.open_dir(&resolve(paths, &root, &path)?, Links::Refused))
         .map_err(|error| explained("open", paths, &path, error))?;
     let mut names = dir.names(MAX_ENTRIES)?;
     names.sort();
@@ -55,7 +55,8 @@ pub(crate) fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
 fn look(paths: &AllocPaths, path: &Path) -> io::Result<FileEntry> {
     let root = Root::open(&paths.root)?;
     let Some(name) = path.file_name() else { return Ok(file_entry(".".to_owned(), &fstat(&root)?)) };
-    let parent = root.open_dir(path.parent().map_or(Path::new("."), non_empty), Links::Inside)?;
+    let parent = resolve(paths, &root, path.parent().map_or(Path::new("."), non_empty))?;
+    let parent = root.open_dir(&parent, Links::Refused)?;
     let name = name.to_string_lossy().into_owned();
     let found = statat(&parent, name.as_str(), AtFlags::SYMLINK_NOFOLLOW)?;
     Ok(file_entry(name, &found))
@@ -70,7 +71,9 @@ pub(crate) fn open(paths: &AllocPaths, path: &str) -> io::Result<File> {
         return Err(io::Error::new(io::ErrorKind::IsADirectory, message));
     }
     public(path)?;
-    Root::open(&paths.root).and_then(|root| root.open_file(&inner, Links::Inside)).map_err(explained)
+    Root::open(&paths.root)
+        .and_then(|root| root.open_file(&resolve(paths, &root, &inner)?, Links::Refused))
+        .map_err(explained)
 }
 
 /// Words a failure as people know it, with the whole path.
@@ -78,7 +81,7 @@ fn explained(doing: &str, paths: &AllocPaths, path: &Path, error: io::Error) -> 
     let reason = match error.kind() {
         io::ErrorKind::NotFound => "no such file or directory",
         io::ErrorKind::NotADirectory => "not a directory",
-        io::ErrorKind::PermissionDenied => "permission denied",
+        io::ErrorKind::PermissionDenied if error.raw_os_error().is_some() => "permission denied",
         _ => return error,
     };
     io::Error::new(error.kind(), format!("{doing} {}: {reason}", paths.root.join(path).display()))
@@ -86,10 +89,21 @@ fn explained(doing: &str, paths: &AllocPaths, path: &Path, error: io::Error) -> 
 
 /// Returns a path relative to the allocation; refuses `..` and the secrets of tasks.
 fn public(path: &str) -> io::Result<PathBuf> {
-    let path = inner(path)?;
+    unless_secret(inner(path)?)
+}
+
+/// Returns a path without its links; refuses one that leads out, or to secrets. It is to be opened without following any.
+fn resolve(paths: &AllocPaths, root: &Root, path: &Path) -> io::Result<PathBuf> {
+    root.resolves(path)?;
+    let real = paths.root.join(path).canonicalize()?;
+    let below = real.strip_prefix(paths.root.canonicalize()?).map_err(|_| io::ErrorKind::CrossesDevices)?;
+    unless_secret(non_empty(below).to_owned())
+}
+
+fn unless_secret(path: PathBuf) -> io::Result<PathBuf> {
     let mut parts = path.iter();
     if parts.next().is_some_and(|first| first != "alloc")
-        && parts.next().is_some_and(|name| name == "secrets")
+        && parts.next().is_some_and(|name| name.eq_ignore_ascii_case("secrets"))
     {
         return Err(io::Error::new(io::ErrorKind::PermissionDenied, "secrets of a task cannot be read"));
     }
@@ -164,6 +178,31 @@ mod tests {
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     use super::*;
+
+    #[test]
+    fn a_link_leads_to_no_secret() {
+        let dir = tempfile::tempdir().expect("directory");
+        let paths = AllocPaths::new(dir.path(), model::AllocId(1));
+        let task = paths.root.join("web");
+        fs::create_dir_all(task.join("secrets")).expect("directory");
+        for file in ["secrets/token", "page"] {
+            fs::write(task.join(file), "x").expect("file");
+        }
+        for (target, link) in [("secrets/token", "file"), ("secrets", "dir"), ("page", "index")] {
+            symlink(target, task.join(link)).expect("link");
+        }
+
+        let errors = [
+            open(&paths, "web/file").err(),
+            open(&paths, "web/dir/token").err(),
+            stat(&paths, "web/dir/token").err(),
+            list(&paths, "web/dir").err(),
+        ];
+        for error in errors {
+            assert_eq!(error.expect("refusal").to_string(), "secrets of a task cannot be read");
+        }
+        assert!(open(&paths, "web/index").is_ok());
+    }
 
     #[test]
     fn files_are_shown_as_they_are_and_nothing_outside_or_secret_is() {
