@@ -90,7 +90,8 @@ fn plain(
     streams: [Option<OwnedFd>; 3],
     join: Vec<File>,
 ) -> Result<i32, String> {
-    let program = command.candidates.iter().map(Path::new).find(|path| path.is_file());
+    let candidates = [in_path_of_task(spec, command), command.candidates.clone()].concat();
+    let program = candidates.iter().map(Path::new).find(|path| path.is_file());
     let program = program.ok_or_else(|| not_found(command))?;
     let args: Vec<OsString> = command.args.iter().skip(1).map(OsString::from).collect();
     let started = spawn_plainly(Spawn {
@@ -119,7 +120,7 @@ fn isolated(
         .map_err(|error| format!("cannot find the way into the task: {error}"))?;
     let args: Vec<OsString> = command.args.iter().map(OsString::from).collect();
     let started = entrance.spawn(Isolated {
-        candidates: &command.candidates,
+        candidates: &[command.candidates.clone(), in_path_of_task(spec, command)].concat(),
         args: &args,
         env: &env(spec, command),
         work_dir: &spec.cwd,
@@ -133,6 +134,13 @@ fn isolated(
         sandbox::isolate::SpawnError::NotFound => not_found(command),
         other => with_causes(&other),
     })
+}
+
+/// Returns the places of a command in the task's `PATH`, which the agent does not know after its restart.
+fn in_path_of_task(spec: &LaunchSpec, command: &Command) -> Vec<String> {
+    let Some(name) = command.args.first().filter(|name| !name.contains('/')) else { return Vec::new() };
+    let path = spec.env.iter().rfind(|(key, _)| key == "PATH").map_or("", |(_, path)| path);
+    path.split(':').filter(|dir| dir.starts_with('/')).map(|dir| format!("{dir}/{name}")).collect()
 }
 
 fn not_found(command: &Command) -> String {
