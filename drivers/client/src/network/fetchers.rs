@@ -74,17 +74,20 @@ pub(crate) async fn find_fetchers(shared: &Shared) {
     let Some(Found { fetchers, services, unconfined }) = found else { return };
     search.services = services;
     search.unconfined = unconfined.iter().map(|(fetch, _)| *fetch).collect();
-    let unconfined: BTreeSet<String> = unconfined.into_iter().map(|(_, program)| program).collect();
     *shared.networks.fetchers.lock() = fetchers;
 
-    let is_exposed = !unconfined.is_empty() && networks.values().any(|network| network.isolated);
-    let failure = is_exposed.then(|| {
-        format!(
-            "downloads through {} are refused, since they could reach isolated namespaces; run it as a service with its own cgroup (v2) or user",
-            Vec::from_iter(unconfined).join(" and ")
-        )
-    });
-    shared.conditions.report(ConditionKind::Network, "fetchers", failure);
+    let is_refused = networks.values().any(|network| network.isolated);
+    for (fetch, subject) in [(Fetch::Image, "images"), (Fetch::Artifact, "artifacts")] {
+        let programs: Vec<&str> =
+            unconfined.iter().filter(|(of, _)| *of == fetch).map(|(_, program)| &**program).collect();
+        let failure = (is_refused && !programs.is_empty()).then(|| {
+            format!(
+                "no {subject} are fetched through {}, which could reach isolated namespaces; run it as a service with its own cgroup (v2) or user",
+                programs.join(" and ")
+            )
+        });
+        shared.conditions.report(ConditionKind::Network, subject, failure);
+    }
 }
 
 /// Returns the directories in which the cgroup of a fetcher appears when its service is restarted.

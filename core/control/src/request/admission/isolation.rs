@@ -40,7 +40,7 @@ pub(super) fn exposures<'a>(namespace: &Namespace, job: &'a Job) -> Vec<Exposure
     let groups = job.task_groups.iter().filter(|_| namespace.isolate_network);
     groups
         .flat_map(|group| group.tasks.iter().map(move |task| (group, task)))
-        .filter(|(_, task)| matches!(&*task.driver, "docker" | "podman") && !task.is_mesh_proxy())
+        .filter(|(_, task)| matches!(&*task.driver, "docker" | "podman"))
         .filter(|(group, task)| !stays_in_group(group, task) && task.network_mode() != Some("host"))
         .map(|(group, task)| Exposure { namespace: &job.namespace, group: &group.name, task: &task.name })
         .collect()
