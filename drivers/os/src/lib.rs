@@ -9,13 +9,13 @@
 
 #[cfg(any(posix, windows))]
 mod plain_sockets;
-mod types;
+mod reports;
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]
 mod windows;
 
-pub use types::{FatalSignal, HelperLimit, HelperLimits, Outcome, TerminalSize};
+pub use reports::{FatalSignal, HelperLimit, HelperLimits, Outcome, TerminalSize};
 #[cfg(unix)]
 pub use unix::*;
 #[cfg(windows)]

@@ -1,4 +1,4 @@
-//! The types that all systems share.
+//! The reports about processes and terminals that all systems give in one form.
 
 /// A signal that ends a process unless it is caught, with its number on Unix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -20,6 +20,10 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
         "a_task_whose_executor_was_killed_is_lost_but_not_left",
         a_task_whose_executor_was_killed_is_lost_but_not_left,
     ),
+    (
+        "a_task_without_any_helper_is_not_forgotten_while_it_runs",
+        a_task_without_any_helper_is_not_forgotten_while_it_runs,
+    ),
     ("a_start_sweeps_what_an_earlier_agent_forgot", a_start_sweeps_what_an_earlier_agent_forgot),
     ("the_working_directory_is_the_tasks_or_the_one_asked_for", working_directory),
     ("a_hundred_tasks_start_at_once", a_hundred_tasks_start_at_once),
@@ -108,6 +112,30 @@ fn a_task_whose_executor_was_killed_is_lost_but_not_left() {
         assert!(matches!(recovered, Err(RecoverError::Lost { .. })), "{recovered:?}");
         driver.destroy(&handle.id).await.expect("destroy");
         assert_eq!(host.leftovers(&task), Vec::<String>::new());
+    });
+}
+
+/// Linux finds and kills it. The POSIX back end cannot without its watchdog, and starts no second one.
+fn a_task_without_any_helper_is_not_forgotten_while_it_runs() {
+    let host = Host::new(false);
+    let driver = RawExec::new(host.options());
+    on_runtime(async {
+        let task = host.shell("exec sleep 60");
+        let id = driver.start(task.clone()).await.expect("start").id;
+        let process = PidFd::open(driver.pid(&id).await.expect("pid")).expect("process");
+        let executor = os::proc_stat::read(process.pid()).expect("stat").parent;
+        let helpers = os::process::descendants(executor).into_iter().filter(|pid| *pid != process.pid());
+        for helper in helpers.chain([executor]) {
+            PidFd::open(helper).expect("helper").signal(9).expect("kill");
+        }
+
+        assert_eq!(driver.destroy(&id).await.is_ok(), os::IS_LINUX);
+        if !os::IS_LINUX {
+            assert!(driver.start(task).await.is_err());
+            process.signal(9).expect("kill");
+            driver.destroy(&id).await.expect("destroy");
+        }
+        assert!(process.wait_ended(Duration::from_secs(10)).expect("end"));
     });
 }
 

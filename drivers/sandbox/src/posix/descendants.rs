@@ -8,10 +8,7 @@ use std::time::{Duration, Instant};
 
 pub use os::process::descendants as of;
 use os::watchdog::Watchdog;
-use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
-
-/// The time that a watchdog is given.
-const WATCHDOG_TIMEOUT: Duration = Duration::from_secs(1);
+use rustix::process::{Pid, Signal, getsid, kill_process_group, test_kill_process_group};
 
 /// The processes of this executor's task.
 #[derive(Debug)]
@@ -47,11 +44,14 @@ impl Family {
     }
 }
 
-/// Waits for the watchdog of a dead executor. Returns 0 survivors: a group that is still there is taken for another program's.
+/// Waits for the watchdog of a dead executor, and returns 1 if the task's group is still there: its watchdog was killed too.
+///
+/// That keeps the task from running twice. The group is not killed, since it may be another program's by now.
 pub fn kill_session(leader: i32, _start_ticks: u64, deadline: Duration) -> usize {
-    let is_gone = || Pid::from_raw(leader).is_none_or(|group| test_kill_process_group(group).is_err());
-    wait_until(deadline.min(WATCHDOG_TIMEOUT), is_gone);
-    0
+    let Some(group) = Pid::from_raw(leader) else { return 0 };
+    // A task leads its session too, unlike the jobs of a shell.
+    let is_foreign = || getsid(Some(group)).is_ok_and(|session| session != group);
+    usize::from(!wait_until(deadline, || test_kill_process_group(group).is_err() || is_foreign()))
 }
 
 /// Polls a condition, and returns whether it has come true in time.
