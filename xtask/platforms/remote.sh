@@ -115,7 +115,7 @@ nft delete table inet closed
 if [ "$kind" = windows ]; then
   expect 1 WSL2 remote dev -watch "$job"
   expect 1 WSL2 remote agent -config agent.hcl
-  SHELL= expect 0 '^locked' remote var lock deploys echo locked
+  SHELL=cmd.exe expect 0 '^locked' remote var lock deploys echo locked
 fi
 kill $agent
 wait $agent || true

@@ -92,6 +92,10 @@ impl Flag {
 /// Quotes a word if a shell would otherwise change it.
 #[must_use]
 pub fn shell_quote(word: &str) -> String {
+    // For a Windows path, double quotes work in both cmd and PowerShell.
+    if std::path::is_separator('\\') && word.contains(['\\', ' ']) && !word.contains(['"', '$', '`', '%']) {
+        return format!("\"{word}\"");
+    }
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "/:.-_,=%+@".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
         word.to_owned()

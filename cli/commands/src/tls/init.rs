@@ -142,7 +142,8 @@ async fn redeem_over_http(
 }
 
 fn path(dir: &Path, name: &str) -> String {
-    dir.join(name).to_string_lossy().into_owned()
+    // A backslash would begin an escape in HCL.
+    dir.join(name).to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 
 fn write(dir: &Path, name: &str, cert: &str, key: &str) -> Result<(), CommandError> {

@@ -6,6 +6,7 @@
 //! ```
 
 use std::io;
+use std::path::Path;
 use std::time::Duration;
 
 use api::view::VariableView;
@@ -155,7 +156,10 @@ impl LockArgs {
         if !self.shell {
             return Supervisor::spawn(&self.program);
         }
-        match context.env.get("SHELL") {
+        // cmd has no `-c`.
+        let is_cmd =
+            |shell: &&str| Path::new(shell).file_stem().is_some_and(|name| name.eq_ignore_ascii_case("cmd"));
+        match context.env.get("SHELL").filter(|shell| !is_cmd(shell)) {
             Some(shell) => Supervisor::spawn(&[shell.to_owned(), "-c".to_owned(), self.program.join(" ")]),
             None => Supervisor::spawn_in_shell(self.program.join(" ")),
         }
