@@ -17,7 +17,8 @@
   BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##call, 0, 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS)
 
 #define HIDE_PROC \
-  "set -e; cd /proc; [ -e self ] || exit 0; mount --make-rslave /; mount -t tmpfs none /proc; cp cpuinfo meminfo stat uptime /proc"
+  "set -e; cd /proc; [ -e self ] || exit 0; mount --make-rslave /; mount -t tmpfs none /proc; " \
+  "for fact in cpuinfo meminfo stat uptime sys/kernel/random/boot_id; do install -D $fact /proc/$fact; done"
 
 static void deny_calls(void) {
   struct sock_filter rules[] = {
