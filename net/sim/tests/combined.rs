@@ -64,3 +64,8 @@ fn a_dead_canary_does_not_take_over_the_disk_of_its_instance() {
 fn a_failed_instance_that_loses_its_room_is_not_replaced_by_a_canary() {
     assert_eq!(run(940_268, Clocks::Wrong, false).violation, None);
 }
+
+#[test]
+fn a_drain_may_decide_just_before_a_returning_client_reports() {
+    assert_eq!(run(950_086, Clocks::Wrong, false).violation, None);
+}

@@ -104,8 +104,11 @@ impl Limits {
                 |one: &&Arc<Alloc>| self.presumed_up.get(&one.id).is_some_and(|at| now.since(*at) <= LAG);
             let has_just_returned = |one: &&Arc<Alloc>| {
                 let node = state.node(one.node).filter(|node| node.status == NodeStatus::Ready);
+                // The report of its end may be committed between a decision and its entry.
+                let seemed_live = !one.client_terminal() || state.now.since(one.modify_time) <= LOOK;
                 one.id != alloc.id
-                    && !one.is_terminal()
+                    && !one.desired.is_terminal()
+                    && seemed_live
                     && node.is_some_and(|node| state.now.since(node.status_updated_at) <= LAG)
             };
             // It was reported between two looks at the hosts.
