@@ -32,7 +32,7 @@ fn each_place_on_a_line_gets_its_kind_of_candidates() {
         ("jo", "words job"),
         ("job sto", "words stop"),
         ("help getting", "words getting-started"),
-        ("completion ", "words bash fish zsh"),
+        ("completion ", "words bash fish powershell zsh"),
         ("-autocomplete-i", "words -autocomplete-install"),
         ("job run -var a=1 -deta", "words -detach"),
         ("job run -var a=1 ", "files"),

@@ -49,14 +49,14 @@ pub(crate) fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>>
 /// Describes a file or a directory.
 pub(crate) fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
     let path = public(path)?;
-    look(paths, &path).map_err(|error| explained("stat", paths, &path, error))
+    let parent = Root::open(&paths.root).and_then(|root| resolve(paths, &root, parent_of(&path)));
+    parent.and_then(|_| look(paths, &path)).map_err(|error| explained("stat", paths, &path, error))
 }
 
 fn look(paths: &AllocPaths, path: &Path) -> io::Result<FileEntry> {
     let root = Root::open(&paths.root)?;
     let Some(name) = path.file_name() else { return Ok(file_entry(".".to_owned(), &fstat(&root)?)) };
-    let parent = resolve(paths, &root, path.parent().map_or(Path::new("."), non_empty))?;
-    let parent = root.open_dir(&parent, Links::Refused)?;
+    let parent = root.open_dir(parent_of(path), Links::Inside)?;
     let name = name.to_string_lossy().into_owned();
     let found = statat(&parent, name.as_str(), AtFlags::SYMLINK_NOFOLLOW)?;
     Ok(file_entry(name, &found))
@@ -124,6 +124,10 @@ fn inner(path: &str) -> io::Result<PathBuf> {
         }
     }
     if parts.is_empty() { Ok(PathBuf::from(".")) } else { Ok(parts.into_iter().collect()) }
+}
+
+fn parent_of(path: &Path) -> &Path {
+    path.parent().map_or(Path::new("."), non_empty)
 }
 
 fn non_empty(path: &Path) -> &Path {
