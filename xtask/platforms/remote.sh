@@ -98,8 +98,9 @@ use_cluster() {
   echo later | expect 7 '^later$' remote alloc exec -job web /bin/sh -c 'tee -a news; exit 7'
   await grep later "$root/followed"
 
-  expect 0 complete remote job stop -purge web
+  expect 0 complete remote job stop web
   wait $follower
+  remote job stop -purge -detach web
   "$linux" system gc -address "unix://$root/data/http.sock"
 }
 
