@@ -15,6 +15,11 @@ static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     functions::all(&Arc::default(), &[]).into_keys().chain(BUILT_IN.map(str::to_owned)).collect()
 });
 
+/// Returns the names of all functions, the unsupported ones included.
+pub fn function_names() -> impl Iterator<Item = &'static str> {
+    NAMES.iter().map(String::as_str)
+}
+
 /// The result of looking up a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FunctionSupport {

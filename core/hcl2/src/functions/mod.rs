@@ -30,8 +30,9 @@ mod yaml_write;
 
 pub use file_access::{FileAccess, FileAccessError};
 pub use json::value_to_json;
+pub use table::{config_function_names, function_names};
 
 pub(crate) use context::FunctionContext;
 pub(crate) use regex::LastPattern;
 pub(crate) use signature::{Function, FunctionError, ParameterType};
-pub(crate) use table::{find_config_function, find_function, function_names};
+pub(crate) use table::{find_config_function, find_function};

@@ -136,8 +136,8 @@ pub(crate) fn find_function(name: &str) -> Option<&'static Function> {
     FUNCTIONS.binary_search_by(|function| function.name.cmp(name)).ok().map(|at| &FUNCTIONS[at])
 }
 
-/// Returns the function of that name for a driver's `config`, which has two that job files lack.
-pub(crate) fn find_config_function(name: &str) -> Option<&'static Function> {
+/// Returns the functions of a driver's `config`, which has two that job files lack.
+fn config_functions() -> impl Iterator<Item = &'static Function> {
     const SHARED: [&str; 13] = [
         "abs",
         "coalesce",
@@ -158,15 +158,21 @@ pub(crate) fn find_config_function(name: &str) -> Option<&'static Function> {
         "int"(number("num")) => math::int;
     }
 
-    if SHARED.contains(&name) {
-        find_function(name)
-    } else {
-        FUNCTIONS.iter().find(|function| function.name == name)
-    }
+    SHARED.into_iter().filter_map(find_function).chain(FUNCTIONS)
 }
 
-/// Returns the names of all functions.
-pub(crate) fn function_names() -> impl Iterator<Item = &'static str> {
+/// Returns the function of that name for a driver's `config`.
+pub(crate) fn find_config_function(name: &str) -> Option<&'static Function> {
+    config_functions().find(|function| function.name == name)
+}
+
+/// Returns the names of the functions of a driver's `config`.
+pub fn config_function_names() -> impl Iterator<Item = &'static str> {
+    config_functions().map(|function| function.name)
+}
+
+/// Returns the names of all functions of job files.
+pub fn function_names() -> impl Iterator<Item = &'static str> {
     FUNCTIONS.iter().map(|function| function.name).chain(SPECIAL)
 }
 
