@@ -48,7 +48,7 @@ pub use guard::{Guard, GuardError};
 pub use heir::{DATA_NODE, DATA_PATH, HEIR, heir_proof};
 pub use page::{Order, PageKey, Pager, Paging};
 pub use query::Query;
-pub use requests::counted_routes;
+pub use requests::{Endpoint as CountedRoute, counted_routes};
 pub use route::{Route, RouteTable};
 pub use search_limits::SearchLimits;
 pub use streams::EVENT_STREAM;

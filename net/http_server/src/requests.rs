@@ -11,20 +11,22 @@ use telemetry::metrics;
 use crate::short_text::ShortText;
 
 /// An endpoint in the metrics.
-struct Endpoint {
+#[derive(Debug)]
+pub struct Endpoint {
     /// GET, DELETE, or PUT for all writes.
-    method: &'static str,
+    pub method: &'static str,
     /// Its path in the route table.
-    path: &'static str,
+    pub path: &'static str,
     /// The name of the counter of its requests.
-    counter: &'static str,
+    pub counter: &'static str,
     /// The name of their timer; empty for none.
-    timer: &'static str,
+    pub timer: &'static str,
 }
 
-/// Returns the method and path of each route that metrics count; `PUT` stands for all writes.
-pub fn counted_routes() -> impl Iterator<Item = (&'static str, &'static str)> {
-    ENDPOINTS.iter().map(|endpoint| (endpoint.method, endpoint.path))
+/// Returns the routes that metrics count.
+#[must_use]
+pub fn counted_routes() -> &'static [Endpoint] {
+    ENDPOINTS
 }
 
 macro_rules! endpoints {

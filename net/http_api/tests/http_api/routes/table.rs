@@ -30,7 +30,7 @@ fn the_route_table_is_what_it_was() {
 #[test]
 fn every_route_that_metrics_count_exists() {
     let table = routes::all::<Fake>();
-    for (method, path) in http_api::counted_routes() {
+    for &http_api::CountedRoute { method, path, .. } in http_api::counted_routes() {
         let methods: &[Method] = match method {
             "GET" => &[Method::Get, Method::GetOrWrite, Method::Any],
             "PUT" => &[Method::Write, Method::Put, Method::Post, Method::GetOrWrite, Method::Any],
