@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
 
-use crate::functions;
+use crate::{functions, sprig};
 
 /// The functions of Go's text/template, which the engine does not list.
 const BUILT_IN: [&str; 19] = [
@@ -18,6 +18,11 @@ static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
 /// Returns the names of all functions, the unsupported ones included.
 pub fn function_names() -> impl Iterator<Item = &'static str> {
     NAMES.iter().map(String::as_str)
+}
+
+/// Returns the names of the functions that a command's `-t` has besides Go's own.
+pub fn command_function_names() -> impl Iterator<Item = String> {
+    sprig::command_functions(&Arc::default()).into_keys()
 }
 
 /// The result of looking up a function.

@@ -33,7 +33,7 @@ mod tests;
 
 pub use binary::{from_bytes, to_bytes};
 pub use format::{FormatError, format};
-pub use function_names::{FunctionSupport, function_names};
+pub use function_names::{FunctionSupport, command_function_names, function_names};
 pub use go_time::go_time;
 pub use limits::Limit;
 pub use need::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableMetadata};
