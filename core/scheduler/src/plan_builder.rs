@@ -77,7 +77,7 @@ impl<'a> PlanBuilder<'a> {
             desired: DesiredStatus::Stop,
             reason: stop.reason,
             client: stop.client,
-            state: None,
+            state: stop.state,
             followup: stop.followup,
             reschedule_failed: false,
         });

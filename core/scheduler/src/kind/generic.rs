@@ -173,7 +173,7 @@ fn reconcile(
                 let group = scope.job.task_groups.get(at);
                 let disks = UnclaimedDisks::find(scope, group, &allocs);
                 let mut outcome = reconcile_group(scope, name, group, allocs, followups, &mut can_stay);
-                disks.assign(&mut outcome);
+                disks.assign(scope, &mut outcome);
                 outcome
             }
         });

@@ -1,6 +1,7 @@
 //! Clients that went away and clients that came back.
 
 use std::cmp::Ordering;
+use std::iter::successors;
 use std::sync::Arc;
 
 use model::{Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, RunState, StopReason, Timestamp};
@@ -49,6 +50,25 @@ pub(super) fn has_heir(scope: &Scope<'_>, alloc: &Alloc) -> bool {
         next = heir.next;
     }
     false
+}
+
+/// Stops the failed replacements of allocations that came back with a sticky disk and go on or move.
+/// If they were rescheduled, the instance would run twice, and the one with its data could be the one to go.
+pub(super) fn stop_failed_heirs<'a>(
+    scope: &Scope<'_>,
+    outcome: &mut GroupOutcome,
+    returned: impl Iterator<Item = &'a Arc<Alloc>>,
+    others: &mut Vec<Arc<Alloc>>,
+) {
+    for alloc in returned.filter(|alloc| alloc.sticky_disk().is_some() && !alloc.is_terminal()) {
+        let heirs = successors(scope.snapshot.alloc(alloc.next), |heir| scope.snapshot.alloc(heir.next));
+        let Some(last) = heirs.take(LONGEST_CHAIN).last().filter(|last| last.index == alloc.index) else {
+            continue;
+        };
+        for heir in take(others, |other| other.id == last.id && other.client == ClientStatus::Failed) {
+            stop_counted(outcome, Stop::new(heir, StopReason::Reconnected));
+        }
+    }
 }
 
 /// Decides between allocations that came back and their replacements, of which one goes on. Returns those that came back
@@ -112,7 +132,7 @@ fn stop_counted(outcome: &mut GroupOutcome, stop: Stop) {
     outcome.stops.push(stop);
 }
 
-fn is_outdated(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+pub(super) fn is_outdated(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     let transition = alloc.transition();
     alloc.desired != DesiredStatus::Run
         || transition.should_migrate()

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, ClientStatus, DeploymentGroup, Eval, EvalId, EvalStatus, Name, Nanos, StopReason,
-    TaskGroup, Timestamp,
+    Alloc, AllocId, AllocState, ClientStatus, DeploymentGroup, Eval, EvalId, EvalStatus, Name, Nanos,
+    StopReason, TaskGroup, Timestamp,
 };
 
 use super::canary::{clean_up, take};
-use super::disconnect::{has_heir, mark_unknown, reconnect};
+use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
 use super::doubles::Bearers;
 use super::excess::Excess;
 use super::followup::Followups;
@@ -202,6 +202,8 @@ fn sort_kinds(
             Class::Ignore => outcome.desired.ignore += 1,
         }
     }
+    let returned = reconnecting.iter().filter(|alloc| !is_outdated(scope, alloc)).chain(&kinds.migrate);
+    stop_failed_heirs(scope, outcome, returned, &mut kinds.untainted);
     let Sorted { stay, now, later } = sort(scope, std::mem::take(&mut kinds.untainted));
     (kinds.untainted, kinds.now, kinds.later) = (stay, now, later);
     // While its client is away the replacement counts in its place, and is what a new version replaces.
@@ -342,17 +344,8 @@ fn place_canaries(
         untainted.iter().filter(|alloc| canaries.contains(&alloc.id)).map(|alloc| alloc.index).collect();
     let replaced = updates.destructive.iter().map(|alloc| alloc.index).collect();
     outcome.desired.canary += missing as u64;
-    outcome.place.extend(names.canaries(missing, &existing, &replaced).into_iter().map(|index| {
-        PendingPlacement {
-            index,
-            previous: None,
-            reschedule: false,
-            stop_previous: false,
-            lost: false,
-            canary: true,
-            job: Arc::clone(scope.job),
-        }
-    }));
+    let canary = |index| PendingPlacement { canary: true, ..PendingPlacement::new(index, scope.job) };
+    outcome.place.extend(names.canaries(missing, &existing, &replaced).into_iter().map(canary));
 }
 
 /// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
@@ -386,7 +379,11 @@ fn migrate(
 ) {
     outcome.desired.migrate += allocs.len() as u64;
     for alloc in allocs {
-        outcome.stops.push(Stop::new(Arc::clone(alloc), StopReason::Migrating));
+        // Its disk is the instance's again, also if the move finds no room at first.
+        let has_outlived_heir = !alloc.next.is_none() && alloc.sticky_disk().is_some();
+        let state =
+            has_outlived_heir.then_some(AllocState { status: ClientStatus::Running, time: scope.now });
+        outcome.stops.push(Stop { state, ..Stop::new(Arc::clone(alloc), StopReason::Migrating) });
         let transition = alloc.transition();
         let stops_only = transition.should_reschedule() || transition.migrate_disable_placement == Some(true);
         if scope.batch && stops_only {

@@ -90,6 +90,6 @@ fn keep_serving(
         placement.job = Arc::clone(inherited.or(stable).unwrap_or(scope.job));
     }
 
-    disks.assign(&mut outcome);
+    disks.assign(scope, &mut outcome);
     outcome
 }

@@ -13,17 +13,25 @@ pub(crate) struct Stop {
     pub(crate) reason: StopReason,
     /// Client status to record.
     pub(crate) client: Option<ClientStatus>,
+    /// Its return to record, if it was unknown.
+    pub(crate) state: Option<AllocState>,
     pub(crate) followup: EvalId,
 }
 
 impl Stop {
     pub(crate) const fn new(alloc: Arc<Alloc>, reason: StopReason) -> Self {
-        Self { alloc, reason, client: None, followup: EvalId::NONE }
+        Self { alloc, reason, client: None, state: None, followup: EvalId::NONE }
     }
 
     /// Stops an allocation whose node is gone.
     pub(crate) const fn lost(alloc: Arc<Alloc>) -> Self {
-        Self { alloc, reason: StopReason::Lost, client: Some(ClientStatus::Lost), followup: EvalId::NONE }
+        Self {
+            alloc,
+            reason: StopReason::Lost,
+            client: Some(ClientStatus::Lost),
+            state: None,
+            followup: EvalId::NONE,
+        }
     }
 }
 
@@ -40,6 +48,22 @@ pub(crate) struct PendingPlacement {
     pub(crate) canary: bool,
     /// Version of the job that it runs.
     pub(crate) job: Arc<Job>,
+}
+
+impl PendingPlacement {
+    /// Creates one that is no canary and has no predecessor.
+    pub(crate) fn new(index: u32, job: &Arc<Job>) -> Self {
+        let job = Arc::clone(job);
+        Self {
+            index,
+            previous: None,
+            reschedule: false,
+            stop_previous: false,
+            lost: false,
+            canary: false,
+            job,
+        }
+    }
 }
 
 /// Members of a gang to place together.

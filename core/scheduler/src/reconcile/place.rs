@@ -52,15 +52,7 @@ impl PlacementSources<'_> {
         } else {
             names.next(missing)
         };
-        place.extend(indexes.into_iter().map(|index| PendingPlacement {
-            index,
-            previous: None,
-            reschedule: false,
-            stop_previous: false,
-            lost: false,
-            canary: false,
-            job: Arc::clone(&job),
-        }));
+        place.extend(indexes.into_iter().map(|index| PendingPlacement::new(index, &job)));
         place
     }
 

@@ -1,12 +1,12 @@
 //! Rules for groups whose instances have data of their own: each new allocation has to find its instance's.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, TaskGroup};
-use state::storage::unclaimed_disks;
+use model::{Alloc, AllocId, AllocState, ClientStatus, EvalId, Job, StopReason, TaskGroup};
+use state::storage::{took_over_at, unclaimed_disks};
 
-use super::outcome::{GroupOutcome, PendingPlacement};
+use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 
@@ -22,11 +22,13 @@ impl UnclaimedDisks {
     }
 
     /// Makes each of them, or what the outcome itself stops, the predecessor of the new placement with its index.
-    pub(crate) fn assign(self, outcome: &mut GroupOutcome) {
+    pub(crate) fn assign(self, scope: &Scope<'_>, outcome: &mut GroupOutcome) {
         let Some(mut holders) = self.0 else { return };
         let stopped = outcome.stops.iter().map(|stop| &stop.alloc).filter(|alloc| !alloc.is_canary());
         holders.extend(stopped.map(|alloc| (alloc.index, Arc::clone(alloc))));
 
+        detach_doubles(scope.job, outcome, |index| holders.contains_key(&index));
+        confirm_keepers(scope, outcome);
         for previous in outcome.place.iter().filter_map(|place| place.previous.as_ref()) {
             if holders.get(&previous.index).is_some_and(|holder| holder.id == previous.id) {
                 holders.remove(&previous.index);
@@ -36,6 +38,54 @@ impl UnclaimedDisks {
             place.previous = holders.remove(&place.index);
         }
     }
+}
+
+/// Stops the doubles that would be replaced under a number that has a disk, and leaves their replacements without a predecessor.
+/// These would otherwise bring the double's disk along.
+fn detach_doubles(job: &Arc<Job>, outcome: &mut GroupOutcome, has_disk: impl Fn(u32) -> bool) {
+    let intrudes = |index: u32, alloc: &Alloc| index != alloc.index && has_disk(index);
+    for place in &mut outcome.place {
+        let Some(double) = place.previous.take_if(|alloc| intrudes(place.index, alloc)) else { continue };
+        outcome.notes.retain(|note| note.alloc.id != double.id);
+        match outcome.stops.iter_mut().find(|stop| stop.alloc.id == double.id) {
+            Some(stop) => stop.reason = StopReason::NotNeeded,
+            None => outcome.stops.push(Stop::new(double, StopReason::NotNeeded)),
+        }
+        *place = PendingPlacement::new(place.index, &place.job);
+    }
+    for (index, double) in outcome.destructive.extract_if(.., |(index, alloc)| intrudes(*index, alloc)) {
+        outcome.stops.push(Stop::new(double, StopReason::NotNeeded));
+        outcome.place.push(PendingPlacement::new(index, job));
+    }
+}
+
+/// Records that an allocation stands for its instance again when a newer double goes. The double would otherwise seem to have
+/// taken its disk over.
+fn confirm_keepers(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
+    let placed = outcome.place.iter().filter_map(|place| place.previous.as_ref());
+    let replaced = outcome.destructive.iter().map(|(_, alloc)| alloc).chain(placed);
+    let leaving: Vec<&Arc<Alloc>> = outcome.stops.iter().map(|stop| &stop.alloc).chain(replaced).collect();
+    let mut newest = BTreeMap::new();
+    for alloc in leaving.iter().filter(|alloc| !alloc.is_canary()) {
+        let since = newest.entry(alloc.index).or_default();
+        *since = took_over_at(alloc).max(*since);
+    }
+
+    let noted = outcome.notes.iter().map(|note| &note.alloc);
+    let decided: BTreeSet<AllocId> = leaving.into_iter().chain(noted).map(|alloc| alloc.id).collect();
+    let keeps = |alloc: &&Arc<Alloc>| {
+        let serves = alloc.client == ClientStatus::Running && !alloc.is_terminal() && !alloc.is_canary();
+        let is_older =
+            newest.get(&alloc.index).is_some_and(|since| took_over_at(alloc) < *since && since.0 < scope.now);
+        alloc.group == outcome.group && serves && is_older && !decided.contains(&alloc.id)
+    };
+    outcome.notes.extend(scope.snapshot.allocs_of_job(&scope.eval.job).filter(keeps).map(|alloc| Note {
+        alloc: Arc::clone(alloc),
+        client: None,
+        state: Some(AllocState { status: ClientStatus::Running, time: scope.now }),
+        followup: EvalId::NONE,
+        reason: StopReason::None,
+    }));
 }
 
 /// Postpones replacements whose disks are on a client that has just fallen silent, as when its agent restarts. Anywhere else they

@@ -180,3 +180,42 @@ fn the_number_of_a_lost_one_is_free_when_its_replacement_has_another() {
         "#]],
     );
 }
+
+#[test]
+fn a_double_does_not_bring_its_disk_to_a_number_that_has_one() {
+    for double in ["running", "running migrate", "failed force"] {
+        check(
+            &format!(
+                r#"
+                node a
+                job web service count=2 {{"Group": {{"EphemeralDisk": {{"Sticky": true}}}}}}
+                alloc web 0 a running
+                alloc web 0 a {double} id=x0
+                alloc web 1 a complete desired=evict
+                eval web node-update
+                "#
+            ),
+            &expect![[r#"
+                place g[1] on a after web/1
+                stop web/x0 "alloc not needed due to job update"
+            "#]],
+        );
+    }
+}
+
+#[test]
+fn the_one_that_stays_stands_for_its_disk_again_when_a_newer_double_goes() {
+    check(
+        r#"
+        node a
+        job web service {"Group": {"EphemeralDisk": {"Sticky": true}}}
+        alloc web 0 a running
+        alloc web 0 a pending id=x0 unknown_at=500 back_at=600
+        eval web node-update
+        "#,
+        &expect![[r#"
+            stop web/x0 "alloc not needed due to job update"
+            update web/0 state running
+        "#]],
+    );
+}

@@ -63,7 +63,8 @@ pub(super) fn may_be_unclaimed(alloc: &Alloc) -> bool {
 }
 
 /// Orders the allocations of an instance by when each last became the one that stands for it.
-pub(super) fn took_over_at(alloc: &Alloc) -> (Timestamp, u64) {
+#[must_use]
+pub fn took_over_at(alloc: &Alloc) -> (Timestamp, u64) {
     (reconnected_at(alloc).unwrap_or(alloc.create_time), alloc.create_index)
 }
 

@@ -11,6 +11,6 @@ mod retention;
 mod volumes;
 
 pub use csi_queue::CsiQueue;
-pub use disks::unclaimed_disks;
+pub use disks::{took_over_at, unclaimed_disks};
 pub use retention::Retention;
 pub use volumes::VolumeOwners;
