@@ -55,6 +55,9 @@ impl Leader {
         let before = std::mem::replace(&mut self.snapshot, snapshot);
         let snapshot = Arc::clone(&self.snapshot);
         self.committed_index = self.committed_index.max(snapshot.index);
+        if before.restore_progress() != snapshot.restore_progress() {
+            self.restore_seen = snapshot.restore_progress().map(|_| now);
+        }
         self.applier.applied(&snapshot);
         self.settle_due(now, actions);
         self.flush_updates(now, actions);

@@ -89,6 +89,8 @@ pub(crate) struct Leader {
     pub(super) sweep: Option<Sweep>,
     /// Commands of the garbage collection that are not committed yet.
     pub(super) garbage_open: usize,
+    /// When the last piece of a restore arrived.
+    pub(super) restore_seen: Option<Timestamp>,
     /// Nodes whose new status is proposed and not committed yet.
     pub(super) statuses_open: BTreeSet<NodeId>,
     pub(super) deployments_open: BTreeSet<DeploymentId>,
@@ -142,6 +144,7 @@ impl Leader {
             retries: Retries::default(),
             sweep: None,
             garbage_open: 0,
+            restore_seen: None,
             statuses_open: BTreeSet::new(),
             deployments_open: BTreeSet::new(),
             disruptions_open: 0,

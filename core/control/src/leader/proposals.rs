@@ -3,13 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{DeploymentId, JobKey, NodeId, Timestamp};
+use model::{DeploymentId, JobKey, Nanos, NodeId, Timestamp};
 use state::{Command, Entry};
 
 use super::Leader;
 use super::clock::Rewind;
 use crate::plan_queue::CallId;
 use crate::server::{Action, CallError, Proposal, ProposalOutcome};
+
+/// The longest pause between the entries of a restore that still goes on.
+const RESTORE_PAUSE: Nanos = Nanos::from_secs(10);
 
 /// The purpose of a proposal.
 #[derive(Debug)]
@@ -79,7 +82,15 @@ impl Leader {
         self.known.max(self.snapshot.level)
     }
 
-    /// Proposes a command. One that not every server knows yet counts as lost, and is tried again like that.
+    /// Whether a verdict on the present state could be committed after a restore, and would then act on the restored one.
+    fn could_cross_restore(&self, now: Timestamp, purpose: &Purpose) -> bool {
+        matches!(
+            purpose,
+            Purpose::Disruption | Purpose::Deployment(_) | Purpose::Dependencies | Purpose::Garbage
+        ) && self.restore_seen.is_some_and(|seen| (seen..seen + RESTORE_PAUSE).contains(&now))
+    }
+
+    /// Proposes a command. One that has to wait for older servers or for a restore counts as lost, and is tried again like that.
     pub(super) fn propose(
         &mut self,
         now: Timestamp,
@@ -90,8 +101,9 @@ impl Leader {
         if matches!(purpose, Purpose::Garbage) {
             self.garbage_open += 1;
         }
+        let has_to_wait = !self.all_know(&command) || self.could_cross_restore(now, &purpose);
         let id = self.proposals.open(purpose);
-        if !self.all_know(&command) {
+        if has_to_wait {
             return self.proposed(now, id, ProposalOutcome::Lost, actions);
         }
         actions.push(Action::Propose(vec![Proposal { id, entry: Entry::new(now, command) }]));

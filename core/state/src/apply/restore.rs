@@ -60,6 +60,12 @@ impl Read for Pieces<'_> {
 }
 
 impl State {
+    /// Returns the id of the restore that is under way, with the number of its pieces so far.
+    #[must_use]
+    pub fn restore_progress(&self) -> Option<(u128, usize)> {
+        self.restoring.as_ref().map(|restore| (restore.id, restore.pieces.len()))
+    }
+
     /// Cuts a state into the commands that restore it, in order; `id` tells this restore from another one.
     ///
     /// # Errors
