@@ -69,3 +69,19 @@ fn a_failed_instance_that_loses_its_room_is_not_replaced_by_a_canary() {
 fn a_drain_may_decide_just_before_a_returning_client_reports() {
     assert_eq!(run(950_086, Clocks::Wrong, false).violation, None);
 }
+
+/// Its replacement has failed by then, and awaits a reschedule.
+#[test]
+fn an_instance_that_returns_with_its_disk_does_not_run_twice() {
+    assert_eq!(run(960_127, Clocks::Wrong, false).violation, None);
+}
+
+#[test]
+fn a_node_may_join_just_as_the_only_one_leaves() {
+    assert_eq!(run(970_007, Clocks::Wrong, false).violation, None);
+}
+
+#[test]
+fn the_end_of_a_drain_does_not_reach_a_restored_one() {
+    assert_eq!(run(970_434, Clocks::Wrong, false).violation, None);
+}

@@ -55,6 +55,8 @@ pub(super) struct Ledger {
     displaced: BTreeSet<AllocId>,
     /// The disks of running allocations that the last restored snapshot lacks.
     orphaned: Vec<Place>,
+    /// The last node that was the cluster's only one, and until when it may act on that.
+    only_node: Option<(NodeId, Timestamp)>,
 }
 
 impl Ledger {
@@ -84,9 +86,14 @@ impl Ledger {
 
     /// A disk is lost with its node, unless that has shut down in good order and the disk could have moved.
     fn release_lost_disks(&mut self, scene: &Scene<'_>, storage: &Storage) {
+        let mut nodes = scene.state.nodes();
+        if let (Some(node), None) = (nodes.next(), nodes.next()) {
+            self.only_node = Some((node.id, scene.now + Nanos::from_secs(1)));
+        }
         for host in scene.hosts.iter().filter(|host| is_lost(scene.state, host.node.id)) {
             let has_shut_down = matches!(host.status, Status::Away(Absence::Shutdown, _));
-            let is_alone = scene.state.nodes().all(|node| node.id == host.node.id);
+            let is_alone = scene.state.nodes().all(|node| node.id == host.node.id)
+                || self.only_node.is_some_and(|(node, until)| node == host.node.id && scene.now <= until);
             self.promised.retain(|owner, last| {
                 let is_here = |(place, data): (&Place, &Data)| {
                     matches!(place, Place::Disk(node, _) if *node == host.node.id) && data.contains(last.data)
