@@ -6,6 +6,7 @@ use state::apply::{JobRegistration, RegisteredBy};
 use state::tables::ScalingEvent;
 use state::{Command, State};
 
+use super::admission::check_growth;
 use super::job::{check_index, eval_of};
 use super::{Operation, RequestError, admit};
 
@@ -99,6 +100,9 @@ pub fn scale_job(state: &State, now: Timestamp, request: ScaleJob) -> Result<Com
         check_index(wanted, Some(job.job_modify_index))?;
     }
     check_scale(state, &job, &request)?;
+    if request.count > job.group(&request.group).map(|group| group.count) {
+        check_growth(state, &job, &request.group)?;
+    }
     let registration = request.count.map(|count| {
         let mut job = job.into_job();
         job.task_groups.iter_mut().filter(|group| group.name == request.group).for_each(|group| {

@@ -6,7 +6,7 @@ use model::{Eval, Job};
 use state::State;
 use state::apply::{JobRegistration, RegisteredBy};
 
-use super::{Submitter, dependencies, extensions, namespace_rules, run_duration, server_fields};
+use super::{Submitter, dependencies, extensions, isolation, namespace_rules, run_duration, server_fields};
 use crate::csi::check_canaries;
 use crate::request::RequestError;
 
@@ -114,12 +114,14 @@ pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<Ad
             server_fields::reset(&mut job, stored, "");
             check_destination(state, &mut job, region)?
         }
+        Operation::AutoRevert => {
+            isolation::check_rollback(state, &job)?;
+            Vec::new()
+        }
         // These repeat a specification that was admitted before. A rule made since then must not stop what runs.
-        Operation::Scale { .. }
-        | Operation::Dispatch { .. }
-        | Operation::Launch
-        | Operation::AutoRevert
-        | Operation::Redeploy => Vec::new(),
+        Operation::Scale { .. } | Operation::Dispatch { .. } | Operation::Launch | Operation::Redeploy => {
+            Vec::new()
+        }
     };
     Ok(AdmittedJob { job, warnings })
 }

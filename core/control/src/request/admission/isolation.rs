@@ -3,14 +3,17 @@
 //! While any namespace is isolated, those that forbid the network mode `host` get no other way into that network either.
 //! An isolated namespace keeps its own containers out of the networks of their engines, which have no guards.
 
-use model::{Job, JobStatus, Namespace, Service, Task, TaskGroup};
+use model::{Job, JobStatus, Namespace, Service, Task, TaskGroup, errors_occurred};
 use state::State;
 
 use super::namespace_rules::{forbids_host_mode, network_modes};
+use crate::request::RequestError;
 
 /// A way in which a job would connect from the host's network.
 #[derive(Debug, Clone, Copy, thiserror::Error)]
 pub(super) enum HostAccess<'a> {
+    #[error("network mode \"host\" of group {group:?} is not allowed in namespace {namespace:?}")]
+    Mode { namespace: &'a str, group: &'a str },
     #[error(
         "the host's network, which task {task:?} would use, is not allowed in namespace {namespace:?}; \
          give group {group:?} a network with mode = \"bridge\", and its containers no network_mode"
@@ -101,6 +104,37 @@ fn is_probed_by_consul(service: &Service) -> bool {
         && service.checks.iter().any(|check| !check.check_type.eq_ignore_ascii_case("script"))
 }
 
+/// Refuses more instances of a stored job's group if they would open further ways into an isolated namespace.
+pub(in crate::request) fn check_growth(state: &State, job: &Job, group: &str) -> Result<(), RequestError> {
+    let mut grown = job.clone();
+    grown.task_groups.retain(|other| other.name == group);
+    check_openings(state, &grown)
+}
+
+/// Refuses a rollback that would open such ways again after a stop has closed them.
+pub(super) fn check_rollback(state: &State, stable: &Job) -> Result<(), RequestError> {
+    let was_stopped =
+        state.job_versions(&stable.key()).any(|later| later.version > stable.version && later.stop);
+    if was_stopped { check_openings(state, stable) } else { Ok(()) }
+}
+
+fn check_openings(state: &State, job: &Job) -> Result<(), RequestError> {
+    let Some(namespace) = state.namespace(&job.namespace) else { return Ok(()) };
+    let problems = openings(namespace, Confinement::of(state, namespace).as_ref(), job);
+    if problems.is_empty() { Ok(()) } else { Err(RequestError::InvalidJob(errors_occurred(&problems))) }
+}
+
+/// Describes the ways into isolated namespaces that a job opens.
+fn openings(namespace: &Namespace, confinement: Option<&Confinement>, job: &Job) -> Vec<String> {
+    let mut openings: Vec<String> = exposures(namespace, job).iter().map(ToString::to_string).collect();
+    if let Some(confinement) = confinement {
+        let on_host = job.task_groups.iter().filter(|group| network_modes(group).contains(&"host"));
+        let modes = on_host.map(|group| HostAccess::Mode { namespace: &job.namespace, group: &group.name });
+        openings.extend(modes.chain(confinement.breaches(job)).map(|access| access.to_string()));
+    }
+    openings
+}
+
 /// Returns the stored jobs that open a way into an isolated namespace although their own namespace's rules are against it.
 /// They were registered before those rules held, and keep running.
 #[must_use]
@@ -111,14 +145,7 @@ pub fn unconfined_jobs(state: &State) -> Vec<&Job> {
         if confinement.is_none() && !namespace.isolate_network {
             continue;
         }
-        let uses_host = |job: &Job, confinement: &Confinement| {
-            job.task_groups.iter().any(|group| network_modes(group).contains(&"host"))
-                || !confinement.breaches(job).is_empty()
-        };
-        let is_unconfined = |job: &&Job| {
-            confinement.as_ref().is_some_and(|confinement| uses_host(job, confinement))
-                || !exposures(namespace, job).is_empty()
-        };
+        let is_unconfined = |job: &&Job| !openings(namespace, confinement.as_ref(), job).is_empty();
         let live = state
             .jobs()
             .filter(|job| job.namespace == namespace.name && job.status != JobStatus::Dead.as_str());

@@ -15,6 +15,7 @@ mod server_fields;
 mod submitter;
 
 pub use admit::{AdmittedJob, Operation, admit};
+pub(super) use isolation::check_growth;
 pub use isolation::unconfined_jobs;
 pub use namespace_defaults::apply_namespace_defaults;
 pub(super) use namespace_rules::check_priority as check_namespace_priority;

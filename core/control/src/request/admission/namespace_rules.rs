@@ -65,7 +65,8 @@ pub(super) fn check(state: &State, namespace: &Namespace, job: &Job) -> Result<V
     }
     if state.is_isolated(name) {
         let is_outside = |group: &&TaskGroup| {
-            !matches!(network_modes(group).first(), Some(&("bridge" | "none")))
+            let is_offline = group.tasks.iter().all(|task| task.network_mode() == Some("none"));
+            !(is_offline || matches!(network_modes(group).first(), Some(&("bridge" | "none"))))
                 || group.tasks.iter().any(|task| group.is_in_host_network(task))
         };
         warnings.extend(job.task_groups.iter().filter(is_outside).map(|group| {

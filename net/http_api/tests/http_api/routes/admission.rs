@@ -1,5 +1,7 @@
 //! Admission control, through every route that writes a job.
 
+use control::request::{Operation, admit};
+use model::JobKey;
 use serde_json::{Value, json};
 
 use super::acl::secured;
@@ -57,6 +59,10 @@ async fn refused_everywhere(world: &World, job: &Value, reason: &str) {
 
 async fn set_rules(world: &World, field: &str, rules: Value) {
     accepted(world.put("/v1/namespace", &json!({ "Name": "default", field: rules })).await);
+}
+
+async fn scale(world: &World, job: &str, count: u32) -> Answer {
+    world.put(&format!("/v1/job/{job}/scale"), &json!({ "Target": { "Group": "g" }, "Count": count })).await
 }
 
 /// Returns a token that may write the default namespace and has these further rules.
@@ -194,6 +200,13 @@ async fn an_isolated_namespace_keeps_its_containers_in_their_groups() {
     let isolated =
         accepted(world.put("/v1/namespace", &json!({ "Name": "default", "IsolateNetwork": true })).await);
     assert!(isolated.text.contains("earlier"), "{}", isolated.text);
+    refused(scale(&world, "earlier", 2).await, r#"others could reach task "t""#);
+    let exposed = world.fake.snapshot().job(&JobKey::new("default", "earlier")).cloned().unwrap();
+    let rolls_back = || admit(&world.fake.snapshot(), (*exposed).clone(), Operation::AutoRevert).is_ok();
+    accepted(scale(&world, "earlier", 0).await);
+    assert!(rolls_back());
+    accepted(world.ask("DELETE", "/v1/job/earlier", None).await);
+    assert!(!rolls_back());
 
     let on_bridge = |mode| job(Value::Null, json!({ "Networks": [{ "Mode": "bridge" }] }), docker(mode));
     for job in
@@ -218,6 +231,7 @@ async fn beside_an_isolated_namespace_nothing_connects_from_the_host() {
     let isolated =
         accepted(world.put("/v1/namespace", &json!({ "Name": "bank", "IsolateNetwork": true })).await);
     assert!(isolated.json()["Warnings"].as_str().unwrap().contains("earlier"), "{}", isolated.text);
+    refused(scale(&world, "earlier", 2).await, "the host's network");
     let exposed = accepted(world.put("/v1/jobs", &job_with(json!({ "Namespace": "bank" }))).await);
     assert!(exposed.text.contains("is not in bridge mode"), "{}", exposed.text);
 
@@ -373,7 +387,7 @@ async fn stored_jobs_scale_and_launch_under_rules_that_came_later() {
     }
     set_rules(&world, "Capabilities", json!({ "DisabledTaskDrivers": ["exec"] })).await;
 
-    accepted(world.put("/v1/job/app/scale", &json!({ "Target": { "Group": "g" }, "Count": 2 })).await);
+    accepted(scale(&world, "app", 2).await);
     accepted(world.put("/v1/job/app/dispatch", &json!({})).await);
     accepted(world.put("/v1/job/cron/periodic/force", &json!({})).await);
     refused(
