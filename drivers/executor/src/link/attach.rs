@@ -246,7 +246,7 @@ impl Executor {
 
 /// Opens the process of the executor that `state` names; `NotFound` if it has ended.
 pub(super) fn process_of(state_dir: &Path, state: &State) -> std::io::Result<PidFd> {
-    PidFd::open_listener(state.executor.pid, state.executor.start_ticks, &state_dir.join(crate::socket::FILE))
+    PidFd::open_lock_holder(state.executor.pid, state.executor.start_ticks, state_dir)
 }
 
 fn outcome(state_dir: &Path) -> Result<Outcome, LinkError> {

@@ -46,11 +46,11 @@ impl PidFd {
         }
     }
 
-    /// As [`Self::open_exact`], for a process that listens on a Unix socket all its life. This back end does not need that.
+    /// As [`Self::open_exact`], for a process that holds a lock on a path all its life. This back end does not need that.
     ///
     /// # Errors
     /// `NotFound` when it has ended.
-    pub fn open_listener(pid: i32, start_ticks: u64, _socket: &Path) -> io::Result<Self> {
+    pub fn open_lock_holder(pid: i32, start_ticks: u64, _path: &Path) -> io::Result<Self> {
         Self::open_exact(pid, start_ticks)
     }
 

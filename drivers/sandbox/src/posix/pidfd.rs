@@ -1,5 +1,6 @@
-//! A grip on one process without a pidfd: an idle connection to its socket, which ends when the process does.
+//! A grip on one process without a pidfd: a thread waits for its lock, which is released when the process ends.
 
+use std::fs::{File, TryLockError};
 use std::io::{self, ErrorKind};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::net::UnixStream;
@@ -8,7 +9,6 @@ use std::process::Child;
 use std::time::Duration;
 
 pub use os::host::boot_id;
-use os::net::SocketPath;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
@@ -37,16 +37,25 @@ impl PidFd {
         Err(os::needs_linux("finding a process again"))
     }
 
-    /// Takes a process that listens on a Unix socket all its life, and says nothing unasked. `NotFound` when it has ended.
-    pub fn open_listener(pid: i32, _start_ticks: u64, socket: &Path) -> io::Result<Self> {
+    /// Takes a process that holds an exclusive lock on `path` all its life. `NotFound` when it has ended.
+    pub fn open_lock_holder(pid: i32, _start_ticks: u64, path: &Path) -> io::Result<Self> {
         let pid = Pid::from_raw(pid).ok_or(ErrorKind::InvalidInput)?;
-        match SocketPath::new(socket).and_then(UnixStream::connect) {
-            Err(error) if error.kind() == ErrorKind::ConnectionRefused => Err(ErrorKind::NotFound.into()),
-            lifeline => Ok(Self { pid, lifeline: Some(lifeline?) }),
+        let locked = File::open(path)?;
+        match locked.try_lock_shared() {
+            Ok(()) => return Err(ErrorKind::NotFound.into()),
+            Err(TryLockError::Error(error)) => return Err(error),
+            Err(TryLockError::WouldBlock) => {}
         }
+
+        let (lifeline, far_end) = UnixStream::pair()?;
+        std::thread::Builder::new().name("lifeline".to_owned()).spawn(move || {
+            while locked.lock_shared().is_err_and(|error| error.kind() == ErrorKind::Interrupted) {}
+            drop((locked, far_end));
+        })?;
+        Ok(Self { pid, lifeline: Some(lifeline) })
     }
 
-    /// Returns the descriptor that becomes readable when a listener ends.
+    /// Returns the descriptor that becomes readable when the holder of a lock ends.
     #[must_use]
     pub fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.lifeline.as_ref().map(AsFd::as_fd)
@@ -93,4 +102,23 @@ pub const fn start_ticks(_pid: i32) -> io::Result<u64> {
 /// Has a thread collect a child when it ends. Without a thread it stays a zombie.
 pub fn reap_later(mut child: Child) {
     let _ = std::thread::Builder::new().name("reaper".to_owned()).spawn(move || child.wait());
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_process_lives_for_as_long_as_it_holds_its_lock() {
+        let dir = tempfile::tempdir().unwrap();
+        let open = || PidFd::open_lock_holder(std::process::id().cast_signed(), 0, dir.path());
+        let lock = File::open(dir.path()).unwrap();
+        lock.lock().unwrap();
+        let holder = open().unwrap();
+        assert!(!holder.wait_ended(Duration::ZERO).unwrap());
+
+        drop(lock);
+        assert!(holder.wait_ended(Duration::from_secs(30)).unwrap());
+        assert_eq!(open().unwrap_err().kind(), ErrorKind::NotFound);
+    }
 }
