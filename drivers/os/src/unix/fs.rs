@@ -4,11 +4,32 @@ use std::fs::{File, Metadata};
 use std::io;
 pub use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::os::unix::fs::{MetadataExt as _, fchown, lchown};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
 pub use super::backend::forget_cached;
+
+/// Returns the directory for temporary files that are needed for as long as a process runs.
+///
+/// macOS deletes files from its default one, and from `/tmp`, when they have not been read for three days.
+#[must_use]
+pub fn lasting_temp_dir() -> PathBuf {
+    let dir = std::env::temp_dir();
+    let is_default = ["/var/folders", "/private/var/folders"].iter().any(|root| dir.starts_with(root));
+    if cfg!(target_os = "macos") && (is_default || dir == Path::new("/tmp")) {
+        "/private/var/tmp".into()
+    } else {
+        dir
+    }
+}
+
+/// Keeps `systemd-tmpfiles` from deleting old files below a directory, until the returned lock is dropped.
+pub fn protect_from_cleanup(dir: &Path) -> io::Result<File> {
+    let dir = File::open(dir)?;
+    dir.try_lock_shared()?;
+    Ok(dir)
+}
 
 /// Returns the permissions of a file.
 #[must_use]

@@ -105,7 +105,7 @@ pub(crate) fn running() -> Vec<Record> {
 }
 
 fn records() -> Vec<Record> {
-    let folders = folder::existing(geteuid().as_raw(), &std::env::temp_dir());
+    let folders = folder::existing(geteuid().as_raw(), &os::fs::lasting_temp_dir());
     let files = folders.iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
     let records = files.filter(|path| path.extension().is_some_and(|extension| extension == "json"));
     records.take(MAX_RECORDS).filter_map(|path| read(&path)).collect()

@@ -79,6 +79,8 @@ pub struct DevCluster {
     simulated: Option<Fleet>,
     sim_runtime: SimRuntime,
     record: Record,
+    /// Locks that keep the system from deleting its old files, where the file system has locks.
+    _protections: [Option<std::fs::File>; 2],
     /// Set once a persistent cluster has been ready.
     kept_shape: Option<Shape>,
     report: DevReport,
@@ -114,7 +116,7 @@ impl DevCluster {
 
     fn prepare(options: &DevOptions, swept: usize) -> Result<Self, AgentError> {
         let pid = std::process::id();
-        let temp_dir = std::env::temp_dir();
+        let temp_dir = os::fs::lasting_temp_dir();
         let folder = folder::ensure(rustix::process::geteuid().as_raw(), &temp_dir)
             .map_err(|source| HostError::File { path: temp_dir.clone(), source })?;
 
@@ -166,6 +168,7 @@ impl DevCluster {
             actors: Vec::new(),
             simulated: None,
             sim_runtime: SimRuntime::default(),
+            _protections: [&record.dir, &record.folder].map(|dir| os::fs::protect_from_cleanup(dir).ok()),
             record,
             kept_shape: None,
             report,
