@@ -117,6 +117,8 @@ if [ "$kind" = windows ]; then
   expect 1 WSL2 remote dev -watch "$job"
   expect 1 WSL2 remote agent -config agent.hcl
   SHELL=cmd.exe expect 0 '^locked' remote var lock deploys echo locked
+  # A child that is started at once ends with the program.
+  SHELL=cmd.exe expect 0 '^started' remote var lock deploys 'start /b cmd /c "for /l %i in (1,0,2) do @rem" & echo started'
 fi
 kill $agent
 wait $agent || true

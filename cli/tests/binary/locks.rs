@@ -1,10 +1,11 @@
 //! `var lock`: no process of its program outlives the lock.
 
+use std::path::Path;
 use std::time::Duration;
 
 use crate::cluster::{DevCluster, SETTLE};
 use crate::http::Request;
-use crate::process::{Running, eventually, is_alive};
+use crate::process::{Running, binary, eventually, is_alive};
 
 /// A worker that ignores SIGTERM.
 const STUBBORN: &str = "trap '' TERM; echo worker $$; exec sleep 120";
@@ -77,5 +78,22 @@ pub(crate) fn work_ends_with_the_lock() {
     await_gone(worker, 11);
     cluster.process.signal("CONT");
     holder.await_line("Lock lost", SETTLE);
+    cluster.interrupt();
+}
+
+/// The program reads from the terminal and leaves an orphan. Afterwards, its caller reads from the terminal too.
+pub(crate) fn shares_the_terminal() {
+    let mut cluster = cluster();
+    cluster.dir.write("program.sh", "read line; echo program read $line; (sleep 120 & echo orphan $!)");
+    let lock = format!("{} var lock -address {} work sh program.sh", binary().display(), cluster.address);
+    cluster.dir.write("caller.sh", &format!("{lock}; read line; echo caller read $line; sleep 120"));
+    let typing = "(echo one; echo two; sleep 120) | script --quiet --command 'sh caller.sh' /dev/null";
+    let mut session = Running::start_group(Path::new("sh"), cluster.dir.path(), &["-c", typing]);
+
+    session.await_line("program read one", SETTLE);
+    let orphan = session.await_line("orphan ", SETTLE).trim_start_matches("orphan ").trim().parse().unwrap();
+    session.await_line("caller read two", SETTLE);
+    assert!(!is_alive(orphan));
+    session.kill_group();
     cluster.interrupt();
 }

@@ -7,6 +7,7 @@ pub mod desktop;
 pub mod fs;
 pub mod helper;
 pub mod host;
+mod job_control;
 pub mod net;
 pub mod own_limits;
 pub mod proc_stat;

@@ -47,6 +47,22 @@ pub fn is_ignored(signal: i32) -> bool {
     }
 }
 
+/// Runs `work` while this thread blocks a signal.
+pub(super) fn with_blocked<T>(signal: i32, work: impl FnOnce() -> T) -> T {
+    // SAFETY: zeroes are valid sets, and the calls write nothing but these two.
+    let before = unsafe {
+        let [mut blocked, mut before]: [libc::sigset_t; 2] = std::mem::zeroed();
+        libc::sigemptyset(&raw mut blocked);
+        libc::sigaddset(&raw mut blocked, signal);
+        libc::pthread_sigmask(libc::SIG_BLOCK, &raw const blocked, &raw mut before);
+        before
+    };
+    let result = work();
+    // SAFETY: the call only reads the set.
+    unsafe { libc::pthread_sigmask(libc::SIG_SETMASK, &raw const before, std::ptr::null_mut()) };
+    result
+}
+
 /// Returns this system's number for a signal that has the given one on Linux; 0 if there is no such signal here.
 #[must_use]
 pub const fn from_linux(number: i32) -> i32 {

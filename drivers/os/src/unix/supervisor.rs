@@ -3,10 +3,9 @@
 //! It is a subreaper, so it also finds processes that have left their group or session, while the program keeps the terminal.
 //! As a process of its own, it can kill them when `var lock` itself is killed.
 //! Limits: it cannot signal processes of another user, such as those below `sudo`; it reports that they are left.
-//! The POSIX back end has no subreaper. It finds orphans by a process group, and so only where there is no terminal to keep.
+//! The POSIX back end has no subreaper. It finds orphans by a process group, and misses those that have left it.
 
 use std::ffi::OsString;
-use std::fs::File;
 use std::io;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
@@ -16,10 +15,13 @@ use rustix::process::{
     Pid, Signal, WaitOptions, getpgid, getpid, getppid, kill_process, kill_process_group,
     test_kill_process_group, wait,
 };
-use signal_hook::consts::{SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+use signal_hook::consts::{
+    SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGTTIN, SIGTTOU, SIGWINCH,
+};
 use signal_hook::iterator::Signals;
 
 use super::backend::signal_at_parent_death;
+use super::job_control::SharedTerminal;
 use super::process::{NAME, adopt_orphans, descendants, own_program};
 use super::signals::is_ignored;
 use super::watchdog::Watchdog;
@@ -101,7 +103,9 @@ pub fn main() -> io::Result<Outcome> {
 fn supervise(parent: Option<Pid>, command: &mut Command) -> io::Result<Outcome> {
     // Signals to the whole process group are caught only to survive them. The program inherits those that are ignored.
     let survived = [SIGHUP, SIGINT, SIGQUIT, SIGTERM].into_iter().filter(|signal| !is_ignored(*signal));
-    let mut signals = Signals::new(survived.chain([SIGCHLD, TERMINATE.as_raw(), KILL.as_raw()]))?;
+    let job_control = [SIGTSTP, SIGTTIN, SIGTTOU, SIGCONT, SIGWINCH].into_iter().filter(|_| !crate::IS_LINUX);
+    let mut signals =
+        Signals::new(survived.chain(job_control).chain([SIGCHLD, TERMINATE.as_raw(), KILL.as_raw()]))?;
     adopt_orphans()?;
     signal_at_parent_death(KILL)?;
     if getppid() != parent {
@@ -111,9 +115,7 @@ fn supervise(parent: Option<Pid>, command: &mut Command) -> io::Result<Outcome> 
     let mut tree = ProcessTree::spawn(command)?;
     let last_signal = signals.forever().find(|signal| {
         tree.reap();
-        if *signal == SIGINT {
-            tree.send_to_group(Signal::INT);
-        }
+        tree.forward(*signal);
         tree.outcome.is_some() || [TERMINATE.as_raw(), KILL.as_raw()].contains(signal)
     });
 
@@ -128,25 +130,36 @@ struct ProcessTree {
     program: Pid,
     /// Set while it has a process group of its own.
     group: Option<Watchdog>,
+    terminal: Option<SharedTerminal>,
     /// Set once the program itself has exited.
     outcome: Option<Outcome>,
 }
 
 impl ProcessTree {
     fn spawn(command: &mut Command) -> io::Result<Self> {
-        if crate::IS_LINUX || File::open("/dev/tty").is_ok() {
-            return Ok(Self { program: Pid::from_child(&command.spawn()?), group: None, outcome: None });
+        if crate::IS_LINUX {
+            return Ok(Self {
+                program: Pid::from_child(&command.spawn()?),
+                group: None,
+                terminal: None,
+                outcome: None,
+            });
         }
         let mut watchdog = Watchdog::start()?;
         let program = Pid::from_child(&command.process_group(0).spawn()?);
         watchdog.watch(program.as_raw_pid());
-        Ok(Self { program, group: Some(watchdog), outcome: None })
+        Ok(Self { program, group: Some(watchdog), terminal: SharedTerminal::open(program), outcome: None })
     }
 
     /// Collects the processes that have exited, and returns whether any is left.
     fn reap(&mut self) -> bool {
         loop {
-            match wait(WaitOptions::NOHANG) {
+            match wait(WaitOptions::NOHANG | WaitOptions::UNTRACED) {
+                Ok(Some((_, status))) if status.stopped() => {
+                    if let Some((terminal, signal)) = self.terminal.as_ref().zip(status.stopping_signal()) {
+                        terminal.follow_stop(signal);
+                    }
+                }
                 Ok(Some((pid, status))) if pid == self.program => {
                     let has_succeeded = status.exit_status() == Some(0);
                     self.outcome = Some(if has_succeeded { Outcome::Succeeded } else { Outcome::Failed });
@@ -196,6 +209,19 @@ impl ProcessTree {
         };
         descendants(getpid().as_raw_pid()).into_iter().filter(is_ungrouped).for_each(|pid| send(pid, signal));
         self.send_to_group(signal);
+    }
+
+    /// Passes on what a program in a group of its own would miss. It stops with its caller, who no longer renews the lock.
+    fn forward(&self, signal: i32) {
+        self.send_to_group(match signal {
+            SIGINT => Signal::INT,
+            SIGQUIT => Signal::QUIT,
+            SIGTSTP => Signal::TSTP,
+            SIGTTIN | SIGTTOU => Signal::STOP,
+            SIGCONT => Signal::CONT,
+            SIGWINCH => Signal::WINCH,
+            _ => return,
+        });
     }
 
     fn send_to_group(&self, signal: Signal) {
