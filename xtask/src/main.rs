@@ -17,14 +17,18 @@ mod fix;
 mod host;
 mod install;
 mod lanes;
+mod lint;
+mod markdown;
 mod nightly;
 mod openapi;
+mod pins;
 mod platforms;
 mod python;
 mod released;
 mod run;
 mod secrets;
 mod sim;
+mod site;
 mod test;
 mod tidy;
 mod verify;
@@ -40,7 +44,11 @@ Usage: cargo xtask <tool>
   verify             format, lints, tidy and unit tests; changes nothing
   fix                formats and applies what clippy can mend
   web [--fix]        Prettier, ESLint and tsc on the web interface; needs Node.js and npm
-  tidy               checks of our own: module docs, file lengths, forbidden dependencies
+  tidy               checks of our own: module docs, file lengths, forbidden dependencies, dead links
+  site               the manual as a web site, in target/site
+  lint               checks the workflows, and looks for unused, banned and wrongly licensed dependencies
+  advisories         looks for vulnerable and yanked dependencies; fetches RustSec's database
+  install            installs the programs that tests need, as root
   test [--install]   every check and test, as root; fails if a test lacks a program, which --install gets by apt
   sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
                      simulates three servers with crashes and checks that nothing diverges
@@ -54,13 +62,18 @@ Usage: cargo xtask <tool>
   sequences [--seeds A..B] [--clusters N] [--binary PATH] [--no-shrink]
                      takes generated jobs through edits, failures and drains on Nomad and on nomadctl, and shrinks
                      each repeatable difference to a scenario
-  dist [--target aarch64-unknown-linux-gnu] [--profile NAME]
-                     a tarball and Debian packages for glibc 2.28 below target/dist, the same bytes for the same commit
+  dist [--target TRIPLE] [--profile NAME] [--binary PATH]
+                     a tarball and Debian packages for glibc 2.28 below target/dist, the same bytes for the same commit;
+                     for x86_64-unknown-linux-musl, an archive and a container image; --binary packs an existing program
+  dist archive TRIPLE PATH
+                     an archive of a program that was built on macOS or Windows
+  dist test          runs jobs with the Debian packages and the image of target/dist, as root
+  dist notes TAG     prints the release notes; fails unless tag, version and changelog agree
   bench client       tasks, commands in them and logs of one node, beside the goals
   nightly [PART ...] 100,000 cases of each property, the last release beside this version, drivers on cgroup v2,
                      planted bugs, 3,000 seeds of ten minutes, 20 seeds of each drill (a test that kills or damages
                      agents), 500 crash points, 200 killed servers, an hour of churn, the binary's tests against the
-                     release build; in parts of less than an hour each (an unknown PART lists them)
+                     release build; in parts of less than an hour each (--list names them, as JSON)
   nightly posix|macos|windows|musl
                      tests the POSIX back end; links for macOS; uses the Windows program under Wine, and the static
                      one in an empty root
@@ -119,6 +132,10 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["web"] => web::check()?,
         ["web", "--fix"] => web::fix()?,
         ["tidy"] => tidy::tidy()?,
+        ["site"] => site::site()?,
+        ["lint"] => lint::lint()?,
+        ["advisories"] => lint::deny(&["advisories"])?,
+        ["install"] => install::install()?,
         ["test"] => return test::test(test::Install::Refuse),
         ["test", "--install"] => return test::test(test::Install::Allow),
         ["compare", rest @ ..] => compare::compare(rest)?,
@@ -129,6 +146,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["nightly", "readers", option, ..] if option.starts_with('-') => bench::readers(&args[2..])?,
         ["nightly", "openapi", option, ..] if option.starts_with('-') => openapi::openapi(&args[2..])?,
         ["nightly", "host", option, ..] if option.starts_with('-') => host::host(&args[2..])?,
+        ["nightly", "--list"] => nightly::list(),
         ["nightly", parts @ ..] => nightly::nightly(parts)?,
         ["sim", rest @ ..] => sim::sim(rest)?,
         ["released"] => released::released(None)?,

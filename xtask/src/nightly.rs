@@ -110,6 +110,11 @@ pub(crate) fn nightly(names: &[&str]) -> Result<()> {
     Ok(())
 }
 
+/// Prints the names of the parts as a JSON array, from which the workflow makes its jobs.
+pub(crate) fn list() {
+    println!("{}", serde_json::Value::from(PARTS.map(|(name, _)| name).to_vec()));
+}
+
 /// All tests of the binary, against the program as it ships.
 fn release_build() -> Result<()> {
     install::local_tools()?;

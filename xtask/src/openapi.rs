@@ -12,9 +12,6 @@ use crate::bench::http;
 use crate::python;
 use crate::run::{release, root, stage, target_dir};
 
-/// It also installs the packages that its clients need.
-const GENERATOR: &str = "openapi-python-client==0.29.1";
-
 /// Generates the client and tries it on a dev cluster.
 pub(crate) fn openapi(args: &[&str]) -> Result<()> {
     let binary = match args {
@@ -23,7 +20,8 @@ pub(crate) fn openapi(args: &[&str]) -> Result<()> {
         _ => bail!("usage: nightly openapi [--binary PATH]"),
     };
     let (dir, testdata) = (target_dir().join("openapi"), root().join("testdata/openapi"));
-    let venv = python::install(dir.join("venv"), &[GENERATOR])?;
+    // The generator also installs the packages that its clients need.
+    let venv = python::install("openapi", dir.join("venv"))?;
 
     let cluster = Cluster::start(&binary, &["-servers", "1", "-clients", "1"])?;
     let document = http::request(cluster.address, "GET", "/v1/openapi.json", "")?;

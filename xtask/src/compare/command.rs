@@ -1,7 +1,7 @@
 //! The `compare` command: records scenarios on Nomad and replays them on nomadctl.
 
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
@@ -47,7 +47,7 @@ impl<'a> Options<'a> {
 
 /// Runs the selected scenarios, all of them even if one fails.
 pub(crate) fn compare(args: &[&str]) -> Result<()> {
-    ensure!(std::fs::metadata("/proc/self")?.uid() == 0, "scenarios need root");
+    ensure_root()?;
     let options = Options::parse(args)?;
 
     let mut scenarios = Scenario::load_matching(&options.filters)?;
@@ -89,6 +89,17 @@ pub(crate) fn quick_replay(binary: &Path) -> Command {
     let mut command = Command::new("/proc/self/exe");
     command.args(["compare", "--quick", "--binary"]).arg(binary);
     command
+}
+
+/// Runs the text of a scenario that has no recording.
+pub(crate) fn run_scenario(name: &str, text: &str, binary: PathBuf) -> Result<()> {
+    ensure_root()?;
+    replay(&Scenario::parse(name, text)?, &Program::Nomadctl(binary), &Options::default())
+}
+
+fn ensure_root() -> Result<()> {
+    ensure!(std::fs::metadata("/proc/self")?.uid() == 0, "scenarios need root");
+    Ok(())
 }
 
 fn record(scenario: &Scenario, nomad: &Program, options: &Options) -> Result<()> {

@@ -12,5 +12,5 @@ mod runner;
 mod scenario;
 mod sequences;
 
-pub(crate) use command::{compare, quick_replay};
+pub(crate) use command::{compare, quick_replay, run_scenario};
 pub(crate) use sequences::sequences;

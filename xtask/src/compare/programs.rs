@@ -9,10 +9,6 @@ use crate::conda;
 use crate::install::find_program;
 use crate::run::{cargo, stage, target_dir};
 
-/// Packages of conda-forge, each named after its program.
-const VERSIONS: [(&str, &str); 4] =
-    [("consul", "1.7.3"), ("nomad", "1.11.3"), ("traefik", "3.7.1"), ("vault", "2.0.1")];
-
 /// The program that a scenario calls `nomad`.
 #[derive(Debug)]
 pub(super) enum Program {
@@ -65,7 +61,5 @@ pub(super) fn locate(name: &str) -> Result<PathBuf> {
         }
     }
 
-    let pinned = VERSIONS.iter().find(|(package, _)| *package == name);
-    let (_, version) = pinned.with_context(|| format!("{name} has no pinned version"))?;
-    Ok(conda::install(&format!("{name}-{version}"), &[name], version)?.join("bin").join(name))
+    Ok(conda::install(name)?.join("bin").join(name))
 }

@@ -9,7 +9,7 @@ use flate2::{Compression, GzBuilder};
 use super::files::{LINK, Packed, folder_mode};
 
 /// Packs files below a folder, which ends with a slash; every file belongs to root and has the same time.
-pub(super) fn tar_gz(files: &[Packed], folder: &str, time: u64) -> Result<Vec<u8>> {
+pub(super) fn tar(files: &[Packed], folder: &str, time: u64) -> Result<Vec<u8>> {
     let mut tar = tar::Builder::new(Vec::new());
     let mut folders = BTreeSet::new();
     for file in files {
@@ -32,7 +32,12 @@ pub(super) fn tar_gz(files: &[Packed], folder: &str, time: u64) -> Result<Vec<u8
             tar.append_data(&mut header, path, file.bytes.as_slice())?;
         }
     }
-    gzip(&tar.into_inner()?)
+    Ok(tar.into_inner()?)
+}
+
+/// Like [`tar()`], and compressed.
+pub(super) fn tar_gz(files: &[Packed], folder: &str, time: u64) -> Result<Vec<u8>> {
+    gzip(&tar(files, folder, time)?)
 }
 
 fn header(size: u64, mode: u32, time: u64) -> tar::Header {

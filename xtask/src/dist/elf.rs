@@ -24,6 +24,14 @@ pub(super) fn check(program: &[u8]) -> Result<()> {
     Ok(())
 }
 
+/// Fails if the program needs a dynamic loader. Zig links static programs at a fixed address.
+pub(super) fn check_static(program: &[u8]) -> Result<()> {
+    let program = Elf::parse(program).context("not a valid ELF file")?;
+    let mut segments = program.elf_program_headers().iter();
+    ensure!(segments.all(|segment| segment.p_type(LittleEndian) != elf::PT_INTERP), "not statically linked");
+    Ok(())
+}
+
 fn has_relro(program: &Elf<'_>) -> bool {
     program.elf_program_headers().iter().any(|segment| segment.p_type(LittleEndian) == elf::PT_GNU_RELRO)
 }

@@ -27,7 +27,13 @@ pub(super) const SETTINGS: &str = "etc/nomadctl.d/";
 
 /// Mode of a folder, whose path ends with a slash.
 pub(super) fn folder_mode(path: &str) -> u32 {
-    if path.ends_with(SETTINGS) { 0o700 } else { 0o755 }
+    if path.ends_with(SETTINGS) {
+        0o700
+    } else if path == "tmp/" {
+        0o1777
+    } else {
+        0o755
+    }
 }
 
 /// The notices of third-party code: those of the crates, and copies of the toolchain's files under new names.
@@ -41,24 +47,39 @@ pub(super) fn notices(crates: String, toolchain: &[(&str, PathBuf)]) -> Result<V
     Ok(notices)
 }
 
+/// The files that every download has: the program under a name, the README and the licence, along with `more`.
+pub(super) fn essential(binary: &Path, name: &str, more: &[Packed]) -> Result<Vec<Packed>> {
+    let mut files = vec![
+        Packed { mode: 0o755, ..file(&format!("usr/bin/{name}"), read(binary)?) },
+        file("usr/share/doc/nomadctl/README.md", source("README.md")?),
+        file("usr/share/doc/nomadctl/copyright", source("LICENSE")?),
+    ];
+    files.extend_from_slice(more);
+    Ok(files)
+}
+
+/// Moves the program and its documents to the top.
+pub(super) fn flattened(mut files: Vec<Packed>) -> Vec<Packed> {
+    for file in &mut files {
+        file.path = file.path.replace("usr/bin/", "").replace("usr/share/doc/nomadctl/", "");
+    }
+    files
+}
+
 /// Everything, ordered by place.
 pub(super) fn all(binary: &Path, pages: &[Page], generated: &[Packed]) -> Result<Vec<Packed>> {
-    let source = |name: &str| read(&root().join(name));
     let mut files = vec![
-        Packed { mode: 0o755, ..file("usr/bin/nomadctl", read(binary)?) },
         Packed {
             mode: 0o600,
             ..file(&format!("{SETTINGS}nomadctl.hcl"), source("xtask/dist/nomadctl.hcl")?)
         },
         file("usr/lib/systemd/system/nomadctl.service", source("xtask/dist/nomadctl.service")?),
         file("usr/share/nomadctl/nomadctl.hcl", source("xtask/dist/nomadctl.hcl")?),
-        file("usr/share/doc/nomadctl/README.md", source("README.md")?),
-        file("usr/share/doc/nomadctl/copyright", source("LICENSE")?),
     ];
     let page =
         |page: &Page| file(&format!("usr/share/man/man1/{}", man::name(page)), man::write(page).into_bytes());
     files.extend(pages.iter().map(page));
-    files.extend_from_slice(generated);
+    files.extend(essential(binary, "nomadctl", generated)?);
     files.sort_by(|a, b| a.path.cmp(&b.path));
     Ok(files)
 }
@@ -77,8 +98,12 @@ pub(super) fn completions(program: &Program, name: &str) -> Result<Vec<Packed>> 
     ])
 }
 
-fn file(path: &str, bytes: Vec<u8>) -> Packed {
+pub(super) fn file(path: &str, bytes: Vec<u8>) -> Packed {
     Packed { path: path.to_owned(), mode: 0o644, bytes }
+}
+
+fn source(name: &str) -> Result<Vec<u8>> {
+    read(&root().join(name))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>> {

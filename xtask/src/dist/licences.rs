@@ -1,6 +1,6 @@
 //! Licence notices of the crates that are linked into the program, and of the C code that they bundle.
 //!
-//! Limits: SPDX expressions are not evaluated. Every licence that a crate names must be known, even a mere alternative.
+//! Which licences are acceptable is for cargo-deny to say.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -11,28 +11,9 @@ use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
 use super::stdout;
-use super::target::Target;
+use crate::lint;
 use crate::run::cargo;
 
-/// Licences that ask no more of a package than their notice and the address of the source code.
-const KNOWN: &[&str] = &[
-    "0BSD",
-    "Apache-2.0",
-    "BSD-2-Clause",
-    "BSD-3-Clause",
-    "BSL-1.0",
-    "bzip2-1.0.6",
-    "CC0-1.0",
-    "ISC",
-    "LLVM-exception",
-    "MIT",
-    "MIT-0",
-    "MPL-2.0",
-    "MPL-2.0+",
-    "Unicode-3.0",
-    "Unlicense",
-    "Zlib",
-];
 /// Prefixes of the names of files and folders with notices.
 const NOTICE_NAMES: [&str; 6] = ["copying", "copyright", "licence", "license", "notice", "unlicense"];
 /// Extensions of files that are not notices, whatever their name.
@@ -59,21 +40,20 @@ struct Crate {
     manifest_path: PathBuf,
 }
 
-/// Returns the notices as one text. Fails on a crate without a known licence.
-pub(super) fn notices(target: Target) -> Result<String> {
-    render(&linked_crates(target)?)
+/// Returns the notices as one text. Fails on a crate without an allowed licence.
+pub(super) fn notices(triple: &str) -> Result<String> {
+    lint::deny(&["licenses"])?;
+    render(&linked_crates(triple)?)
 }
 
-fn linked_crates(target: Target) -> Result<Vec<Crate>> {
-    let triple = target.triple();
-
+fn linked_crates(triple: &str) -> Result<Vec<Crate>> {
     // The graph of `cargo metadata` would include the features that only tests enable.
-    let mut tree = cargo(&["tree", "--locked", "--package=nomadctl", "--target", &triple]);
+    let mut tree = cargo(&["tree", "--locked", "--package=nomadctl", "--target", triple]);
     let tree = stdout(tree.args(["--edges=normal,no-proc-macro", "--prefix=none", "--color=never"]))?;
     let linked: BTreeSet<Vec<&str>> = tree.lines().map(|line| line.split(' ').take(2).collect()).collect();
 
     let metadata =
-        stdout(&mut cargo(&["metadata", "--locked", "--format-version=1", "--filter-platform", &triple]))?;
+        stdout(&mut cargo(&["metadata", "--locked", "--format-version=1", "--filter-platform", triple]))?;
     let mut crates = serde_json::from_str::<Metadata>(&metadata)?.packages;
     crates.retain(|Crate { name, version, source, .. }| {
         source.is_some() && linked.contains([name.as_str(), &format!("v{version}")].as_slice())
@@ -91,7 +71,8 @@ fn render(crates: &[Crate]) -> Result<String> {
 
     for dependency @ Crate { name, version, .. } in crates {
         let context = || format!("cannot ship {name} {version}");
-        let licence = dependency.known_licence().with_context(context)?;
+        let licence =
+            dependency.license.as_deref().context("it declares no licence").with_context(context)?;
         writeln!(output, "{name} {version}: {licence} <https://crates.io/crates/{name}/{version}>")?;
 
         for (file, text) in dependency.notices().with_context(context)? {
@@ -107,15 +88,6 @@ fn render(crates: &[Crate]) -> Result<String> {
 }
 
 impl Crate {
-    fn known_licence(&self) -> Result<&str> {
-        let expression = self.license.as_deref().context("it declares no licence")?;
-
-        for word in self.licence_words().filter(|word| !["AND", "OR", "WITH"].contains(word)) {
-            ensure!(KNOWN.contains(&word), "{word} is not among the known licences in {}", file!());
-        }
-        Ok(expression)
-    }
-
     fn licence_words(&self) -> impl Iterator<Item = &str> {
         let expression = self.license.as_deref().unwrap_or_default();
         expression.split([' ', '(', ')', '/']).filter(|word| !word.is_empty())
@@ -218,10 +190,9 @@ mod tests {
     }
 
     #[test]
-    fn a_crate_without_a_known_licence_or_its_text_is_refused() {
+    fn a_crate_without_a_licence_or_its_text_is_refused() {
         for (licence, reason) in [
             (None, "it declares no licence"),
-            (Some("MIT AND GPL-3.0-only"), "GPL-3.0-only is not among the known licences"),
             (Some("MIT AND ISC"), "it has no licence file"),
             (Some("ISC"), "it has no licence file"),
         ] {

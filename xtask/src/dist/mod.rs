@@ -3,21 +3,25 @@
 //! The tarball and the package of the program hold it with a systemd unit, an example configuration, licence notices, man pages
 //! and completions for three shells. The last two come from the program itself, so that they never say something else.
 //! The second package has nothing but the command name `nomad`, see [`nomad`].
+//! Programs for other systems get a plain archive, and the static one also an [`image`].
 
 mod archive;
 mod debian;
 mod elf;
 mod files;
 mod help;
+mod image;
 mod licences;
 mod man;
 mod nomad;
+mod notes;
+mod output;
 mod scripts;
 mod target;
 mod toolchain;
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf, absolute};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -25,30 +29,61 @@ use anyhow::{Context, Result, bail, ensure};
 use self::files::Packed;
 use self::target::Target;
 use self::toolchain::Toolchain;
-use crate::run::{root, target_dir};
+use crate::run::root;
 
-/// Builds the program, checks it and packs it below `dist` in the target directory.
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Runs `dist` or one of its subcommands.
 pub(crate) fn dist(args: &[&str]) -> Result<()> {
-    let Options { target, profile } = Options::parse(args)?;
+    match *args {
+        ["archive", triple, binary] => {
+            let notices = files::notices(licences::notices(triple)?, &[toolchain::rust_licence()?])?;
+            write_archive(triple, Path::new(binary), &notices, VERSION)
+        }
+        ["notes", tag] => {
+            println!("{}", notes::notes(&fs::read_to_string(root().join("CHANGELOG.md"))?, VERSION, tag)?);
+            Ok(())
+        }
+        ["test"] => output::test(),
+        _ => pack_for_linux(&Options::parse(args)?),
+    }
+}
 
+/// Builds the program unless it is given, checks it and packs it.
+fn pack_for_linux(&Options { target, profile, binary }: &Options) -> Result<()> {
     // Whatever may be missing is looked for before the long build.
     let time = commit_time()?;
     target.ensure_runnable()?;
     let toolchain = Toolchain::prepare(target)?;
-    let notices = files::notices(licences::notices(target)?, &toolchain.licence_files()?)?;
+    let notices = files::notices(licences::notices(&target.triple())?, &toolchain.licence_files()?)?;
 
-    let program = Program { path: toolchain.build(profile)?, target };
-    elf::check(&fs::read(&program.path)?)
-        .with_context(|| format!("cannot ship {}", program.path.display()))?;
+    let path = binary.map_or_else(|| toolchain.build(profile), |path| Ok(absolute(path)?))?;
+    let program = Program { path, target };
+    let unfit = || format!("cannot ship {}", program.path.display());
+    let bytes = fs::read(&program.path).with_context(unfit)?;
 
-    let folder = target_dir().join("dist");
-    fs::create_dir_all(&folder)?;
-    for (name, bytes) in packages(&program, &notices, time)? {
-        let path = folder.join(name);
-        fs::write(&path, &bytes)?;
-        println!("{} ({} kB)", path.display(), bytes.len() / 1_000);
+    if target.is_static {
+        elf::check_static(&bytes).with_context(unfit)?;
+        let (version, arch) = (version(&program)?, target.debian_arch);
+        write_archive(&target.triple(), &program.path, &notices, &version)?;
+        let image =
+            image::image(files::essential(&program.path, "nomadctl", &notices)?, &version, arch, time)?;
+        return output::write(&format!("nomadctl-{version}-image-{arch}.tar.gz"), &image);
     }
-    Ok(())
+
+    match elf::check(&bytes) {
+        Err(error) if binary.is_some() => eprintln!("warning: the program is not fit for a release: {error}"),
+        checked => checked.with_context(unfit)?,
+    }
+    packages(&program, &notices, time)?.iter().try_for_each(|(name, bytes)| output::write(name, bytes))
+}
+
+/// Packs a program with nothing but its README and licences.
+fn write_archive(triple: &str, binary: &Path, notices: &[Packed], version: &str) -> Result<()> {
+    let name = if triple.contains("windows") { "nomadctl.exe" } else { "nomadctl" };
+    let files = files::flattened(files::essential(binary, name, notices)?);
+    let archive = archive::tar_gz(&files, &format!("nomadctl-{version}/"), commit_time()?)?;
+    output::write(&format!("nomadctl-{version}-{triple}.tar.gz"), &archive)
 }
 
 /// Returns the Debian package for this host without its licence notices, around `binary` or else the program as it ships.
@@ -64,21 +99,23 @@ pub(crate) fn debian_package(binary: Option<PathBuf>) -> Result<Vec<u8>> {
 struct Options<'a> {
     target: Target,
     profile: &'a str,
+    binary: Option<&'a str>,
 }
 
 impl<'a> Options<'a> {
     fn parse(args: &[&'a str]) -> Result<Self> {
-        let mut triple = None;
+        let (mut triple, mut binary) = (None, None);
         let mut profile = "release";
 
         for option in args.chunks(2) {
             match *option {
                 ["--target", value] => triple = Some(value),
                 ["--profile", value] => profile = value,
-                _ => bail!("usage: cargo xtask dist [--target TRIPLE] [--profile NAME]"),
+                ["--binary", value] => binary = Some(value),
+                _ => bail!("usage: cargo xtask dist [--target TRIPLE] [--profile NAME] [--binary PATH]"),
             }
         }
-        Ok(Self { target: triple.map_or_else(Target::host, Target::parse)?, profile })
+        Ok(Self { target: triple.map_or_else(Target::host, Target::parse)?, profile, binary })
     }
 }
 
@@ -110,7 +147,7 @@ fn packages(program: &Program, notices: &[Packed], time: u64) -> Result<[(String
     let files = files::all(&program.path, &pages, &generated)?;
     let nomad_files = nomad::files(&pages, files::completions(program, "nomad")?);
 
-    let Target { arch, debian_arch } = program.target;
+    let Target { arch, debian_arch, .. } = program.target;
     let inside = format!("nomadctl-{version}/");
     Ok([
         (format!("nomadctl-{version}-linux-{arch}.tar.gz"), archive::tar_gz(&files, &inside, time)?),
@@ -144,8 +181,6 @@ fn commit_time() -> Result<u64> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
 
     /// A program that has one command.

@@ -8,15 +8,20 @@ use anyhow::{Context, Result, ensure};
 /// The oldest glibc that the packages run on: that of Debian 10 and RHEL 8.
 pub(super) const GLIBC: &str = "2.28";
 
-const TARGETS: [Target; 2] =
-    [Target { arch: "x86_64", debian_arch: "amd64" }, Target { arch: "aarch64", debian_arch: "arm64" }];
+const TARGETS: [Target; 3] = [
+    Target { arch: "x86_64", debian_arch: "amd64", is_static: false },
+    Target { arch: "aarch64", debian_arch: "arm64", is_static: false },
+    Target { arch: "x86_64", debian_arch: "amd64", is_static: true },
+];
 
-/// Linux with glibc on one architecture.
+/// Linux on one architecture.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Target {
     /// The architecture as Rust, QEMU and the kernel call it.
     pub(super) arch: &'static str,
     pub(super) debian_arch: &'static str,
+    /// Whether the program contains musl instead of loading glibc.
+    pub(super) is_static: bool,
 }
 
 impl Target {
@@ -34,7 +39,7 @@ impl Target {
     }
 
     pub(super) fn triple(self) -> String {
-        format!("{}-unknown-linux-gnu", self.arch)
+        format!("{}-unknown-linux-{}", self.arch, if self.is_static { "musl" } else { "gnu" })
     }
 
     /// Returns a command that runs a program of this target, emulated if need be.
@@ -54,7 +59,7 @@ impl Target {
             return Ok(());
         }
 
-        let Self { arch, debian_arch } = self;
+        let Self { arch, debian_arch, .. } = self;
         self.emulator().arg("--version").output().with_context(|| {
             format!(
                 "man pages are made by running the program, which needs qemu-{arch} (apt install qemu-user)"

@@ -23,15 +23,9 @@ pub(super) struct Toolchain {
 }
 
 impl Toolchain {
-    /// Checks that Rust can build for the target, and installs Zig below the target directory.
+    /// Finds Rust's tools, and installs Zig below the target directory.
     pub(super) fn prepare(target: Target) -> Result<Self> {
         let sysroot = rustc_path("sysroot")?;
-        let triple = target.triple();
-        ensure!(
-            sysroot.join("lib/rustlib").join(&triple).join("lib").is_dir(),
-            "Rust's standard library for this target is missing: run `rustup target add {triple}`",
-        );
-
         let objcopy = rustc_path("target-libdir")?.with_file_name("bin").join("rust-objcopy");
         ensure!(objcopy.exists(), "{} is missing: install Rust with rustup", objcopy.display());
 
@@ -40,25 +34,35 @@ impl Toolchain {
     }
 
     /// Returns the licence files of the code that the toolchain itself links in, with their names in a package.
-    pub(super) fn licence_files(&self) -> Result<[(&'static str, PathBuf); 3]> {
+    pub(super) fn licence_files(&self) -> Result<Vec<(&'static str, PathBuf)>> {
         let zig =
             stdout(Command::new(self.python()).args(["-c", "import ziglang; print(*ziglang.__path__)"]))?;
         let zig = Path::new(zig.trim_end());
 
-        Ok([
-            ("rust-std.html", self.sysroot.join("share/doc/rust/COPYRIGHT-library.html")),
+        let mut files = vec![
+            rust_licence()?,
             ("libunwind.txt", zig.join("lib/libunwind/LICENSE.TXT")),
             ("zig-runtime.txt", zig.join("LICENSE")),
-        ])
+        ];
+        if self.target.is_static {
+            files.push(("musl.txt", zig.join("lib/libc/musl/COPYRIGHT")));
+        }
+        Ok(files)
     }
 
     /// Builds the program with symbol names but without debug information, and returns its path.
     pub(super) fn build(&self, profile: &str) -> Result<PathBuf> {
         let triple = self.target.triple();
+        ensure!(
+            self.sysroot.join("lib/rustlib").join(&triple).join("lib").is_dir(),
+            "Rust's standard library for this target is missing: run `rustup target add {triple}`",
+        );
+
+        let zig_target = if self.target.is_static { triple.clone() } else { format!("{triple}.{GLIBC}") };
         let mut zigbuild = Command::new(self.venv.join("bin/cargo-zigbuild"));
         zigbuild
             .args(["zigbuild", "--locked", "--package", "nomadctl", "--profile", profile])
-            .args(["--target", &format!("{triple}.{GLIBC}")])
+            .args(["--target", &zig_target])
             // Asked to strip debug information, Zig's linker drops the symbol table too.
             .args(["--config", &format!("profile.{profile}.strip='none'")])
             .env("CARGO_TARGET_DIR", target_dir())
@@ -102,6 +106,11 @@ impl Toolchain {
     fn python(&self) -> PathBuf {
         self.venv.join("bin/python")
     }
+}
+
+/// Returns the licence file of Rust's standard library, with its name in a package.
+pub(super) fn rust_licence() -> Result<(&'static str, PathBuf)> {
+    Ok(("rust-std.html", rustc_path("sysroot")?.join("share/doc/rust/COPYRIGHT-library.html")))
 }
 
 fn rustc_path(name: &str) -> Result<PathBuf> {

@@ -12,9 +12,6 @@ use anyhow::Result;
 use crate::run::{root, target_dir};
 use crate::{conda, python};
 
-const RUST: &str = "1.96.0";
-const PACKAGES: [&str; 3] = ["rust", "rust-src", "rust-std-aarch64-apple-darwin"];
-
 pub(super) struct Cross {
     triple: &'static str,
     rust: PathBuf,
@@ -24,7 +21,7 @@ pub(super) struct Cross {
 
 impl Cross {
     pub(super) fn prepare(triple: &'static str) -> Result<Self> {
-        let rust = conda::install(&format!("cross-{RUST}"), &PACKAGES, RUST)?.join("bin");
+        let rust = conda::install("cross")?.join("bin");
         let inherited = env::var_os("PATH").unwrap_or_default();
         let search_path = env::join_paths([rust.clone()].into_iter().chain(env::split_paths(&inherited)))?;
         Ok(Self { triple, rust, zig: python::zig()?.join("bin"), search_path })
