@@ -1,0 +1,15 @@
+name: Debian
+description: Prepares Rust's Debian image for the tests
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version: stable
+        cache: false
+    - shell: bash
+      run: |
+        git config --global --add safe.directory "$GITHUB_WORKSPACE"
+        rustup component add clippy rustfmt
+        cargo xtask install
