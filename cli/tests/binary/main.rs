@@ -33,6 +33,7 @@ mod disks;
 mod drains;
 mod drills;
 mod error_kinds;
+mod examples;
 mod followed_logs;
 mod formats;
 mod full_disk;
@@ -108,6 +109,7 @@ const GROUPS: &[Group] = &[
     (&[PYTHON, CURL], WITH_WEB_SERVERS),
     (&[CSI], WITH_CSI),
     (&[NETWORKS], WITH_NETWORKS),
+    (&[NETWORKS, PYTHON, examples::NEEDS], &[("examples_run_as_written", examples::run_as_written)]),
     (
         &[CURL],
         &[
@@ -195,6 +197,7 @@ const DRILL_GROUPS: &[Group] = &[
 ];
 
 const TESTS: &[Test] = &[
+    ("examples_all_have_commands_and_checks", examples::none_is_left_out),
     ("usage_is_not_inherited_with_a_namespace", usage::is_not_inherited_with_a_namespace),
     ("usage_tells_busy_gpus_from_idle_ones", usage::tells_busy_gpus_from_idle_ones),
     ("followed_logs_resume_without_gap_or_repeat", followed_logs::resume_without_gap_or_repeat),
@@ -251,6 +254,7 @@ const TESTS: &[Test] = &[
     ("a_retry_of_a_failed_version_fails", rollout::retry_of_a_failed_version_fails),
     ("var_lock_is_released_after_the_last_process", locks::released_after_the_last_process),
     ("var_lock_ends_all_work_with_the_lock", locks::work_ends_with_the_lock),
+    ("var_lock_shares_the_terminal", locks::shares_the_terminal),
     ("bad_input_is_refused_and_changes_nothing", bad_input::refused),
     ("what_released_versions_stored_opens", formats::released_data_open),
 ];

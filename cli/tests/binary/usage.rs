@@ -75,12 +75,18 @@ pub(crate) fn is_not_inherited_with_a_namespace() {
     assert_eq!(summary["Tasks"][0]["Used"]["Allocations"], 1, "{summary}");
 }
 
-/// Of the two H200 in `testdata/nvml`, one is busy and the other has nothing to do.
-pub(crate) fn tells_busy_gpus_from_idle_ones() {
+/// Builds the stand-in for NVIDIA's library, and returns its directory.
+pub(crate) fn fake_nvml() -> WorkDir {
     let libraries = WorkDir::new("nvml");
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/nvml/fake.c");
     let library = libraries.path().join("libnvidia-ml.so.1");
     run(Command::new("cc").args(["-shared", "-fPIC", "-o"]).arg(library).arg(source)).expect(0);
+    libraries
+}
+
+/// Of the two H200 in `testdata/nvml`, one is busy and the other has nothing to do.
+pub(crate) fn tells_busy_gpus_from_idle_ones() {
+    let libraries = fake_nvml();
     let search_path = format!("LD_LIBRARY_PATH={}", libraries.path().display());
     let mut cluster =
         DevCluster::start_under_env("gpu-usage", &search_path, &["-servers", "1", "-clients", "1"]);
