@@ -73,7 +73,7 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
 pub(crate) fn are_allowed_anywhere(path: &[&str]) -> bool {
     matches!(
         path,
-        ["context" | "dev" | "explain" | "history" | "rebalance" | "whatif", ..] | ["job", "usage"]
+        ["context" | "dev" | "explain" | "help" | "history" | "rebalance" | "whatif", ..] | ["job", "usage"]
     )
 }
 

@@ -47,8 +47,7 @@ pub(crate) fn group(path: &str, command: &Command) -> String {
 /// Returns the help of one command.
 #[must_use]
 pub(crate) fn leaf(path: &str, command: &Command) -> String {
-    let arguments: String = command.get_positionals().map(|arg| format!(" {}", argument(arg))).collect();
-    let mut text = format!("Usage: {} {path} [options]{arguments}\n\n{}", frontend::PROGRAM, about(command));
+    let mut text = format!("Usage: {}\n\n{}", usage(path, command), about(command));
     let described: Vec<&Arg> = command.get_positionals().filter(|arg| arg.get_help().is_some()).collect();
     if !described.is_empty() {
         text.push_str("\n\nArguments:\n");
@@ -60,6 +59,12 @@ pub(crate) fn leaf(path: &str, command: &Command) -> String {
         text.push_str(&format!("\n\n{heading}:\n{}", entries.join("\n")));
     }
     text
+}
+
+/// Returns the synopsis of a command: `nomadctl job run [options] <path>`.
+pub(crate) fn usage(path: &str, command: &Command) -> String {
+    let arguments: String = command.get_positionals().map(|arg| format!(" {}", argument(arg))).collect();
+    format!("{} {path} [options]{arguments}", frontend::PROGRAM)
 }
 
 /// Says how many arguments a command takes: `This command takes one argument: <path>`.
@@ -118,6 +123,14 @@ fn command_list(commands: &[&Command]) -> String {
 fn headings(command: &Command) -> Vec<(String, Vec<&Arg>)> {
     let name = command.get_name();
     let own = format!("{}{} Options", name[..1].to_uppercase(), &name[1..].replace('-', " "));
+    let (general, special) = flags(command);
+    let mut all = vec![("General Options".to_owned(), general), (own, special)];
+    all.retain(|(_, flags)| !flags.is_empty());
+    all
+}
+
+/// Returns the visible flags of a command: the general ones, and its own.
+pub(crate) fn flags(command: &Command) -> (Vec<&Arg>, Vec<&Arg>) {
     let flags = command.get_arguments().filter(|arg| !arg.is_positional() && !arg.is_hide_set());
     let shared = GlobalArgs::augment_args(Command::new(""));
     let is_general = |arg: &&Arg| {
@@ -125,13 +138,10 @@ fn headings(command: &Command) -> Vec<(String, Vec<&Arg>)> {
             .get_arguments()
             .any(|other| other.get_long() == arg.get_long() && other.get_help() == arg.get_help())
     };
-    let (general, special): (Vec<&Arg>, Vec<&Arg>) = flags.partition(is_general);
-    let mut all = vec![("General Options".to_owned(), general), (own, special)];
-    all.retain(|(_, flags)| !flags.is_empty());
-    all
+    flags.partition(is_general)
 }
 
-fn argument(arg: &Arg) -> String {
+pub(crate) fn argument(arg: &Arg) -> String {
     let name = arg
         .get_value_names()
         .and_then(|names| names.first())
@@ -141,7 +151,7 @@ fn argument(arg: &Arg) -> String {
     if arg.is_required_set() { format!("{name}{dots}") } else { format!("[{name}]{dots}") }
 }
 
-fn flag(arg: &Arg) -> String {
+pub(crate) fn flag(arg: &Arg) -> String {
     let long = arg.get_long().unwrap_or_default();
     if matches!(arg.get_action(), ArgAction::SetTrue) {
         return format!("-{long}");
@@ -156,7 +166,7 @@ fn flag(arg: &Arg) -> String {
     }
 }
 
-fn help_of(arg: &Arg) -> String {
+pub(crate) fn help_of(arg: &Arg) -> String {
     arg.get_help().map(|text| text.to_string()).unwrap_or_default()
 }
 

@@ -16,7 +16,7 @@ use text::nearest_name;
 
 use crate::go_flags::{self, Parsed};
 use crate::local::{Cli, platform};
-use crate::{VERSION, command_tree, completion, help, json_flags, manual};
+use crate::{VERSION, command_tree, completion, help, json_flags};
 
 /// The name that scripts know, by which the program can be called as well.
 pub const NOMAD: &str = "nomad";
@@ -85,13 +85,12 @@ fn find_and_run(invocation: &Invocation, ui: &Ui) -> i32 {
             0
         }
         CommandMatch::Help { code } => {
-            ui.print(&named(invocation, &help::top(&root)));
+            ui.print(&named(invocation.program, &help::top(&root)));
             code
         }
-        CommandMatch::Explained { words } => explained(invocation, ui, words),
         CommandMatch::FlagsFirst { flag } => {
             refuse(format!("{flag} must follow the command it belongs to\n"));
-            ui.print(&named(invocation, &help::top(&root)));
+            ui.print(&named(invocation.program, &help::top(&root)));
             1
         }
         CommandMatch::Unknown { group, word, near } => {
@@ -101,11 +100,11 @@ fn find_and_run(invocation: &Invocation, ui: &Ui) -> i32 {
             let command = walk(&root, &group);
             let text =
                 if group.is_empty() { help::top(&root) } else { help::group(&group.join(" "), command) };
-            ui.print(&named(invocation, &text));
+            ui.print(&named(invocation.program, &text));
             if group.is_empty() { Exit::UNKNOWN_COMMAND.0 } else { 1 }
         }
         CommandMatch::Group { path, code } => {
-            ui.print(&named(invocation, &help::group(&path.join(" "), walk(&root, &path))));
+            ui.print(&named(invocation.program, &help::group(&path.join(" "), walk(&root, &path))));
             code
         }
         CommandMatch::Leaf { path, words } => leaf(invocation, ui, root, &path, words),
@@ -129,9 +128,9 @@ pub(crate) fn nomad_version() -> String {
 }
 
 /// Returns a help text with the name that the program was called by.
-fn named(invocation: &Invocation, text: &str) -> String {
+pub(crate) fn named(program: &str, text: &str) -> String {
     let own = |before: &str| format!("{before}{PROGRAM} ");
-    let called = |before: &str| format!("{before}{} ", invocation.program);
+    let called = |before: &str| format!("{before}{program} ");
     ["Usage: ", "'", "("]
         .iter()
         .fold(text.to_owned(), |text, before| text.replace(&own(before), &called(before)))
@@ -140,29 +139,11 @@ fn named(invocation: &Invocation, text: &str) -> String {
 /// The result of matching the words before the flags against the command tree.
 enum CommandMatch<'a> {
     Version,
-    Help {
-        code: i32,
-    },
-    /// `help` with a topic or the words of a command.
-    Explained {
-        words: &'a [String],
-    },
-    FlagsFirst {
-        flag: &'a str,
-    },
-    Unknown {
-        group: Vec<&'a str>,
-        word: &'a str,
-        near: Option<String>,
-    },
-    Group {
-        path: Vec<&'a str>,
-        code: i32,
-    },
-    Leaf {
-        path: Vec<&'a str>,
-        words: &'a [String],
-    },
+    Help { code: i32 },
+    FlagsFirst { flag: &'a str },
+    Unknown { group: Vec<&'a str>, word: &'a str, near: Option<String> },
+    Group { path: Vec<&'a str>, code: i32 },
+    Leaf { path: Vec<&'a str>, words: &'a [String] },
 }
 
 impl<'a> CommandMatch<'a> {
@@ -174,8 +155,7 @@ impl<'a> CommandMatch<'a> {
             let runs = !path.is_empty() && !command.is_subcommand_required_set();
             match (place, word.as_str()) {
                 (0, "-version" | "--version" | "-v") => return CommandMatch::Version,
-                (0, "help") if words.len() > 1 => return CommandMatch::Explained { words: &words[1..] },
-                (0, "-h" | "-help" | "--help" | "help") => return CommandMatch::Help { code: 0 },
+                (0, "-h" | "-help" | "--help") => return CommandMatch::Help { code: 0 },
                 (_, "-h" | "-help" | "--help") if !runs => return CommandMatch::Group { path, code: 0 },
                 (0, flag) if flag.starts_with('-') => return CommandMatch::FlagsFirst { flag },
                 _ => {}
@@ -208,27 +188,6 @@ fn walk<'a>(root: &'a clap::Command, path: &[&str]) -> &'a clap::Command {
     })
 }
 
-/// Shows a page of the manual, or the help of a command.
-fn explained(invocation: &Invocation, ui: &Ui, words: &[String]) -> i32 {
-    if let [name] = words
-        && let Some(topic) = manual::topic(name)
-    {
-        manual::show(topic, ui, &invocation.env);
-        return 0;
-    }
-    let root = command_tree::along(words);
-    let found = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
-    let Some(command) = found else {
-        ui.warn(&manual::unknown(words, &root));
-        return Exit::UNKNOWN_COMMAND.0;
-    };
-    let path = words.join(" ");
-    let text =
-        if command.has_subcommands() { help::group(&path, command) } else { help::leaf(&path, command) };
-    ui.print(&named(invocation, &text));
-    0
-}
-
 fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], words: &[String]) -> i32 {
     let command = walk(&root, path);
     let name = path.join(" ");
@@ -247,7 +206,7 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
     let words = if ours { go_flags::flags_first(command, words) } else { words.to_vec() };
     let mut flags = match go_flags::rewrite(command, &words) {
         Ok(Parsed::Help) => {
-            ui.print(&named(invocation, &help::leaf(&name, command)));
+            ui.print(&named(invocation.program, &help::leaf(&name, command)));
             return 0;
         }
         Ok(Parsed::Misplaced(flag)) => {
@@ -256,7 +215,7 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
         Ok(Parsed::Words(flags)) => flags,
         Err(text) if mode == OutputMode::Json => return refuse(CommandError::usage(text).hint(help_hint)),
         Err(text) => {
-            let help = named(invocation, &help::leaf(&name, command));
+            let help = named(invocation.program, &help::leaf(&name, command));
             return refuse(CommandError::usage(format!("{text}\n\n{help}")));
         }
     };

@@ -38,23 +38,19 @@ impl Candidate {
 
 /// Returns the ways to finish `current`, given the words between the program's name and it.
 pub(super) fn suggest(before: &[String], current: &str, env: &Environment) -> Suggestions {
-    let is_help = before.first().is_some_and(|word| word == "help");
-    let before = if is_help { &before[1..] } else { before };
     let root = command_tree::along(before);
     let line = Line::parse(&root, before);
 
-    let mut suggestions = if is_help { Suggestions::default() } else { flags_or_values(&line, current, env) };
+    let mut suggestions = flags_or_values(&line, current, env);
     let candidates = &mut suggestions.candidates;
     if line.takes_subcommand() {
         candidates.extend(subcommands(line.command, current));
     }
-    if before == ["dev"] && !is_help {
+    if before == ["dev"] {
         candidates.extend(DEV_VERBS.map(|verb| Candidate::new(verb, "")));
     }
-    if before.is_empty() && is_help {
-        candidates.extend(manual::TOPICS.iter().map(|topic| Candidate::new(topic.name, topic.about)));
-    } else if before.is_empty() {
-        candidates.push(Candidate::new("help", "Show the manual, or the help of a command"));
+    if line.path == ["help"] && line.flag("search").is_none() {
+        candidates.extend(help_subjects(&line.arguments, current));
     }
 
     candidates.retain(|candidate| {
@@ -63,6 +59,18 @@ pub(super) fn suggest(before: &[String], current: &str, env: &Environment) -> Su
     candidates.sort_by(|a, b| a.value.cmp(&b.value));
     candidates.dedup_by(|a, b| a.value == b.value);
     suggestions
+}
+
+/// Returns the commands and the parts of the manual that may follow the arguments of `help`.
+fn help_subjects(arguments: &[&str], current: &str) -> Vec<Candidate> {
+    let words: Vec<String> = arguments.iter().map(|&word| word.to_owned()).collect();
+    let root = command_tree::along(&words);
+    let command = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
+
+    let mut candidates = command.map(|command| subcommands(command, current)).unwrap_or_default();
+    candidates
+        .extend(manual::next_words(&words, current).iter().map(|(word, about)| Candidate::new(word, about)));
+    candidates
 }
 
 fn flags_or_values(line: &Line<'_>, current: &str, env: &Environment) -> Suggestions {

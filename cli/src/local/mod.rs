@@ -42,6 +42,7 @@ subcommands! {
         #[command(subcommand)]
         Config(platform::ConfigCommand),
         Completion(crate::completion::CompletionArgs),
+        Help(crate::manual::HelpArgs),
         Version(version::VersionArgs),
         #[command(flatten)]
         Other(Box<commands::Command>),

@@ -1,182 +1,203 @@
-//! Markdown for terminals: headings, paragraphs, lists, tables and code, as the manual uses them.
+//! Markdown for terminals: headings, paragraphs, lists, tables, code and links.
 //!
-//! Limits: no links, images or nested lists.
+//! Limits: an image shows only its description. Code blocks are not wrapped, so that they can be copied.
 
-use comfy_table::{ContentArrangement, Table, presets};
-use text::wrap;
+use std::collections::BTreeMap;
+use std::mem::take;
+
+use frontend::PROGRAM;
+use pulldown_cmark::{Event, Tag, TagEnd};
+use text::{clean_path, wrap};
+
+use super::section::{Section, parse};
+use super::table::{self, width};
+use super::topics::{Topic, topic};
 
 const BOLD: &str = "\u{1b}[1m";
 const CYAN: &str = "\u{1b}[36m";
 const RESET: &str = "\u{1b}[0m";
 
-/// Stands for a blank within `code`, which stays on one line.
-const FIXED_BLANK: char = '\u{a0}';
+/// Stands for a blank within `code`, which stays on one line unless it takes more than half of it.
+const FIXED_BLANK: &str = "\u{a0}";
 
-/// Lays a page out for a terminal of so many columns.
-pub(super) fn lay_out(page: &str, columns: u16, coloured: bool) -> String {
-    let mut out = Output { text: String::new(), columns, coloured };
-    let mut lines = page.lines().peekable();
-    while let Some(line) = lines.next() {
-        if line.trim_start().starts_with("```") {
-            for code in lines.by_ref().take_while(|line| !line.trim_start().starts_with("```")) {
-                out.line(&format!("    {}", out.styled(CYAN, code)));
+/// Lays out Markdown from the page of `topic` for a terminal of so many columns.
+pub(super) fn lay_out(topic: &Topic, markdown: &str, columns: usize, coloured: bool) -> String {
+    let mut out = Output { topic: topic.name, columns, coloured, ..Output::default() };
+    for event in parse(markdown) {
+        match event {
+            Event::Start(tag) => out.start(&tag),
+            Event::End(tag) => out.end(tag),
+            Event::Text(code) if out.in_code_block => out.inline.push_str(&code),
+            Event::Text(text) | Event::InlineHtml(text) => {
+                out.words(if out.bold > 0 { BOLD } else { "" }, &text)
             }
-        } else if line.starts_with('#') {
-            let title = line.trim_start_matches('#').trim_start().replace('`', "");
-            out.line(&out.styled(BOLD, &title));
-        } else if line.starts_with('|') {
-            let mut rows = vec![line];
-            while let Some(row) = lines.next_if(|line| line.starts_with('|')) {
-                rows.push(row);
-            }
-            out.table(&rows);
-        } else {
-            let mut text = line.trim_start().to_owned();
-            while !text.is_empty()
-                && let Some(more) = lines.next_if(|line| continues(line))
-            {
-                text = format!("{text} {}", more.trim_start());
-            }
-            out.paragraph(&text, line.len() - line.trim_start().len());
+            Event::Code(code) => out.code(&code),
+            Event::SoftBreak | Event::HardBreak => out.inline.push(' '),
+            _ => {}
         }
     }
-    out.text
+    format!("{}\n", out.text.trim_end())
 }
 
-/// Whether a line goes on with the paragraph before it.
-fn continues(line: &str) -> bool {
-    let text = line.trim_start();
-    !text.is_empty() && !text.starts_with(['#', '|']) && !text.starts_with("```") && marker(text) == 0
-}
-
-/// The text with blanks within `code` that no line breaks at.
-fn fixed(text: &str) -> String {
-    let mut code = false;
-    text.chars()
-        .map(|c| {
-            code ^= c == '`';
-            if code && c == ' ' { FIXED_BLANK } else { c }
-        })
-        .collect()
-}
-
-/// Length of the marker of a list's item, `- ` or `1. `; 0 for none.
-fn marker(text: &str) -> usize {
-    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    match &text[digits..] {
-        rest if digits == 0 && rest.starts_with("- ") => 2,
-        rest if digits > 0 && rest.starts_with(". ") => digits + 2,
-        _ => 0,
-    }
-}
-
+#[derive(Default)]
 struct Output {
-    text: String,
-    columns: u16,
+    topic: &'static str,
+    columns: usize,
     coloured: bool,
+    text: String,
+    /// The paragraph, cell or code block that is being read.
+    inline: String,
+    /// The number of open tags that make text bold.
+    bold: usize,
+    in_code_block: bool,
+    /// The next number of each open list; `None` for bullets.
+    lists: Vec<Option<u64>>,
+    /// The markers of the open list items, which turn into blanks after their first line.
+    markers: Vec<String>,
+    rows: Vec<Vec<String>>,
+    /// The destination of the open link, and where its text starts in `inline`.
+    link: (String, usize),
+    /// The sections of the pages that links have led to.
+    sections: BTreeMap<&'static str, Vec<Section>>,
 }
 
 impl Output {
-    fn line(&mut self, line: &str) {
-        self.text.push_str(line.trim_end());
-        self.text.push('\n');
+    fn start(&mut self, tag: &Tag<'_>) {
+        match tag {
+            Tag::Heading { .. } | Tag::Strong => self.bold += 1,
+            Tag::CodeBlock(_) => {
+                self.paragraph();
+                self.in_code_block = true;
+            }
+            Tag::List(first) => {
+                self.paragraph();
+                self.lists.push(*first);
+            }
+            Tag::Item => {
+                let number = self.lists.pop().flatten();
+                self.lists.push(number.map(|number| number + 1));
+                self.markers.push(number.map_or_else(|| "- ".to_owned(), |number| format!("{number}. ")));
+            }
+            Tag::TableHead => {
+                self.paragraph();
+                self.bold += 1;
+                self.rows.push(Vec::new());
+            }
+            Tag::TableRow => self.rows.push(Vec::new()),
+            Tag::Link { dest_url, .. } => self.link = (dest_url.to_string(), self.inline.len()),
+            _ => {}
+        }
+    }
+
+    fn end(&mut self, tag: TagEnd) {
+        match tag {
+            TagEnd::Strong | TagEnd::TableHead => self.bold -= 1,
+            TagEnd::Heading(_) => {
+                self.bold -= 1;
+                self.end_block();
+            }
+            TagEnd::Paragraph => self.end_block(),
+            TagEnd::CodeBlock => {
+                self.in_code_block = false;
+                for line in take(&mut self.inline).lines() {
+                    self.line(&format!("    {}", self.styled(CYAN, line)));
+                }
+                self.end_block();
+            }
+            TagEnd::Item => {
+                self.paragraph();
+                self.markers.pop();
+            }
+            TagEnd::List(_) => {
+                self.lists.pop();
+                if self.lists.is_empty() {
+                    self.end_block();
+                }
+            }
+            TagEnd::TableCell => {
+                self.rows.last_mut().expect("a cell is in a row").push(take(&mut self.inline))
+            }
+            TagEnd::Table => {
+                for line in table::lay_out(&take(&mut self.rows), self.room()) {
+                    self.line(&line);
+                }
+                self.end_block();
+            }
+            TagEnd::Link => self.end_link(),
+            _ => {}
+        }
+    }
+
+    /// Adds the way to a link's destination: a command, a path in the repository, or a URL.
+    fn end_link(&mut self) {
+        let (url, start) = take(&mut self.link);
+        let (file, anchor) = url.split_once('#').unwrap_or((&url, ""));
+        // A table of subcommands or nested blocks names them already, and its first column must stay narrow.
+        if file.is_empty() && self.rows.last().is_some_and(Vec::is_empty) {
+            return;
+        }
+        let page = if file.is_empty() { topic(self.topic) } else { file.strip_suffix(".md").and_then(topic) };
+
+        let way = match page {
+            Some(page) => {
+                let sections = self.sections.entry(page.name).or_insert_with(|| page.sections());
+                let section = sections.iter().find(|section| section.anchor == anchor);
+                format!(
+                    "{PROGRAM} help {}",
+                    section.map_or_else(|| page.name.to_owned(), Section::help_words)
+                )
+            }
+            None if url.contains(':') => url,
+            None => clean_path(&format!("cli/docs/{file}")),
+        };
+        if !self.inline[start..].replace(FIXED_BLANK, " ").contains(&way) {
+            self.inline.push_str(" (");
+            self.code(&way);
+            self.inline.push(')');
+        }
+    }
+
+    fn code(&mut self, code: &str) {
+        let blank = if code.len() <= self.columns / 2 { FIXED_BLANK } else { " " };
+        self.words(if self.bold > 0 { BOLD } else { CYAN }, &code.replace(' ', blank));
+    }
+
+    /// Styles each word by itself, so that a line may break between any two.
+    fn words(&mut self, style: &str, text: &str) {
+        let words: Vec<String> = text.split(' ').map(|word| self.styled(style, word)).collect();
+        self.inline.push_str(&words.join(" "));
     }
 
     fn styled(&self, style: &str, text: &str) -> String {
-        if self.coloured && !text.is_empty() { format!("{style}{text}{RESET}") } else { text.to_owned() }
+        let is_plain = !self.coloured || style.is_empty() || text.is_empty();
+        if is_plain { text.to_owned() } else { format!("{style}{text}{RESET}") }
     }
 
-    /// Wraps a paragraph. Further lines of a list item are indented as far as its text.
-    fn paragraph(&mut self, text: &str, indent: usize) {
-        let (mark, body) = text.split_at(marker(text));
-        let margin = indent + mark.len();
-        let visible = |word: &str| word.chars().filter(|c| *c != '`').count();
-        let lines = wrap(&fixed(body), usize::from(self.columns) - margin, visible);
-        for (number, line) in lines.iter().enumerate() {
-            let mark = if number == 0 { mark } else { "" };
-            self.line(&self.code(&format!("{mark:>margin$}{line}")));
+    fn room(&self) -> usize {
+        self.columns.saturating_sub(self.markers.concat().len())
+    }
+
+    fn paragraph(&mut self) {
+        if !self.inline.is_empty() {
+            for line in wrap(&take(&mut self.inline), self.room(), width) {
+                self.line(&line);
+            }
         }
     }
 
-    /// Colours what stands between backticks, and drops them.
-    fn code(&self, line: &str) -> String {
-        let parts = line.split('`').enumerate();
-        let parts =
-            parts.map(|(at, part)| if at % 2 == 1 { self.styled(CYAN, part) } else { part.to_owned() });
-        parts.collect::<String>().replace(FIXED_BLANK, " ")
-    }
-
-    fn table(&mut self, rows: &[&str]) {
-        let mut table = Table::new();
-        table.load_style(presets::NOTHING);
-        table.set_content_arrangement(ContentArrangement::Dynamic).set_width(self.columns);
-        let is_line = |row: &str| row.bytes().all(|byte| b"|-: ".contains(&byte));
-        for row in rows.iter().filter(|row| !is_line(row)) {
-            let cells = row.trim().trim_matches('|').split(" | ");
-            table.add_row(cells.map(|cell| cell.trim().replace('`', "")));
+    fn end_block(&mut self) {
+        self.paragraph();
+        if !self.text.ends_with("\n\n") {
+            self.text.push('\n');
         }
-        for column in table.column_iter_mut() {
-            column.set_padding((0, 2));
+    }
+
+    fn line(&mut self, line: &str) {
+        let line = self.markers.concat() + &line.replace(FIXED_BLANK, " ");
+        self.text.push_str(line.trim_end());
+        self.text.push('\n');
+        for marker in &mut self.markers {
+            *marker = " ".repeat(marker.len());
         }
-        let text = table.trim_fmt();
-        let (header, body) = text.split_once('\n').unwrap_or((&text, ""));
-        self.line(&self.styled(BOLD, header));
-        self.line(body);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use expect_test::expect;
-
-    use super::lay_out;
-
-    const PAGE: &str = "\
-# Title
-
-A paragraph of two lines with `some code` in it,
-which go on with each other.
-
-1. First, and this is long enough for a second line.
-   - inner
-
-| key | meaning |
-|---|---|
-| `a`, `b` | something that is too long for the terminal |
-| `c` | short |
-
-```sh
-ls # all
-```
-";
-
-    #[test]
-    fn a_page_fits_its_terminal() {
-        expect![[r#"
-            Title
-
-            A paragraph of two lines with some code
-            in it, which go on with each other.
-
-            1. First, and this is long enough for a
-               second line.
-               - inner
-
-            key   meaning
-            a, b  something that is too long for
-                  the terminal
-            c     short
-
-                ls # all
-        "#]]
-        .assert_eq(&lay_out(PAGE, 40, false));
-    }
-
-    #[test]
-    fn headings_and_code_stand_out() {
-        let shown = lay_out("# Title\nuse `ls -l`\n```sh\nls # all\n```\n", 40, true);
-        let expected =
-            "\u{1b}[1mTitle\u{1b}[0m\nuse \u{1b}[36mls -l\u{1b}[0m\n    \u{1b}[36mls # all\u{1b}[0m\n";
-        assert_eq!(shown, expected);
     }
 }

@@ -15,13 +15,13 @@ const PAGER: &str = "less -FRX";
 const WIDEST: u16 = 110;
 const NARROWEST: u16 = 60;
 
-/// Shows a page.
-pub(crate) fn show(topic: &Topic, ui: &Ui, env: &Environment) {
+/// Shows a page, or a part of it.
+pub(super) fn show(topic: &Topic, markdown: &str, ui: &Ui, env: &Environment) {
     if !ui.is_terminal() {
-        return ui.print(topic.text.trim_end());
+        return ui.print(markdown.trim_end());
     }
     let columns = os::terminal::size().map_or(80, |size| size.columns).clamp(NARROWEST, WIDEST);
-    let text = lay_out(topic.text, columns, env.get("NO_COLOR").is_none());
+    let text = lay_out(topic, markdown, columns.into(), env.get("NO_COLOR").is_none());
     if page(&text, env).is_none() {
         ui.print(text.trim_end());
     }

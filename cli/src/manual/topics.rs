@@ -1,187 +1,99 @@
 //! Topics of the manual, one page each.
 
 use frontend::PROGRAM;
-use text::nearest_name;
 
 /// One page of the manual.
-pub(crate) struct Topic {
+pub(super) struct Topic {
     /// The word that asks for it.
-    pub(crate) name: &'static str,
+    pub(super) name: &'static str,
     /// A one-line summary.
-    pub(crate) about: &'static str,
+    pub(super) about: &'static str,
     /// The page, in Markdown.
     pub(super) text: &'static str,
 }
 
-/// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 29] = [
-    Topic {
-        name: "getting-started",
-        about: "A cluster on this machine, a first job, and the commands of every day",
-        text: include_str!("../../docs/getting-started.md"),
-    },
-    Topic {
-        name: "development",
-        about: "An app of several parts on a laptop: logs, watching files, keeping data",
-        text: include_str!("../../docs/development.md"),
-    },
-    Topic {
-        name: "platforms",
-        about: "Linux, macOS, Windows and the static program: what runs where",
-        text: include_str!("../../docs/platforms.md"),
-    },
-    Topic {
-        name: "job-files",
-        about: "What a job file may say",
-        text: include_str!("../../docs/job-files.md"),
-    },
-    Topic {
-        name: "batch",
-        about: "Waiting for results, schedules, concurrency limits, and stopping many jobs",
-        text: include_str!("../../docs/batch.md"),
-    },
-    Topic {
-        name: "queue",
-        about: "Who goes next: gangs, holds for large jobs, and fair shares between teams",
-        text: include_str!("../../docs/queue.md"),
-    },
-    Topic {
-        name: "rebalancing",
-        about: "Moving what runs: to free nodes, repair spreads, or make room for a job",
-        text: include_str!("../../docs/rebalancing.md"),
-    },
-    Topic {
-        name: "dependencies",
-        about: "Start order and pipelines with depends_on",
-        text: include_str!("../../docs/dependencies.md"),
-    },
-    Topic {
-        name: "scripting",
-        about: "JSON from every command, kinds of errors, and exit codes",
-        text: include_str!("../../docs/scripting.md"),
-    },
-    Topic {
-        name: "api",
-        about: "The HTTP API: OpenAPI, pages, blocking queries, errors and limits",
-        text: include_str!("../../docs/api.md"),
-    },
-    Topic {
-        name: "gpus",
-        about: "Asking for cards and shares of them, packing, and simulating a fleet",
-        text: include_str!("../../docs/gpus.md"),
-    },
-    Topic {
-        name: "drivers",
-        about: "What can run a task, and the keys of its config",
-        text: include_str!("../../docs/drivers.md"),
-    },
-    Topic {
-        name: "secrets",
-        about: "Passwords, credentials and certificates from Vault or OpenBao",
-        text: include_str!("../../docs/secrets.md"),
-    },
-    Topic {
-        name: "networking",
-        about: "Ports, health, names and the service mesh, with nothing else installed",
-        text: include_str!("../../docs/networking.md"),
-    },
-    Topic {
-        name: "history",
-        about: "What happened and who did it, usage over time, and rolling restarts",
-        text: include_str!("../../docs/history.md"),
-    },
-    Topic {
-        name: "consul",
-        about: "Services, keys and tokens of Consul, and agents that find each other there",
-        text: include_str!("../../docs/consul.md"),
-    },
-    Topic {
-        name: "storage",
-        about: "Volumes that follow their jobs: CSI plugins, snapshots, failures",
-        text: include_str!("../../docs/storage.md"),
-    },
-    Topic {
-        name: "sharing",
-        about: "Several teams on one cluster: namespaces, quotas, policies and logins",
-        text: include_str!("../../docs/sharing.md"),
-    },
-    Topic {
-        name: "explaining",
-        about: "Why something runs where it does or not at all, and what would happen if",
-        text: include_str!("../../docs/explaining.md"),
-    },
-    Topic {
-        name: "web",
-        about: "The same in a browser: jobs, logs, clients, and what needs attention",
-        text: include_str!("../../docs/web.md"),
-    },
-    Topic {
-        name: "remote",
-        about: "Clusters by name, and sessions over QUIC that survive a bad network",
-        text: include_str!("../../docs/remote.md"),
-    },
-    Topic {
-        name: "shells",
-        about: "Tab completion in bash, zsh and fish",
-        text: include_str!("../../docs/shells.md"),
-    },
-    Topic {
-        name: "configuration",
-        about: "The keys of an agent's configuration",
-        text: include_str!("../../docs/configuration.md"),
-    },
-    Topic {
-        name: "production",
-        about: "A cluster that people rely on: start, back up, restore, recover, upgrade, watch",
-        text: include_str!("../../docs/production.md"),
-    },
-    Topic {
-        name: "hosts",
-        about: "Preparing a host: firewall, addresses, Docker, systemd, clocks, and conditions",
-        text: include_str!("../../docs/hosts.md"),
-    },
-    Topic {
-        name: "troubleshooting",
-        about: "From a symptom to its cause: network, leader, certificates, clients, damaged data",
-        text: include_str!("../../docs/troubleshooting.md"),
-    },
-    Topic {
-        name: "performance",
-        about: "Figures, how to measure your own, and the settings that matter",
-        text: include_str!("../../docs/performance.md"),
-    },
-    Topic {
-        name: "moving",
-        about: "Coming from Nomad: what to do in which order",
-        text: include_str!("../../docs/moving.md"),
-    },
-    Topic {
-        name: "differences",
-        about: "What works in another way than in Nomad, and why",
-        text: include_str!("../../docs/differences.md"),
-    },
+macro_rules! topic {
+    ($name:literal, $about:literal) => {
+        Topic { name: $name, about: $about, text: include_str!(concat!("../../docs/", $name, ".md")) }
+    };
+}
+
+/// The parts of the manual, each with its pages in the order in which somebody new needs them.
+pub(super) const PARTS: [(&str, &[Topic]); 3] =
+    [("Guides", GUIDES), ("Operations", OPERATIONS), ("Reference", REFERENCE)];
+
+const GUIDES: &[Topic] = &[
+    topic!("getting-started", "A cluster on this machine, a first job, and the commands of every day"),
+    topic!("examples", "Complete jobs to copy: web services, a database, cron, pipelines and more"),
+    topic!("development", "An app of several parts on a laptop: logs, watching files, keeping data"),
+    topic!("job-files", "Writing a job: groups, tasks, services, templates and updates"),
+    topic!("drivers", "What can run a task, and the keys of its config"),
+    topic!("networking", "Ports, health, names and the service mesh, with nothing else installed"),
+    topic!("storage", "Volumes that follow their jobs: CSI plugins, snapshots, failures"),
+    topic!("secrets", "Passwords, credentials and certificates from Vault or OpenBao"),
+    topic!("consul", "Services, keys and tokens of Consul, and agents that find each other there"),
+    topic!("batch", "Waiting for results, schedules, concurrency limits, and stopping many jobs"),
+    topic!("dependencies", "Start order and pipelines with depends_on"),
+    topic!("queue", "Who goes next: gangs, holds for large jobs, and fair shares between teams"),
+    topic!("gpus", "Asking for cards and shares of them, packing, and simulating a fleet"),
+    topic!("explaining", "Why something runs where it does or not at all, and what would happen if"),
+    topic!("web", "The same in a browser: jobs, logs, clients, and what needs attention"),
+    topic!("remote", "Clusters by name, and sessions over QUIC that survive a bad network"),
+    topic!("scripting", "JSON from every command, kinds of errors, and exit codes"),
+    topic!("shells", "Tab completion in bash, zsh and fish"),
+    topic!("moving", "Coming from Nomad: what to do in which order"),
 ];
+
+const OPERATIONS: &[Topic] = &[
+    topic!("production", "A cluster that people rely on: start, back up, restore, recover, watch"),
+    topic!("hosts", "Preparing a host: firewall, addresses, Docker, systemd, clocks, and conditions"),
+    topic!("upgrading", "Moving a cluster to a new version, and what prevents a downgrade"),
+    topic!("sharing", "Several teams on one cluster: namespaces, quotas, policies and logins"),
+    topic!("sign-on", "Single sign-on with OIDC or JWT: auth methods, binding rules and login"),
+    topic!("history", "What happened and who did it, usage over time, and rolling restarts"),
+    topic!("rebalancing", "Moving what runs: to free nodes, repair spreads, or make room for a job"),
+    topic!(
+        "troubleshooting",
+        "From a symptom to its cause: network, leader, certificates, clients, damaged data"
+    ),
+    topic!("performance", "Figures, how to measure your own, and the settings that matter"),
+];
+
+const REFERENCE: &[Topic] = &[
+    topic!("job-reference", "Every block and key of a job file"),
+    topic!("driver-reference", "Every key of each driver's config"),
+    topic!("environment", "The variables that a task gets, and ${...} interpolation"),
+    topic!("functions", "Every function of job files and templates"),
+    topic!("commands", "Every command, with its arguments and flags"),
+    topic!("configuration", "The keys of an agent's configuration"),
+    topic!("api", "The HTTP API: OpenAPI, pages, blocking queries, errors and limits"),
+    topic!("metrics", "Every metric, with its type, unit and labels"),
+    topic!("platforms", "Linux, macOS, Windows and the static program: what runs where"),
+    topic!("differences", "What works in another way than in Nomad, and why"),
+];
+
+/// Returns every page.
+pub(super) fn topics() -> impl Iterator<Item = &'static Topic> {
+    PARTS.into_iter().flat_map(|(_, topics)| topics)
+}
 
 /// Returns the page of a topic.
 #[must_use]
-pub(crate) fn topic(name: &str) -> Option<&'static Topic> {
-    TOPICS.iter().find(|topic| topic.name == name)
+pub(super) fn topic(name: &str) -> Option<&'static Topic> {
+    topics().find(|topic| topic.name == name)
 }
 
 /// Lists the topics as the help of the program does.
 #[must_use]
 pub(crate) fn list() -> String {
-    let width = TOPICS.iter().map(|topic| topic.name.len()).max().unwrap_or(0);
-    let lines = TOPICS.iter().map(|topic| format!("    {:width$}    {}", topic.name, topic.about));
-    format!("Manual ({PROGRAM} help <topic>):\n{}", lines.collect::<Vec<_>>().join("\n"))
-}
-
-/// Says that there is no such topic or command.
-#[must_use]
-pub(crate) fn unknown(words: &[String], commands: &clap::Command) -> String {
-    let name = words.join(" ");
-    let names = TOPICS.iter().map(|topic| topic.name);
-    let near = nearest_name(&name, names.chain(commands.get_subcommands().map(clap::Command::get_name)));
-    let near = near.map(|near| format!(" Did you mean \"{near}\"?")).unwrap_or_default();
-    format!("There is no topic or command \"{name}\".{near}\n\n{}", list())
+    let width = topics().map(|topic| topic.name.len()).max().unwrap_or(0);
+    let mut text = format!("Manual ({PROGRAM} help <topic>):");
+    for (part, topics) in PARTS {
+        text.push_str(&format!("\n  {part}\n"));
+        text.extend(topics.iter().map(|topic| format!("    {:width$}    {}\n", topic.name, topic.about)));
+    }
+    format!(
+        "{text}\n'{PROGRAM} help job.group.update' shows one block of a job file.\n\
+        '{PROGRAM} help -search <words>' searches the manual."
+    )
 }
