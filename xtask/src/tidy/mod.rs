@@ -3,6 +3,7 @@
 //! Limits: it compiles nothing. It reads the files that git tracks or would track.
 
 mod circles;
+mod links;
 mod manifest;
 mod platforms;
 mod source;
@@ -13,6 +14,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 
+use crate::markdown::is_markdown;
 use crate::run::root;
 
 /// A rule that a file breaks.
@@ -28,11 +30,11 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Checks every Rust file and manifest.
+/// Checks every Rust file, manifest and Markdown file.
 pub(crate) fn tidy() -> Result<()> {
     let mut findings = Vec::new();
     let files = tracked_files()?;
-    let mut sources = Vec::new();
+    let (mut sources, mut pages) = (Vec::new(), Vec::new());
     for path in &files {
         let read = || std::fs::read_to_string(root().join(path)).with_context(|| path.display().to_string());
         if path.extension().is_some_and(|extension| extension == "rs") {
@@ -42,8 +44,11 @@ pub(crate) fn tidy() -> Result<()> {
             sources.push((path.clone(), text));
         } else if path.file_name().is_some_and(|name| name == "Cargo.toml") {
             manifest::check(path, &read()?, &mut findings);
+        } else if is_markdown(path) {
+            pages.push((path.clone(), read()?));
         }
     }
+    links::check(&pages, &files, &mut findings);
     for folder in circles::CRATES {
         circles::check(Path::new(folder), &sources, &mut findings);
     }
