@@ -9,6 +9,8 @@ pub struct Field {
     pub kind: Kind,
     /// Whether it must be given.
     pub required: bool,
+    /// Its sentence in the manual's reference, which every key of a task has.
+    pub doc: &'static str,
 }
 
 /// The keys of one driver, as the manual lists them.
@@ -52,12 +54,18 @@ impl Field {
     /// A key that may be left out.
     #[must_use]
     pub const fn optional(name: &'static str, kind: Kind) -> Self {
-        Self { name, kind, required: false }
+        Self { name, kind, required: false, doc: "" }
     }
 
     /// A key that must be given.
     #[must_use]
     pub const fn required(name: &'static str, kind: Kind) -> Self {
-        Self { name, kind, required: true }
+        Self { name, kind, required: true, doc: "" }
+    }
+
+    /// Gives the key its sentence.
+    #[must_use]
+    pub const fn doc(self, doc: &'static str) -> Self {
+        Self { doc, ..self }
     }
 }

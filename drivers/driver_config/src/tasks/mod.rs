@@ -10,17 +10,19 @@ pub mod raw_exec;
 
 use crate::Field;
 
+/// The built-in drivers with their keys.
+pub static DRIVERS: [(&str, &[Field]); 7] = [
+    ("docker", docker::FIELDS),
+    ("podman", podman::FIELDS),
+    ("exec", exec::FIELDS),
+    ("java", java::FIELDS),
+    ("raw_exec", raw_exec::FIELDS),
+    ("qemu", qemu::FIELDS),
+    ("mock_driver", &mock::FIELDS),
+];
+
 /// Returns the keys of a built-in driver.
 #[must_use]
 pub fn fields_of(driver: &str) -> Option<&'static [Field]> {
-    Some(match driver {
-        "docker" => docker::FIELDS,
-        "exec" => exec::FIELDS,
-        "java" => java::FIELDS,
-        "mock_driver" => &mock::FIELDS,
-        "podman" => podman::FIELDS,
-        "qemu" => qemu::FIELDS,
-        "raw_exec" => raw_exec::FIELDS,
-        _ => return None,
-    })
+    DRIVERS.iter().find(|(name, _)| *name == driver).map(|(_, fields)| *fields)
 }
