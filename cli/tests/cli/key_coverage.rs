@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use driver::config::{Field, Kind};
+use model::BlockSchema;
 
 const DRIVERS: [&str; 3] = ["docker", "exec", "raw_exec"];
 
@@ -34,7 +35,7 @@ enum Evidence {
 #[test]
 fn every_key_is_covered_and_every_covered_key_exists() {
     let mut known = BTreeSet::new();
-    add_job_keys(&[], "job", &mut known);
+    add_job_keys("job", BlockSchema::job(), &mut known);
     for name in DRIVERS {
         let row = client::DRIVERS.iter().find(|row| row.keys.driver == name).unwrap();
         add_driver_keys(name, row.keys.task, &mut known);
@@ -78,32 +79,18 @@ fn mentioning_a_key_does_not_set_it() {
     assert!(!sets_key("restart {}\n# delay = 1\nobserve delay true", "restart.delay"));
 }
 
-/// Adds the keys of a block and of those within it. Returns false if `block` is an attribute or has free-form content.
-fn add_job_keys(parents: &[&str], block: &str, keys: &mut BTreeSet<String>) -> bool {
-    // A task's `scaling` block accepts this label, and other labelled blocks accept any.
-    for header in [block.to_owned(), format!("{block} \"cpu\"")] {
-        let headers = [parents, &[header.as_str()]].concat();
-        let Some(names) = accepted_names(&headers) else { continue };
-
-        for name in names {
-            let key = format!("{block}.{name}");
-            if OPAQUE_BLOCKS.contains(&key.as_str()) || !add_job_keys(&headers, &name, keys) {
-                keys.insert(key);
-            }
+/// Adds the keys of a block and of those within it.
+fn add_job_keys(name: &str, block: BlockSchema, keys: &mut BTreeSet<String>) {
+    for (key, field) in block.keys() {
+        let path = format!("{name}.{}", key.name);
+        if let Some(inner) = BlockSchema::of(field)
+            && !OPAQUE_BLOCKS.contains(&path.as_str())
+        {
+            add_job_keys(key.name, inner, keys);
+        } else {
+            keys.insert(path);
         }
-        return true;
     }
-    false
-}
-
-/// Asks the decoder, which is the only schema, what the innermost block accepts: it lists that when it meets an unknown name.
-fn accepted_names(headers: &[&str]) -> Option<Vec<String>> {
-    let text = format!("{} {{\nzzzzzzzzzzzz = 1\n{}", headers.join(" {\n"), "}\n".repeat(headers.len()));
-    let diagnostics = jobspec::parse_text(text, String::new(), 0).err()?;
-
-    let mut helps = diagnostics.items().iter().filter_map(|diagnostic| diagnostic.help.as_deref());
-    let names = helps.find_map(|help| help.strip_prefix("expected one of: "))?;
-    Some(names.split(", ").map(str::to_owned).collect())
 }
 
 fn add_driver_keys(prefix: &str, fields: &[Field], keys: &mut BTreeSet<String>) {

@@ -18,7 +18,7 @@ use hcl2::variables::{
 };
 use model::JobDraft;
 
-use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
+use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, split_file};
 
 /// An accepted job file.
 #[derive(Clone, Debug)]
@@ -157,7 +157,7 @@ impl Parse<'_> {
 impl Decoder<'_> {
     /// Decodes the job block if it has exactly its name as label.
     fn job(&self, instance: &Instance<'_>) -> Option<JobDraft> {
-        self.check_instance(instance, "job", &["name"]).then(|| self.decode_labelled(instance, job))
+        self.check_instance(instance, "job", &["name"]).then(|| self.draft(instance))
     }
 }
 

@@ -11,7 +11,7 @@
 //! The decision is made once. An allocation that is stopped before counts as unhealthy. Unless the group says `health_check = "task_states"`, it settles only while the checks
 //! of its services pass.
 
-use model::{Migrate, Nanos, Now, Timestamp, Update, Uptime};
+use model::{Migrate, MigrateHealth, Nanos, Now, Timestamp, Update, UpdateHealth, Uptime};
 
 /// The facts that an allocation's health depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,8 +53,8 @@ impl From<&Update> for HealthRules {
         Self {
             min_healthy: update.min_healthy_time,
             deadline: update.healthy_deadline,
-            manual: update.health_check == "manual",
-            with_checks: update.health_check != "task_states",
+            manual: update.health_check == UpdateHealth::Manual,
+            with_checks: update.health_check != UpdateHealth::TaskStates,
         }
     }
 }
@@ -65,7 +65,7 @@ impl From<&Migrate> for HealthRules {
             min_healthy: migrate.min_healthy_time,
             deadline: migrate.healthy_deadline,
             manual: false,
-            with_checks: migrate.health_check != "task_states",
+            with_checks: migrate.health_check != MigrateHealth::TaskStates,
         }
     }
 }

@@ -5,7 +5,7 @@
 //!  stop:  leader ▶ main and what prepares ▶ sidecars ▶ then poststop runs to its end
 //! ```
 
-use model::{RunState, Task, TaskState};
+use model::{LifecycleHook, RunState, Task, TaskState};
 
 /// The phase in which a task runs, relative to the others of its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,14 +29,14 @@ impl Phase {
     #[must_use]
     pub fn of(task: &Task) -> Self {
         let Some(lifecycle) = &task.lifecycle else { return Self::Main };
-        match (lifecycle.hook.as_str(), lifecycle.sidecar) {
-            ("prestart", false) => Self::Prestart,
-            ("prestart", true) => Self::PrestartSidecar,
-            ("poststart", false) => Self::Poststart,
-            ("poststart", true) => Self::PoststartSidecar,
-            ("poststop", _) => Self::Poststop,
+        match (lifecycle.hook.known(), lifecycle.sidecar) {
+            (Some(LifecycleHook::Prestart), false) => Self::Prestart,
+            (Some(LifecycleHook::Prestart), true) => Self::PrestartSidecar,
+            (Some(LifecycleHook::Poststart), false) => Self::Poststart,
+            (Some(LifecycleHook::Poststart), true) => Self::PoststartSidecar,
+            (Some(LifecycleHook::Poststop), _) => Self::Poststop,
             // Validation refuses other words.
-            (_, _) => Self::Main,
+            (None, _) => Self::Main,
         }
     }
 

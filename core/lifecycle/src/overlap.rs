@@ -2,7 +2,7 @@
 //!
 //! The client decides this, because the servers may have given up or forgotten an allocation whose process is still writing.
 
-use model::{Job, VolumeRequest};
+use model::{Job, VolumeRequest, VolumeType};
 
 /// The instance of a group that an allocation runs.
 #[derive(Debug, Clone, Copy)]
@@ -31,6 +31,6 @@ impl Instance<'_> {
 
     fn host_volumes(&self) -> impl Iterator<Item = &VolumeRequest> {
         let all = self.job.group(self.group).into_iter().flat_map(|group| group.volumes.values());
-        all.filter(|request| request.volume_type != "csi")
+        all.filter(|request| request.volume_type != VolumeType::Csi)
     }
 }

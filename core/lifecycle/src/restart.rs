@@ -5,7 +5,7 @@
 //! Limits: a task is restarted at most `attempts` times in a window; up to a quarter is added to `delay`, so
 //! that tasks that failed together do not start together.
 
-use model::{Name, Nanos, Now, Restart, Timestamp, splitmix};
+use model::{Name, Nanos, Now, Restart, RestartMode, Timestamp, splitmix};
 
 /// The way a task ended, which decides whether it restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,7 +91,7 @@ impl RestartTracker {
             Ended::Unrecoverable => return Verdict::Fail { reason: Name::from("Error was unrecoverable") },
             Ended::Success | Ended::Failure | Ended::StartFailed => {}
         }
-        if self.policy.attempts <= 0 && self.policy.mode != "delay" {
+        if self.policy.attempts <= 0 && self.policy.mode != RestartMode::Delay {
             return Verdict::Fail { reason: Name::from("Policy allows no restarts") };
         }
         if self.window.take_if(|start| now.uptime.since(start.uptime) > self.policy.interval).is_some() {
@@ -103,7 +103,7 @@ impl RestartTracker {
             let delay = self.jitter(self.policy.delay);
             return Verdict::Restart { delay, reason: Name::from("Restart within policy") };
         }
-        if self.policy.mode != "delay" {
+        if self.policy.mode != RestartMode::Delay {
             let reason = Name::from(format!(
                 "Exceeded allowed attempts {} in interval {} and mode is \"{}\"",
                 self.policy.attempts, self.policy.interval, self.policy.mode

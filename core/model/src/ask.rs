@@ -1,6 +1,6 @@
 //! Resources that one allocation of a group asks of its node, all tasks taken together.
 
-use crate::{Exclusive, Lifecycle, Task, TaskGroup};
+use crate::{Exclusive, Lifecycle, LifecycleHook, Task, TaskGroup};
 
 /// The ask of one allocation in the dimensions that are plain numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -28,14 +28,14 @@ enum Phase {
 
 fn phase(task: &Task) -> Phase {
     match &task.lifecycle {
-        Some(Lifecycle { hook, sidecar }) if hook == "prestart" => {
+        Some(Lifecycle { hook, sidecar }) if *hook == LifecycleHook::Prestart => {
             if *sidecar {
                 Phase::PrestartSidecar
             } else {
                 Phase::PrestartEphemeral
             }
         }
-        Some(Lifecycle { hook, .. }) if hook == "poststop" => Phase::Poststop,
+        Some(Lifecycle { hook, .. }) if *hook == LifecycleHook::Poststop => Phase::Poststop,
         Some(_) | None => Phase::Main,
     }
 }

@@ -73,7 +73,7 @@ pub use signed::*;
 pub use usage::*;
 pub use variable::*;
 pub use volume::*;
-pub use word::ParseWordError;
+pub use word::{ParseWordError, Word};
 
 /// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
 pub const COMPATIBLE_WITH: &str = "2.0.5";

@@ -1,5 +1,14 @@
 //! Enums whose values are words of the API.
 
+/// An enum whose variants are words.
+pub trait Word: Copy + Eq + std::str::FromStr + 'static {
+    /// Every word, in declaration order.
+    const WORDS: &'static [&'static str];
+
+    /// The word of this value.
+    fn word(self) -> &'static str;
+}
+
 /// Declares an enum whose variants are words: `as_str`, `FromStr`, `Display`, and serde by word.
 macro_rules! words {
     ($(#[doc = $doc:literal])* $name:ident { $( $(#[doc = $vdoc:literal])* $variant:ident = $word:literal ),* $(,)? }) => {
@@ -15,6 +24,14 @@ macro_rules! words {
             #[must_use]
             pub const fn as_str(self) -> &'static str {
                 match self { $( Self::$variant => $word, )* }
+            }
+        }
+
+        impl $crate::Word for $name {
+            const WORDS: &'static [&'static str] = &[ $( $word, )* ];
+
+            fn word(self) -> &'static str {
+                self.as_str()
             }
         }
 

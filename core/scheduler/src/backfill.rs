@@ -1,9 +1,7 @@
 //! Work that has started on held capacity because it ends in time keeps that promise through later versions of its job.
 
-use model::{Alloc, Job, Precedence, Timestamp};
+use model::{Alloc, Job, Precedence, Timestamp, needs_replacement};
 use state::State;
-
-use crate::reconcile::needs_replacement;
 
 /// Whether an allocation that backfills would delay the holder with the `max_run_duration` that an update in place to `job` gives it.
 #[must_use]

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use model::{Alloc, AllocId, Job, Node, NodeId, Share, TaskGroup, VolumeRequest};
+use model::{Alloc, AllocId, Job, Node, NodeId, Share, TaskGroup, VolumeRequest, VolumeType};
 use state::State;
 use state::columns::{CHUNK, FreeDevices, Room};
 use state::tables::CsiTable;
@@ -93,7 +93,7 @@ pub(crate) fn asks_exclusive(group: &TaskGroup) -> bool {
 
 /// Whether a group asks for volumes of its hosts.
 pub(crate) fn asks_host_volume(group: &TaskGroup) -> bool {
-    group.volumes.values().any(|ask| ask.volume_type == "host")
+    group.volumes.values().any(|ask| ask.volume_type == VolumeType::Host)
 }
 
 /// Whether a group wants a host volume for itself.

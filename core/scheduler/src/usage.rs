@@ -2,7 +2,7 @@
 //!
 //! A stand-in for the node columns of the state: one module, so that they can replace it.
 
-use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, Share, TaskGroup};
+use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, Share, TaskGroup, VolumeType};
 use smallvec::SmallVec;
 
 /// The resources that one allocation holds, or would hold.
@@ -166,7 +166,7 @@ impl NodeUse {
             }
         }
         let asked = claim.group.into_iter().flat_map(|group| group.volumes.values());
-        self.volumes.extend(asked.filter(|ask| ask.volume_type == "host").map(|ask| UsedVolume {
+        self.volumes.extend(asked.filter(|ask| ask.volume_type == VolumeType::Host).map(|ask| UsedVolume {
             source: Name::from(&*ask.source_of(claim.index)),
             exclusive: ask.is_exclusive(),
             alloc: claim.id,
@@ -250,7 +250,7 @@ impl NodeUse {
 
     /// Whether others have a host volume that a group asks for, and either side wants it for itself.
     pub(crate) fn keeps_volume_from(&self, group: &TaskGroup, index: u32) -> bool {
-        let mut asked = group.volumes.values().filter(|ask| ask.volume_type == "host");
+        let mut asked = group.volumes.values().filter(|ask| ask.volume_type == VolumeType::Host);
         asked.any(|ask| {
             let source = ask.source_of(index);
             let same = self.volumes.iter().filter(|used| *used.source == *source);

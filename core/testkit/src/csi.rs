@@ -31,7 +31,7 @@ pub fn with_csi_plugin(mut node: Node) -> Node {
 pub fn asking_csi(mut job: Job, source: &str, access_mode: &str) -> Job {
     let ask = VolumeRequest {
         name: source.to_owned(),
-        volume_type: "csi".to_owned(),
+        volume_type: "csi".into(),
         source: source.to_owned(),
         access_mode: access_mode.to_owned(),
         attachment_mode: "file-system".to_owned(),

@@ -9,7 +9,7 @@ pub fn job(id: &str) -> Job {
     let mut web = group("web", 1);
     web.update = Some(Update {
         max_parallel: 1,
-        health_check: "checks".to_owned(),
+        health_check: "checks".into(),
         min_healthy_time: Nanos::from_secs(10),
         healthy_deadline: Nanos::from_mins(5),
         progress_deadline: Nanos::from_mins(10),
@@ -17,7 +17,7 @@ pub fn job(id: &str) -> Job {
     });
     web.reschedule = Some(Reschedule {
         delay: Nanos::from_secs(30),
-        delay_function: "exponential".to_owned(),
+        delay_function: "exponential".into(),
         max_delay: Nanos::from_mins(60),
         unlimited: true,
         ..Reschedule::default()
@@ -33,7 +33,7 @@ pub fn batch_job(id: &str) -> Job {
         attempts: 1,
         interval: Nanos::from_mins(24 * 60),
         delay: Nanos::from_secs(5),
-        delay_function: "constant".to_owned(),
+        delay_function: "constant".into(),
         ..Reschedule::default()
     });
     of_type("batch", id, web)
@@ -51,7 +51,7 @@ fn of_type(job_type: &str, id: &str, group: TaskGroup) -> Job {
         namespace: "default".to_owned(),
         id: id.to_owned(),
         name: id.to_owned(),
-        job_type: job_type.to_owned(),
+        job_type: job_type.into(),
         priority: 50,
         datacenters: vec!["*".to_owned()],
         node_pool: "default".to_owned(),
@@ -72,7 +72,7 @@ pub fn group(name: &str, count: i64) -> TaskGroup {
             attempts: 2,
             interval: Nanos::from_mins(30),
             delay: Nanos::from_secs(15),
-            mode: "fail".to_owned(),
+            mode: "fail".into(),
             ..Restart::default()
         }),
         ephemeral_disk: Some(EphemeralDisk { size_mb: 300, ..EphemeralDisk::default() }),

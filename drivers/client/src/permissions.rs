@@ -10,7 +10,7 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use driver::{Driver, FsIsolation, TaskConfig, TaskDirs};
-use model::{AllocId, TaskEventKind, TaskGroup};
+use model::{AllocId, TaskEventKind, TaskGroup, VolumeType};
 use sandbox::acl::{self, User};
 use sandbox::proc_stat::ProcStat;
 
@@ -127,7 +127,7 @@ fn close_volumes(dir: &Path, users: &[User]) -> io::Result<()> {
 }
 
 fn has_host_volumes(group: &TaskGroup) -> bool {
-    group.volumes.values().any(|volume| volume.volume_type != "csi")
+    group.volumes.values().any(|volume| volume.volume_type != VolumeType::Csi)
 }
 
 fn names_in(dir: &Path) -> impl Iterator<Item = String> {

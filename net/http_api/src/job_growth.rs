@@ -4,6 +4,7 @@
 //! free-form value. One long text and many short items thus multiply to gigabytes.
 //! Limits: the sums are upper bounds, which usual jobs stay far below.
 
+use model::document::Choice;
 use model::{JobDraft, ServiceDraft};
 use serde_json::Value;
 
@@ -16,23 +17,24 @@ const FIELD_BYTES: usize = 128;
 /// Refuses a draft whose defaults would copy too much text.
 pub(crate) fn check_defaults(job: &JobDraft) -> Result<(), ApiError> {
     let job_text = Inherited::default().with([
-        job.id.as_ref(),
-        job.name.as_ref(),
-        job.namespace.as_ref(),
-        job.update.as_ref().and_then(|update| update.health_check.as_ref()),
-        job.migrate.as_ref().and_then(|migrate| migrate.health_check.as_ref()),
-        job.reschedule.as_ref().and_then(|reschedule| reschedule.delay_function.as_ref()),
+        job.id.as_deref(),
+        job.name.as_deref(),
+        job.namespace.as_deref(),
+        job.update.as_ref().and_then(|update| update.health_check.as_ref()).map(Choice::as_str),
+        job.migrate.as_ref().and_then(|migrate| migrate.health_check.as_ref()).map(Choice::as_str),
+        job.reschedule.as_ref().and_then(|reschedule| reschedule.delay_function.as_ref()).map(Choice::as_str),
     ]);
 
     let mut growth = Growth { bytes: 0, cause: "filling in its defaults" };
     for group in job.task_groups.iter().flatten() {
-        let restart_mode = group.restart.as_ref().and_then(|restart| restart.mode.as_ref());
-        let group_text = job_text.with([group.name.as_ref(), restart_mode]);
+        let restart_mode =
+            group.restart.as_ref().and_then(|restart| restart.mode.as_ref()).map(Choice::as_str);
+        let group_text = job_text.with([group.name.as_deref(), restart_mode]);
         growth.add(group_text.bytes)?;
         growth.add_services(group.services.as_deref(), group_text)?;
 
         for task in group.tasks.iter().flatten() {
-            let task_text = group_text.with([task.name.as_ref()]);
+            let task_text = group_text.with([task.name.as_deref()]);
             growth.add(task_text.bytes * (1 + task.scaling_policies.as_ref().map_or(0, Vec::len)))?;
             growth.add_services(task.services.as_deref(), task_text)?;
         }
@@ -53,7 +55,7 @@ struct Inherited {
 }
 
 impl Inherited {
-    fn with<const N: usize>(mut self, texts: [Option<&String>; N]) -> Self {
+    fn with<const N: usize>(mut self, texts: [Option<&str>; N]) -> Self {
         for text in texts.into_iter().flatten() {
             self.bytes += text.len();
             self.placeholders += text.matches("${").count();
@@ -84,7 +86,8 @@ impl Growth {
         inherited: Inherited,
     ) -> Result<(), ApiError> {
         for service in services.unwrap_or_default() {
-            let text = inherited.with([service.name.as_ref(), service.on_update.as_ref()]);
+            let text =
+                inherited.with([service.name.as_deref(), service.on_update.as_ref().map(Choice::as_str)]);
             // A name is expanded in four rounds, and each may bring placeholders for the next.
             let copies = (1 + inherited.placeholders).saturating_pow(3).saturating_mul(text.placeholders);
             let expanded = inherited.bytes.saturating_mul(copies).saturating_add(text.bytes);

@@ -75,7 +75,7 @@ mod tests {
         assert!(!is_small_with(Builder::new(), 9, |_| {}));
         assert!(!is_small_with(Builder::new(), 0, |job| job.task_groups[0].count = 9));
         assert!(!is_small_with(Builder::new(), 0, |job| job.constraints.push(Constraint::default())));
-        assert!(!is_small_with(Builder::new(), 0, |job| "system".clone_into(&mut job.job_type)));
+        assert!(!is_small_with(Builder::new(), 0, |job| job.job_type = "system".into()));
     }
 
     #[test]

@@ -26,7 +26,7 @@ fn resident() -> u64 {
 
 fn parent() -> Job {
     let mut job = testkit::batch_job("resize");
-    job.parameterized = Some(Parameterized { payload: "optional".to_owned(), ..Parameterized::default() });
+    job.parameterized = Some(Parameterized { payload: "optional".into(), ..Parameterized::default() });
     job
 }
 

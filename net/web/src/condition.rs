@@ -3,8 +3,8 @@
 //! Limits: one function decides, and every page uses it, so that no two contradict each other.
 
 use model::{
-    Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobKey, JobStatus, Nanos, RunState, Service,
-    TaskEventKind, TaskState, Timestamp,
+    Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobKey, JobKind, JobStatus, Nanos, RunState,
+    Service, TaskEventKind, TaskState, Timestamp,
 };
 use scheduler::DependencyChecker;
 use state::State;
@@ -102,7 +102,7 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     if work.allocs().any(|alloc| failing_check(state, alloc).is_some()) {
         return (Mark::Bad, "check failing");
     }
-    if job.job_type == "system" && counts.wanted == 0 && job.status != JobStatus::Pending.as_str() {
+    if job.job_type == JobKind::System && counts.wanted == 0 && job.status != JobStatus::Pending.as_str() {
         return (Mark::Wait, "waiting for a client");
     }
     if job.status == JobStatus::Dead.as_str() {

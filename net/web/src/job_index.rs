@@ -127,7 +127,7 @@ impl JobIndex {
             word,
             namespace: job.namespace.clone(),
             is_child: !job.parent_id.is_empty(),
-            job_type: job.job_type.clone(),
+            job_type: job.job_type.to_string(),
             node_pool: job.node_pool.clone(),
             datacenters: job.datacenters.clone(),
         }));

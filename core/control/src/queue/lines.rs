@@ -77,7 +77,14 @@ fn is_unique(state: &State, job: &Job, eval: &Eval) -> bool {
 
 fn hash_request(job: &Job, eval: &Eval) -> u64 {
     let mut hasher = DefaultHasher::new();
-    (&job.node_pool, &job.datacenters, &job.job_type, job.priority, &eval.quota, &eval.class_eligibility)
+    (
+        &job.node_pool,
+        &job.datacenters,
+        job.job_type.as_str(),
+        job.priority,
+        &eval.quota,
+        &eval.class_eligibility,
+    )
         .hash(&mut hasher);
     // A child that its parent's limit holds back says nothing about the room for other jobs.
     job.dispatched.then_some(&job.parent_id).hash(&mut hasher);

@@ -1,6 +1,6 @@
 //! The allocations that a rebalance may move.
 
-use model::{Alloc, JobKind, TaskGroup, Timestamp};
+use model::{Alloc, JobKind, TaskGroup, Timestamp, VolumeType};
 use state::State;
 use state::availability::Condition;
 
@@ -86,7 +86,7 @@ fn has_local_data(group: &TaskGroup) -> bool {
         || group
             .volumes
             .values()
-            .any(|volume| volume.volume_type != "csi" && (!volume.read_only || volume.sticky))
+            .any(|volume| volume.volume_type != VolumeType::Csi && (!volume.read_only || volume.sticky))
 }
 
 /// Whether an allocation has ended, or is the business of an update, a restart or a drain.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{EvalId, EvalTrigger, Job, JobKey, Nanos, Parameterized, Timestamp};
+use model::{EvalId, EvalTrigger, Job, JobKey, Nanos, Parameterized, PayloadRule, Timestamp};
 use state::apply::{JobRegistration, RegisteredBy};
 use state::{Command, State};
 
@@ -161,9 +161,9 @@ fn check_dispatch(rules: &Parameterized, request: &DispatchJob) -> Result<(), La
     if request.payload_bytes > MAX_PAYLOAD {
         return Err(LaunchError::PayloadTooLong { got: request.payload_bytes });
     }
-    match (rules.payload.as_str(), request.payload_bytes == 0) {
-        ("required", true) => return Err(LaunchError::PayloadRequired),
-        ("forbidden", false) => return Err(LaunchError::PayloadForbidden),
+    match (rules.payload.known(), request.payload_bytes == 0) {
+        (Some(PayloadRule::Required), true) => return Err(LaunchError::PayloadRequired),
+        (Some(PayloadRule::Forbidden), false) => return Err(LaunchError::PayloadForbidden),
         _ => {}
     }
     let missing: Vec<String> =

@@ -36,7 +36,7 @@ pub(crate) fn after(target: &str, condition: &str, mut job: Job) -> Job {
     job.depends_on.push(Dependency {
         job: target.to_owned(),
         group: String::new(),
-        condition: condition.to_owned(),
+        condition: condition.into(),
     });
     job
 }
@@ -97,7 +97,7 @@ fn status(cluster: &Cluster, id: &str) -> String {
 }
 
 fn sysbatch_job(id: &str) -> Job {
-    Job { job_type: "sysbatch".to_owned(), ..system_job(id) }
+    Job { job_type: "sysbatch".into(), ..system_job(id) }
 }
 
 #[test]
@@ -327,7 +327,7 @@ fn blocks_that_cannot_be_met_are_invalid() {
     for (group, condition, expected) in cases {
         let mut job = chained(job("app"), &["a", "b", "c"]);
         job.task_groups[0].depends_on =
-            vec![Dependency { job: String::new(), group: group.to_owned(), condition: condition.to_owned() }];
+            vec![Dependency { job: String::new(), group: group.to_owned(), condition: condition.into() }];
         let errors = job.validate().error_text().unwrap();
         assert!(errors.contains(expected), "{errors}");
     }

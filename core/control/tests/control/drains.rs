@@ -149,7 +149,7 @@ fn batch_work_goes_on_until_the_deadline_and_is_stopped_for_good_then() {
         dead: node-1 stop/complete
     "#]];
     ended.assert_eq(&drained(testkit::batch_job("sums"), 1));
-    let on_each = Job { job_type: "sysbatch".to_owned(), ..testkit::batch_job("sweep") };
+    let on_each = Job { job_type: "sysbatch".into(), ..testkit::batch_job("sweep") };
     ended.assert_eq(&drained(on_each, 0));
 }
 

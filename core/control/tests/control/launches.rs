@@ -13,7 +13,7 @@ const START: i64 = 1_000_000_000;
 fn periodic(name: &str, spec: &str, prohibit_overlap: bool) -> Job {
     let periodic =
         Periodic { enabled: true, specs: vec![spec.to_owned()], prohibit_overlap, ..Periodic::default() };
-    Job { job_type: "batch".to_owned(), periodic: Some(periodic), ..testkit::job(name) }
+    Job { job_type: "batch".into(), periodic: Some(periodic), ..testkit::job(name) }
 }
 
 fn register(cluster: &mut Cluster, job: Job) -> JobKey {
@@ -183,14 +183,13 @@ fn dispatch(key: &JobKey) -> DispatchJob {
 
 fn parameterized(cluster: &mut Cluster) -> JobKey {
     let rules = Parameterized {
-        payload: "optional".to_owned(),
+        payload: "optional".into(),
         meta_required: vec!["size".to_owned()],
         meta_optional: vec!["format".to_owned()],
         max_concurrent: None,
     };
     let meta = [("owner".to_owned(), "ops".to_owned())].into();
-    let job =
-        Job { job_type: "batch".to_owned(), parameterized: Some(rules), meta, ..testkit::job("resize") };
+    let job = Job { job_type: "batch".into(), parameterized: Some(rules), meta, ..testkit::job("resize") };
     register(cluster, job)
 }
 

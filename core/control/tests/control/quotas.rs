@@ -76,7 +76,7 @@ fn a_job_that_fills_its_quota_can_be_updated() {
 fn an_allocation_whose_node_dies_while_it_stops_gives_its_quota_back() {
     for kind in ["service", "batch", "system", "sysbatch"] {
         let mut cluster = held(1, 256);
-        let mut job = Job { job_type: kind.to_owned(), ..testkit::system_job("web") };
+        let mut job = Job { job_type: kind.into(), ..testkit::system_job("web") };
         register(&mut cluster, job.clone(), 1);
         job.task_groups[0].count = 0;
         register(&mut cluster, job, 2);

@@ -64,7 +64,7 @@ const CASES: [Case; 4] = [
         ask: |group| {
             let volume = model::VolumeRequest {
                 name: "data".to_owned(),
-                volume_type: "host".to_owned(),
+                volume_type: "host".into(),
                 source: "data".to_owned(),
                 ..model::VolumeRequest::default()
             };

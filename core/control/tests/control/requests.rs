@@ -206,7 +206,7 @@ fn a_client_that_tells_everything_again_changes_only_what_was_presumed() {
 fn a_service_that_ended_although_it_is_wanted_is_looked_at_again() {
     let evals = |kind: &str, status| {
         let mut job = testkit::job("web");
-        kind.clone_into(&mut job.job_type);
+        job.job_type = kind.into();
         let job = Arc::new(job);
         let one = alloc(&job, 1, &node(1));
         let updates = vec![testkit::update(one.id, status)];

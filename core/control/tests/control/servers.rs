@@ -405,7 +405,7 @@ fn what_ended_of_a_purged_job_disappears_at_once() {
 fn sysbatch_work_is_not_begun_anew_because_of_nodes() {
     let mut cluster = Cluster::new(1);
     add_node(&mut cluster, 1);
-    let sweep = Job { job_type: "sysbatch".to_owned(), ..testkit::batch_job("sweep") };
+    let sweep = Job { job_type: "sysbatch".into(), ..testkit::batch_job("sweep") };
     register(&mut cluster, sweep, 1);
     add_node(&mut cluster, 2);
     hear_second(&mut cluster, 16);

@@ -12,7 +12,7 @@ fn database(count: i64) -> Job {
     let mut job = counted("db", count);
     let request = VolumeRequest {
         name: "data".to_owned(),
-        volume_type: "host".to_owned(),
+        volume_type: "host".into(),
         source: "data".to_owned(),
         access_mode: "single-node-writer".to_owned(),
         sticky: true,

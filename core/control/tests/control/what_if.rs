@@ -17,7 +17,7 @@ fn world() -> Cluster {
     }
     register(&mut cluster, counted("web", 4), 1);
     let mut system = testkit::job("agent");
-    system.job_type = "system".to_owned();
+    system.job_type = "system".into();
     system.task_groups[0].reschedule = None;
     register(&mut cluster, system, 2);
     cluster

@@ -48,14 +48,11 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns a whole number that fits in `T`.
-    pub(super) fn number<T: TryFrom<i64>>(&mut self, name: &'static str) -> Option<T> {
+    /// Returns a whole number.
+    pub(super) fn number(&mut self, name: &'static str) -> Option<i64> {
         let (Value::Number(number), place) = self.value(name, &Kind::Number)? else { return None };
         let problem = match number.to_i64() {
-            Some(int) => match T::try_from(int) {
-                Ok(fitting) => return Some(fitting),
-                Err(_) => "Unsuitable value: value is out of range",
-            },
+            Some(int) => return Some(int),
             None if number.is_whole() => "Unsuitable value: value is out of range",
             None => "Unsuitable value: value must be a whole number",
         };
@@ -87,21 +84,31 @@ impl Reader<'_> {
         Some(items.iter().filter_map(Value::to_text).map(|text| text.to_string()).collect())
     }
 
-    /// Returns a list of whole numbers that fit in `T`.
-    pub(super) fn numbers<T: TryFrom<i64>>(&mut self, name: &'static str) -> Option<Vec<T>> {
-        let (Value::Sequence(_, items), place) = self.value(name, &Kind::list(Kind::Number))? else {
+    /// Returns a list of whole numbers.
+    pub(super) fn numbers(&mut self, name: &'static str) -> Option<Vec<i64>> {
+        let (Value::Sequence(_, items), _) = self.value(name, &Kind::list(Kind::Number))? else {
             return None;
         };
         let whole = |item: &Value| {
             let Value::Number(number) = item else { return None };
-            number.to_i64().and_then(|int| T::try_from(int).ok())
+            number.to_i64()
         };
-        let numbers: Option<Vec<T>> = items.iter().map(whole).collect();
+        let numbers: Option<Vec<i64>> = items.iter().map(whole).collect();
         if numbers.is_none() {
-            let problem = "Unsuitable value: each value must be a whole number in range";
-            self.unsuitable(place, "Unsuitable value type", problem, &Kind::list(Kind::Number));
+            self.out_of_range(name, true);
         }
         numbers
+    }
+
+    /// Reports a number, or one in a list, that does not fit its field.
+    pub(super) fn out_of_range(&mut self, name: &'static str, is_list: bool) {
+        let Some(attribute) = self.attribute(name) else { return };
+        let (problem, kind) = if is_list {
+            ("Unsuitable value: each value must be a whole number in range", Kind::list(Kind::Number))
+        } else {
+            ("Unsuitable value: value is out of range", Kind::Number)
+        };
+        self.unsuitable(attribute.expr.start(), "Unsuitable value type", problem, &kind);
     }
 
     /// Accepts an attribute that has no effect; its expression is evaluated for its mistakes.

@@ -1,7 +1,7 @@
 //! Reads the content of one block by name and reports what nobody asked for.
 //!
 //! Limits: names are compared exactly. A reader must be finished, or unknown names go unnoticed;
-//! `single`, `list` and `labelled` do that for the blocks they open.
+//! `Decoder::draft` does that for the blocks it opens.
 
 use std::rc::Rc;
 
@@ -9,6 +9,7 @@ use hcl2::diagnostic::Diagnostic;
 use hcl2::evaluate::Scope;
 use hcl2::span::Span;
 use hcl2::syntax::{Attribute, Body, json_blocks};
+use model::document::AnyDraft;
 
 use super::instance::{BlockRef, Decoder, Instance};
 
@@ -102,53 +103,20 @@ impl<'a> Reader<'a> {
     }
 
     /// Decodes the only block of that type.
-    pub(super) fn single<T>(&mut self, kind: &'static str, decode: fn(&mut Reader<'_>) -> T) -> Option<T> {
+    pub(super) fn single<T: AnyDraft + Default>(&mut self, kind: &'static str) -> Option<T> {
         let instance = self.only(kind, &[])?;
-        Some(self.decoder.decode(&instance, decode))
-    }
-
-    /// Decodes all blocks of that type; `None` when there are none.
-    pub(super) fn list<T>(&mut self, kind: &'static str, decode: fn(&mut Reader<'_>) -> T) -> Option<Vec<T>> {
-        let instances = self.instances(kind, &[]);
-        let decoded: Vec<T> =
-            instances.iter().map(|instance| self.decoder.decode(instance, decode)).collect();
-        (!decoded.is_empty()).then_some(decoded)
+        Some(self.decoder.draft(&instance))
     }
 
     /// Decodes all blocks of that type, which have a name as label; `None` when there are none.
-    pub(super) fn labelled<T>(
-        &mut self,
-        kind: &'static str,
-        decode: fn(&mut Reader<'_>, &str) -> T,
-    ) -> Option<Vec<T>> {
+    pub(super) fn labelled<T: AnyDraft + Default>(&mut self, kind: &'static str) -> Option<Vec<T>> {
         let instances = self.instances(kind, &["name"]);
-        let decoded: Vec<T> =
-            instances.iter().map(|instance| self.decoder.decode_labelled(instance, decode)).collect();
+        let decoded: Vec<T> = instances.iter().map(|instance| self.decoder.draft(instance)).collect();
         (!decoded.is_empty()).then_some(decoded)
     }
 }
 
 impl Decoder<'_> {
-    /// Opens a block, decodes it and reports what is unknown in it.
-    pub(super) fn decode<T>(&self, instance: &Instance<'_>, decode: fn(&mut Reader<'_>) -> T) -> T {
-        let mut reader = instance.reader(self);
-        let decoded = decode(&mut reader);
-        reader.finish();
-        decoded
-    }
-
-    /// As [`Decoder::decode`], for a block whose label is a name.
-    pub(crate) fn decode_labelled<T>(
-        &self,
-        instance: &Instance<'_>,
-        decode: fn(&mut Reader<'_>, &str) -> T,
-    ) -> T {
-        let mut reader = instance.reader(self);
-        let decoded = decode(&mut reader, instance.label());
-        reader.finish();
-        decoded
-    }
-
     /// Checks the labels of a block and counts it; false when it cannot be decoded.
     pub(crate) fn check_instance(&self, instance: &Instance<'_>, kind: &str, names: &[&str]) -> bool {
         let open = instance.body().open;

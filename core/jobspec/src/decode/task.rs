@@ -1,91 +1,19 @@
-//! `task`.
-//!
-//! Limits: `config` is free-form; the driver checks it.
+//! The irregular keys of a task: `identity` and `scaling`.
 
 use hcl2::diagnostic::Diagnostic;
-use model::{
-    ActionDraft, IdentityDraft, LifecycleDraft, ScalingDraft, TaskCronDraft, TaskDraft, TaskScheduleDraft,
-};
+use model::document::AnyDraft;
+use model::{IdentityDraft, ScalingDraft, TaskDraft};
 
-use super::constraint::{affinity, constraint};
-use super::identity::{consul, identity, secret, vault};
-use super::policy::{restart, scaling_fields};
 use super::reader::Reader;
-use super::resources::resources;
-use super::service::service;
-use super::template::{artifact, dispatch_payload, logs, template};
-use super::volume::{csi_plugin, volume_mount};
 
-pub(super) fn task(reader: &mut Reader<'_>, name: &str) -> TaskDraft {
-    let (identity, identities) = identities(reader);
-    TaskDraft {
-        name: Some(name.to_owned()),
-        driver: reader.text("driver"),
-        user: reader.text("user"),
-        config: reader.free_form("config"),
-        constraints: reader.list("constraint", constraint),
-        affinities: reader.list("affinity", affinity),
-        env: reader.string_map("env"),
-        services: reader.list("service", service),
-        resources: reader.single("resources", resources),
-        restart: reader.single("restart", restart),
-        meta: reader.string_map("meta"),
-        kill_timeout: reader.duration("kill_timeout"),
-        log_config: reader.single("logs", logs),
-        artifacts: reader.list("artifact", artifact),
-        vault: reader.single("vault", vault),
-        consul: reader.single("consul", consul),
-        templates: reader.list("template", template),
-        dispatch_payload: reader.single("dispatch_payload", dispatch_payload),
-        volume_mounts: reader.list("volume_mount", volume_mount),
-        csi_plugin: reader.single("csi_plugin", csi_plugin),
-        leader: reader.flag("leader"),
-        shutdown_delay: reader.duration("shutdown_delay"),
-        kill_signal: reader.text("kill_signal"),
-        kind: reader.text("kind"),
-        scaling_policies: scaling_policies(reader),
-        identity,
-        identities,
-        secrets: reader.labelled("secret", secret),
-        actions: reader.labelled("action", action),
-        schedule: reader.single("schedule", schedule),
-        lifecycle: reader.single("lifecycle", lifecycle),
+pub(super) fn task(reader: &mut Reader<'_>, task: &mut TaskDraft) {
+    // As in Nomad, the default identity is taken out of the list of all, which stays even if it is then empty.
+    if let Some(all) = &mut task.identities {
+        let is_default =
+            |identity: &mut IdentityDraft| matches!(identity.name.as_deref(), None | Some("" | "default"));
+        task.identity = all.extract_if(.., is_default).last();
     }
-}
-
-/// Splits the identities into the default one, which has no name or is named so, and the others.
-fn identities(reader: &mut Reader<'_>) -> (Option<IdentityDraft>, Option<Vec<IdentityDraft>>) {
-    let mut default = None;
-    let mut others = Vec::new();
-    for identity in reader.list("identity", identity).unwrap_or_default() {
-        match identity.name.as_deref() {
-            None | Some("" | "default") => default = Some(identity),
-            Some(_) => others.push(identity),
-        }
-    }
-    // As in Nomad, where the default identity is taken out of the list of all.
-    let any = default.is_some() || !others.is_empty();
-    (default, any.then_some(others))
-}
-
-fn action(reader: &mut Reader<'_>, name: &str) -> ActionDraft {
-    reader.require("command");
-    ActionDraft { name: Some(name.to_owned()), command: reader.text("command"), args: reader.texts("args") }
-}
-
-fn lifecycle(reader: &mut Reader<'_>) -> LifecycleDraft {
-    reader.require("hook");
-    LifecycleDraft { hook: reader.text("hook"), sidecar: reader.flag("sidecar") }
-}
-
-fn schedule(reader: &mut Reader<'_>) -> TaskScheduleDraft {
-    TaskScheduleDraft {
-        cron: reader.single("cron", |reader| TaskCronDraft {
-            start: reader.text("start"),
-            end: reader.text("end"),
-            timezone: reader.text("timezone"),
-        }),
-    }
+    task.scaling_policies = scaling_policies(reader);
 }
 
 /// Decodes `scaling "cpu"` and `scaling "mem"`; other and repeated labels are reported.
@@ -108,10 +36,11 @@ fn scaling_policies(reader: &mut Reader<'_>) -> Option<Vec<ScalingDraft>> {
             reader.decoder.report.add(Diagnostic::error(span, "Duplicate scaling policy", detail));
             continue;
         }
-        let mut policy = reader.decoder.decode(instance, |reader| {
-            reader.text("type");
-            scaling_fields(reader)
-        });
+
+        // Unlike a group's block, it has no required keys.
+        let (mut policy, mut inner) = (ScalingDraft::default(), instance.reader(&reader.decoder));
+        policy.for_each_field(&mut |field, slot| inner.field(field, slot, ""));
+        inner.finish();
         policy.scaling_type = Some(scaling_type.to_owned());
         policies.push(policy);
     }

@@ -2,12 +2,12 @@
 //!
 //! Limits: attributes come first, then blocks, each in the order of the table. Indents are left to the layout.
 
-use model::document::{FieldDef, Form, Kind, Leaf};
+use model::document::{FieldDef, Form, Key, Kind, Leaf, Syntax};
 use serde_json::{Map, Value as Json};
 
 use super::WriteError;
 use super::duration::duration_text;
-use super::names::{MapForm, hcl_name, is_filled_in, is_required, label_field, label_text, map_form};
+use super::irregular::{is_filled_in, label_field, label_text, written_key};
 use super::text::{heredoc, is_name, key, label, quoted};
 
 /// Characters up to which a list stays in one line.
@@ -51,33 +51,36 @@ impl BodyWriter {
         fields: &'static [FieldDef],
         object: &Json,
     ) -> Result<(), WriteError> {
-        let named = fields.iter().filter_map(|field| Some((field, hcl_name(block, field)?)));
-        let named: Vec<(&FieldDef, &str)> = named.collect();
-        for (field, name) in &named {
-            self.field_attribute(block, field, name, &object[field.go]);
+        let named = fields.iter().filter_map(|field| Some((field, written_key(block, field)?)));
+        let named: Vec<(&FieldDef, Key)> = named.collect();
+        for (field, key) in &named {
+            self.field_attribute(block, field, key, &object[field.go]);
         }
-        for (field, name) in named {
-            self.field_blocks(block, field, name, &object[field.go])?;
+        for (field, key) in &named {
+            self.field_blocks(block, field, key, &object[field.go])?;
         }
         Ok(())
     }
 
     /// Writes a field that is an attribute, unless it says nothing.
-    fn field_attribute(&mut self, block: &str, field: &FieldDef, name: &str, value: &Json) {
+    fn field_attribute(&mut self, block: &str, field: &FieldDef, key: &Key, value: &Json) {
+        let name = key.name;
         let simple = match field.kind {
             Kind::Scalar => field.leaf != Leaf::Free,
             Kind::List => true,
-            Kind::Map => match map_form(name) {
-                MapForm::Attribute => true,
-                MapForm::Either => value.as_object().is_some_and(|map| !map.keys().all(|key| is_name(key))),
-                MapForm::Block => false,
+            Kind::Map => match key.syntax {
+                Syntax::Attribute => true,
+                Syntax::ByType | Syntax::ByHand => {
+                    value.as_object().is_some_and(|map| !map.keys().all(|key| is_name(key)))
+                }
+                Syntax::Block | Syntax::Label => false,
             },
             Kind::Document(_) | Kind::Documents(_) | Kind::NamedDocuments(_) => false,
         };
         let says_nothing = value.is_null()
             || (field.draft == Form::Value && is_zero(value))
-            || is_filled_in(block, name, value);
-        if !simple || (says_nothing && !is_required(block, name)) {
+            || is_filled_in(block, field, value);
+        if !simple || (says_nothing && !key.is_required) {
             return;
         }
         match (value, field.leaf) {
@@ -93,9 +96,10 @@ impl BodyWriter {
         &mut self,
         block: &str,
         field: &FieldDef,
-        name: &str,
+        key: &Key,
         value: &Json,
     ) -> Result<(), WriteError> {
+        let name = key.name;
         match (field.kind, value) {
             (_, Json::Null) => Ok(()),
             (Kind::Document(fields), _) => self.nested(block, name, None, fields(), value),
@@ -106,7 +110,7 @@ impl BodyWriter {
                 entries.iter().try_for_each(|(key, item)| self.nested(block, name, Some(key), fields(), item))
             }
             (Kind::Scalar, Json::Object(object)) if field.leaf == Leaf::Free => self.free_form(name, object),
-            (Kind::Map, Json::Object(map)) => self.map_block(name, map),
+            (Kind::Map, Json::Object(map)) => self.map_block(name, key.syntax, map),
             _ => Ok(()),
         }
     }
@@ -121,7 +125,7 @@ impl BodyWriter {
         value: &Json,
     ) -> Result<(), WriteError> {
         let mut object = value.clone();
-        let from = label_field(parent, name);
+        let from = label_field(parent, name, fields);
         let taken = from.and_then(|field| object.as_object_mut()?.insert(field.to_owned(), Json::Null));
         let text = own_label.or_else(|| taken.as_ref().and_then(Json::as_str));
         let text = text.map(|text| label_text(name, text)).or(from.map(|_| ""));
@@ -132,14 +136,14 @@ impl BodyWriter {
     }
 
     /// Writes a map of strings, or of lists, as a block.
-    fn map_block(&mut self, name: &str, map: &Map<String, Json>) -> Result<(), WriteError> {
+    fn map_block(&mut self, name: &str, syntax: Syntax, map: &Map<String, Json>) -> Result<(), WriteError> {
         let unnamed = map.keys().find(|key| !is_name(key));
-        match (map_form(name), unnamed) {
-            (MapForm::Attribute, _) | (MapForm::Either, Some(_)) => return Ok(()),
-            (MapForm::Block, Some(key)) => {
+        match (syntax, unnamed) {
+            (Syntax::Block, Some(key)) => {
                 return Err(WriteError::Key { key: key.clone(), block: name.to_owned() });
             }
-            (MapForm::Block | MapForm::Either, None) => {}
+            (Syntax::Attribute, _) | (_, Some(_)) => return Ok(()),
+            (_, None) => {}
         }
         self.open(name, None);
         for (key, value) in map {

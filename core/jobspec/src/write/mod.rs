@@ -1,7 +1,7 @@
 //! Jobs to HCL: the text that, parsed, gives the job again.
 //!
 //! `body.rs` walks the model's tables of fields, so that a field of the model is written without a word here;
-//! `names.rs` lists only where HCL calls or shapes something differently. `free_form.rs` writes what has no
+//! `irregular.rs` has the exceptions to what their keys declare. `free_form.rs` writes what has no
 //! schema, `text.rs` strings, `duration.rs` durations. `shorten.rs` drops
 //! what a server fills in. The layout is that of [`format_text`](crate::format_text).
 //!
@@ -11,7 +11,7 @@
 mod body;
 mod duration;
 mod free_form;
-mod names;
+mod irregular;
 mod shorten;
 mod text;
 mod write_job;

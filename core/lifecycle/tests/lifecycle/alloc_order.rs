@@ -207,7 +207,7 @@ fn a_service_outside_deployments_is_healthy_by_its_rules_of_migration() {
     let mut service = testkit::job("web");
     service.task_groups[0].migrate = Some(model::Migrate {
         max_parallel: 1,
-        health_check: "task_states".to_owned(),
+        health_check: "task_states".into(),
         min_healthy_time: model::Nanos::from_secs(3),
         healthy_deadline: model::Nanos::from_secs(60),
     });

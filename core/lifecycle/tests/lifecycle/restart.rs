@@ -111,7 +111,7 @@ fn a_task_that_the_driver_refuses_is_not_tried_again() {
 fn mode_delay_waits_for_the_next_window() {
     let mut job = testkit::job("web");
     let policy = job.task_groups[0].restart.as_mut().expect("a policy");
-    policy.mode = "delay".to_owned();
+    policy.mode = "delay".into();
     policy.attempts = 1;
     policy.interval = Nanos::from_mins(10);
     let job = with_tasks(job, vec![task("web")]);

@@ -25,7 +25,7 @@ pub(crate) fn task(name: &str) -> Task {
 
 /// A task of a hook.
 pub(crate) fn hook(name: &str, hook: &str, sidecar: bool) -> Task {
-    Task { lifecycle: Some(Lifecycle { hook: hook.to_owned(), sidecar }), ..testkit::task(name) }
+    Task { lifecycle: Some(Lifecycle { hook: hook.into(), sidecar }), ..testkit::task(name) }
 }
 
 /// A job with one group of these tasks.

@@ -1,18 +1,18 @@
 //! CSI plugins as jobs declare them.
 
-use crate::{CsiPlugin, TaskGroup};
+use crate::{CsiPlugin, CsiPluginType, TaskGroup};
 
 impl CsiPlugin {
     /// Whether the task runs the controller service.
     #[must_use]
     pub fn is_controller(&self) -> bool {
-        self.plugin_type != "node"
+        self.plugin_type != CsiPluginType::Node
     }
 
     /// Whether the task runs the node service.
     #[must_use]
     pub fn is_node(&self) -> bool {
-        self.plugin_type != "controller"
+        self.plugin_type != CsiPluginType::Controller
     }
 }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::document::GoMap;
 use crate::volume::{VolumeProblem, check_capabilities, check_parts, check_sizes};
-use crate::{MountOptions, Name, TaskGroup, VariableKey, VolumeCapability, VolumeRequest, document};
+use crate::{
+    MountOptions, Name, TaskGroup, VariableKey, VolumeCapability, VolumeRequest, VolumeType, document,
+};
 
 document! {
     /// A volume that the nodes of a storage plugin can mount.
@@ -133,7 +135,7 @@ impl CsiVolume {
 impl TaskGroup {
     /// The volumes of storage plugins that it asks for.
     pub fn csi_volumes(&self) -> impl Iterator<Item = &VolumeRequest> {
-        self.volumes.values().filter(|volume| volume.volume_type == "csi")
+        self.volumes.values().filter(|volume| volume.volume_type == VolumeType::Csi)
     }
 }
 

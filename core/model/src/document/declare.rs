@@ -6,10 +6,16 @@
 /// unset), `val` (zero while unset), `omit` (left out while unset) or `none` (never in a draft's JSON), and
 /// the canonical form is `show`, `omit` (left out while empty) or `none`. A second Go name after the first
 /// is the one canonical JSON uses.
+///
+/// A field that job files can set ends with `=>` and a [`Key`](crate::document::Key), which is an ordinary constant
+/// expression such as `key("delay").default("15s")`. Its comment is its sentence in the manual.
 #[macro_export]
 macro_rules! document {
     ($(#[doc = $doc:literal])* $name:ident / $draft:ident {
-        $( $(#[doc = $fdoc:literal])* $field:ident : $type:ty = $go:literal $(/ $server:literal)? $dform:ident $cform:ident ),* $(,)?
+        $(
+            $(#[doc = $fdoc:literal])*
+            $field:ident : $type:ty = $go:literal $(/ $server:literal)? $dform:ident $cform:ident $(=> $key:expr)?
+        ),* $(,)?
     }) => {
         $(#[doc = $doc])*
         #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -34,8 +40,10 @@ macro_rules! document {
 
             impl Document for $name {
                 fn fields() -> &'static [FieldDef] {
-                    const FIELDS: &[FieldDef] =
-                        &[ $( define::<$type>(stringify!($field), $go, $dform, $cform) $(.shown_as($server))?, )* ];
+                    const FIELDS: &[FieldDef] = &[ $(
+                        define::<$type>(stringify!($field), concat!($($fdoc),*), $go, $dform, $cform)
+                            $(.shown_as($server))? $(.with_key($key))?,
+                    )* ];
                     FIELDS
                 }
                 fn with_values<R>(&self, read: impl FnOnce(&[&dyn AnyField]) -> R) -> R {
@@ -71,9 +79,33 @@ macro_rules! document {
                         _ => Ok(()),
                     })
                 }
+                fn add_block(slot: &mut Option<$draft>, _: &str, fill: VisitDraft<'_>) {
+                    fill(slot.insert($draft::default()));
+                }
+                fn for_each_block(draft: &mut $draft, visit: VisitDraft<'_>) {
+                    visit(draft);
+                }
+                fn key_level(&self) -> u8 {
+                    self.with_values(|values| highest_level(Self::fields(), values))
+                }
+            }
+
+            impl AnyDraft for $draft {
+                fn for_each_field(&mut self, visit: &mut dyn FnMut(&FieldDef, &mut dyn Slot)) {
+                    let slots: &mut [&mut dyn Slot] = &mut [ $( &mut SlotOf::<$type>(&mut self.$field), )* ];
+                    for (field, slot) in $name::fields().iter().zip(slots) {
+                        visit(field, *slot);
+                    }
+                }
             }
 
             impl $draft {
+                /// Takes the fields that are not set from another draft.
+                #[inline]
+                pub fn inherit(&mut self, other: &Self) {
+                    $( if self.$field.is_none() { self.$field.clone_from(&other.$field); } )*
+                }
+
                 /// The JSON that the API shows of it.
                 #[must_use]
                 pub fn to_json(&self) -> Json {

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 
 use serde_json::Value;
 
-use super::{DecodeError, FieldType, JsonPath};
+use super::{DecodeError, FieldType, JsonPath, Key, VisitDraft};
 
 /// Fields with this Go name are never shown by the API.
 pub const SECRET: &str = "SecretID";
@@ -60,8 +60,14 @@ pub enum Leaf {
 /// One row of a document's table of fields.
 #[derive(Debug, Clone, Copy)]
 pub struct FieldDef {
-    /// Name in Rust and, mostly, in job files: `max_parallel`.
+    /// Name in Rust: `max_parallel`.
     pub name: &'static str,
+    /// Its comment.
+    pub doc: &'static str,
+    /// Its key, if job files can set it.
+    pub key: Option<Key>,
+    /// The allowed values, if they are a closed set.
+    pub values: &'static [&'static str],
     /// Name in the API's JSON: `MaxParallel`.
     pub go: &'static str,
     /// Name in canonical JSON, which is nearly always the same.
@@ -90,11 +96,13 @@ impl FieldDef {
 }
 
 /// A type that can be a field of a document.
-pub trait Field: Clone + PartialEq + Default + Debug {
+pub trait Field: Clone + PartialEq + Default + Debug + 'static {
     /// The same with everything inside optional.
     type Draft: Clone + PartialEq + Debug;
     /// Its type in tables of fields.
     const TYPE: FieldType;
+    /// The allowed values, if they are a closed set.
+    const VALUES: &'static [&'static str] = &[];
 
     /// The canonical value of a draft; the type's default where there is none.
     fn resolve(draft: Option<Self::Draft>) -> Self;
@@ -111,17 +119,30 @@ pub trait Field: Clone + PartialEq + Default + Debug {
     /// # Errors
     /// [`DecodeError`] names the place.
     fn from_json(value: &Value, path: &mut JsonPath) -> Result<Option<Self::Draft>, DecodeError>;
+
+    /// Adds an empty draft to a field that holds documents, and has it filled. A map keeps it under `label`.
+    fn add_block(_slot: &mut Option<Self::Draft>, _label: &str, _fill: VisitDraft<'_>) {}
+    /// Visits the drafts in a field that holds documents.
+    fn for_each_block(_draft: &mut Self::Draft, _visit: VisitDraft<'_>) {}
+    /// The highest feature level among the job keys that are used within it.
+    fn key_level(&self) -> u8 {
+        0
+    }
 }
 
 /// The field of a draft that stands for a `T`.
 pub type Drafted<T> = Option<<T as Field>::Draft>;
 
 /// A field of any type, for loops over all fields of a document.
-pub trait AnyField {
+pub trait AnyField: std::any::Any {
     /// Whether it holds its type's default, which JSON and the compact form may leave out.
     fn is_default(&self) -> bool;
     /// See [`Field::to_json`].
     fn json(&self) -> Value;
+    /// See [`Field::key_level`].
+    fn inner_level(&self) -> u8;
+    /// Whether another field has the same type and value.
+    fn equals(&self, other: &dyn AnyField) -> bool;
 }
 
 impl<T: Field> AnyField for T {
@@ -131,6 +152,14 @@ impl<T: Field> AnyField for T {
 
     fn json(&self) -> Value {
         self.to_json()
+    }
+
+    fn inner_level(&self) -> u8 {
+        self.key_level()
+    }
+
+    fn equals(&self, other: &dyn AnyField) -> bool {
+        (other as &dyn std::any::Any).downcast_ref::<T>() == Some(self)
     }
 }
 
@@ -145,6 +174,7 @@ pub trait Document: Field {
 impl<T: Field> Field for Option<T> {
     type Draft = T::Draft;
     const TYPE: FieldType = T::TYPE;
+    const VALUES: &'static [&'static str] = T::VALUES;
     fn resolve(draft: Option<Self::Draft>) -> Self {
         draft.map(|draft| T::resolve(Some(draft)))
     }
@@ -162,6 +192,15 @@ impl<T: Field> Field for Option<T> {
     }
     fn from_json(value: &Value, path: &mut JsonPath) -> Result<Option<Self::Draft>, DecodeError> {
         T::from_json(value, path)
+    }
+    fn add_block(slot: &mut Option<Self::Draft>, label: &str, fill: VisitDraft<'_>) {
+        T::add_block(slot, label, fill);
+    }
+    fn for_each_block(draft: &mut Self::Draft, visit: VisitDraft<'_>) {
+        T::for_each_block(draft, visit);
+    }
+    fn key_level(&self) -> u8 {
+        self.as_ref().map_or(0, T::key_level)
     }
 }
 
@@ -210,6 +249,17 @@ impl<T: Field> Field for Vec<T> {
         }
         Ok(Some(drafts))
     }
+    fn add_block(slot: &mut Option<Self::Draft>, label: &str, fill: VisitDraft<'_>) {
+        let mut item = None;
+        T::add_block(&mut item, label, fill);
+        slot.get_or_insert_default().extend(item);
+    }
+    fn for_each_block(draft: &mut Self::Draft, visit: VisitDraft<'_>) {
+        draft.iter_mut().for_each(|item| T::for_each_block(item, visit));
+    }
+    fn key_level(&self) -> u8 {
+        self.iter().map(T::key_level).max().unwrap_or(0)
+    }
 }
 
 impl<T: Field> Field for BTreeMap<String, T> {
@@ -252,5 +302,16 @@ impl<T: Field> Field for BTreeMap<String, T> {
             }
         }
         Ok(Some(drafts))
+    }
+    fn add_block(slot: &mut Option<Self::Draft>, label: &str, fill: VisitDraft<'_>) {
+        let mut item = None;
+        T::add_block(&mut item, label, fill);
+        slot.get_or_insert_default().extend(item.map(|item| (label.to_owned(), item)));
+    }
+    fn for_each_block(draft: &mut Self::Draft, visit: VisitDraft<'_>) {
+        draft.values_mut().for_each(|item| T::for_each_block(item, visit));
+    }
+    fn key_level(&self) -> u8 {
+        self.values().map(T::key_level).max().unwrap_or(0)
     }
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
 use super::field::Field;
-use super::{DecodeError, FieldType, JsonPath};
+use super::{DecodeError, FieldType, JsonPath, VisitDraft};
 
 /// Lists up to this length are searched from end to end, and get no index.
 const SHORT: usize = 8;
@@ -143,6 +143,15 @@ impl<T: Field> Field for Shared<T> {
     }
     fn from_json(value: &Value, path: &mut JsonPath) -> Result<Option<Self::Draft>, DecodeError> {
         <Vec<T> as Field>::from_json(value, path)
+    }
+    fn add_block(slot: &mut Option<Self::Draft>, label: &str, fill: VisitDraft<'_>) {
+        Vec::<T>::add_block(slot, label, fill);
+    }
+    fn for_each_block(draft: &mut Self::Draft, visit: VisitDraft<'_>) {
+        Vec::<T>::for_each_block(draft, visit);
+    }
+    fn key_level(&self) -> u8 {
+        self.0.items.key_level()
     }
 }
 

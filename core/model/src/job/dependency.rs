@@ -1,18 +1,21 @@
 //! The `depends_on` block: a condition that another job or group has to meet before a group is first placed.
 
 use crate::document;
+use crate::document::Choice;
+use crate::document::key;
 use crate::word::words;
 use crate::{Job, JobKind, TaskGroup};
 
 document! {
     /// A job or group to wait for.
     Dependency / DependencyDraft {
-        /// ID of a job in the same namespace; empty for the job itself.
-        job: String = "Job" val show,
-        /// A group of that job; empty for all its groups.
-        group: String = "Group" val show,
-        /// `started`, `healthy` or `succeeded`; empty for the default of that job's type.
-        condition: String = "Condition" val show,
+        /// ID of a job in the same namespace; this job by default.
+        job: String = "Job" val show => key("job"),
+        /// Name of one group of that job; all its groups by default.
+        group: String = "Group" val show => key("group"),
+        /// State that all those allocations must reach; by default `succeeded` for batch and sysbatch jobs, and
+        /// `healthy` for others.
+        condition: Choice<DependencyCondition> = "Condition" val show => key("condition"),
     }
 }
 
@@ -66,7 +69,7 @@ impl Dependency {
         } else {
             DependencyCondition::Healthy
         };
-        self.condition.parse().unwrap_or(default)
+        self.condition.known().unwrap_or(default)
     }
 
     /// Returns the groups of `target` that it refers to; none if the named one does not exist.

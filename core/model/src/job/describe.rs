@@ -53,7 +53,7 @@ impl Job {
     /// The scheduler it belongs to; validation refuses other words, so the fallback is never taken in a store.
     #[must_use]
     pub fn kind(&self) -> JobKind {
-        self.job_type.parse().unwrap_or(JobKind::Service)
+        self.job_type.known().unwrap_or(JobKind::Service)
     }
 
     /// The group of that name.

@@ -3,40 +3,55 @@
 use std::borrow::Cow;
 
 use crate::document;
+use crate::document::{Choice, key, label};
+use crate::word::words;
 
 document! {
     /// Disk that the tasks of an allocation share.
     EphemeralDisk / EphemeralDiskDraft {
-        /// Tries to stay on the node that has the data.
-        sticky: bool = "Sticky" ptr show,
-        /// Copies data to the next node.
-        migrate: bool = "Migrate" ptr show,
-        /// Size in MB.
-        size_mb: i64 = "SizeMB" ptr show,
+        /// Prefers the same node for a replacement, which then keeps `alloc/data` and the tasks' `local` directories.
+        sticky: bool = "Sticky" ptr show => key("sticky").default("false"),
+        /// Also copies that data when the replacement is on another node; implies `sticky`.
+        migrate: bool = "Migrate" ptr show => key("migrate").default("false"),
+        /// Space to reserve in MB, at least 10.
+        size_mb: i64 = "SizeMB" ptr show => key("size").default("300"),
     }
 }
 
 document! {
     /// A volume that a group asks for.
     VolumeRequest / VolumeRequestDraft {
-        /// Name in the group.
-        name: String = "Name" val show,
-        /// `host` or `csi`.
-        volume_type: String = "Type" val show,
-        /// Name of the volume on the node or in the cluster.
-        source: String = "Source" val show,
-        /// Mounted read-only.
-        read_only: bool = "ReadOnly" val show,
-        /// Pins allocations to the volume they first used.
-        sticky: bool = "Sticky" val show,
-        /// The mode in which it is shared between nodes.
-        access_mode: String = "AccessMode" val show,
-        /// `file-system` or `block-device`.
-        attachment_mode: String = "AttachmentMode" val show,
-        /// Its mount options.
-        mount_options: Option<MountOptions> = "MountOptions" ptr show,
-        /// Appends the allocation's index to the source.
-        per_alloc: bool = "PerAlloc" val show,
+        /// Name by which `volume_mount` refers to the volume.
+        name: String = "Name" val show => label(),
+        /// Kind of volume; a block without a valid type is dropped.
+        volume_type: Choice<VolumeType> = "Type" val show => key("type"),
+        /// Name of the host volume, or ID of the CSI volume; required.
+        source: String = "Source" val show => key("source"),
+        /// Makes every mount of the volume read-only.
+        read_only: bool = "ReadOnly" val show => key("read_only"),
+        /// Ties each instance of the group to the host volume that it first used; not with `per_alloc`.
+        sticky: bool = "Sticky" val show => key("sticky"),
+        /// Allowed sharing: `single-node-reader-only`, `single-node-writer`, `single-node-single-writer`,
+        /// `single-node-multi-writer` and, for CSI only, `multi-node-reader-only`, `multi-node-single-writer` or
+        /// `multi-node-multi-writer`; required for CSI.
+        access_mode: String = "AccessMode" val show => key("access_mode"),
+        /// Form in which tasks get the volume, `file-system` or `block-device`; required for CSI.
+        attachment_mode: String = "AttachmentMode" val show => key("attachment_mode"),
+        /// Options for mounting the file system of a CSI volume.
+        mount_options: Option<MountOptions> = "MountOptions" ptr show => key("mount_options"),
+        /// Gives each allocation its own volume by appending its index to `source`, as in `data[0]`; not with canaries
+        /// or in system jobs.
+        per_alloc: bool = "PerAlloc" val show => key("per_alloc"),
+    }
+}
+
+words! {
+    /// The kind of a volume.
+    VolumeType {
+        /// A directory of the node.
+        Host = "host",
+        /// Storage of a CSI plugin.
+        Csi = "csi",
     }
 }
 
@@ -44,7 +59,7 @@ impl VolumeRequest {
     /// Whether it is a volume of the host that no other allocation may use meanwhile.
     #[must_use]
     pub fn is_exclusive(&self) -> bool {
-        self.volume_type == "host" && self.access_mode == "single-node-single-writer"
+        self.volume_type == VolumeType::Host && self.access_mode == "single-node-single-writer"
     }
 
     /// Name of the volume that the allocation of this number gets.
@@ -61,26 +76,39 @@ impl VolumeRequest {
 document! {
     /// The mount options of a CSI volume.
     MountOptions / MountOptionsDraft {
-        /// File system.
-        fs_type: String = "FSType" val show,
-        /// Flags of mount(8).
-        mount_flags: Vec<String> = "MountFlags" val show,
+        /// Type of the file system, such as `ext4`.
+        fs_type: String = "FSType" val show => key("fs_type"),
+        /// Mount flags, such as `noatime`.
+        mount_flags: Vec<String> = "MountFlags" val show => key("mount_flags"),
     }
 }
 
 document! {
     /// A task's mount of a volume of its group.
     VolumeMount / VolumeMountDraft {
-        /// Name of the volume in the group.
-        volume: String = "Volume" ptr show,
-        /// Path in the task.
-        destination: String = "Destination" ptr show,
-        /// Mounted read-only.
-        read_only: bool = "ReadOnly" ptr show,
-        /// `private`, `host-to-task` or `bidirectional`.
-        propagation_mode: String = "PropagationMode" ptr show,
-        /// `z` or `Z`.
-        selinux_label: String = "SELinuxLabel" ptr show,
+        /// Label of one of the group's `volume` blocks; required.
+        volume: String = "Volume" ptr show => key("volume"),
+        /// Path at which the task sees the volume; required.
+        destination: String = "Destination" ptr show => key("destination"),
+        /// Mounts the volume read-only.
+        read_only: bool = "ReadOnly" ptr show => key("read_only").default("false"),
+        /// Direction in which later mounts inside the volume become visible between host and task.
+        propagation_mode: Choice<PropagationMode> = "PropagationMode" ptr show
+            => key("propagation_mode").default("private"),
+        /// Relabels the volume for SELinux, as shared between containers (`z`) or private (`Z`).
+        selinux_label: String = "SELinuxLabel" ptr show => key("selinux_label").default(""),
+    }
+}
+
+words! {
+    /// The visibility of later mounts inside a volume.
+    PropagationMode {
+        /// Neither side sees the other's.
+        Private = "private",
+        /// The task sees the host's.
+        HostToTask = "host-to-task",
+        /// Each sees the other's.
+        Bidirectional = "bidirectional",
     }
 }
 
@@ -101,7 +129,7 @@ impl crate::TaskGroup {
 
     /// The host volumes to which its instances return.
     pub fn sticky_volumes(&self) -> impl Iterator<Item = &crate::VolumeRequest> {
-        self.volumes.values().filter(|volume| volume.sticky && volume.volume_type != "csi")
+        self.volumes.values().filter(|volume| volume.sticky && volume.volume_type != VolumeType::Csi)
     }
 
     /// Whether the volumes of an instance depend on its number.

@@ -1,15 +1,16 @@
 //! The `gang` block: allocations that are placed, stopped and evicted together.
 
 use crate::document;
+use crate::document::key;
 use crate::{Job, TaskGroup};
 
 document! {
     /// The rules of a gang.
     Gang / GangDraft {
-        /// The fewest members that it may start with; all of them if unset.
-        min: Option<i64> = "Min" ptr show,
-        /// A node attribute, such as `${meta.rack}`, that has one value for all members; empty for none.
-        same: String = "Same" val show,
+        /// Smallest number of allocations that the gang may start with; all of them by default.
+        min: Option<i64> = "Min" ptr show => key("min"),
+        /// Node attribute, such as `${meta.rack}`, that must have the same value for all members.
+        same: String = "Same" val show => key("same"),
     }
 }
 

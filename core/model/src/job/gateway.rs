@@ -2,155 +2,160 @@
 
 use std::collections::BTreeMap;
 
-use crate::document::{Any, GoMap};
+use crate::document::{Any, GoMap, key, label};
 use crate::{Nanos, document};
 
 document! {
     /// A mesh gateway: ingress, terminating or mesh.
     Gateway / GatewayDraft {
-        /// The proxy.
-        proxy: Option<GatewayProxy> = "Proxy" ptr show,
-        /// Lets traffic into the mesh.
-        ingress: Option<GatewayIngress> = "Ingress" ptr show,
-        /// Lets traffic out of the mesh.
-        terminating: Option<GatewayTerminating> = "Terminating" ptr show,
-        /// Connects meshes; has no settings.
-        mesh: Option<Any> = "Mesh" ptr show,
+        /// Settings of the gateway's proxy.
+        proxy: Option<GatewayProxy> = "Proxy" ptr show => key("proxy"),
+        /// Lets callers outside the mesh reach services in it.
+        ingress: Option<GatewayIngress> = "Ingress" ptr show => key("ingress"),
+        /// Lets services in the mesh call registered services that have no sidecar.
+        terminating: Option<GatewayTerminating> = "Terminating" ptr show => key("terminating"),
+        /// Not supported: a job with this block is refused.
+        mesh: Option<Any> = "Mesh" ptr show => key("mesh").by_hand(),
     }
 }
 
 document! {
     /// The proxy of a gateway.
     GatewayProxy / GatewayProxyDraft {
-        /// The timeout for connecting.
-        connect_timeout: Option<Nanos> = "ConnectTimeout" ptr show,
-        /// Binds tagged addresses.
-        bind_tagged_addresses: bool = "EnvoyGatewayBindTaggedAddresses" val show,
-        /// Binds these addresses.
-        bind_addresses: BTreeMap<String, GatewayBindAddress> = "EnvoyGatewayBindAddresses" val show,
-        /// Binds no default address.
-        no_default_bind: bool = "EnvoyGatewayNoDefaultBind" val show,
-        /// Discovery of DNS upstreams.
-        dns_discovery_type: String = "EnvoyDNSDiscoveryType" val show,
-        /// Understood by the proxy only.
-        config: Option<Any> = "Config" ptr show,
+        /// Time allowed for connecting to an instance.
+        connect_timeout: Option<Nanos> = "ConnectTimeout" ptr show => key("connect_timeout").default("5s"),
+        /// Has no effect in the built-in mesh.
+        bind_tagged_addresses: bool = "EnvoyGatewayBindTaggedAddresses" val show
+            => key("envoy_gateway_bind_tagged_addresses"),
+        /// Has no effect, since a gateway listens on every address.
+        bind_addresses: BTreeMap<String, GatewayBindAddress> = "EnvoyGatewayBindAddresses" val show
+            => key("envoy_gateway_bind_addresses"),
+        /// Has no effect in the built-in mesh.
+        no_default_bind: bool = "EnvoyGatewayNoDefaultBind" val show => key("envoy_gateway_no_default_bind"),
+        /// Has no effect in the built-in mesh.
+        dns_discovery_type: String = "EnvoyDNSDiscoveryType" val show => key("envoy_dns_discovery_type"),
+        /// Settings for Envoy, which have no effect; those that replace its listeners or clusters are refused.
+        config: Option<Any> = "Config" ptr show => key("config"),
     }
 }
 
 document! {
     /// An address that a gateway binds.
     GatewayBindAddress / GatewayBindAddressDraft {
-        /// Name.
-        name: String = "Name" val show,
-        /// Address.
-        address: String = "Address" val show,
-        /// Port.
-        port: i64 = "Port" val show,
+        /// Name of the address.
+        name: String = "Name" val show => label(),
+        /// Must be `0.0.0.0` or `::`.
+        address: String = "Address" val show => key("address"),
+        /// Has no effect in the built-in mesh.
+        port: i64 = "Port" val show => key("port"),
     }
 }
 
 document! {
     /// Lets traffic into the mesh.
     GatewayIngress / GatewayIngressDraft {
-        /// TLS of its listeners.
-        tls: Option<GatewayTls> = "TLS" ptr show,
-        /// Listeners.
-        listeners: Vec<GatewayListener> = "Listeners" val show,
+        /// Not supported: terminate TLS in a load balancer in front of the gateway.
+        tls: Option<GatewayTls> = "TLS" ptr show => key("tls"),
+        /// A port on which the gateway accepts callers; at least one is required.
+        listeners: Vec<GatewayListener> = "Listeners" val show => key("listener"),
     }
 }
 
 document! {
     /// TLS of a gateway.
     GatewayTls / GatewayTlsDraft {
-        /// Whether it is on.
-        enabled: bool = "Enabled" val show,
-        /// Oldest version.
-        min_version: String = "TLSMinVersion" val show,
-        /// Newest version.
-        max_version: String = "TLSMaxVersion" val show,
-        /// Cipher suites.
-        cipher_suites: Vec<String> = "CipherSuites" val show,
-        /// Secret discovery.
-        sds: Option<GatewaySds> = "SDS" ptr show,
+        /// Not supported: a job that turns it on is refused.
+        enabled: bool = "Enabled" val show => key("enabled"),
+        /// Has no effect in the built-in mesh.
+        min_version: String = "TLSMinVersion" val show => key("tls_min_version"),
+        /// Has no effect in the built-in mesh.
+        max_version: String = "TLSMaxVersion" val show => key("tls_max_version"),
+        /// Has no effect in the built-in mesh.
+        cipher_suites: Vec<String> = "CipherSuites" val show => key("cipher_suites"),
+        /// Not supported: a job with this block is refused.
+        sds: Option<GatewaySds> = "SDS" ptr show => key("sds"),
     }
 }
 
 document! {
     /// Secret discovery of a gateway.
     GatewaySds / GatewaySdsDraft {
-        /// Cluster.
-        cluster_name: String = "ClusterName" val show,
-        /// Resource.
-        cert_resource: String = "CertResource" val show,
+        /// Source of certificates; not supported.
+        cluster_name: String = "ClusterName" val show => key("cluster_name"),
+        /// Name of a certificate; not supported.
+        cert_resource: String = "CertResource" val show => key("cert_resource"),
     }
 }
 
 document! {
     /// A listener of an ingress gateway.
     GatewayListener / GatewayListenerDraft {
-        /// Port.
-        port: i64 = "Port" val show,
-        /// `tcp`, `http`, `http2` or `grpc`.
-        protocol: String = "Protocol" val show,
-        /// Services behind it.
-        services: Vec<GatewayService> = "Services" val show,
+        /// Port number to listen on, inside the group's network; required.
+        port: i64 = "Port" val show => key("port"),
+        /// Protocol of callers: `tcp`, the default, or `http`, `http2` or `grpc`, which allow several services, hosts
+        /// and header changes.
+        protocol: String = "Protocol" val show => key("protocol"),
+        /// A mesh service that the listener forwards to; at least one is required.
+        services: Vec<GatewayService> = "Services" val show => key("service"),
     }
 }
 
 document! {
     /// A service behind a listener.
     GatewayService / GatewayServiceDraft {
-        /// Name.
-        name: String = "Name" val show,
-        /// Host names.
-        hosts: Vec<String> = "Hosts" val show,
-        /// TLS.
-        tls: Option<GatewayTls> = "TLS" ptr show,
-        /// Changes of request headers.
-        request_headers: Option<GatewayHeaders> = "RequestHeaders" ptr show,
-        /// Changes of response headers.
-        response_headers: Option<GatewayHeaders> = "ResponseHeaders" ptr show,
-        /// Connections at a time.
-        max_connections: Option<u64> = "MaxConnections" ptr show,
-        /// Requests that may wait.
-        max_pending_requests: Option<u64> = "MaxPendingRequests" ptr show,
-        /// Requests at a time.
-        max_concurrent_requests: Option<u64> = "MaxConcurrentRequests" ptr show,
+        /// Name of the service; `*` is not supported.
+        name: String = "Name" val show => key("name"),
+        /// Host names that select the service, such as `*.example.com`; `NAME.ingress.*` by default.
+        hosts: Vec<String> = "Hosts" val show => key("hosts"),
+        /// Not supported: terminate TLS in a load balancer in front of the gateway.
+        tls: Option<GatewayTls> = "TLS" ptr show => key("tls"),
+        /// Changes to the headers of each request.
+        request_headers: Option<GatewayHeaders> = "RequestHeaders" ptr show => key("request_headers"),
+        /// Changes to the headers of each response.
+        response_headers: Option<GatewayHeaders> = "ResponseHeaders" ptr show => key("response_headers"),
+        /// Has no effect in the built-in mesh.
+        max_connections: Option<u64> = "MaxConnections" ptr show => key("max_connections"),
+        /// Has no effect in the built-in mesh.
+        max_pending_requests: Option<u64> = "MaxPendingRequests" ptr show => key("max_pending_requests"),
+        /// Has no effect in the built-in mesh.
+        max_concurrent_requests: Option<u64> = "MaxConcurrentRequests" ptr show
+            => key("max_concurrent_requests"),
     }
 }
 
 document! {
     /// Changes of headers.
     GatewayHeaders / GatewayHeadersDraft {
-        /// Added.
-        add: GoMap = "Add" val show,
-        /// Set.
-        set: GoMap = "Set" val show,
-        /// Removed.
-        remove: Vec<String> = "Remove" val show,
+        /// Headers to add beside any of the same name.
+        add: GoMap = "Add" val show => key("add"),
+        /// Headers that replace any of the same name.
+        set: GoMap = "Set" val show => key("set"),
+        /// Names of headers to remove.
+        remove: Vec<String> = "Remove" val show => key("remove"),
     }
 }
 
 document! {
     /// Lets traffic out of the mesh.
     GatewayTerminating / GatewayTerminatingDraft {
-        /// Services outside.
-        services: Vec<GatewayLinkedService> = "Services" val show,
+        /// A service that is reached through the gateway, which has 1 to 256 of them.
+        services: Vec<GatewayLinkedService> = "Services" val show => key("service"),
     }
 }
 
 document! {
     /// A service outside the mesh.
     GatewayLinkedService / GatewayLinkedServiceDraft {
-        /// Name.
-        name: String = "Name" val show,
-        /// Authority.
-        ca_file: String = "CAFile" val show,
-        /// Certificate.
-        cert_file: String = "CertFile" val show,
-        /// Key.
-        key_file: String = "KeyFile" val show,
-        /// Name sent in the handshake.
-        sni: String = "SNI" val show,
+        /// Name under which the service is registered; required.
+        name: String = "Name" val show => key("name"),
+        /// Turns on TLS to the service, with CA certificates from below `/alloc` or from
+        /// `/etc/ssl/certs/ca-certificates.crt`.
+        ca_file: String = "CAFile" val show => key("ca_file"),
+        /// Client certificate below `/alloc`, which needs `key_file` and `ca_file`.
+        cert_file: String = "CertFile" val show => key("cert_file"),
+        /// Private key of that certificate, below `/alloc`.
+        key_file: String = "KeyFile" val show => key("key_file"),
+        /// Server name to send in the TLS handshake, which needs `ca_file`.
+        sni: String = "SNI" val show => key("sni"),
     }
 }

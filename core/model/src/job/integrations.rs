@@ -1,7 +1,7 @@
 //! The identities and constraints that a server adds to jobs which use Vault and Consul.
 
 use super::server_defaults::{constraint, imply_constraints};
-use crate::{DefaultIdentity, Identity, Integrations, Job, Service, Task, TaskGroup};
+use crate::{DefaultIdentity, Identity, Integrations, Job, Service, ServiceProvider, Task, TaskGroup};
 
 /// Name of the identity with which a task logs in to Vault.
 pub const VAULT_IDENTITY: &str = "vault_default";
@@ -52,7 +52,7 @@ impl Job {
 
 fn identify(integrations: &Integrations, service: &mut Service, task: &str) {
     let Some(default) = &integrations.service_identity else { return };
-    if service.provider == "nomad" || service.identity.is_some() {
+    if service.provider == ServiceProvider::Nomad || service.identity.is_some() {
         return;
     }
     let parts = [task, &service.name, &service.port_label];

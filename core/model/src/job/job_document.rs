@@ -1,58 +1,63 @@
 //! The job itself and the blocks that only a job has.
 
 use crate::document;
-use crate::document::{GoMap, Shared};
-use crate::{Affinity, Constraint, Dependency, Gang, Migrate, Reschedule, Spread, TaskGroup, Update};
+use crate::document::{Choice, GoMap, Shared, key, label};
+use crate::word::words;
+use crate::{
+    Affinity, Constraint, Dependency, Gang, JobKind, Migrate, Reschedule, Spread, TaskGroup, Update,
+};
 
 document! {
     /// A workload for the cluster to run: groups of tasks, and the rules by which they are placed.
     Job / JobDraft {
         /// Removes the job from scheduling when set.
         stop: bool = "Stop" ptr show,
-        /// Region that runs it.
-        region: String = "Region" ptr show,
-        /// Namespace it belongs to.
-        namespace: String = "Namespace" ptr show,
-        /// Unique within its namespace.
-        id: String = "ID" ptr show,
+        /// Region that runs the job; `global` stands for the region of the server that receives it.
+        region: String = "Region" ptr show => key("region").default("global"),
+        /// Namespace that the job belongs to.
+        namespace: String = "Namespace" ptr show => key("namespace").default("default"),
+        /// Identifier of the job, unique within its namespace; the block's label by default.
+        id: String = "ID" ptr show => key("id").default(""),
         /// Parent of a dispatched or periodic child; empty for others.
         parent_id: String = "ParentID" ptr show,
-        /// Shown to people; defaults to the id.
-        name: String = "Name" ptr show,
-        /// `service`, `batch`, `system` or `sysbatch`.
-        job_type: String = "Type" ptr show,
-        /// 1 to 100; higher goes first.
-        priority: i64 = "Priority" ptr show,
-        /// Commits a plan only if all of it can be placed.
-        all_at_once: bool = "AllAtOnce" ptr show,
-        /// Datacenters it may run in; `*` matches any text.
-        datacenters: Vec<String> = "Datacenters" ptr show,
-        /// Pool of nodes it may run in.
-        node_pool: String = "NodePool" ptr show,
-        /// Rules that every node must meet.
-        constraints: Vec<Constraint> = "Constraints" ptr show,
-        /// Preferences among nodes.
-        affinities: Vec<Affinity> = "Affinities" ptr show,
-        /// Jobs that all its groups wait for.
-        depends_on: Vec<Dependency> = "DependsOn" omit omit,
-        /// Makes the allocations of all its groups one gang.
-        gang: Option<Gang> = "Gang" omit omit,
-        /// Groups of tasks.
-        task_groups: Shared<TaskGroup> = "TaskGroups" ptr show,
-        /// The strategy for updating allocations; groups inherit it.
-        update: Option<Update> = "Update" ptr show,
-        /// Federated deployment; an Enterprise feature that is refused.
-        multiregion: Option<Multiregion> = "Multiregion" ptr show,
-        /// The rules for spreading allocations over nodes.
-        spreads: Vec<Spread> = "Spreads" ptr show,
-        /// Runs the job on a schedule.
-        periodic: Option<Periodic> = "Periodic" ptr show,
-        /// Makes the job a template that is dispatched.
-        parameterized: Option<Parameterized> = "ParameterizedJob" ptr show,
-        /// Input only: pushed down to groups.
-        reschedule: Option<Reschedule> = "Reschedule" ptr none,
-        /// Input only: pushed down to groups.
-        migrate: Option<Migrate> = "Migrate" ptr none,
+        /// Name shown to people; the block's label by default.
+        name: String = "Name" ptr show => key("name"),
+        /// Kind of work: services run until stopped and batch jobs until they finish, and the two system types do so on
+        /// every eligible node.
+        job_type: Choice<JobKind> = "Type" ptr show => key("type").default("service"),
+        /// Rank from 1 to the servers' `job_max_priority`; higher jobs are scheduled first and may preempt lower ones.
+        priority: i64 = "Priority" ptr show => key("priority").default("50"),
+        /// Discards a whole plan if one of its nodes turns out to be full; use `gang` to start allocations together.
+        all_at_once: bool = "AllAtOnce" ptr show => key("all_at_once").default("false"),
+        /// Datacenters that the job may run in, where `*` matches any text; all of them by default.
+        datacenters: Vec<String> = "Datacenters" ptr show => key("datacenters"),
+        /// Node pool that the job runs in; by default the namespace's, or else `default`.
+        node_pool: String = "NodePool" ptr show => key("node_pool").default(""),
+        /// A rule that a node must meet to run any group of the job.
+        constraints: Vec<Constraint> = "Constraints" ptr show => key("constraint"),
+        /// A preference among nodes, for all groups.
+        affinities: Vec<Affinity> = "Affinities" ptr show => key("affinity"),
+        /// Another job that all groups wait for before they are first placed.
+        depends_on: Vec<Dependency> = "DependsOn" omit omit => key("depends_on").level(2),
+        /// Places, stops and evicts the allocations of all groups together.
+        gang: Option<Gang> = "Gang" omit omit
+            => key("gang").level(2).replaces_if("it alters the gang's rules or members"),
+        /// Tasks that run together on one node; each running copy of a group is an allocation.
+        task_groups: Shared<TaskGroup> = "TaskGroups" ptr show => key("group").by_hand(),
+        /// Update settings that all groups inherit, key by key.
+        update: Option<Update> = "Update" ptr show => key("update"),
+        /// Not supported: a job with this block is refused.
+        multiregion: Option<Multiregion> = "Multiregion" ptr show => key("multiregion"),
+        /// Spreads the allocations of each group over the values of a node attribute.
+        spreads: Vec<Spread> = "Spreads" ptr show => key("spread"),
+        /// Launches a copy of a batch or sysbatch job on a schedule.
+        periodic: Option<Periodic> = "Periodic" ptr show => key("periodic"),
+        /// Makes a batch or sysbatch job a template, of which each `nomadctl job dispatch` runs a copy.
+        parameterized: Option<Parameterized> = "ParameterizedJob" ptr show => key("parameterized"),
+        /// Rescheduling settings that all groups inherit, key by key.
+        reschedule: Option<Reschedule> = "Reschedule" ptr none => key("reschedule"),
+        /// Migration settings that all groups inherit, key by key.
+        migrate: Option<Migrate> = "Migrate" ptr none => key("migrate").without_defaults(),
         /// Set on dispatched children.
         dispatched: bool = "Dispatched" val show,
         /// Token that makes a dispatch idempotent.
@@ -65,10 +70,10 @@ document! {
         vault_namespace: String = "VaultNamespace" ptr show,
         /// Accessor of the token that registered it.
         nomad_token_id: String = "NomadTokenID" ptr show,
-        /// Free-form metadata.
-        meta: GoMap = "Meta" ptr show,
-        /// Its description and links for a web UI.
-        ui: Option<JobUi> = "UI" ptr show,
+        /// Metadata for all tasks, which see it as `NOMAD_META_<key>`.
+        meta: GoMap = "Meta" ptr show => key("meta").replaces_if("a task gets other values"),
+        /// A description and links for the job's page in the web interface.
+        ui: Option<JobUi> = "UI" ptr show => key("ui"),
         /// `pending`, `running` or `dead`; kept by the server.
         status: String = "Status" ptr show,
         /// More about the status.
@@ -105,42 +110,55 @@ document! {
 document! {
     /// Launches a job on a schedule.
     Periodic / PeriodicDraft {
-        /// Whether it launches at all.
-        enabled: bool = "Enabled" ptr show,
-        /// One cron expression; deprecated.
-        spec: String = "Spec" ptr show,
-        /// Cron expressions; the earliest next time counts.
-        specs: Vec<String> = "Specs" val show,
+        /// Whether the schedule is in force.
+        enabled: bool = "Enabled" ptr show => key("enabled").default("true"),
+        /// A single cron expression; deprecated in favour of `crons`.
+        spec: String = "Spec" ptr show => key("cron").default(""),
+        /// Launch times, as cron expressions such as `*/15 * * * *` or `@daily`; a sixth field is the year, and with
+        /// seven the first is the second.
+        specs: Vec<String> = "Specs" val show => key("crons").default("[]"),
         /// `cron`.
         spec_type: String = "SpecType" ptr show,
-        /// Skips a launch while the previous child runs.
-        prohibit_overlap: bool = "ProhibitOverlap" ptr show,
-        /// IANA name of the time zone.
-        time_zone: String = "TimeZone" ptr show,
+        /// Skips a launch while the previous one is still running.
+        prohibit_overlap: bool = "ProhibitOverlap" ptr show => key("prohibit_overlap").default("false"),
+        /// Time zone of the expressions, such as `Europe/Berlin`.
+        time_zone: String = "TimeZone" ptr show => key("time_zone").default("UTC").also_if_empty(),
     }
 }
 
 document! {
     /// Makes a job a template for dispatched children.
     Parameterized / ParameterizedDraft {
-        /// `optional`, `required` or `forbidden`.
-        payload: String = "Payload" val show,
-        /// Keys that a dispatch must give.
-        meta_required: Vec<String> = "MetaRequired" val show,
-        /// Keys that a dispatch may give.
-        meta_optional: Vec<String> = "MetaOptional" val show,
-        /// The maximum number of dispatched children that run at a time; 0 means no limit.
-        max_concurrent: Option<i64> = "MaxConcurrent" omit omit,
+        /// Whether a dispatch brings a payload, which tasks get through `dispatch_payload`; optional by default.
+        payload: Choice<PayloadRule> = "Payload" val show => key("payload"),
+        /// Metadata keys that every dispatch must set with `-meta`.
+        meta_required: Vec<String> = "MetaRequired" val show => key("meta_required"),
+        /// Further metadata keys that a dispatch may set.
+        meta_optional: Vec<String> = "MetaOptional" val show => key("meta_optional"),
+        /// Number of dispatched jobs that may run at a time, while the others wait; 0 means no limit.
+        max_concurrent: Option<i64> = "MaxConcurrent" omit omit => key("max_concurrent").level_if_positive(1),
+    }
+}
+
+words! {
+    /// The rule for the payload of a dispatch.
+    PayloadRule {
+        /// It may have one.
+        Optional = "optional",
+        /// It must have one.
+        Required = "required",
+        /// It must have none.
+        Forbidden = "forbidden",
     }
 }
 
 document! {
     /// A job's description and links for a web UI.
     JobUi / JobUiDraft {
-        /// Markdown, at most 1,000 characters.
-        description: String = "Description" val show,
-        /// Links to other sites.
-        links: Vec<JobLink> = "Links" val show,
+        /// Markdown text about the job, of at most 1,000 characters.
+        description: String = "Description" val show => key("description"),
+        /// A link on the job's page.
+        links: Vec<JobLink> = "Links" val show => key("link"),
     }
 }
 
@@ -148,29 +166,29 @@ document! {
     /// A link to another site.
     JobLink / JobLinkDraft {
         /// Text of the link.
-        label: String = "Label" val show,
-        /// Its target.
-        url: String = "URL" / "Url" val show,
+        label: String = "Label" val show => key("label"),
+        /// Address that the link leads to.
+        url: String = "URL" / "Url" val show => key("url"),
     }
 }
 
 document! {
     /// Deployment over several regions; parsed and refused, as Nomad's community edition does.
     Multiregion / MultiregionDraft {
-        /// Order and failure rule.
-        strategy: Option<MultiregionStrategy> = "Strategy" ptr show,
-        /// The regions.
-        regions: Vec<MultiregionRegion> = "Regions" ptr show,
+        /// Order of a rollout across regions; not supported.
+        strategy: Option<MultiregionStrategy> = "Strategy" ptr show => key("strategy"),
+        /// A region to run in; not supported.
+        regions: Vec<MultiregionRegion> = "Regions" ptr show => key("region"),
     }
 }
 
 document! {
     /// The rollout strategy of a multiregion deployment.
     MultiregionStrategy / MultiregionStrategyDraft {
-        /// Regions at a time.
-        max_parallel: i64 = "MaxParallel" ptr show,
-        /// Empty, `fail_all` or `fail_local`.
-        on_failure: String = "OnFailure" ptr show,
+        /// Number of regions to update at a time; not supported.
+        max_parallel: i64 = "MaxParallel" ptr show => key("max_parallel").default("0"),
+        /// Reaction to a region that fails; not supported.
+        on_failure: String = "OnFailure" ptr show => key("on_failure").default(""),
     }
 }
 
@@ -178,14 +196,14 @@ document! {
     /// One region of a multiregion job.
     MultiregionRegion / MultiregionRegionDraft {
         /// Name of the region.
-        name: String = "Name" val show,
-        /// Count that replaces the groups' zero counts.
-        count: i64 = "Count" ptr show,
-        /// Datacenters there.
-        datacenters: Vec<String> = "Datacenters" ptr show,
-        /// Node pool there.
-        node_pool: String = "NodePool" val show,
-        /// Metadata merged into the job's.
-        meta: GoMap = "Meta" ptr show,
+        name: String = "Name" val show => label(),
+        /// Number of allocations in the region; not supported.
+        count: i64 = "Count" ptr show => key("count").default("1"),
+        /// Datacenters in the region; not supported.
+        datacenters: Vec<String> = "Datacenters" ptr show => key("datacenters").default("[]"),
+        /// Node pool in the region; not supported.
+        node_pool: String = "NodePool" val show => key("node_pool"),
+        /// Metadata for the region; not supported.
+        meta: GoMap = "Meta" ptr show => key("meta").default("{}"),
     }
 }

@@ -1,89 +1,157 @@
 //! Policies: restart, reschedule, update, migrate, disconnect.
 
+use crate::document::Choice;
+use crate::document::key;
+use crate::word::words;
 use crate::{Nanos, document};
 
 document! {
     /// The policy for restarting a failed task on its node.
     Restart / RestartDraft {
-        /// Restarts within one interval.
-        attempts: i64 = "Attempts" ptr show,
-        /// The window in which attempts are counted.
-        interval: Nanos = "Interval" ptr show,
-        /// Wait before a restart.
-        delay: Nanos = "Delay" ptr show,
-        /// After the attempts: `fail`, or `delay` until the next interval.
-        mode: String = "Mode" ptr show,
-        /// Renders templates anew at each restart.
-        render_templates: bool = "RenderTemplates" ptr show,
+        /// Number of restarts allowed within `interval`; by default 2 for service and system jobs, and 3 for others.
+        attempts: i64 = "Attempts" ptr show => key("attempts"),
+        /// Period in which restarts are counted; by default `30m` for service and system jobs, and `24h` for others.
+        interval: Nanos = "Interval" ptr show => key("interval"),
+        /// Time to wait before each restart.
+        delay: Nanos = "Delay" ptr show => key("delay").default("15s"),
+        /// Outcome once the attempts are used up: the allocation fails, or the task waits for the next interval.
+        mode: Choice<RestartMode> = "Mode" ptr show => key("mode").default("fail"),
+        /// Renders the task's templates afresh at each restart.
+        render_templates: bool = "RenderTemplates" ptr show
+            => key("render_templates").default("false").replaces_if("it is made in the group's block"),
+    }
+}
+
+words! {
+    /// The outcome when a task has used up its restarts.
+    RestartMode {
+        /// The task fails.
+        Fail = "fail",
+        /// It waits for the next interval.
+        Delay = "delay",
     }
 }
 
 document! {
     /// The policy for moving a failed allocation to another node.
     Reschedule / RescheduleDraft {
-        /// Moves within one interval.
-        attempts: i64 = "Attempts" ptr show,
-        /// The window in which attempts are counted.
-        interval: Nanos = "Interval" ptr show,
-        /// Wait before the first move.
-        delay: Nanos = "Delay" ptr show,
-        /// `constant`, `exponential` or `fibonacci`.
-        delay_function: String = "DelayFunction" ptr show,
-        /// Longest wait.
-        max_delay: Nanos = "MaxDelay" ptr show,
-        /// Moves for ever.
-        unlimited: bool = "Unlimited" ptr show,
+        /// Number of replacements allowed within `interval`, which needs `unlimited = false`; by default 1 for batch
+        /// jobs.
+        attempts: i64 = "Attempts" ptr show => key("attempts"),
+        /// Period in which attempts are counted; by default `24h` for batch jobs.
+        interval: Nanos = "Interval" ptr show => key("interval"),
+        /// Time before the first replacement, at least `5s`; by default `30s` for service jobs and `5s` for batch jobs.
+        delay: Nanos = "Delay" ptr show => key("delay"),
+        /// Growth of the delay with each failure; by default exponential for service jobs and constant for batch jobs.
+        delay_function: Choice<DelayFunction> = "DelayFunction" ptr show => key("delay_function"),
+        /// Upper limit of a growing delay; by default `1h` for service jobs.
+        max_delay: Nanos = "MaxDelay" ptr show => key("max_delay"),
+        /// Keeps replacing without a limit on attempts; on by default for service jobs.
+        unlimited: bool = "Unlimited" ptr show => key("unlimited"),
+    }
+}
+
+words! {
+    /// The growth of the delay between replacements.
+    DelayFunction {
+        /// It stays the same.
+        Constant = "constant",
+        /// It doubles.
+        Exponential = "exponential",
+        /// It is the sum of the last two.
+        Fibonacci = "fibonacci",
     }
 }
 
 document! {
     /// The strategy for replacing allocations when the job changes.
     Update / UpdateDraft {
-        /// Wait between batches of a system job.
-        stagger: Nanos = "Stagger" ptr show,
-        /// Allocations at a time; 0 turns rolling updates off.
-        max_parallel: i64 = "MaxParallel" ptr show,
-        /// `checks`, `task_states` or `manual`.
-        health_check: String = "HealthCheck" ptr show,
-        /// The time for which an allocation must stay healthy.
-        min_healthy_time: Nanos = "MinHealthyTime" ptr show,
-        /// The time within which an allocation must become healthy.
-        healthy_deadline: Nanos = "HealthyDeadline" ptr show,
-        /// The time within which a deployment must make progress; 0 fails it at the first unhealthy allocation.
-        progress_deadline: Nanos = "ProgressDeadline" ptr show,
-        /// Goes back to the last stable version when a deployment fails.
-        auto_revert: bool = "AutoRevert" ptr show,
-        /// Promotes canaries when all are healthy.
-        auto_promote: bool = "AutoPromote" ptr show,
-        /// Canaries; for system jobs a percentage of nodes.
-        canary: i64 = "Canary" ptr show,
+        /// Has no effect, since rollouts are paced by the health of allocations.
+        stagger: Nanos = "Stagger" ptr show => key("stagger").default("30s"),
+        /// Number of allocations to replace at a time; 0 replaces all at once, without a deployment.
+        max_parallel: i64 = "MaxParallel" ptr show => key("max_parallel").default("1"),
+        /// Evidence that an allocation is healthy: running tasks and passing checks, running tasks alone, or a call of
+        /// the API.
+        health_check: Choice<UpdateHealth> = "HealthCheck" ptr show => key("health_check").default("checks"),
+        /// Time for which an allocation must stay healthy before it counts.
+        min_healthy_time: Nanos = "MinHealthyTime" ptr show => key("min_healthy_time").default("10s"),
+        /// Time after which an allocation that has not become healthy counts as unhealthy.
+        healthy_deadline: Nanos = "HealthyDeadline" ptr show => key("healthy_deadline").default("5m"),
+        /// Time without a newly healthy allocation after which the deployment fails, longer than `healthy_deadline`; 0
+        /// fails it at the first unhealthy one.
+        progress_deadline: Nanos = "ProgressDeadline" ptr show => key("progress_deadline").default("10m"),
+        /// Returns to the last stable version when the deployment fails.
+        auto_revert: bool = "AutoRevert" ptr show => key("auto_revert").default("false"),
+        /// Promotes the canaries once all are healthy, without `nomadctl job promote`.
+        auto_promote: bool = "AutoPromote" ptr show => key("auto_promote").default("false"),
+        /// Number of new allocations that run beside the old ones until they are promoted; for system jobs, the
+        /// percentage of nodes to update first.
+        canary: i64 = "Canary" ptr show => key("canary").default("0"),
+    }
+}
+
+words! {
+    /// The evidence of health in a deployment.
+    UpdateHealth {
+        /// Tasks run and checks pass.
+        Checks = "checks",
+        /// Tasks run.
+        TaskStates = "task_states",
+        /// An operator says so.
+        Manual = "manual",
     }
 }
 
 document! {
     /// The strategy for moving allocations off a draining node.
     Migrate / MigrateDraft {
-        /// Allocations at a time.
-        max_parallel: i64 = "MaxParallel" ptr show,
-        /// `checks` or `task_states`.
-        health_check: String = "HealthCheck" ptr show,
-        /// The time for which a replacement must stay healthy.
-        min_healthy_time: Nanos = "MinHealthyTime" ptr show,
-        /// The time within which an allocation must become healthy.
-        healthy_deadline: Nanos = "HealthyDeadline" ptr show,
+        /// Number of allocations to move at a time.
+        max_parallel: i64 = "MaxParallel" ptr show => key("max_parallel").default("1"),
+        /// Evidence that a replacement is healthy: running tasks and passing checks, or running tasks alone.
+        health_check: Choice<MigrateHealth> = "HealthCheck" ptr show => key("health_check").default("checks"),
+        /// Time for which a replacement must stay healthy before the next allocation moves.
+        min_healthy_time: Nanos = "MinHealthyTime" ptr show => key("min_healthy_time").default("10s"),
+        /// Time after which a replacement that has not become healthy counts as unhealthy.
+        healthy_deadline: Nanos = "HealthyDeadline" ptr show => key("healthy_deadline").default("5m"),
+    }
+}
+
+words! {
+    /// The evidence of health in a drain.
+    MigrateHealth {
+        /// Tasks run and checks pass.
+        Checks = "checks",
+        /// Tasks run.
+        TaskStates = "task_states",
     }
 }
 
 document! {
     /// The policy for allocations while their client is disconnected.
     Disconnect / DisconnectDraft {
-        /// Lost after this time; 0 means at once.
-        lost_after: Option<Nanos> = "LostAfter" ptr show,
-        /// The client stops them itself after this time.
-        stop_on_client_after: Option<Nanos> = "StopOnClientAfter" ptr show,
-        /// Whether replacements are placed meanwhile.
-        replace: Option<bool> = "Replace" ptr show,
-        /// The rule that picks the survivor of a reconnect: `best_score`, `keep_original`, `keep_replacement`, `longest_running`.
-        reconcile: String = "Reconcile" ptr show,
+        /// Time for which allocations stay `unknown` and may come back; without it they are lost as soon as the node is
+        /// down.
+        lost_after: Option<Nanos> = "LostAfter" ptr show => key("lost_after"),
+        /// Time after which the disconnected client stops the allocations itself; it cannot be combined with
+        /// `lost_after`.
+        stop_on_client_after: Option<Nanos> = "StopOnClientAfter" ptr show => key("stop_on_client_after"),
+        /// Whether replacements are started while the node is away.
+        replace: Option<bool> = "Replace" ptr show => key("replace").default("true"),
+        /// Rule that decides whether the original or its replacement stays when the node returns.
+        reconcile: Choice<ReconcileRule> = "Reconcile" ptr show => key("reconcile").default("best_score"),
+    }
+}
+
+words! {
+    /// The allocation that stays when a disconnected node returns.
+    ReconcileRule {
+        /// The one with the better placement score.
+        BestScore = "best_score",
+        /// The one that came back.
+        KeepOriginal = "keep_original",
+        /// Its replacement.
+        KeepReplacement = "keep_replacement",
+        /// The one that started first.
+        LongestRunning = "longest_running",
     }
 }

@@ -5,7 +5,10 @@
 use std::collections::BTreeSet;
 
 use crate::document::GoMap;
-use crate::{Constraint, Identity, Job, JobDraft, Service, TaskGroup, Update};
+use crate::{
+    ChangeMode, Constraint, Identity, Job, JobDraft, PayloadRule, Service, ServiceProvider, TaskGroup,
+    TokenChangeMode, Update,
+};
 
 /// Audience of every default identity.
 const AUDIENCE: &str = "nomadproject.io";
@@ -37,7 +40,7 @@ impl JobDraft {
             job.priority = DEFAULT_PRIORITY;
         }
         if let Some(parameterized) = job.parameterized.as_mut().filter(|one| one.payload.is_empty()) {
-            "optional".clone_into(&mut parameterized.payload);
+            parameterized.payload = PayloadRule::Optional.into();
         }
         let names = Names { namespace: job.namespace.clone(), id: job.id.clone(), job: job.name.clone() };
         for group in &mut job.task_groups {
@@ -91,7 +94,7 @@ fn admit_group(group: &mut TaskGroup, names: &Names) {
         }
     }
     // Volumes of other types are no volumes.
-    group.volumes.retain(|_, volume| ["host", "csi"].contains(&volume.volume_type.as_str()));
+    group.volumes.retain(|_, volume| volume.volume_type.known().is_some());
     let base = format!("{}-{}", names.job, group.name);
     let known = [("JOB", names.job.as_str()), ("TASKGROUP", group.name.as_str()), ("BASE", base.as_str())];
     for service in &mut group.services {
@@ -141,7 +144,7 @@ fn expand(text: &str, known: &[(&str, &str)]) -> String {
 
 fn admit_service(service: &mut Service, namespace: &str) {
     if service.namespace.is_empty() {
-        let consul = service.provider == "consul";
+        let consul = service.provider == ServiceProvider::Consul;
         if consul { "default" } else { namespace }.clone_into(&mut service.namespace);
     }
     for check in service.checks.iter_mut().filter(|check| check.name.is_empty()) {
@@ -161,7 +164,8 @@ pub(super) fn imply_constraints(group: &mut TaskGroup) {
     }
     let identities = services.iter().any(|service| service.identity.is_some())
         || group.tasks.iter().any(|task| !task.identities.is_empty());
-    let native: Vec<&&Service> = services.iter().filter(|service| service.provider == "nomad").collect();
+    let native: Vec<&&Service> =
+        services.iter().filter(|service| service.provider == ServiceProvider::Nomad).collect();
     if !native.is_empty() {
         implied.push(constraint("${attr.nomad.service_discovery}", "=", "true"));
     }
@@ -183,13 +187,13 @@ fn signals(group: &TaskGroup) -> BTreeSet<&str> {
     let mut signals = BTreeSet::new();
     for task in &group.tasks {
         signals.insert(task.kill_signal.as_str());
-        let templates =
-            task.templates.iter().map(|one| (one.change_mode.as_str(), one.change_signal.as_str()));
+        let templates = task.templates.iter().filter(|template| template.change_mode == ChangeMode::Signal);
+        signals.extend(templates.map(|template| template.change_signal.as_str()));
         let identities = task.identity.iter().chain(&task.identities);
-        let identities = identities.map(|one| (one.change_mode.as_str(), one.change_signal.as_str()));
-        let vault = task.vault.iter().map(|one| (one.change_mode.as_str(), one.change_signal.as_str()));
-        let changes = templates.chain(identities).chain(vault);
-        signals.extend(changes.filter(|(mode, _)| *mode == "signal").map(|(_, signal)| signal));
+        let identities = identities.filter(|identity| identity.change_mode == TokenChangeMode::Signal);
+        signals.extend(identities.map(|identity| identity.change_signal.as_str()));
+        let vault = task.vault.iter().filter(|vault| vault.change_mode == TokenChangeMode::Signal);
+        signals.extend(vault.map(|vault| vault.change_signal.as_str()));
     }
     signals.remove("");
     signals

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::{ConsulBlock, Gap, Job, SecretBlock, Service, Task, TaskGroup};
+use crate::{ConsulBlock, Gap, Job, SecretBlock, Service, ServiceProvider, Task, TaskGroup};
 
 /// Something that a group or a task asks for and does not get.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,7 +101,8 @@ impl SecretBlock {
 
 /// Says whether a block or a service names a Consul cluster besides the one that an agent may be configured with.
 fn other_consul(block: Option<&ConsulBlock>, services: &[Service]) -> bool {
-    let of_services = services.iter().filter(|service| service.provider != "nomad").map(|s| &s.cluster);
+    let of_services =
+        services.iter().filter(|service| service.provider != ServiceProvider::Nomad).map(|s| &s.cluster);
     let mut named = block.map(|block| &block.cluster).into_iter().chain(of_services);
     named.any(|cluster| !matches!(cluster.as_str(), "" | "default"))
 }

@@ -45,6 +45,15 @@ impl JobKind {
     }
 }
 
+impl crate::Word for JobKind {
+    const WORDS: &'static [&'static str] =
+        &[Self::Service.as_str(), Self::Batch.as_str(), Self::System.as_str(), Self::Sysbatch.as_str()];
+
+    fn word(self) -> &'static str {
+        self.as_str()
+    }
+}
+
 impl fmt::Display for JobKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())

@@ -66,7 +66,7 @@ const NOT_NAMED: &[&str] = &[
 ];
 
 /// A document in which every field of the table is set.
-fn full(fields: &'static [FieldDef]) -> Value {
+pub(crate) fn full(fields: &'static [FieldDef]) -> Value {
     let one = |inner: fn() -> &'static [FieldDef]| full(inner());
     let entries = fields.iter().map(|field| {
         let value = match field.kind {
@@ -82,7 +82,7 @@ fn full(fields: &'static [FieldDef]) -> Value {
     Value::Object(entries.collect())
 }
 
-fn leaf(leaf: Leaf, number: i64) -> Value {
+pub(crate) fn leaf(leaf: Leaf, number: i64) -> Value {
     match leaf {
         Leaf::Text => json!(format!("text{number}")),
         Leaf::Number | Leaf::Duration => json!(number),
@@ -93,7 +93,7 @@ fn leaf(leaf: Leaf, number: i64) -> Value {
 }
 
 /// Headers are lists of texts; all other maps are of texts.
-fn map_leaf(field: &str, number: i64) -> Value {
+pub(crate) fn map_leaf(field: &str, number: i64) -> Value {
     let text = leaf(Leaf::Text, number);
     if field == "Header" { json!([text]) } else { text }
 }
@@ -131,7 +131,7 @@ fn changes(fields: &'static [FieldDef], path: &str, pointer: &str, found: &mut V
     }
 }
 
-fn job(json: &Value) -> Job {
+pub(crate) fn job(json: &Value) -> Job {
     JobDraft::from_json(json).unwrap().resolve()
 }
 

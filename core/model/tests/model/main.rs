@@ -4,6 +4,7 @@
 
 mod diff;
 mod hostile;
+mod keys;
 mod validate;
 
 use std::fs;

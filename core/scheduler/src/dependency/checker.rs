@@ -129,7 +129,7 @@ impl<'a> DependencyChecker<'a> {
         let obstacle = self.check(owner, dependency, &key).err()?;
 
         let condition = self.state.job(&key).map(|target| dependency.condition_for(target));
-        let goal = match condition.or_else(|| dependency.condition.parse().ok()) {
+        let goal = match condition.or_else(|| dependency.condition.known()) {
             Some(DependencyCondition::Started) => "start",
             Some(DependencyCondition::Healthy) => "be healthy",
             Some(DependencyCondition::Succeeded) => "succeed",

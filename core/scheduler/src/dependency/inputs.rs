@@ -2,10 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use model::{Alloc, DependencyCondition, Job, JobKey};
+use model::{Alloc, DependencyCondition, Job, JobKey, needs_replacement};
 use state::State;
-
-use crate::reconcile::needs_replacement;
 
 /// Whether batch work began before a change of a step whose success it needs, directly or not. Steps of its own job run anew with
 /// every version, so only an edit counts for those.

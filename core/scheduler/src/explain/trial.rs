@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId, Share,
-    Task, TaskGroup, Timestamp,
+    Alloc, AllocUpdate, ClientStatus, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId,
+    NumaAffinity, Share, Task, TaskGroup, Timestamp,
 };
 use state::{Command, Entry, Snapshot, State};
 
@@ -248,8 +248,8 @@ fn drop_constraint(job: &mut Job, group: usize, text: &str) -> bool {
     let mut found = false;
     if text == Change::NUMA {
         let asked = group.tasks.iter_mut().filter_map(|task| task.resources.as_mut()?.numa.as_mut());
-        for numa in asked.filter(|numa| numa.affinity == "require") {
-            numa.affinity = "none".to_owned();
+        for numa in asked.filter(|numa| numa.affinity == NumaAffinity::Require) {
+            numa.affinity = NumaAffinity::None.into();
             found = true;
         }
         return found;

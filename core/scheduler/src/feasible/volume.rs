@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use model::{HostVolume, Job, Node, NodeId, TaskGroup, VolumeRequest};
+use model::{HostVolume, Job, Node, NodeId, TaskGroup, VolumeRequest, VolumeType};
 use state::State;
 use state::storage::VolumeOwners;
 
@@ -45,7 +45,7 @@ pub(crate) struct VolumeCheck {
 
 impl VolumeCheck {
     pub(crate) fn of(job: &Job, group: &TaskGroup) -> Self {
-        let of_hosts = group.volumes.values().filter(|volume| volume.volume_type != "csi");
+        let of_hosts = group.volumes.values().filter(|volume| volume.volume_type != VolumeType::Csi);
         Self {
             namespace: job.namespace.clone(),
             requests: of_hosts.map(|volume| Request { ask: volume.clone(), owners: None }).collect(),

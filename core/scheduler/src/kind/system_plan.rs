@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{
     Alloc, AllocState, ClientStatus, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, Eval,
     InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
+    needs_replacement,
 };
 use state::Snapshot;
 use state::availability::Availability;
@@ -21,8 +22,7 @@ use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
-    Deployments, Followups, Stop, Taint, awaits_group, describe, is_joining, join, lost_after,
-    needs_replacement, taint,
+    Deployments, Followups, Stop, Taint, awaits_group, describe, is_joining, join, lost_after, taint,
 };
 
 /// Runs the whole scheduler for a system or sysbatch job.

@@ -1,6 +1,8 @@
 //! Reschedule delays: they grow as the policy says, and attempts are limited.
 
-use model::{Alloc, ClientStatus, Nanos, Reschedule, RescheduleEvent, RescheduleTracker, Timestamp};
+use model::{
+    Alloc, ClientStatus, DelayFunction, Nanos, Reschedule, RescheduleEvent, RescheduleTracker, Timestamp,
+};
 
 use super::taint::was_unknown;
 
@@ -51,9 +53,11 @@ fn next_delay(policy: &Reschedule, alloc: &Alloc) -> Nanos {
     let base = policy.delay;
     let Some(last) = events.last() else { return base };
     let before = events.len().checked_sub(2).map(|at| events[at]);
-    let delay = match (policy.delay_function.as_str(), before) {
-        ("exponential", _) => Nanos(last.delay.0.saturating_mul(2)),
-        ("fibonacci", Some(before)) if !(before.delay == policy.max_delay && last.delay == base) => {
+    let delay = match (policy.delay_function.known(), before) {
+        (Some(DelayFunction::Exponential), _) => Nanos(last.delay.0.saturating_mul(2)),
+        (Some(DelayFunction::Fibonacci), Some(before))
+            if !(before.delay == policy.max_delay && last.delay == base) =>
+        {
             Nanos(last.delay.0.saturating_add(before.delay.0))
         }
         _ => base,

@@ -4,7 +4,10 @@ use std::cmp::Ordering;
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, RunState, StopReason, Timestamp};
+use model::{
+    Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, ReconcileRule, RunState, StopReason,
+    Timestamp,
+};
 
 use super::canary::take;
 use super::followup::Followups;
@@ -164,11 +167,11 @@ fn keeps_replacement(alloc: &Alloc, replacement: &Alloc) -> bool {
         return true;
     }
     let disconnect = alloc.task_group().and_then(|group| group.disconnect.as_ref());
-    match disconnect.map_or("", |disconnect| disconnect.reconcile.as_str()) {
-        "keep_original" => false,
-        "keep_replacement" => true,
-        "longest_running" => started(replacement) < started(alloc),
-        _ => {
+    match disconnect.and_then(|disconnect| disconnect.reconcile.known()) {
+        Some(ReconcileRule::KeepOriginal) => false,
+        Some(ReconcileRule::KeepReplacement) => true,
+        Some(ReconcileRule::LongestRunning) => started(replacement) < started(alloc),
+        Some(ReconcileRule::BestScore) | None => {
             let better = best_score(replacement).total_cmp(&best_score(alloc)) == Ordering::Greater;
             let runs = |alloc: &Alloc| alloc.client == ClientStatus::Running;
             better && (runs(replacement) || !runs(alloc))

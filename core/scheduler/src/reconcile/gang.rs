@@ -11,10 +11,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, GangGroups, Job, StopReason, TaskGroup};
+use model::{Alloc, ClientStatus, DesiredStatus, GangGroups, Job, StopReason, TaskGroup, needs_replacement};
 
 use super::delay::will_be_rescheduled;
-use super::difference::needs_replacement;
 use super::followup::Followups;
 use super::gang_run::GangRun;
 use super::group::{deployment_state, note_later};

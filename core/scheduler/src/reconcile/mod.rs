@@ -5,7 +5,6 @@
 mod canary;
 mod delay;
 mod deployments;
-mod difference;
 mod disconnect;
 mod doubles;
 mod excess;
@@ -26,7 +25,6 @@ mod taint;
 
 pub(crate) use delay::{next_tracker, will_be_rescheduled};
 pub(crate) use deployments::{Deployments, awaits_group, describe, is_joining, join, settle};
-pub(crate) use difference::needs_replacement;
 pub(crate) use followup::Followups;
 pub(crate) use gang::reconcile_gang;
 pub(crate) use gang_run::GangRun;

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, TaskGroup, Update};
+use model::{Alloc, AllocId, Job, TaskGroup, Update, needs_replacement};
 use state::availability::Availability;
 
-use super::difference::needs_replacement;
 use super::doubles::Bearers;
 use super::outcome::GroupOutcome;
 use super::scope::Scope;

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DeploymentGroup, TaskGroup};
+use model::{Alloc, ClientStatus, DeploymentGroup, TaskGroup, needs_replacement};
 
-use super::difference::needs_replacement;
 use super::scope::Scope;
 
 /// Returns the count of the version that still serves, if it is higher than the new one and canaries come first.

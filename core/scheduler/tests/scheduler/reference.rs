@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Alloc, GroupAsk, Job, Node, NodeId, Spread};
+use model::{Alloc, GroupAsk, Job, JobKind, Node, NodeId, Spread};
 use state::State;
 
 /// Resources in use on one node.
@@ -120,7 +120,7 @@ impl<'a> Reference<'a> {
         }
         let mut terms = vec![self.fit(node)];
         let there = self.held(node).of_job;
-        let is_batch_packing = self.algorithm == "pack" && self.job.job_type == "batch";
+        let is_batch_packing = self.algorithm == "pack" && self.job.job_type == JobKind::Batch;
         if there > 0 && !is_batch_packing {
             terms.push(-f64::from(there + 1) / ratio(self.job.task_groups[0].count.unsigned_abs(), 1));
         }

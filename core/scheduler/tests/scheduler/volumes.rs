@@ -73,7 +73,7 @@ impl World {
 fn asking(change: impl FnOnce(&mut VolumeRequest)) -> Job {
     let mut ask = VolumeRequest {
         name: "data".to_owned(),
-        volume_type: "host".to_owned(),
+        volume_type: "host".into(),
         source: "data".to_owned(),
         ..VolumeRequest::default()
     };

@@ -142,7 +142,7 @@ impl World {
 
     fn version(&mut self, words: &Words<'_>) -> Arc<Job> {
         let versions = self.jobs.get_mut(words.plain[0]).unwrap();
-        let kind = versions[0].job_type.clone();
+        let kind = versions[0].job_type.to_string();
         let number = versions.len() as u64;
         let job = Arc::new(job_of(&job_json(words.plain[0], &kind, words), number, FIRST_INDEX));
         versions.push(Arc::clone(&job));

@@ -10,6 +10,7 @@
 //! The level of an entry is its first byte, and that of a state the first byte behind a snapshot's magic number, so that
 //! older servers refuse both by number.
 
+use model::document::Field;
 use model::{AclPolicy, Job};
 
 use super::{
@@ -100,13 +101,8 @@ impl JobRegistration {
 
 /// Returns the level that a server needs to store a job without losing any of it.
 fn job_level(job: &Job) -> u8 {
-    if job.task_groups.iter().any(|group| group.rebalance.is_some()) {
-        3
-    } else if job.has_device_shares() || job.has_dependencies() || job.has_gangs() || job.has_mesh_proxies() {
-        2
-    } else {
-        u8::from(job.max_concurrent().is_some())
-    }
+    // Every release stores `connect` blocks, but the tasks that servers add for them came with level 2.
+    job.key_level().max(if job.has_mesh_proxies() { 2 } else { 0 })
 }
 
 impl AclCommand {

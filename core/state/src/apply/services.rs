@@ -1,8 +1,8 @@
 //! Services: registered by reports of their allocations, gone with them or with their nodes.
 
 use model::{
-    Alloc, AllocId, MAX_SERVICES, Name, NodeId, RunState, SERVICE_ID_PREFIX, ServiceHealth, ServiceInstance,
-    ServiceRegistration,
+    Alloc, AllocId, LifecycleHook, MAX_SERVICES, Name, NodeId, RunState, SERVICE_ID_PREFIX, ServiceHealth,
+    ServiceInstance, ServiceRegistration,
 };
 
 use super::{ApplyError, Change, ServiceChange, Table};
@@ -103,7 +103,7 @@ impl Txn<'_> {
 fn runs_poststop_task(alloc: &Alloc) -> bool {
     let mut tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks.any(|task| {
-        task.lifecycle.as_ref().is_some_and(|lifecycle| lifecycle.hook == "poststop")
+        task.lifecycle.as_ref().is_some_and(|lifecycle| lifecycle.hook == LifecycleHook::Poststop)
             && alloc.tasks.get(task.name.as_str()).is_some_and(|task| task.state == RunState::Running)
     })
 }

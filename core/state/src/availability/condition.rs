@@ -2,7 +2,10 @@
 
 use std::fmt;
 
-use model::{Alloc, ClientStatus, JobKind, Nanos, NodeStatus, RunState, TaskGroup, TaskState, Timestamp};
+use model::{
+    Alloc, ClientStatus, JobKind, LifecycleHook, Nanos, NodeStatus, OnUpdate, RunState, TaskGroup, TaskState,
+    Timestamp, UpdateHealth,
+};
 
 use crate::State;
 
@@ -97,7 +100,9 @@ impl fmt::Display for Condition {
 fn lasting_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks
-        .filter(|task| task.lifecycle.as_ref().is_none_or(|rule| rule.sidecar && rule.hook != "poststop"))
+        .filter(|task| {
+            task.lifecycle.as_ref().is_none_or(|rule| rule.sidecar && rule.hook != LifecycleHook::Poststop)
+        })
         .filter_map(|task| alloc.tasks.get(task.name.as_str()))
 }
 
@@ -110,9 +115,9 @@ fn fails_checks(state: &State, alloc: &Alloc) -> bool {
     let counts = |group: &TaskGroup, name: &str| {
         let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
         let mut ignored =
-            services.flat_map(|service| &service.checks).filter(|check| check.on_update == "ignore");
+            services.flat_map(|service| &service.checks).filter(|check| check.on_update == OnUpdate::Ignore);
         // The client reports names with their variables filled in.
-        group.update.as_ref().is_none_or(|update| update.health_check == "checks")
+        group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks)
             && !ignored.any(|check| check.name == name || check.name.is_empty() || check.name.contains("${"))
     };
     let checks = state.services_of_alloc(alloc.id).iter().flat_map(|service| service.instance.checks.iter());
@@ -128,7 +133,7 @@ fn awaits_verdict(state: &State, alloc: &Alloc) -> bool {
         return is_current && alloc.job.kind() == JobKind::Service;
     };
     let update = alloc.task_group().and_then(|group| group.update.as_ref());
-    update.is_some_and(|update| deployment.status.is_active() || update.health_check != "manual")
+    update.is_some_and(|update| deployment.status.is_active() || update.health_check != UpdateHealth::Manual)
 }
 
 /// A task in a crash loop runs for a moment now and then. Its start is dated by the client's clock, so the time since then is

@@ -6,7 +6,7 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, NodeId, TaskGroup};
+use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup};
 
 use super::VolumeOwners;
 use crate::State;
@@ -59,7 +59,9 @@ impl State {
 fn has_started(alloc: &Alloc) -> bool {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks
-        .filter(|task| task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook != "poststop"))
+        .filter(|task| {
+            task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook != LifecycleHook::Poststop)
+        })
         .filter_map(|task| alloc.tasks.get(task.name.as_str()))
         .any(|state| state.failed || !state.started_at.is_never())
 }

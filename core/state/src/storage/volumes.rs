@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, NodeId, VolumeRequest};
+use model::{Alloc, AllocId, Job, NodeId, VolumeRequest, VolumeType};
 
 use super::disks::took_over_at;
 use crate::State;
@@ -96,5 +96,5 @@ impl VolumeOwners {
 
 fn host_volumes(alloc: &Alloc) -> impl Iterator<Item = &VolumeRequest> {
     let all = alloc.task_group().into_iter().flat_map(|group| group.volumes.values());
-    all.filter(|request| request.volume_type != "csi")
+    all.filter(|request| request.volume_type != VolumeType::Csi)
 }

@@ -190,7 +190,7 @@ mod tests {
 
     #[test]
     fn system_jobs_are_listed_as_long_as_they_are_such() {
-        let job = |id: &str, kind: &str| Arc::new(Job { job_type: kind.to_owned(), ..testkit::job(id) });
+        let job = |id: &str, kind: &str| Arc::new(Job { job_type: kind.into(), ..testkit::job(id) });
         let listed = |state: &State| state.system_jobs().map(|job| job.id.clone()).collect::<Vec<String>>();
         let mut state = State::new();
         for (id, kind) in [("c", "system"), ("b", "service"), ("a", "sysbatch")] {

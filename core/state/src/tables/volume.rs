@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, DynamicVolume, Name, Node, NodeId, VolumeClaim, VolumeTerms};
+use model::{Alloc, DynamicVolume, Name, Node, NodeId, VolumeClaim, VolumeTerms, VolumeType};
 
 use crate::{State, Table};
 
@@ -34,7 +34,9 @@ impl State {
             let group = alloc.task_group();
             let mut asked = group.into_iter().flat_map(|group| group.volumes.values());
             alloc.job.namespace == volume.namespace
-                && asked.any(|ask| ask.volume_type == "host" && ask.source_of(alloc.index) == volume.name)
+                && asked.any(|ask| {
+                    ask.volume_type == VolumeType::Host && ask.source_of(alloc.index) == volume.name
+                })
         };
         self.allocs_on_node(volume.node()).filter(|alloc| !self.is_released(alloc)).filter(uses)
     }

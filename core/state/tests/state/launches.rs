@@ -12,7 +12,7 @@ const SLOT: Timestamp = Timestamp(60_000_000_000);
 
 fn nightly(world: &mut World) -> JobKey {
     let periodic = Periodic { enabled: true, spec: "* * * * *".to_owned(), ..Periodic::default() };
-    world.register(Job { job_type: "batch".to_owned(), periodic: Some(periodic), ..job("nightly") }).key()
+    world.register(Job { job_type: "batch".into(), periodic: Some(periodic), ..job("nightly") }).key()
 }
 
 fn launch(world: &mut World, parent: &JobKey, slot: Timestamp) -> Command {
@@ -23,7 +23,7 @@ fn launch(world: &mut World, parent: &JobKey, slot: Timestamp) -> Command {
 
 fn resize(world: &mut World) -> JobKey {
     let parameterized = Some(Parameterized::default());
-    world.register(Job { job_type: "batch".to_owned(), parameterized, ..job("resize") }).key()
+    world.register(Job { job_type: "batch".into(), parameterized, ..job("resize") }).key()
 }
 
 fn dispatch(world: &mut World, parent: &JobKey, id: &str, token: &str) -> Command {

@@ -92,7 +92,7 @@ fn a_volume_in_use_stays_and_a_sticky_group_holds_on_to_it() {
     let mut web = job("web");
     let ask = VolumeRequest {
         name: "data".to_owned(),
-        volume_type: "host".to_owned(),
+        volume_type: "host".into(),
         source: "data".to_owned(),
         sticky: true,
         ..VolumeRequest::default()

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lifecycle::task::Event;
-use model::{CLOCK_SKEW, ConditionKind, Identity, Name, Nanos, Task, TaskEventKind, Timestamp};
+use model::{
+    CLOCK_SKEW, ConditionKind, Identity, Name, Nanos, Task, TaskEventKind, Timestamp, TokenChangeMode,
+};
 use text::with_causes;
 
 use super::identities::renew;
@@ -76,14 +78,16 @@ fn next<'a>(context: &AllocContext, task: &'a Task, now: Timestamp) -> Option<(N
 /// Does what the job wants after a renewal.
 async fn change(shared: &Arc<Shared>, context: &AllocContext, notes: &Notes, identity: &Identity) {
     let reason = format!("Identity {:?} was renewed", identity.name);
-    match identity.change_mode.as_str() {
-        "restart" => {
+    match identity.change_mode.known() {
+        Some(TokenChangeMode::Restart) => {
             // The identity that the task still uses has a third of its TTL left.
             let stagger = context.restart_stagger(notes.task(), Duration::ZERO);
             tokio::time::sleep(stagger.min(identity.ttl.to_duration() / 4)).await;
             notes.tell(Event::InputsChanged { reason: Name::from(reason) }).await;
         }
-        "signal" => send_signal(shared, context, notes, &identity.change_signal, &reason).await,
-        _ => {}
+        Some(TokenChangeMode::Signal) => {
+            send_signal(shared, context, notes, &identity.change_signal, &reason).await
+        }
+        Some(TokenChangeMode::Noop) | None => {}
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn socket_dir(state_dir: &Path, alloc: &AllocContext, task: &str) -> 
 
 /// The directory in which a plugin mounts volumes.
 pub(super) fn base_dir(state_dir: &Path, plugin: &CsiPlugin) -> PathBuf {
-    root(state_dir).join(escape(&plugin.plugin_type)).join(escape(&plugin.id))
+    root(state_dir).join(escape(plugin.plugin_type.as_str())).join(escape(&plugin.id))
 }
 
 /// Returns the staging path of a volume, relative to the base directory.

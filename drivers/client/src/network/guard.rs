@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use model::catalog::Catalog;
-use model::{AllocId, Name};
+use model::{AddressMode, AllocId, Name};
 use sandbox::network::{self as host, INNER};
 
 use super::rules;
@@ -169,10 +169,10 @@ fn for_checks(shared: &Shared, context: &AllocContext, network: &Network) -> Vec
     for (service, check) in
         services.flat_map(|service| service.checks.iter().map(move |check| (service, check)))
     {
-        let or_of_service =
-            |own: &'_ str, of_service: &'_ str| if own.is_empty() { of_service } else { own }.to_owned();
-        if matches!(&*or_of_service(&check.address_mode, &service.address_mode), "alloc" | "driver") {
-            ports.extend(or_of_service(&check.port_label, &service.port_label).parse::<u16>());
+        let mode = if check.address_mode.is_empty() { &service.address_mode } else { &check.address_mode };
+        if matches!(mode.known(), Some(AddressMode::Alloc | AddressMode::Driver)) {
+            let label = if check.port_label.is_empty() { &service.port_label } else { &check.port_label };
+            ports.extend(label.parse::<u16>());
         }
     }
     let gateway = shared.config.network.gateway();

@@ -2,7 +2,7 @@
 
 use connector::{Tls, Trust};
 use lifecycle::offer::{CheckRestartRules, CheckRules};
-use model::{Check, CheckRestart, Name, Nanos, ServiceHealth, ServiceInstance};
+use model::{Check, CheckRestart, CheckType, Name, Nanos, OnUpdate, ServiceHealth, ServiceInstance};
 use sha2::{Digest, Sha256};
 
 use super::check::{CheckKind, CheckSpec};
@@ -33,7 +33,7 @@ impl Owned<'_> {
         let kind = self.kind(check, instance);
         // What cannot be made tells nothing: no deployment waits for it.
         let made = !matches!(kind, CheckKind::Unsupported(_));
-        let counts = self.on_update(check) != "ignore" && made;
+        let counts = self.on_update(check) != Some(OnUpdate::Ignore) && made;
         let spec = CheckSpec {
             id,
             name,
@@ -98,25 +98,26 @@ impl Owned<'_> {
     }
 
     fn kind(&self, check: &Check, instance: &ServiceInstance) -> CheckKind {
-        let check_type = check.check_type.to_ascii_lowercase();
-        if check_type == "script" {
+        let check_type = check.check_type.known_in_any_case();
+        if check_type == Some(CheckType::Script) {
             return self.script(check);
         }
 
         let (service_port, fixed) =
             (self.scope.text(&self.service.port_label), self.scope.text(&self.service.address));
-        let is_published = matches!(self.service.address_mode.as_str(), "" | "auto")
-            && self.ports.iter().any(|port| *port.label == *service_port);
-        let address = match (check.port_label.as_str(), check.address_mode.as_str()) {
+        let is_published =
+            self.service.address_mode.is_auto() && self.ports.iter().any(|port| *port.label == *service_port);
+        let mode = &check.address_mode;
+        let address = match check.port_label.as_str() {
             // The host may have no route to an address that a driver advertises.
-            ("", "") if is_published => self.address(&service_port, "", &fixed),
-            ("", "") => Ok((instance.address.to_string(), instance.port)),
-            ("", mode) => self.address(&service_port, mode, ""),
+            "" if mode.is_empty() && is_published => self.address(&service_port, mode, &fixed),
+            "" if mode.is_empty() => Ok((instance.address.to_string(), instance.port)),
+            "" => self.address(&service_port, mode, ""),
             // A number is a port where the service is.
-            (label, "") if !instance.address.is_empty() && label.parse::<u16>().is_ok() => {
+            label if mode.is_empty() && !instance.address.is_empty() && label.parse::<u16>().is_ok() => {
                 Ok((instance.address.to_string(), label.parse().unwrap_or(0)))
             }
-            (label, mode) => self.address(&self.scope.text(label), mode, &fixed),
+            label => self.address(&self.scope.text(label), mode, &fixed),
         };
         let (host, port) = match address {
             Ok((_, 0)) => return CheckKind::Unsupported("the check has no port".to_owned()),
@@ -124,18 +125,21 @@ impl Owned<'_> {
             Err(reason) => return CheckKind::Unsupported(reason),
         };
         let address = host_and_port(&host, port);
-        match check_type.as_str() {
-            "tcp" => CheckKind::Tcp(address),
-            "http" => {
+        match check_type {
+            Some(CheckType::Tcp) => CheckKind::Tcp(address),
+            Some(CheckType::Http) => {
                 let is_https = self.scope.text(&check.protocol).eq_ignore_ascii_case("https");
                 let tls = is_https.then(|| self.tls(check, host));
                 self.http(check, address, tls)
             }
-            "grpc" => {
+            Some(CheckType::Grpc) => {
                 let tls = check.grpc_use_tls.then(|| self.tls(check, host));
                 CheckKind::Grpc { address, service: self.scope.text(&check.grpc_service), tls }
             }
-            other => CheckKind::Unsupported(format!("checks of type {other:?} are not supported yet")),
+            Some(CheckType::Script) | None => {
+                let other = check.check_type.as_str().to_ascii_lowercase();
+                CheckKind::Unsupported(format!("checks of type {other:?} are not supported yet"))
+            }
         }
     }
 
@@ -154,13 +158,13 @@ impl Owned<'_> {
         CheckKind::Script(Script {
             task: task.to_owned(),
             command: words.map(|word| scope.text(word)).collect(),
-            warning_passes: self.on_update(check) == "ignore_warnings",
+            warning_passes: self.on_update(check) == Some(OnUpdate::IgnoreWarnings),
         })
     }
 
     /// Returns the policy by which a check's result affects deployments.
-    fn on_update<'b>(&'b self, check: &'b Check) -> &'b str {
-        if check.on_update.is_empty() { &self.service.on_update } else { &check.on_update }
+    fn on_update(&self, check: &Check) -> Option<OnUpdate> {
+        if check.on_update.is_empty() { self.service.on_update.known() } else { check.on_update.known() }
     }
 
     /// Builds the TLS settings of a check.
@@ -186,7 +190,7 @@ impl Owned<'_> {
             headers: check.header.iter().flat_map(header).collect(),
             body: text(&check.body),
             tls,
-            warning_passes: self.on_update(check) == "ignore_warnings",
+            warning_passes: self.on_update(check) == Some(OnUpdate::IgnoreWarnings),
         }
     }
 }
@@ -197,7 +201,7 @@ pub(crate) fn host_and_port(host: &str, port: u16) -> String {
 }
 
 fn id_fields(check: &Check) -> [&str; 6] {
-    [&check.name, &check.check_type, &check.path, &check.method, &check.port_label, &check.body]
+    [&check.name, check.check_type.as_str(), &check.path, &check.method, &check.port_label, &check.body]
 }
 
 fn in_a_row(results: i64) -> u32 {

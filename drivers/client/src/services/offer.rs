@@ -5,10 +5,10 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use driver::DriverNetwork;
 use lifecycle::offer::{CheckRules, Offer};
-use model::document::GoMap;
+use model::document::{Choice, GoMap};
 use model::{
-    AssignedPort, IdentityName, MAX_SERVICES, Name, NetworkStatus, Node, SERVICE_ID_PREFIX, Service,
-    ServiceInstance, Task, TaskGroup,
+    AddressMode, AssignedPort, IdentityName, MAX_SERVICES, Name, NetworkStatus, Node, SERVICE_ID_PREFIX,
+    Service, ServiceInstance, ServiceProvider, Task, TaskGroup,
 };
 
 use super::check::CheckSpec;
@@ -127,12 +127,14 @@ pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
             Err(reason) => vec![format!("service {name:?} is not registered: {reason}")],
             Ok(instance) => owned.unmade(&instance),
         };
-        if said.is_empty() && owned.service.provider != "nomad" && !place.consul {
+        if said.is_empty() && owned.service.provider != ServiceProvider::Nomad && !place.consul {
             said.push(format!(
                 "service {name:?} is registered with Nomad, since this node has no Consul agent"
             ));
         }
-        if owned.service.identity.is_some() && (!place.consul || owned.service.provider == "nomad") {
+        if owned.service.identity.is_some()
+            && (!place.consul || owned.service.provider == ServiceProvider::Nomad)
+        {
             said.push(format!("the identity of service {name:?} is for Consul, and nobody asks for it here"));
         }
         for task in tasks.iter().filter(|task| owned.task.is_none_or(|own| own == task.name)) {
@@ -151,7 +153,8 @@ pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
 pub(crate) fn want_addresses_of_drivers(group: &TaskGroup) -> bool {
     let of_tasks = group.tasks.iter().flat_map(|task| &task.services);
     let by_driver = |service: &Service| {
-        service.address_mode == "driver" || service.checks.iter().any(|check| check.address_mode == "driver")
+        service.address_mode == AddressMode::Driver
+            || service.checks.iter().any(|check| check.address_mode == AddressMode::Driver)
     };
     group.services.iter().chain(of_tasks).any(by_driver) || group.tasks.iter().any(may_be_advertised)
 }
@@ -187,7 +190,7 @@ fn each(place: &ServiceContext<'_>, mut found: impl FnMut(&Owned<'_>)) {
 
 impl Owned<'_> {
     pub(super) fn is_in_consul(&self) -> bool {
-        self.place.consul && self.service.provider != "nomad"
+        self.place.consul && self.service.provider != ServiceProvider::Nomad
     }
 
     /// Whether the servers know it. Those of the mesh they do even if Consul does too.
@@ -207,10 +210,8 @@ impl Owned<'_> {
         let fixed = self.scope.text(&service.address);
         let advertised =
             self.task.and_then(|task| self.place.addresses.get(task)).is_some_and(|given| given.advertise);
-        let mode = match service.address_mode.as_str() {
-            "" | "auto" if advertised && fixed.is_empty() => "driver",
-            mode => mode,
-        };
+        let is_drivers = service.address_mode.is_auto() && advertised && fixed.is_empty();
+        let mode = if is_drivers { &AddressMode::Driver.into() } else { &service.address_mode };
         let (address, port) = self.address(&label, mode, &fixed)?;
         let owner = match self.task {
             Some(task) => task.to_owned(),
@@ -260,7 +261,12 @@ impl Owned<'_> {
     }
 
     /// Resolves the address of a port: a label of the allocation's ports, or a number on the node's address.
-    pub(super) fn address(&self, label: &str, mode: &str, fixed: &str) -> Result<(String, u16), String> {
+    pub(super) fn address(
+        &self,
+        label: &str,
+        mode: &Choice<AddressMode>,
+        fixed: &str,
+    ) -> Result<(String, u16), String> {
         let assigned = self.ports.iter().find(|port| *port.label == *label);
         let node_ip = || self.place.node.resources.networks.first().map(|network| network.ip.to_string());
         let number = || match (assigned, label) {
@@ -268,9 +274,11 @@ impl Owned<'_> {
             (None, "") => Ok(0),
             (None, number) => number.parse().map_err(|_| format!("there is no port {label:?}")),
         };
-        match (mode, assigned) {
-            ("" | "auto", _) if !fixed.is_empty() => Ok((fixed.to_owned(), number()?)),
-            ("alloc" | "alloc_ipv6" | "driver", _) => self.inner_address(label, mode, assigned),
+        match (mode.known(), assigned) {
+            _ if mode.is_auto() && !fixed.is_empty() => Ok((fixed.to_owned(), number()?)),
+            (Some(AddressMode::Alloc | AddressMode::AllocIpv6 | AddressMode::Driver), _) => {
+                self.inner_address(label, mode, assigned)
+            }
             (_, Some(port)) => Ok((self.host_address(port), port.value)),
             (_, None) if label.is_empty() => Ok((String::new(), 0)),
             (_, None) => Ok((node_ip().unwrap_or_default(), number()?)),
@@ -288,14 +296,14 @@ impl Owned<'_> {
     fn inner_address(
         &self,
         label: &str,
-        mode: &str,
+        mode: &Choice<AddressMode>,
         assigned: Option<&AssignedPort>,
     ) -> Result<(String, u16), String> {
         let of_task = [self.task.unwrap_or_default(), self.service.task_name.as_str()];
         let of_task = of_task.into_iter().find_map(|task| self.place.addresses.get(task));
         let address = match (&self.place.network, of_task) {
-            (Some(network), _) if mode == "alloc_ipv6" => network.address_v6.to_string(),
-            (_, Some(given)) if mode == "driver" => match given.ports.get(label) {
+            (Some(network), _) if *mode == AddressMode::AllocIpv6 => network.address_v6.to_string(),
+            (_, Some(given)) if *mode == AddressMode::Driver => match given.ports.get(label) {
                 Some(port) => return Ok((given.address.to_string(), *port)),
                 None => given.address.to_string(),
             },

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use artifact::{Artifact, Getter, Mode, Owner, Target, Transfer};
-use model::{Name, TaskEventKind};
+use model::{ArtifactMode, Name, TaskEventKind};
 use parking_lot::Mutex;
 use text::with_causes;
 
@@ -45,10 +45,10 @@ pub(super) async fn fetch(
             source: scope.text(&wanted.source),
             options: scope.block(wanted.options.iter()),
             headers: scope.block(wanted.headers.iter()),
-            mode: match wanted.mode.as_str() {
-                "file" => Mode::File,
-                "dir" => Mode::Dir,
-                _ => Mode::Any,
+            mode: match wanted.mode.known() {
+                Some(ArtifactMode::File) => Mode::File,
+                Some(ArtifactMode::Dir) => Mode::Dir,
+                Some(ArtifactMode::Any) | None => Mode::Any,
             },
             insecure: wanted.insecure,
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lifecycle::Phase;
-use model::TaskEventKind;
+use model::{TaskEventKind, VolumeType};
 
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
@@ -29,7 +29,7 @@ pub(super) async fn prepare(
         return Ok(());
     }
     for ask in group.volumes.values() {
-        if ask.volume_type != "csi" {
+        if ask.volume_type != VolumeType::Csi {
             await_host_volume(shared, &ask.source_of(context.index), notes).await?;
         }
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use driver::{
     Device, Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort,
 };
-use model::{AssignedPort, Nanos, Node, Task, VolumeMount};
+use model::{AssignedPort, CheckType, Nanos, Node, PropagationMode, Task, VolumeMount, VolumeType};
 
 use super::dev_endpoint::dev_endpoint;
 use super::driver_config::{EvaluateError, evaluate};
@@ -141,7 +141,7 @@ fn rendered_environment(
 pub(crate) fn record_service_environment(shared: &Shared, alloc: &AllocContext, name: &str) {
     let (Some(group), Some(task)) = (alloc.task_group(), alloc.task(name)) else { return };
     let mut group_checks = group.services.iter().flat_map(|service| &service.checks);
-    if task.services.is_empty() && !group_checks.any(|check| check.check_type == "script") {
+    if task.services.is_empty() && !group_checks.any(|check| check.check_type == CheckType::Script) {
         return;
     }
 
@@ -275,7 +275,7 @@ fn mounts(
         let ask = asked.and_then(|asked| asked.get(&mount.volume));
         let source = ask.map(|ask| ask.source_of(alloc.index)).unwrap_or_default();
         let volume = ask.and_then(|ask| {
-            if ask.volume_type == "csi" {
+            if ask.volume_type == VolumeType::Csi {
                 return Some((csi.path_of(alloc, ask)?, ask.read_only));
             }
             let volume = scope.node.host_volumes.get(&*source)?;
@@ -289,10 +289,10 @@ fn mounts(
             source,
             target: scope.text(&mount.destination),
             read_only: read_only || mount.read_only,
-            propagation: match mount.propagation_mode.as_str() {
-                "host-to-task" => Propagation::HostToTask,
-                "bidirectional" => Propagation::Bidirectional,
-                _ => Propagation::Private,
+            propagation: match mount.propagation_mode.known() {
+                Some(PropagationMode::HostToTask) => Propagation::HostToTask,
+                Some(PropagationMode::Bidirectional) => Propagation::Bidirectional,
+                Some(PropagationMode::Private) | None => Propagation::Private,
             },
             selinux_label: mount.selinux_label.clone(),
         })

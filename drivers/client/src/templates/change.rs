@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use driver::{ExecRequest, TaskId};
 use lifecycle::task::Event;
-use model::{ChangeScript, Name, Template};
+use model::{ChangeMode, ChangeScript, Name, Template, TokenChangeMode};
 use serde::{Deserialize, Serialize};
 use tokio::net::unix::pipe;
 
@@ -37,11 +37,11 @@ impl Change {
     pub(super) fn of<'a>(templates: impl Iterator<Item = &'a Template>) -> Self {
         let mut change = Self::default();
         for template in templates {
-            match template.change_mode.as_str() {
-                "restart" => change.restart = true,
-                "signal" => drop(change.signals.insert(template.change_signal.clone())),
-                "script" => change.scripts.extend(template.change_script.clone()),
-                _ => continue,
+            match template.change_mode.known() {
+                Some(ChangeMode::Restart) => change.restart = true,
+                Some(ChangeMode::Signal) => drop(change.signals.insert(template.change_signal.clone())),
+                Some(ChangeMode::Script) => change.scripts.extend(template.change_script.clone()),
+                Some(ChangeMode::Noop) | None => continue,
             }
             change.splay = change.splay.max(template.splay.to_duration());
         }
@@ -52,10 +52,10 @@ impl Change {
     /// Returns the change that a `vault` block requests when the token is replaced.
     pub(super) fn of_token(vault: &model::Vault) -> Self {
         let change = Self { new_token: true, ..Self::default() };
-        match vault.change_mode.as_str() {
-            "noop" => Self::default(),
-            "signal" => Self { signals: [vault.change_signal.clone()].into(), ..change },
-            _ => Self { restart: true, ..change },
+        match vault.change_mode.known() {
+            Some(TokenChangeMode::Noop) => Self::default(),
+            Some(TokenChangeMode::Signal) => Self { signals: [vault.change_signal.clone()].into(), ..change },
+            Some(TokenChangeMode::Restart) | None => Self { restart: true, ..change },
         }
     }
 
@@ -131,7 +131,7 @@ pub(super) async fn carry_out(shared: &Arc<Shared>, context: &AllocContext, note
 
 /// Runs the scripts that want to run after the first rendering, too.
 pub(super) async fn run_first(shared: &Arc<Shared>, context: &AllocContext, plan: &Plan, notes: &Notes) {
-    let scripts = plan.templates.iter().filter(|planned| planned.spec.change_mode == "script");
+    let scripts = plan.templates.iter().filter(|planned| planned.spec.change_mode == ChangeMode::Script);
     for script in scripts.filter_map(|planned| planned.spec.change_script.as_ref()) {
         if script.run_on_first_render {
             run(shared, context, notes, script).await;
@@ -197,7 +197,7 @@ mod tests {
     #[test]
     fn a_restart_makes_signals_and_scripts_superfluous() {
         let template = |mode: &str, splay| Template {
-            change_mode: mode.to_owned(),
+            change_mode: mode.into(),
             change_signal: "SIGHUP".to_owned(),
             splay: Nanos::from_secs(splay),
             ..Template::default()

@@ -131,14 +131,14 @@ fn consul() {
         let mut job = shell("service", 0, "exec sleep 60");
         let check = Check {
             name: "up".to_owned(),
-            check_type: "script".to_owned(),
+            check_type: "script".into(),
             command: "/bin/true".to_owned(),
             initial_status: "warning".to_owned(),
             interval: Nanos::from_secs(1),
             timeout: Nanos::from_secs(5),
             ..Check::default()
         };
-        let consul = |name| Service { provider: "consul".to_owned(), ..service(name) };
+        let consul = |name| Service { provider: "consul".into(), ..service(name) };
         let mut own = Service { checks: vec![check], enable_tag_override: true, ..consul("web") };
         own.meta.insert("team".to_owned(), "t-${NOMAD_ALLOC_INDEX}".to_owned());
         own.canary_meta.insert("team".to_owned(), "trial".to_owned());
@@ -199,7 +199,7 @@ async fn client_of(host: &Host, agent: &Arc<parking_lot::Mutex<Agent>>) -> clien
 async fn start_web(host: &Host) -> AllocId {
     let (alloc, mut job) = (id(), shell("service", 0, "exec sleep 600"));
     job.task_groups[0].migrate = None;
-    job.task_groups[0].tasks[0].services = vec![Service { provider: "consul".to_owned(), ..service("web") }];
+    job.task_groups[0].tasks[0].services = vec![Service { provider: "consul".into(), ..service("web") }];
     host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
     host.reach(alloc, ClientStatus::Running).await;
     alloc
@@ -240,7 +240,7 @@ fn edited_checks() {
 
         let check = |name: &str, script: &str| Check {
             name: name.to_owned(),
-            check_type: "script".to_owned(),
+            check_type: "script".into(),
             command: "/bin/sh".to_owned(),
             args: vec!["-c".to_owned(), script.to_owned()],
             interval: Nanos::from_secs(1),
@@ -323,7 +323,7 @@ fn checks_run_by_consul() {
 
         let check = Check {
             name: "up".to_owned(),
-            check_type: "http".to_owned(),
+            check_type: "http".into(),
             path: "/up".to_owned(),
             interval: Nanos::from_mins(10),
             timeout: Nanos::from_secs(1),
@@ -373,7 +373,7 @@ fn newer_fields() {
         for (old, expected) in [(false, r#""web.test" 2"#), (true, "null null")] {
             let check = Check {
                 name: format!("old: {old}"),
-                check_type: "grpc".to_owned(),
+                check_type: "grpc".into(),
                 grpc_use_tls: true,
                 tls_server_name: "web.test".to_owned(),
                 failures_before_warning: 2,

@@ -47,7 +47,7 @@ fn given() {
         task.env.insert("DB".to_owned(), "${secret.db.user}".to_owned());
         task.secrets.push(SecretBlock {
             name: "db".to_owned(),
-            provider: "nomad".to_owned(),
+            provider: "nomad".into(),
             path: "nomad/jobs/${NOMAD_JOB_ID}".to_owned(),
             ..SecretBlock::default()
         });
@@ -78,7 +78,7 @@ fn renewed() {
         let alloc = id();
         let brief = Identity {
             ttl: Nanos::from_secs(3),
-            change_mode: "signal".to_owned(),
+            change_mode: "signal".into(),
             change_signal: "SIGHUP".to_owned(),
             ..identity("brief")
         };

@@ -111,7 +111,7 @@ fn template(job: &mut Job, data: &str, source: &str, destination: &str) {
         data: data.to_owned(),
         source: source.to_owned(),
         destination: destination.to_owned(),
-        change_mode: "noop".to_owned(),
+        change_mode: "noop".into(),
         perms: "4777".to_owned(),
         wait: Some(TemplateWait { min: none, max: none }),
         ..Template::default()
@@ -122,7 +122,7 @@ fn artifact(job: &mut Job, destination: &str, site: &str, mode: &str) {
     job.task_groups[0].tasks[0].artifacts = vec![Artifact {
         source: format!("http://{site}/evil"),
         destination: destination.to_owned(),
-        mode: mode.to_owned(),
+        mode: mode.into(),
         ..Artifact::default()
     }];
 }

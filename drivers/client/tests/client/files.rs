@@ -52,7 +52,7 @@ fn with_artifact(mut job: Job, source: &str, destination: &str) -> Arc<Job> {
     job.task_groups[0].tasks[0].artifacts.push(Artifact {
         source: source.to_owned(),
         destination: destination.to_owned(),
-        mode: "any".to_owned(),
+        mode: "any".into(),
         ..Artifact::default()
     });
     Arc::new(job)

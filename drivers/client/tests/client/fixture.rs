@@ -124,7 +124,7 @@ pub(crate) fn shell(kind: &str, restarts: i64, script: &str) -> Job {
     group.restart = Some(Restart {
         attempts: restarts,
         interval: Nanos::from_mins(10),
-        mode: "fail".to_owned(),
+        mode: "fail".into(),
         ..Restart::default()
     });
     group.update = None;

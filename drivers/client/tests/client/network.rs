@@ -288,8 +288,8 @@ fn container() {
         task.services = vec![Service {
             name: "own".to_owned(),
             port_label: "8080".to_owned(),
-            address_mode: "driver".to_owned(),
-            provider: "nomad".to_owned(),
+            address_mode: "driver".into(),
+            provider: "nomad".into(),
             ..Service::default()
         }];
         host.servers.assign(&Arc::new(job), &[own]);

@@ -34,7 +34,7 @@ fn add_secret(task: &mut Task) {
     task.env.insert("DB".to_owned(), "${secret.db.user}".to_owned());
     task.secrets.push(SecretBlock {
         name: "db".to_owned(),
-        provider: "nomad".to_owned(),
+        provider: "nomad".into(),
         path: "nomad/jobs/j".to_owned(),
         ..SecretBlock::default()
     });

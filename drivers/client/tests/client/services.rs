@@ -34,7 +34,7 @@ pub(crate) fn service(name: &str) -> Service {
     Service {
         name: name.to_owned(),
         port_label: "http".to_owned(),
-        provider: "nomad".to_owned(),
+        provider: "nomad".into(),
         tags: vec!["v-${NOMAD_ALLOC_INDEX}".to_owned()],
         ..Service::default()
     }
@@ -49,7 +49,7 @@ fn registered() {
         job.task_groups[0].shutdown_delay = Some(Nanos::from_millis(300));
         job.task_groups[0].services =
             vec![service("${NOMAD_JOB_ID}-front"), service("bad name"), Service::default()];
-        let odd = Check { name: "inner".to_owned(), check_type: "udp".to_owned(), ..Check::default() };
+        let odd = Check { name: "inner".to_owned(), check_type: "udp".into(), ..Check::default() };
         job.task_groups[0].tasks[0].services = vec![Service { checks: vec![odd], ..service("own") }];
         let group = job.task_groups[0].name.clone();
         host.servers.assign_with(&Arc::new(job.clone()), &[alloc], &port(8_080));
@@ -98,7 +98,7 @@ fn mocked() {
             job.id = format!("advertise-{advertise}");
             let task = &mut job.task_groups[0].tasks[0];
             "mock_driver".clone_into(&mut task.driver);
-            let by = |mode: &str| Service { address_mode: mode.to_owned(), ..service(mode) };
+            let by = |mode: &str| Service { address_mode: mode.into(), ..service(mode) };
             task.services = vec![by("auto"), by("driver"), by("host")];
             host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
             let offered = || {
@@ -131,7 +131,7 @@ fn checked() {
         let mut job = shell("service", 5, "echo $$; exec sleep 60");
         let check = |kind: &str, path: &str| Check {
             name: kind.to_owned(),
-            check_type: kind.to_owned(),
+            check_type: kind.into(),
             path: path.to_owned(),
             interval: Nanos::from_secs(1),
             timeout: Nanos::from_secs(1),
@@ -173,7 +173,7 @@ fn on_own_port() {
             vec![NetworkAsk { dynamic_ports, ..NetworkAsk::default() }];
         let check = Check {
             name: "open".to_owned(),
-            check_type: "tcp".to_owned(),
+            check_type: "tcp".into(),
             port_label: "http".to_owned(),
             interval: Nanos::from_secs(1),
             timeout: Nanos::from_secs(1),
@@ -204,7 +204,7 @@ fn scripted() {
         let script = "echo looked by $NOMAD_TASK_NAME; test ! -e $NOMAD_TASK_DIR/broken || exit 2";
         let check = Check {
             name: "inner".to_owned(),
-            check_type: "script".to_owned(),
+            check_type: "script".into(),
             command: "/bin/sh".to_owned(),
             args: vec!["-c".to_owned(), script.to_owned()],
             interval: Nanos::from_secs(1),
@@ -259,7 +259,7 @@ fn trusting() {
         let mut job = shell("service", 0, "exec sleep 60");
         let check = |name: &str, tls_skip_verify| Check {
             name: name.to_owned(),
-            check_type: "http".to_owned(),
+            check_type: "http".into(),
             protocol: "https".to_owned(),
             path: "/".to_owned(),
             interval: Nanos::from_secs(1),

@@ -54,7 +54,7 @@ fn job(state: &str, dir: &Path) -> Arc<Job> {
             group.tasks[0].templates = vec![Template {
                 data: "{{ range nomadService \"db\" }}{{ .Port }}{{ end }}".to_owned(),
                 destination: "local/ports".to_owned(),
-                change_mode: "noop".to_owned(),
+                change_mode: "noop".into(),
                 perms: "644".to_owned(),
                 wait: Some(TemplateWait { min: none, max: none }),
                 ..Template::default()
@@ -64,7 +64,7 @@ fn job(state: &str, dir: &Path) -> Arc<Job> {
             let script = format!("touch {told}; while ! [ -e $NOMAD_TASK_DIR/end ]; do sleep 0.01; done");
             let mut before = shell("service", 0, &script).task_groups[0].tasks[0].clone();
             before.name = "before".to_owned();
-            before.lifecycle = Some(Lifecycle { hook: "prestart".to_owned(), sidecar: false });
+            before.lifecycle = Some(Lifecycle { hook: "prestart".into(), sidecar: false });
             group.tasks.push(before);
         }
         "starting" => {

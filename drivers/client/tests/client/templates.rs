@@ -28,7 +28,7 @@ pub(crate) fn template(data: &str, destination: &str, mode: &str) -> Template {
     Template {
         data: data.to_owned(),
         destination: destination.to_owned(),
-        change_mode: mode.to_owned(),
+        change_mode: mode.into(),
         perms: "640".to_owned(),
         wait: Some(TemplateWait { min: none, max: none }),
         ..Template::default()

@@ -34,11 +34,8 @@ echo "{\"path\": \"$DHV_VOLUMES_DIR/disk\"}"
 /// Assigns a task whose group asks for the volume `data`.
 fn assign(host: &Host, script: &str) -> AllocId {
     let (mut job, alloc) = (shell("batch", 0, script), id());
-    let ask = VolumeRequest {
-        volume_type: "host".to_owned(),
-        source: "data".to_owned(),
-        ..VolumeRequest::default()
-    };
+    let ask =
+        VolumeRequest { volume_type: "host".into(), source: "data".to_owned(), ..VolumeRequest::default() };
     job.task_groups[0].volumes.insert("data".to_owned(), ask);
     host.servers.assign(&Arc::new(job), &[alloc]);
     alloc

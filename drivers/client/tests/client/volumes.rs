@@ -63,7 +63,7 @@ fn job(driver: &str, script: &str) -> Job {
     for (name, source) in [("config", "config"), ("data", "data")] {
         let ask = VolumeRequest {
             name: name.to_owned(),
-            volume_type: "host".to_owned(),
+            volume_type: "host".into(),
             source: source.to_owned(),
             ..VolumeRequest::default()
         };

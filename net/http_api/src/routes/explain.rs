@@ -121,7 +121,7 @@ fn whole(authorized: &Authorized, state: &Snapshot, explained: &Explained, shown
         job_id: job.id.clone(),
         namespace: job.namespace.clone(),
         version: job.version,
-        kind: job.job_type.clone(),
+        kind: job.job_type.to_string(),
         runs_on: explained.runs_on.map_or_else(String::new, |id| id.to_string()),
         groups: explained.groups.iter().map(group).collect(),
         groups_left_out: explained.left_out as u64,

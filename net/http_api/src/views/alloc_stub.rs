@@ -98,7 +98,7 @@ impl<'a> AllocationStub<'a> {
             node_id: Id(alloc.node.0),
             node_name: &alloc.node_name,
             job_id: &alloc.job.id,
-            job_type: &alloc.job.job_type,
+            job_type: alloc.job.job_type.as_str(),
             job_version: alloc.job.version,
             task_group: &alloc.group,
             desired_status: alloc.desired.as_str(),

@@ -97,7 +97,7 @@ impl<'a> JobListEntry<'a> {
             status_description: &job.status_description,
             stop: job.stop,
             submit_time: job.submit_time,
-            kind: &job.job_type,
+            kind: job.job_type.as_str(),
             meta: (with_meta && !job.meta.is_empty()).then_some(&job.meta),
         }
     }

@@ -67,7 +67,7 @@ impl<'a> JobOverview<'a> {
             status: job_status(state, job),
             stop: job.stop,
             submit_time: job.submit_time,
-            kind: &job.job_type,
+            kind: job.job_type.as_str(),
             version: job.version,
         }
     }

@@ -122,7 +122,7 @@ fn job(number: u64, random: &mut Random) -> Job {
         [None, Some(20), Some(60), Some(60)][random.pick(0..4) as usize].map(Nanos::from_secs);
     if let Some(reschedule) = &mut group.reschedule {
         (reschedule.unlimited, reschedule.delay) = (true, Nanos::from_secs(5));
-        "constant".clone_into(&mut reschedule.delay_function);
+        reschedule.delay_function = "constant".into();
     }
     group.restart.iter_mut().for_each(|restart| restart.attempts = 0);
     for resources in group.tasks.iter_mut().filter_map(|task| task.resources.as_mut()) {

@@ -65,7 +65,7 @@ pub(super) fn job(key: &JobKey, request: u64, count: i64, version: u64) -> Job {
             // What fails is tried again soon and for ever: in the end everything runs.
             reschedule.unlimited = true;
             reschedule.delay = Nanos::from_secs(5);
-            reschedule.delay_function = "constant".to_owned();
+            reschedule.delay_function = "constant".into();
         }
         if let Some(restart) = &mut group.restart {
             // Every second version is started again where it failed.
@@ -81,7 +81,7 @@ pub(super) fn job(key: &JobKey, request: u64, count: i64, version: u64) -> Job {
             update.auto_promote = update.canary > 0;
             group.migrate = Some(Migrate {
                 max_parallel: 1,
-                health_check: update.health_check.clone(),
+                health_check: update.health_check.as_str().into(),
                 min_healthy_time: HEALTHY_AFTER,
                 healthy_deadline: update.healthy_deadline,
             });
@@ -112,14 +112,14 @@ fn dependency(job: &str) -> Option<Dependency> {
         "system-2-3" => ("service-0-0", "healthy"),
         _ => return None,
     };
-    Some(Dependency { job: target.to_owned(), group: String::new(), condition: condition.to_owned() })
+    Some(Dependency { job: target.to_owned(), group: String::new(), condition: condition.into() })
 }
 
 /// Makes a job a pipeline of three equal groups.
 fn add_steps(job: &mut Job) {
     for (name, after) in [("second", GROUP), ("third", "second")] {
         let dependency =
-            Dependency { job: String::new(), group: after.to_owned(), condition: "succeeded".to_owned() };
+            Dependency { job: String::new(), group: after.to_owned(), condition: "succeeded".into() };
         let step =
             TaskGroup { name: name.to_owned(), depends_on: vec![dependency], ..job.task_groups[0].clone() };
         job.task_groups.push(step);
@@ -131,7 +131,7 @@ fn disconnect(job: &str) -> Option<Disconnect> {
     let lost_after = |replace: bool, reconcile: &str| Disconnect {
         lost_after: Some(LOST_AFTER),
         replace: Some(replace),
-        reconcile: reconcile.to_owned(),
+        reconcile: reconcile.into(),
         ..Disconnect::default()
     };
     Some(match job {

@@ -1,7 +1,7 @@
 //! Dispatch of a parameterized job, with its metadata and payload.
 
 use maud::{Markup, html};
-use model::Job;
+use model::{Job, PayloadRule};
 
 use crate::Reader;
 use crate::look::{Action, encode, field, job_api};
@@ -18,7 +18,7 @@ pub(super) fn dispatch(reader: &Reader<'_>, job: &Job) -> Markup {
             (field::required(key, &format!("Meta.{key}"), job.meta.get(key).map_or("", String::as_str)))
         }
         @for key in &parameters.meta_optional { (field::omissible(&format!("{key} (optional)"), &format!("Meta.{key}"))) }
-        @if parameters.payload != "forbidden" {
+        @if parameters.payload != PayloadRule::Forbidden {
             (field::code(&format!("Payload ({})", parameters.payload), "Payload", "base64", ""))
         }
     };

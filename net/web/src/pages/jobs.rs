@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use maud::{Markup, Render, html};
-use model::{Alloc, ClientStatus, Job, JobKey, Timestamp};
+use model::{Alloc, ClientStatus, Job, JobKey, ServiceProvider, Timestamp};
 use state::State;
 use state::tables::Outcome;
 
@@ -118,7 +118,7 @@ pub(super) fn failing_checks(state: &State, reader: &Reader<'_>, job: &Job) -> M
     let asked = state.work_of(job).allocs().filter(|alloc| {
         alloc.client == ClientStatus::Running
             && !alloc.desired.is_terminal()
-            && checked_services(alloc).any(|service| service.provider == "nomad")
+            && checked_services(alloc).any(|service| service.provider == ServiceProvider::Nomad)
     });
     let ids: Vec<String> = asked.take(MAX_ASKED).map(|alloc| alloc.id.to_string()).collect();
     html! {
@@ -140,7 +140,7 @@ fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>
         .text("Namespace", |row| &row.job.namespace)
         .minor()
         .only_if(reader.spans_namespaces(state))
-        .text("Type", |row| &row.job.job_type)
+        .text("Type", |row| row.job.job_type.as_str())
         .menu()
         .minor()
         .text("Pool", |row| &row.job.node_pool)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, Render, html};
-use model::{Alloc, JobKey, Name, ServiceHealth, ServiceInstance, ServiceKey};
+use model::{Alloc, JobKey, Name, ServiceHealth, ServiceInstance, ServiceKey, ServiceProvider};
 use state::State;
 
 use super::{Missing, intentions};
@@ -153,7 +153,7 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, question: &Question, ke
         .flat_map(|group| group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)));
     let is_here = |name: &str| rows.iter().any(|(_, instance)| *instance.name == *name);
     let in_consul: Vec<&str> = declared
-        .filter(|service| service.provider != "nomad" && !is_here(&service.name))
+        .filter(|service| service.provider != ServiceProvider::Nomad && !is_here(&service.name))
         .map(|service| service.name.as_str())
         .collect();
     html! {

@@ -28,7 +28,7 @@ fn a_batch_job_that_is_over_has_failed_only_if_its_last_version_did() {
 fn the_list_tells_of_health_checks_that_fail() {
     let mut group = testkit::group("web", 1);
     let checks = vec![Check::default()];
-    group.services = vec![Service { provider: "nomad".to_owned(), checks, ..Service::default() }];
+    group.services = vec![Service { provider: "nomad".into(), checks, ..Service::default() }];
     let job = Arc::new(Job {
         task_groups: vec![group].into(),
         status: "running".to_owned(),

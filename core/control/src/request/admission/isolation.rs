@@ -3,7 +3,9 @@
 //! While any namespace is isolated, those that forbid the network mode `host` get no other way into that network either.
 //! An isolated namespace keeps its own containers out of the networks of their engines, which have no guards.
 
-use model::{Job, JobStatus, Namespace, Service, Task, TaskGroup, errors_occurred};
+use model::{
+    CheckType, Job, JobStatus, Namespace, Service, ServiceProvider, Task, TaskGroup, errors_occurred,
+};
 use state::State;
 
 use super::namespace_rules::{forbids_host_mode, network_modes};
@@ -100,8 +102,8 @@ fn stays_in_group(group: &TaskGroup, task: &Task) -> bool {
 
 /// Consul resolves any name, follows redirects, and shows what it got.
 fn is_probed_by_consul(service: &Service) -> bool {
-    service.provider != "nomad"
-        && service.checks.iter().any(|check| !check.check_type.eq_ignore_ascii_case("script"))
+    service.provider != ServiceProvider::Nomad
+        && service.checks.iter().any(|check| check.check_type.known_in_any_case() != Some(CheckType::Script))
 }
 
 /// Refuses more instances of a stored job's group if they would open further ways into an isolated namespace.

@@ -1,6 +1,7 @@
 //! The defaults that a namespace gives its jobs.
 
-use model::{JobDraft, JobKind, Namespace, ServiceDraft};
+use model::document::Choice;
+use model::{JobDraft, JobKind, Namespace, ServiceDraft, ServiceProvider};
 
 /// Fills in the namespace's node pool, run time, Vault cluster and Consul cluster wherever the draft names none.
 /// A draft without a priority gets the usual one, or the namespace's highest if that is lower.
@@ -10,9 +11,7 @@ pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace, usu
         draft.priority = namespace.max_priority.filter(|max| *max < usual_priority).or(draft.priority);
     }
 
-    let is_batch = [JobKind::Batch, JobKind::Sysbatch]
-        .iter()
-        .any(|kind| draft.job_type.as_deref() == Some(kind.as_str()));
+    let is_batch = draft.job_type.as_ref().and_then(Choice::known).is_some_and(JobKind::is_batch);
     let run_duration = namespace.default_run_duration.or(namespace.max_run_duration).filter(|_| is_batch);
     let (vault, consul) = (namespace.vault_clusters().default, namespace.consul_clusters().default);
     for group in draft.task_groups.iter_mut().flatten() {
@@ -35,8 +34,10 @@ pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace, usu
 }
 
 fn fill_services(services: &mut Option<Vec<ServiceDraft>>, cluster: &str) {
-    for service in
-        services.iter_mut().flatten().filter(|service| service.provider.as_deref() != Some("nomad"))
+    for service in services
+        .iter_mut()
+        .flatten()
+        .filter(|service| service.provider != Some(ServiceProvider::Nomad.into()))
     {
         fill(&mut service.cluster, cluster);
     }

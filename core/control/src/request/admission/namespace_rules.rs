@@ -5,7 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use model::{Job, Namespace, NamespaceCapabilities, Nanos, Task, TaskGroup, errors_occurred};
+use model::{
+    Job, Namespace, NamespaceCapabilities, Nanos, ServiceProvider, Task, TaskGroup, errors_occurred,
+};
 use state::State;
 
 use super::isolation::{Confinement, exposures};
@@ -166,7 +168,8 @@ fn vault_cluster(task: &Task) -> Option<&str> {
 fn consul_clusters(group: &TaskGroup) -> BTreeSet<&str> {
     let blocks = group.consul.iter().chain(group.tasks.iter().flat_map(|task| &task.consul));
     let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
-    let of_services =
-        services.filter(|service| service.provider != "nomad").map(|service| service.cluster.as_str());
+    let of_services = services
+        .filter(|service| service.provider != ServiceProvider::Nomad)
+        .map(|service| service.cluster.as_str());
     blocks.map(|block| block.cluster.as_str()).chain(of_services).collect()
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use acl::{Level, Permit};
-use model::{Job, JobLimits, JobReport, Task, VolumeRequest};
+use model::{Job, JobLimits, JobReport, Task, VolumeRequest, VolumeType};
 use state::State;
 
 use crate::request::RequestError;
@@ -61,7 +61,7 @@ impl Submitter<'_> {
     }
 
     fn may_mount(&self, namespace: &str, volume: &VolumeRequest) -> bool {
-        if volume.volume_type == "host" {
+        if volume.volume_type == VolumeType::Host {
             let capability = if volume.read_only { "mount-readonly" } else { "mount-readwrite" };
             self.permit.on_host_volume(&volume.source, capability)
         } else {

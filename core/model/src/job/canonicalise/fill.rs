@@ -18,10 +18,3 @@ pub(super) fn fill_empty(slot: &mut Option<String>, default: &str) {
         *slot = Some(default.to_owned());
     }
 }
-
-/// Sets a field that is not set to what another draft has.
-pub(super) fn inherit<T: Clone>(slot: &mut Option<T>, from: &Option<T>) {
-    if slot.is_none() {
-        slot.clone_from(from);
-    }
-}

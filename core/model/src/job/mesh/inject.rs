@@ -5,8 +5,8 @@
 use super::{MESH_DRIVER, MeshProxy, ProxyRole};
 use crate::job::server_defaults::default_identity;
 use crate::{
-    Constraint, ExposePath, Lifecycle, LogConfig, Nanos, NetworkAsk, PortAsk, Resources, Service, Task,
-    TaskGroup,
+    CheckType, Constraint, ExposePath, Lifecycle, LifecycleHook, LogConfig, Nanos, NetworkAsk, PortAsk,
+    Resources, Service, Task, TaskGroup,
 };
 
 const CPU_MHZ: i64 = 250;
@@ -60,7 +60,7 @@ fn task(proxy: &MeshProxy<'_>, group: &TaskGroup) -> Task {
         kill_timeout: KILL_TIMEOUT,
         shutdown_delay: SHUTDOWN_DELAY,
         identity: Some(default_identity()),
-        lifecycle: is_sidecar.then(|| Lifecycle { hook: "prestart".to_owned(), sidecar: true }),
+        lifecycle: is_sidecar.then(|| Lifecycle { hook: LifecycleHook::Prestart.into(), sidecar: true }),
         ..Task::default()
     };
 
@@ -87,10 +87,10 @@ fn expose_checks(service: &mut Service, networks: &[NetworkAsk]) -> Vec<String> 
 
     let mut labels = Vec::new();
     for (number, check) in (1..).zip(&mut service.checks).filter(|(_, check)| check.expose) {
-        let (path, protocol) = match check.check_type.to_ascii_lowercase().as_str() {
-            "http" => (check.path.clone(), ""),
-            "grpc" => ("/grpc.health.v1.Health/Check".to_owned(), "http2"),
-            _ => continue,
+        let (path, protocol) = match check.check_type.known_in_any_case() {
+            Some(CheckType::Http) => (check.path.clone(), ""),
+            Some(CheckType::Grpc) => ("/grpc.health.v1.Health/Check".to_owned(), "http2"),
+            Some(CheckType::Tcp | CheckType::Script) | None => continue,
         };
         if check.port_label.is_empty() {
             check.port_label = format!("svc_{}_ck_{number}", service.name);

@@ -8,7 +8,7 @@ use super::{GatewayFile, MESH_DRIVER, MeshProxy, ProxyRole, consul_needs, path_i
 use crate::document::Any;
 use crate::{
     GatewayIngress, GatewayLinkedService, GatewayListener, GatewayProxy, GatewayTls, Integrations, Job,
-    Service, SidecarService, SidecarTask, TaskGroup, Upstream,
+    Service, ServiceProvider, SidecarService, SidecarTask, TaskGroup, Upstream,
 };
 
 /// Keys of `config` that replace Envoy's listeners or clusters, and with them whatever checks the job put there.
@@ -117,7 +117,7 @@ impl<'a> Reviewer<'a> {
             return self.refuse_if(true, why);
         };
 
-        if let Some(integrations) = integrations.filter(|_| service.provider != "nomad") {
+        if let Some(integrations) = integrations.filter(|_| service.provider != ServiceProvider::Nomad) {
             self.refuse_if(
                 !integrations.mesh_for_consul,
                 "the built-in mesh would bypass Consul's intentions, so it is off for the provider consul; set \

@@ -1,7 +1,7 @@
 //! `depends_on` blocks, as far as they can be checked without other jobs.
 
 use super::Problems;
-use crate::{Dependency, DependencyCondition, Job};
+use crate::{Dependency, Job};
 
 pub(super) fn check(job: &Job, problems: &mut Problems) {
     if !job.has_dependencies() {
@@ -37,7 +37,7 @@ fn check_block(job: &Job, dependency: &Dependency, problems: &mut Problems) {
     }
 
     let condition = &dependency.condition;
-    problems.add_if(!condition.is_empty() && condition.parse::<DependencyCondition>().is_err(), || {
+    problems.add_if(condition.is_misspelt(), || {
         format!(r#"depends_on {dependency}: condition must be "started", "healthy" or "succeeded"; got {condition:?}"#)
     });
 

@@ -6,14 +6,14 @@
 use std::collections::BTreeSet;
 
 use super::Problems;
-use crate::{Nanos, Task, Template};
+use crate::{ChangeMode, Nanos, Task, Template};
 
 /// Checks the files of a task.
 pub(super) fn check(task: &Task, problems: &mut Problems) {
     for (at, artifact) in (1..).zip(&task.artifacts) {
         let mut inner = Problems::default();
         inner.add_if(artifact.source.is_empty(), || "source must be specified".to_owned());
-        inner.add_if(!["any", "file", "dir"].contains(&artifact.mode.as_str()), || {
+        inner.add_if(artifact.mode.known().is_none(), || {
             format!("invalid artifact mode {:?}; must be one of: any, file, dir", artifact.mode)
         });
         inner
@@ -41,19 +41,21 @@ fn check_template(template: &Template) -> Problems {
     problems
         .add_if(template.destination.is_empty(), || "Must specify a destination for the template".to_owned());
     problems.add_if(escapes(&template.destination), || "destination escapes allocation directory".to_owned());
-    let mode = template.change_mode.as_str();
-    problems.add_if(!["noop", "restart", "signal", "script"].contains(&mode), || {
+    let mode = template.change_mode.known();
+    problems.add_if(mode.is_none(), || {
         "Invalid change mode. Must be one of the following: noop, signal, script, restart".to_owned()
     });
-    problems.add_if(mode == "signal" && template.change_signal.is_empty(), || {
+    problems.add_if(mode == Some(ChangeMode::Signal) && template.change_signal.is_empty(), || {
         "Must specify signal value when change mode is signal".to_owned()
     });
-    problems
-        .add_if(mode == "signal" && template.env, || "cannot use signals with env var templates".to_owned());
-    let script = template.change_script.as_ref();
-    problems.add_if(mode == "script" && script.is_none_or(|script| script.command.is_empty()), || {
-        "must specify change script configuration value when change mode is script".to_owned()
+    problems.add_if(mode == Some(ChangeMode::Signal) && template.env, || {
+        "cannot use signals with env var templates".to_owned()
     });
+    let script = template.change_script.as_ref();
+    problems.add_if(
+        mode == Some(ChangeMode::Script) && script.is_none_or(|script| script.command.is_empty()),
+        || "must specify change script configuration value when change mode is script".to_owned(),
+    );
     problems.add_if(template.splay < Nanos::ZERO, || "Must specify positive splay value".to_owned());
     let perms = template.perms.as_str();
     problems.add_if(perms.is_empty() || !perms.chars().all(|c| c.is_digit(8)), || {

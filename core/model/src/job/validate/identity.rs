@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Problems;
-use crate::{Identity, Nanos, Task};
+use crate::{Identity, Nanos, Task, TokenChangeMode};
 
 /// Checks the identities of a task.
 pub(super) fn check(task: &Task, problems: &mut Problems) {
@@ -17,11 +17,11 @@ pub(super) fn check(task: &Task, problems: &mut Problems) {
         problems.add_if(!names.insert(name), || format!("Identity {name:?} is defined more than once"));
     }
     if let Some(vault) = &task.vault {
-        let mode = vault.change_mode.as_str();
-        problems.add_if(!["", "noop", "signal", "restart"].contains(&mode), || {
+        let mode = &vault.change_mode;
+        problems.add_if(mode.is_misspelt(), || {
             format!("vault.change_mode must be one of noop, signal, restart; got {mode:?}")
         });
-        problems.add_if(mode == "signal" && vault.change_signal.is_empty(), || {
+        problems.add_if(*mode == TokenChangeMode::Signal && vault.change_signal.is_empty(), || {
             "vault.change_signal must be specified when using change_mode=\"signal\"".to_owned()
         });
     }
@@ -34,14 +34,14 @@ fn check_one(identity: &Identity) -> Problems {
     problems.add_if(!(1..=128).contains(&name.len()) || !name.chars().all(fits), || {
         format!("invalid name {name:?}. Must match regex ^[a-zA-Z0-9-_]{{1,128}}$")
     });
-    let mode = identity.change_mode.as_str();
-    problems.add_if(!["", "noop", "signal", "restart"].contains(&mode), || {
+    let mode = &identity.change_mode;
+    problems.add_if(mode.is_misspelt(), || {
         format!("change_mode must be one of noop, signal, restart; got {mode:?}")
     });
-    problems.add_if(mode == "signal" && identity.change_signal.is_empty(), || {
+    problems.add_if(*mode == TokenChangeMode::Signal && identity.change_signal.is_empty(), || {
         "change_signal must be specified when using change_mode=\"signal\"".to_owned()
     });
-    problems.add_if(mode != "signal" && !identity.change_signal.is_empty(), || {
+    problems.add_if(*mode != TokenChangeMode::Signal && !identity.change_signal.is_empty(), || {
         "change_signal may only be used with change_mode=\"signal\"".to_owned()
     });
     problems.add_if(identity.ttl < Nanos::ZERO, || "ttl must be >= 0".to_owned());
@@ -70,7 +70,7 @@ pub(super) fn doubts(task: &Task, doubts: &mut Problems) {
         inner.add_if(identity.ttl == Nanos::ZERO, || {
             format!("Identity[{name}] identities without an expiration are insecure")
         });
-        inner.add_if(identity.env && identity.change_mode != "restart", || {
+        inner.add_if(identity.env && identity.change_mode != TokenChangeMode::Restart, || {
             format!(
                 "Identity[{name}] using env=true without change_mode=\"restart\" may result in task not getting \
                  updated identity"

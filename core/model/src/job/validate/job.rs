@@ -26,7 +26,7 @@ impl Job {
         }
         admission::check(self, limits, problems);
         identity(self, problems);
-        let kind: Option<JobKind> = self.job_type.parse().ok();
+        let kind = self.job_type.known();
         problems.add_if(kind.is_none(), || format!("Invalid job type: {:?}", self.job_type));
         problems.add_if(self.datacenters.iter().any(String::is_empty), || {
             "Job datacenter must be non-empty string".to_owned()
@@ -70,10 +70,8 @@ fn blocks(job: &Job, kind: JobKind, problems: &mut Problems) {
         problems.add_if(!kind.is_batch(), || {
             format!("Parameterized job can only be used with {:?} or {:?} scheduler", "batch", "sysbatch")
         });
-        let payload = parameterized.payload.as_str();
-        problems.add_if(!["", "optional", "required", "forbidden"].contains(&payload), || {
-            format!("Unknown payload requirement: {payload:?}")
-        });
+        let payload = &parameterized.payload;
+        problems.add_if(payload.is_misspelt(), || format!("Unknown payload requirement: {payload:?}"));
         problems.add_if(parameterized.max_concurrent.is_some_and(i64::is_negative), || {
             "Parameterized max_concurrent must not be negative".to_owned()
         });

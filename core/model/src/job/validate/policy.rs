@@ -1,7 +1,7 @@
 //! Policies of a group: restart, reschedule, update, migrate, disconnect.
 
 use super::Problems;
-use crate::{JobKind, Migrate, Nanos, Reschedule, Restart, TaskGroup, Update};
+use crate::{DelayFunction, JobKind, Migrate, Nanos, Reschedule, Restart, RestartMode, TaskGroup, Update};
 
 /// Checks every policy of a group.
 pub(super) fn check(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
@@ -40,8 +40,7 @@ pub(super) fn check(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
         problems.add_if(both, || {
             "Disconnect cannot be configured with both lost_after and stop_after".to_owned()
         });
-        let known = ["", "best_score", "keep_original", "keep_replacement", "longest_running"];
-        problems.add_if(!known.contains(&disconnect.reconcile.as_str()), || {
+        problems.add_if(disconnect.reconcile.is_misspelt(), || {
             format!("Invalid disconnect reconcile option {:?}", disconnect.reconcile)
         });
     }
@@ -49,14 +48,13 @@ pub(super) fn check(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
 
 /// Checks the restart mode of a group or task.
 pub(super) fn check_restart_mode(restart: &Restart, problems: &mut Problems) {
-    problems.add_if(!["delay", "fail"].contains(&restart.mode.as_str()), || {
-        format!("Unsupported restart mode: {:?}", restart.mode)
-    });
+    problems
+        .add_if(restart.mode.known().is_none(), || format!("Unsupported restart mode: {:?}", restart.mode));
 }
 
 /// Checks that the numbers of a restart policy make sense together. Nomad enforces this for groups only.
 pub(super) fn check_restart_limits(restart: &Restart, problems: &mut Problems) {
-    problems.add_if(restart.attempts == 0 && restart.mode != "fail", || {
+    problems.add_if(restart.attempts == 0 && restart.mode != RestartMode::Fail, || {
         format!("Restart policy {:?} with 0 attempts is ambiguous", restart.mode)
     });
     problems.add_if(restart.interval < Nanos::from_secs(5), || {
@@ -90,16 +88,13 @@ fn reschedule_policy(policy: &Reschedule, problems: &mut Problems) {
     problems.add_if(policy.delay < Nanos::from_secs(5), || {
         format!("Delay cannot be less than {} (got {})", Nanos::from_secs(5), policy.delay)
     });
-    let constant = policy.delay_function == "constant";
-    problems.add_if(
-        !constant && !["exponential", "fibonacci"].contains(&policy.delay_function.as_str()),
-        || {
-            format!(
-                "Invalid delay function {:?}, must be one of [\"constant\" \"exponential\" \"fibonacci\"]",
-                policy.delay_function
-            )
-        },
-    );
+    let constant = policy.delay_function == DelayFunction::Constant;
+    problems.add_if(policy.delay_function.known().is_none(), || {
+        format!(
+            "Invalid delay function {:?}, must be one of [\"constant\" \"exponential\" \"fibonacci\"]",
+            policy.delay_function
+        )
+    });
     problems.add_if(!constant && policy.max_delay < Nanos::from_secs(5), || {
         format!("Max Delay cannot be less than {} (got {})", Nanos::from_secs(5), policy.max_delay)
     });
@@ -111,7 +106,7 @@ fn reschedule_policy(policy: &Reschedule, problems: &mut Problems) {
         format!("Interval cannot be less than {} (got {})", Nanos::from_secs(15), policy.interval)
     });
     let possible = attempts_in_interval(policy);
-    let known = constant || ["exponential", "fibonacci"].contains(&policy.delay_function.as_str());
+    let known = policy.delay_function.known().is_some();
     problems.add_if(known && limited && policy.interval > Nanos::ZERO && possible < policy.attempts, || {
         format!(
             "Nomad can only make {possible} attempts in {} with initial delay {} and delay function {:?}",
@@ -127,13 +122,13 @@ fn attempts_in_interval(policy: &Reschedule) -> i64 {
     let (mut previous, mut delay, mut attempts) = (0, policy.delay.0.max(1), 0_i64);
     // The delays double, or nearly, until they are constant, so there are fewer than a hundred of them.
     while attempts < policy.attempts {
-        let next = match policy.delay_function.as_str() {
-            "exponential" => delay.saturating_mul(2),
-            "fibonacci" => delay.saturating_add(previous),
-            _ => delay,
+        let next = match policy.delay_function.known() {
+            Some(DelayFunction::Exponential) => delay.saturating_mul(2),
+            Some(DelayFunction::Fibonacci) => delay.saturating_add(previous),
+            Some(DelayFunction::Constant) | None => delay,
         };
         let next = if policy.max_delay > Nanos::ZERO { next.min(policy.max_delay.0) } else { next };
-        if next == delay && (previous == delay || policy.delay_function != "fibonacci") {
+        if next == delay && (previous == delay || policy.delay_function != DelayFunction::Fibonacci) {
             let left = policy.interval.0.max(0) / delay;
             return attempts.saturating_add(left).min(policy.attempts);
         }
@@ -148,7 +143,7 @@ fn attempts_in_interval(policy: &Reschedule) -> i64 {
 }
 
 fn update_policy(update: &Update, problems: &mut Problems) {
-    problems.add_if(!["checks", "task_states", "manual"].contains(&update.health_check.as_str()), || {
+    problems.add_if(update.health_check.known().is_none(), || {
         format!("Invalid health check given: {:?}", update.health_check)
     });
     problems.add_if(update.max_parallel < 0, || {
@@ -192,10 +187,9 @@ fn migrate_policy(migrate: &Migrate, problems: &mut Problems) {
         format!("MaxParallel must be >= 0 but found {}", migrate.max_parallel)
     });
     let is_unused = migrate.max_parallel == 0 && migrate.health_check.is_empty();
-    problems
-        .add_if(!is_unused && !["checks", "task_states"].contains(&migrate.health_check.as_str()), || {
-            format!("Invalid HealthCheck: {:?}", migrate.health_check)
-        });
+    problems.add_if(!is_unused && migrate.health_check.known().is_none(), || {
+        format!("Invalid HealthCheck: {:?}", migrate.health_check)
+    });
     problems.add_if(migrate.min_healthy_time > migrate.healthy_deadline, || {
         "MinHealthyTime must be less than HealthyDeadline".to_owned()
     });

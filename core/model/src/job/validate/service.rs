@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::Problems;
-use crate::{Check, Nanos, Service, Task, TaskGroup};
+use crate::{AddressMode, Check, CheckType, Nanos, OnUpdate, Service, ServiceProvider, Task, TaskGroup};
 
 /// Shortest interval and timeout of a check.
 const SHORTEST: Nanos = Nanos::from_secs(1);
@@ -19,7 +19,7 @@ pub(super) fn check_group(group: &TaskGroup, problems: &mut Problems) {
         "Multiple service providers used: task group services must use the same provider".to_owned()
     });
     check_all(&group.services, None, &mut inner);
-    let is_script = |check: &Check| check.check_type.eq_ignore_ascii_case("script");
+    let is_script = |check: &Check| check.check_type.known_in_any_case() == Some(CheckType::Script);
     for service in group.services.iter().filter(|service| service.checks.iter().any(is_script)) {
         let task = &service.task_name;
         inner.add_if(!task.is_empty() && !group.tasks.iter().any(|known| known.name == *task), || {
@@ -54,20 +54,22 @@ fn check_one(service: &Service, owner: Option<&Task>) -> Problems {
              must be no longer than 63 characters: {name:?}"
         )
     });
-    problems.add_if(!["consul", "nomad"].contains(&service.provider.as_str()), || {
+    problems.add_if(service.provider.known().is_none(), || {
         format!("Service provider must be \"consul\" or \"nomad\", not {:?}", service.provider)
     });
-    let mode = service.address_mode.as_str();
-    let known = match owner {
-        Some(_) => ["", "auto", "host", "alloc", "driver"].contains(&mode),
-        None => ["", "auto", "host", "alloc", "alloc_ipv6"].contains(&mode),
+    let mode = &service.address_mode;
+    let known = match mode.known() {
+        Some(AddressMode::Auto | AddressMode::Host | AddressMode::Alloc) => true,
+        Some(AddressMode::Driver) => owner.is_some(),
+        Some(AddressMode::AllocIpv6) => owner.is_none(),
+        None => mode.is_empty(),
     };
     problems.add_if(!known, || format!("Service address_mode must be auto, host, alloc, not {mode:?}"));
-    problems.add_if(!service.address.is_empty() && !["", "auto"].contains(&mode), || {
+    problems.add_if(!service.address.is_empty() && !mode.is_auto(), || {
         format!("Service address_mode must be \"auto\" if address is set, not {mode:?}")
     });
-    let update = service.on_update.as_str();
-    problems.add_if(!["", "require_healthy", "ignore_warnings", "ignore"].contains(&update), || {
+    let update = &service.on_update;
+    problems.add_if(update.is_misspelt(), || {
         format!("Service on_update must be require_healthy, ignore_warnings or ignore, not {update:?}")
     });
     let kinds = ["", "api-gateway", "ingress-gateway", "mesh-gateway", "terminating-gateway"];
@@ -101,30 +103,31 @@ fn is_name(name: &str) -> bool {
 }
 
 fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems: &mut Problems) {
-    let native = service.provider == "nomad";
-    let kind = check.check_type.to_ascii_lowercase();
-    let (known, list): (&[&str], _) = if native {
-        (&["tcp", "http"], "tcp, http")
-    } else {
-        (&["tcp", "http", "grpc", "script"], "tcp, http, grpc, script")
-    };
-    if !known.contains(&kind.as_str()) {
+    let native = service.provider == ServiceProvider::Nomad;
+    let known = if native { &[CheckType::Tcp, CheckType::Http] } else { CheckType::ALL };
+    let Some(kind) = check.check_type.known_in_any_case().filter(|kind| known.contains(kind)) else {
+        let kind = check.check_type.as_str().to_ascii_lowercase();
+        let list = if native { "tcp, http" } else { "tcp, http, grpc, script" };
         problems.add(format!("invalid check type ({kind:?}), must be one of {list}"));
         return;
-    }
+    };
     let invalid = |problem: &str| format!("Check {} invalid: {problem}", check.name);
-    problems.add_if(kind == "http" && check.path.is_empty(), || invalid("http type must have http path"));
+    problems.add_if(kind == CheckType::Http && check.path.is_empty(), || {
+        invalid("http type must have http path")
+    });
     let is_url = check.path.split_once("://").is_some_and(|(scheme, _)| !scheme.contains(['/', '?']));
-    problems.add_if(kind == "http" && is_url, || invalid("path must be relative, not a URL"));
+    problems.add_if(kind == CheckType::Http && is_url, || invalid("path must be relative, not a URL"));
     let protocol = check.protocol.to_ascii_lowercase();
     let is_known_protocol = ["", "http", "https"].contains(&protocol.as_str()) || protocol.contains("${");
-    problems.add_if(kind == "http" && !is_known_protocol, || invalid("protocol must be http or https"));
-    problems.add_if(kind == "script" && check.command.is_empty(), || {
+    problems
+        .add_if(kind == CheckType::Http && !is_known_protocol, || invalid("protocol must be http or https"));
+    problems.add_if(kind == CheckType::Script && check.command.is_empty(), || {
         invalid("script type must have a valid script path")
     });
     let without_task = owner.is_none() && service.task_name.is_empty() && check.task_name.is_empty();
-    problems
-        .add_if(kind == "script" && without_task, || invalid("a script check of a group must name a task"));
+    problems.add_if(kind == CheckType::Script && without_task, || {
+        invalid("a script check of a group must name a task")
+    });
     problems.add_if(check.interval < SHORTEST, || {
         invalid(&format!("interval ({}) cannot be lower than {SHORTEST}", check.interval))
     });
@@ -132,10 +135,11 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
         invalid(&format!("timeout ({}) is lower than required minimum timeout {SHORTEST}", check.timeout))
     });
     let number = !check.port_label.is_empty() && check.port_label.bytes().all(|byte| byte.is_ascii_digit());
-    problems.add_if(number && kind != "script" && owner.is_some() && check.address_mode != "driver", || {
-        invalid("in the service of a task, a port that is a number needs address_mode = \"driver\"")
-    });
-    let no_port = check.port_label.is_empty() && service.port_label.is_empty() && kind != "script";
+    problems.add_if(
+        number && kind != CheckType::Script && owner.is_some() && check.address_mode != AddressMode::Driver,
+        || invalid("in the service of a task, a port that is a number needs address_mode = \"driver\""),
+    );
+    let no_port = check.port_label.is_empty() && service.port_label.is_empty() && kind != CheckType::Script;
     problems.add_if(no_port && service.connect.is_none(), || {
         invalid("http, tcp and grpc checks need a port: neither the check nor its service has one")
     });
@@ -151,7 +155,7 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
         invalid("grace period cannot be negative")
     });
     let restarts = restart.is_some_and(|restart| restart.limit > 0);
-    problems.add_if(restarts && check.on_update == "ignore", || {
+    problems.add_if(restarts && check.on_update == OnUpdate::Ignore, || {
         invalid("on_update value \"ignore\" not supported with check_restart")
     });
     if native {
@@ -175,10 +179,10 @@ fn check_native(check: &Check, service: &Service, problems: &mut Problems) {
         "failures_before_critical and failures_before_warning may only be set for Consul service checks"
             .to_owned()
     });
-    problems.add_if(check.on_update == "ignore_warnings", || {
+    problems.add_if(check.on_update == OnUpdate::IgnoreWarnings, || {
         "on_update may only be set to ignore_warnings for Consul service checks".to_owned()
     });
-    problems.add_if(check.address_mode == "driver", || {
+    problems.add_if(check.address_mode == AddressMode::Driver, || {
         "address_mode = driver may only be set for Consul service checks".to_owned()
     });
 }

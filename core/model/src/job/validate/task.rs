@@ -36,7 +36,7 @@ pub(super) fn check(task: &Task, group: &TaskGroup, kind: JobKind) -> Problems {
         policy::check_restart_mode(restart, &mut problems);
     }
     if let Some(lifecycle) = &task.lifecycle {
-        let known = ["prestart", "poststart", "poststop"].contains(&lifecycle.hook.as_str());
+        let known = lifecycle.hook.known().is_some();
         problems.add_if(!known, || format!("Lifecycle validation failed: invalid hook: {}", lifecycle.hook));
     }
     service::check_task(task, &mut problems);
@@ -100,8 +100,8 @@ fn check_amounts(resources: &Resources, problems: &mut Problems) {
 }
 
 fn check_numa(numa: &Numa, resources: &Resources, problems: &mut Problems) {
-    let affinity = numa.affinity.as_str();
-    problems.add_if(!["", "none", "prefer", "require"].contains(&affinity), || {
+    let affinity = &numa.affinity;
+    problems.add_if(affinity.is_misspelt(), || {
         format!("numa affinity must be \"none\", \"prefer\" or \"require\", not {affinity:?}")
     });
     let nothing = numa.is_wanted() && resources.cores <= 0 && numa.devices.is_empty();
@@ -162,8 +162,8 @@ fn check_actions(task: &Task, problems: &mut Problems) {
 
 fn check_plugin(plugin: &CsiPlugin, problems: &mut Problems) {
     problems.add_if(plugin.id.is_empty(), || "CSIPluginConfig must have a non-empty PluginID".to_owned());
-    let kind = plugin.plugin_type.as_str();
-    problems.add_if(!["node", "controller", "monolith"].contains(&kind), || {
+    let kind = &plugin.plugin_type;
+    problems.add_if(kind.known().is_none(), || {
         format!(
             "CSIPluginConfig PluginType must be one of 'node', 'controller', or 'monolith', got: {kind:?}"
         )

@@ -1,7 +1,7 @@
 //! Volumes of a group, and where its tasks mount them.
 
 use super::Problems;
-use crate::{ATTACHMENT_MODES, JobKind, Sharing, Task, TaskGroup, VolumeRequest, Writers};
+use crate::{ATTACHMENT_MODES, JobKind, Sharing, Task, TaskGroup, VolumeRequest, VolumeType, Writers};
 
 /// Checks the volumes that a group asks for.
 pub(super) fn check_group(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
@@ -16,8 +16,8 @@ fn check_one(volume: &VolumeRequest, group: &TaskGroup, kind: JobKind, problems:
     problems.add_if(volume.source.is_empty(), || "volume has an empty source".to_owned());
     let mode = volume.access_mode.as_str();
     let sharing = Sharing::of(mode);
-    match volume.volume_type.as_str() {
-        "host" => {
+    match volume.volume_type.known() {
+        Some(VolumeType::Host) => {
             problems.add_if(!mode.is_empty() && !sharing.is_some_and(|sharing| sharing.one_node), || {
                 format!("host volumes cannot have access mode {mode:?}")
             });
@@ -25,8 +25,8 @@ fn check_one(volume: &VolumeRequest, group: &TaskGroup, kind: JobKind, problems:
                 "host volumes cannot have mount options".to_owned()
             });
         }
-        "csi" => check_csi(volume, group, problems),
-        other => problems.add(format!("volume has unrecognized type {other:?}")),
+        Some(VolumeType::Csi) => check_csi(volume, group, problems),
+        None => problems.add(format!("volume has unrecognized type {:?}", volume.volume_type)),
     }
     let only_read = sharing.is_some_and(|sharing| sharing.writers == Writers::None);
     problems.add_if(only_read && !volume.read_only, || {
@@ -77,8 +77,7 @@ pub(super) fn check_mounts(task: &Task, group: &TaskGroup, problems: &mut Proble
             problems
                 .add_if(mount.destination.is_empty(), || format!("Volume Mount ({at}) has no destination"));
         }
-        let modes = ["", "private", "host-to-task", "bidirectional"];
-        problems.add_if(!modes.contains(&mount.propagation_mode.as_str()), || {
+        problems.add_if(mount.propagation_mode.is_misspelt(), || {
             format!("Volume Mount ({at}) has an invalid propagation mode: {:?}", mount.propagation_mode)
         });
         problems.add_if(!["", "z", "Z"].contains(&mount.selinux_label.as_str()), || {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Problems, identity, periodic, policy, sources};
-use crate::{Job, JobLimits, Nanos, Sharing, Task, TaskGroup};
+use crate::{Job, JobKind, JobLimits, Nanos, ServiceProvider, Sharing, Task, TaskGroup, VolumeType};
 
 /// Everything doubtful about a job, one sentence each.
 pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
@@ -49,7 +49,7 @@ fn consul(job: &Job, warnings: &mut Vec<String>) {
         .iter()
         .flat_map(|group| group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)));
     let names: BTreeSet<&str> = services
-        .filter(|service| service.provider == "consul")
+        .filter(|service| service.provider == ServiceProvider::Consul)
         .map(|service| service.name.as_str())
         .collect();
     let listed: Vec<String> = names.iter().take(NAMED).map(|name| format!("{name:?}")).collect();
@@ -104,7 +104,7 @@ fn auto_promote(job: &Job, warnings: &mut Vec<String>) {
 /// Warns of settings that have no effect, or a surprising one.
 fn ignored(job: &Job, group: &TaskGroup, warnings: &mut Vec<String>) {
     let name = &group.name;
-    let update = group.update.as_ref().filter(|_| job.job_type == "service" && group.count > 0);
+    let update = group.update.as_ref().filter(|_| job.job_type == JobKind::Service && group.count > 0);
     if let Some(update) = update.filter(|update| update.max_parallel > group.count) {
         warnings.push(format!(
             "group {name:?} updates {} allocations in parallel but has {}: all of them are replaced at once",
@@ -174,7 +174,7 @@ fn no_effect(group: &TaskGroup, warnings: &mut Vec<String>) {
             ));
         }
     }
-    for (volume, ask) in group.volumes.iter().filter(|(_, ask)| ask.volume_type == "csi") {
+    for (volume, ask) in group.volumes.iter().filter(|(_, ask)| ask.volume_type == VolumeType::Csi) {
         if !ask.access_mode.is_empty() && Sharing::of(&ask.access_mode).is_none() {
             warnings.push(format!(
                 "group {name:?} volume {volume:?}: there is no access mode {:?}, so no volume has it",

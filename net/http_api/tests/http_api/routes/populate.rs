@@ -10,8 +10,8 @@ use http_api::routes;
 use http_api::{Api, ApiConfig, Watch};
 use http_body_util::BodyExt;
 use model::{
-    Alloc, AllocUpdate, ClientStatus, EvalStatus, Name, Nanos, NetworkStatus, Node, RunState, Service,
-    ServiceInstance, TaskEvent, TaskEventKind, TaskState, TaskStates, Timestamp,
+    Alloc, AllocUpdate, ClientStatus, EvalStatus, JobKind, Name, Nanos, NetworkStatus, Node, RunState,
+    Service, ServiceInstance, TaskEvent, TaskEventKind, TaskState, TaskStates, Timestamp,
 };
 use serde_json::{Value, json};
 use state::Command;
@@ -208,7 +208,7 @@ impl World {
         };
         let nothing = || Name::from("");
         let network = NetworkStatus { interface: nothing(), address: nothing(), address_v6: nothing() };
-        let healthy = (!fails && alloc.job.job_type == "service").then_some((true, now));
+        let healthy = (!fails && alloc.job.job_type == JobKind::Service).then_some((true, now));
         AllocUpdate {
             id: alloc.id,
             status,

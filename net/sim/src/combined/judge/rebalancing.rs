@@ -1,6 +1,6 @@
 //! A rebalance moves no data that cannot follow, does what it has printed, and ends (`help rebalancing`).
 
-use model::Alloc;
+use model::{Alloc, VolumeType};
 use state::tables::MovePhase;
 use state::{Change, Command, State};
 
@@ -50,6 +50,6 @@ pub(super) fn check_ended(state: &State) -> Verdict {
 fn must_stay(alloc: &Alloc) -> bool {
     let group = &alloc.job.task_groups[0];
     alloc.job.kind().is_system()
-        || group.volumes.values().any(|volume| volume.volume_type == "host")
+        || group.volumes.values().any(|volume| volume.volume_type == VolumeType::Host)
         || group.ephemeral_disk.as_ref().is_some_and(|disk| disk.sticky && !disk.migrate)
 }

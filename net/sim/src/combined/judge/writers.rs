@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::AllocId;
+use model::{AllocId, VolumeType};
 use state::Change;
 
 use super::{Scene, Verdict, is_lost};
@@ -43,7 +43,7 @@ impl Writers {
             for (id, process) in host.running(scene.now) {
                 for request in process.job.task_groups[0].volumes.values() {
                     let source = request.source_of(process.index).into_owned();
-                    let is_csi = request.volume_type == "csi";
+                    let is_csi = request.volume_type == VolumeType::Csi;
                     let place = if is_csi {
                         Place::CsiVolume(source)
                     } else {

@@ -1,19 +1,25 @@
 //! Differences between job versions that force a replacement instead of an update in place.
+//!
+//! Keys declare this with `replaces`. The code here pairs the blocks of both versions, and implements the conditions
+//! of `replaces_if`; a test changes every key and compares the outcome with its declaration.
 
-use model::{ConsulBlock, Gang, Job, NetworkAsk, Resources, Service, Task, TaskGroup};
+use crate::document::{Document, GoMap, OnChange};
+use crate::{ConsulBlock, Gang, Job, NetworkAsk, Resources, Service, Task, TaskGroup};
 
 /// Whether a group changed so that its allocations have to be replaced.
-pub(crate) fn needs_replacement(old: &Job, new: &Job, group: &str) -> bool {
+#[must_use]
+pub fn needs_replacement(old: &Job, new: &Job, group: &str) -> bool {
     let (Some(old_group), Some(new_group)) = (old.group(group), new.group(group)) else { return true };
-    if old_group.tasks.len() != new_group.tasks.len() || old_group.ephemeral_disk != new_group.ephemeral_disk
+    if old_group.tasks.len() != new_group.tasks.len()
+        || keys_differ(old, new)
+        || keys_differ(old_group, new_group)
     {
         return true;
     }
     let renders = |group: &TaskGroup| group.restart.as_ref().is_some_and(|restart| restart.render_templates);
     networks_differ(&old_group.networks, &new_group.networks)
         || place_in_gang(old, group) != place_in_gang(new, group)
-        || consul(old_group.consul.as_ref()) != consul(new_group.consul.as_ref())
-        || old_group.volumes != new_group.volumes
+        || keys_differ(&consul(old_group.consul.as_ref()), &consul(new_group.consul.as_ref()))
         || renders(old_group) != renders(new_group)
         || services_differ(&old_group.services, &new_group.services)
         || new_group.tasks.iter().any(|task| {
@@ -23,6 +29,17 @@ pub(crate) fn needs_replacement(old: &Job, new: &Job, group: &str) -> bool {
                     || merged_meta(old, old_group, before) != merged_meta(new, new_group, task)
             })
         })
+}
+
+/// Whether two blocks differ in one of their own keys that is declared with `replaces`.
+fn keys_differ<T: Document>(old: &T, new: &T) -> bool {
+    old.with_values(|old| {
+        new.with_values(|new| {
+            T::fields().iter().zip(old.iter().zip(new)).any(|(field, (old, new))| {
+                field.key.is_some_and(|key| key.on_change == OnChange::Replace) && !old.equals(*new)
+            })
+        })
+    })
 }
 
 /// The rules and size of a group's gang and the group's first rank, which its tasks have been told.
@@ -39,7 +56,7 @@ fn consul(block: Option<&ConsulBlock>) -> ConsulBlock {
     settings
 }
 
-fn merged_meta(job: &Job, group: &TaskGroup, task: &Task) -> model::document::GoMap {
+fn merged_meta(job: &Job, group: &TaskGroup, task: &Task) -> GoMap {
     let mut meta = job.meta.clone();
     meta.extend(group.meta.clone());
     meta.extend(task.meta.clone());
@@ -47,34 +64,16 @@ fn merged_meta(job: &Job, group: &TaskGroup, task: &Task) -> model::document::Go
 }
 
 fn task_differs(old: &Task, new: &Task) -> bool {
-    let logs_disabled = |task: &Task| task.log_config.as_ref().is_some_and(|config| config.disabled);
-    old.driver != new.driver
-        || old.user != new.user
-        || old.config != new.config
-        || old.env != new.env
-        || old.artifacts != new.artifacts
-        || old.vault != new.vault
-        || old.secrets != new.secrets
-        || consul(old.consul.as_ref()) != consul(new.consul.as_ref())
-        || old.templates != new.templates
-        || old.csi_plugin != new.csi_plugin
-        || old.volume_mounts != new.volume_mounts
-        || old.identity != new.identity
-        || old.identities != new.identities
-        || logs_disabled(old) != logs_disabled(new)
+    let logs = |task: &Task| task.log_config.clone().unwrap_or_default();
+    keys_differ(old, new)
+        || keys_differ(&consul(old.consul.as_ref()), &consul(new.consul.as_ref()))
+        || keys_differ(&logs(old), &logs(new))
         || resources_differ(old.resources.as_ref(), new.resources.as_ref())
 }
 
 fn resources_differ(old: Option<&Resources>, new: Option<&Resources>) -> bool {
     let (Some(old), Some(new)) = (old, new) else { return old.is_some() != new.is_some() };
-    old.cpu != new.cpu
-        || old.cores != new.cores
-        || old.memory_mb != new.memory_mb
-        || old.memory_max_mb != new.memory_max_mb
-        || old.secrets_mb != new.secrets_mb
-        || old.devices != new.devices
-        || old.numa != new.numa
-        || networks_differ(&old.networks, &new.networks)
+    keys_differ(old, new) || networks_differ(&old.networks, &new.networks)
 }
 
 fn networks_differ(old: &[NetworkAsk], new: &[NetworkAsk]) -> bool {
@@ -107,13 +106,12 @@ fn services_differ(old: &[Service], new: &[Service]) -> bool {
 fn mesh_differs(old: &Service, new: &Service) -> bool {
     let (Some(old_mesh), Some(new_mesh)) = (&old.connect, &new.connect) else { return true };
     // A proxy keeps its listeners, and tasks the addresses of upstreams, for as long as they run.
-    let listeners = |mesh: &model::Connect| {
-        mesh.sidecar_service.as_ref().map(|sidecar| (sidecar.port.clone(), sidecar.proxy.clone()))
+    let sidecars_differ = match (&old_mesh.sidecar_service, &new_mesh.sidecar_service) {
+        (Some(old), Some(new)) => keys_differ(old, new),
+        (old, new) => old.is_some() != new.is_some(),
     };
     old.port_label != new.port_label
         || old.cluster != new.cluster
-        || old_mesh.native != new_mesh.native
-        || old_mesh.gateway != new_mesh.gateway
-        || old_mesh.sidecar_task != new_mesh.sidecar_task
-        || listeners(old_mesh) != listeners(new_mesh)
+        || keys_differ(old_mesh, new_mesh)
+        || sidecars_differ
 }
