@@ -13,7 +13,7 @@ document! {
         sticky: bool = "Sticky" ptr show => key("sticky").default("false"),
         /// Also copies that data when the replacement is on another node; implies `sticky`.
         migrate: bool = "Migrate" ptr show => key("migrate").default("false"),
-        /// Space to reserve in MB, at least 10.
+        /// Space to reserve in MB: at least 10, and more than a task's logs, which take 100 by default.
         size_mb: i64 = "SizeMB" ptr show => key("size").default("300"),
     }
 }

@@ -14,7 +14,7 @@ document! {
     TaskGroup / TaskGroupDraft {
         /// Name of the group, unique within the job.
         name: String = "Name" ptr show => label(),
-        /// Number of allocations to run; by default the `min` of `scaling`, or else 1.
+        /// Number of allocations to run, at most 1 (on each node) in a system job; by default the `min` of `scaling`, or else 1.
         count: i64 = "Count" ptr show => key("count").replaces_if("the group is in a gang"),
         /// A rule that a node must meet, such as `attribute = "${attr.kernel.name}"` with `value = "linux"`.
         constraints: Vec<Constraint> = "Constraints" ptr show => key("constraint"),
@@ -59,7 +59,7 @@ document! {
             => key("stop_after_client_disconnect"),
         /// Ignored; use `lost_after` in `disconnect`.
         max_client_disconnect: Option<Nanos> = "MaxClientDisconnect" ptr show => key("max_client_disconnect"),
-        /// Time after which an allocation of a batch or sysbatch job is stopped, counted from its arrival on the node.
+        /// Time after which an allocation of a batch or sysbatch job is stopped as `complete`, counted from its arrival on the node.
         max_run_duration: Option<Nanos> = "MaxRunDuration" ptr show => key("max_run_duration"),
         /// Whether a rebalance may move the group's allocations; it may unless this is `false`.
         rebalance: Option<bool> = "Rebalance" omit omit => key("rebalance").level(3),

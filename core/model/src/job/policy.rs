@@ -10,7 +10,7 @@ document! {
     Restart / RestartDraft {
         /// Number of restarts allowed within `interval`; by default 2 for service and system jobs, and 3 for others.
         attempts: i64 = "Attempts" ptr show => key("attempts"),
-        /// Period in which restarts are counted; by default `30m` for service and system jobs, and `24h` for others.
+        /// Period in which restarts are counted, at least `attempts` times `delay`; by default `30m` for service and system jobs, and `24h` for others.
         interval: Nanos = "Interval" ptr show => key("interval"),
         /// Time to wait before each restart.
         delay: Nanos = "Delay" ptr show => key("delay").default("15s"),
@@ -35,7 +35,7 @@ words! {
 document! {
     /// The policy for moving a failed allocation to another node.
     Reschedule / RescheduleDraft {
-        /// Number of replacements allowed within `interval`, which needs `unlimited = false`; by default 1 for batch
+        /// Number of replacements allowed within `interval`, which needs `unlimited = false`, also for 0; by default 1 for batch
         /// jobs.
         attempts: i64 = "Attempts" ptr show => key("attempts"),
         /// Period in which attempts are counted; by default `24h` for batch jobs.
@@ -66,14 +66,14 @@ words! {
 document! {
     /// The strategy for replacing allocations when the job changes.
     Update / UpdateDraft {
-        /// Has no effect, since rollouts are paced by the health of allocations.
+        /// Must be above 0, but has no effect, since rollouts are paced by the health of allocations.
         stagger: Nanos = "Stagger" ptr show => key("stagger").default("30s"),
         /// Number of allocations to replace at a time; 0 replaces all at once, without a deployment.
         max_parallel: i64 = "MaxParallel" ptr show => key("max_parallel").default("1"),
         /// Evidence that an allocation is healthy: running tasks and passing checks, running tasks alone, or a call of
         /// the API.
         health_check: Choice<UpdateHealth> = "HealthCheck" ptr show => key("health_check").default("checks"),
-        /// Time for which an allocation must stay healthy before it counts.
+        /// Time for which an allocation must stay healthy before it counts; shorter than `healthy_deadline`.
         min_healthy_time: Nanos = "MinHealthyTime" ptr show => key("min_healthy_time").default("10s"),
         /// Time after which an allocation that has not become healthy counts as unhealthy.
         healthy_deadline: Nanos = "HealthyDeadline" ptr show => key("healthy_deadline").default("5m"),

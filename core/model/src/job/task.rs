@@ -24,7 +24,7 @@ document! {
         constraints: Vec<Constraint> = "Constraints" ptr show => key("constraint"),
         /// A further preference among nodes for the group.
         affinities: Vec<Affinity> = "Affinities" ptr show => key("affinity"),
-        /// Environment variables, whose values may refer to others, as in `${NOMAD_PORT_http}`.
+        /// Environment variables, whose values may use the task's own, such as `${NOMAD_PORT_http}`, but not each other.
         env: GoMap = "Env" ptr show => key("env").replaces(),
         /// A service that is registered while this task runs; it cannot have a `connect` block.
         services: Vec<Service> = "Services" ptr show => key("service"),
@@ -48,7 +48,7 @@ document! {
         templates: Vec<Template> = "Templates" ptr show => key("template").replaces(),
         /// Writes the payload of a dispatched job to a file.
         dispatch_payload: Option<DispatchPayload> = "DispatchPayload" ptr show => key("dispatch_payload"),
-        /// Mounts one of the group's volumes into the task.
+        /// Mounts one of the group's volumes into the task; not with `raw_exec`.
         volume_mounts: Vec<VolumeMount> = "VolumeMounts" ptr show => key("volume_mount").replaces(),
         /// Registers the task as a CSI storage plugin.
         csi_plugin: Option<CsiPlugin> = "CSIPluginConfig" omit show => key("csi_plugin").replaces(),
@@ -129,7 +129,7 @@ document! {
         name: String = "Name" val show => label(),
         /// Program to run.
         command: String = "Command" val show => key("command").required(),
-        /// Arguments of the program.
+        /// Arguments of the program, which are not interpolated.
         args: Vec<String> = "Args" val show => key("args"),
     }
 }

@@ -73,7 +73,7 @@ document! {
         wait: Option<TemplateWait> = "Wait" ptr show => key("wait"),
         /// Renders the file once, and does not follow later changes.
         once: bool = "Once" ptr show => key("once").default("false"),
-        /// Fails when the template reads a key that a map does not have.
+        /// Fails when the template reads a key that a map does not have; otherwise a missing item of a variable is empty.
         error_on_missing_key: bool = "ErrMissingKey" val show => key("error_on_missing_key"),
     }
 }
