@@ -115,7 +115,7 @@ fn hold_section(job: &QueuedJob, hold: &HoldView, clock: &Clock) -> String {
 
 fn start(hold: &HoldView, clock: &Clock) -> String {
     match hold.latest_start {
-        0 => "Its start is open: work in its way has no max_run_duration".to_owned(),
+        0 => "Its start time is unknown: work in its way has no max_run_duration".to_owned(),
         start => format!("It starts by {} at the latest", clock.absolute(start)),
     }
 }

@@ -43,5 +43,5 @@ fn parse<T: std::str::FromStr>(
 ) -> Result<Value, TemplateError> {
     let text = of.text(0)?;
     let number = if text.is_empty() { empty } else { text.as_str() };
-    number.parse().map(value).map_err(|_| of.failed("the text is not such a number"))
+    number.parse().map(value).map_err(|_| of.failed("the text is not a valid number of this type"))
 }

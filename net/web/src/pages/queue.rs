@@ -100,7 +100,7 @@ fn hold_facts(label: &str, latest_start: Option<Timestamp>, expires: Timestamp) 
         p .facts {
             @match latest_start {
                 Some(start) => span { (label) " " (when(start)) },
-                None => span { "Its start is open: work in its way has no " code { "max_run_duration" } },
+                None => span { "Its start time is unknown: work in its way has no " code { "max_run_duration" } },
             }
             span { "Expires " (when(expires)) }
         }
