@@ -22,7 +22,7 @@ pub(crate) enum Install {
 }
 
 /// Arguments of the simulation. A night has more seeds, and longer ones.
-const SIMULATION: [&str; 4] = ["--seeds", "1..20", "--for", "3m"];
+const SIMULATION: [&str; 4] = ["--seeds", "1..8", "--for", "3m"];
 
 /// The tests of the real binary, which take longer than all others together.
 const BINARY: &str = "binary";

@@ -11,7 +11,8 @@ use crate::compare;
 use crate::run::{INCLUDE_IGNORED, cargo, stage, target_dir, workspace_tests};
 
 /// Parts of the names of the tests of `dev`.
-const OF_DEV: [&str; 6] = ["dev_cluster", "dev_builds", "dev_names", "dev_prints", "dev_stops", "var_lock_shares"];
+const OF_DEV: [&str; 6] =
+    ["dev_cluster", "dev_builds", "dev_names", "dev_prints", "dev_stops", "var_lock_shares"];
 
 /// Runs the conformance suite, and the tests and scenarios of `dev`.
 pub(crate) fn posix() -> Result<()> {
