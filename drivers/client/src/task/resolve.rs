@@ -141,7 +141,9 @@ fn rendered_environment(
 pub(crate) fn record_service_environment(shared: &Shared, alloc: &AllocContext, name: &str) {
     let (Some(group), Some(task)) = (alloc.task_group(), alloc.task(name)) else { return };
     let mut group_checks = group.services.iter().flat_map(|service| &service.checks);
-    if task.services.is_empty() && !group_checks.any(|check| check.check_type == CheckType::Script) {
+    if task.services.is_empty()
+        && !group_checks.any(|check| check.check_type.known_in_any_case() == Some(CheckType::Script))
+    {
         return;
     }
 

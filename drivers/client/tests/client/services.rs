@@ -15,6 +15,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_service_and_its_check_use_the_port_of_their_tasks_own_network", on_own_port),
     ("services_are_registered_in_the_network_that_a_mock_reports", mocked),
     ("a_script_checks_its_task_from_within", scripted),
+    ("a_groups_script_check_may_be_written_in_capitals", scripted_in_capitals),
     ("checks_speak_tls_with_those_whom_they_may_trust", trusting),
 ];
 
@@ -220,6 +221,28 @@ fn scripted() {
         let pid = host.pid(alloc).await;
         std::fs::write(host.path(alloc, "web/local/broken"), "").expect("file");
         eventually(|| !alive(pid), || format!("{:?}", client.checks(alloc))).await;
+    });
+}
+
+fn scripted_in_capitals() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let alloc = id();
+        let mut job = shell("service", 5, "exec sleep 60");
+        let check = Check {
+            check_type: "SCRIPT".into(),
+            task_name: "web".to_owned(),
+            command: "/bin/echo".to_owned(),
+            args: vec!["${NOMAD_TASK_NAME}".to_owned()],
+            interval: Nanos::from_secs(1),
+            timeout: Nanos::from_secs(5),
+            ..Check::default()
+        };
+        job.task_groups[0].services = vec![Service { checks: vec![check], ..service("web") }];
+        host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
+        let is_interpolated = || client.checks(alloc).iter().any(|check| check.output == "web\n");
+        eventually(is_interpolated, || format!("{:?}", client.checks(alloc))).await;
     });
 }
 
