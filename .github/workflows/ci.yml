@@ -30,11 +30,13 @@ jobs:
       - uses: ./.github/actions/debian
       - run: cargo xtask test
 
-  advisories:
+  lint:
     runs-on: ubuntu-24.04
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+      - run: cargo xtask lint
       - run: cargo xtask advisories
 
   site:
@@ -43,6 +45,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
       - run: cargo xtask site
       - uses: actions/upload-artifact@v4
         with:

@@ -51,4 +51,5 @@ jobs:
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
       - run: cargo xtask advisories

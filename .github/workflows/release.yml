@@ -73,4 +73,6 @@ jobs:
           docker tag "nomadctl:$version" "$image"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           docker push "$image"
+      - name: Point the links of the notes at the tag
+        run: sed -i -E "s|\]\(([^):]+)\)|]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/\1)|g" notes.md
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md dist/*

@@ -4,8 +4,9 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
+use crate::install::find_program;
 use crate::pins;
 use crate::run::{stage, target_dir};
 
@@ -22,30 +23,26 @@ pub(crate) fn install(name: &str) -> Result<PathBuf> {
             lines.push(format!("{CHANNEL}/{file}#{checksum}"));
         }
         let (micromamba, list) = (micromamba()?, prefix.with_extension("txt"));
+        let cache = target_dir().join("conda/cache");
+        fs::create_dir_all(&cache)?;
         fs::write(&list, lines.join("\n"))?;
 
-        let mut create = Command::new(micromamba.join("bin/micromamba"));
-        create.args(["create", "--yes", "--root-prefix"]).arg(micromamba);
+        let mut create = Command::new(micromamba);
+        create.args(["create", "--yes", "--root-prefix"]).arg(cache);
         // `--quiet` would also hide errors.
         stage(name, create.arg("--prefix").arg(&prefix).arg("--file").arg(list).stdout(Stdio::null()))
     })?;
     Ok(prefix)
 }
 
-/// Unpacks micromamba, and returns its folder. One on the `PATH` might be too old to verify checksums.
+/// Finds micromamba on the `PATH`. Versions before 2 might not verify the checksums.
 fn micromamba() -> Result<PathBuf> {
-    let (lock, prefix) = (lock_file("micromamba"), target_dir().join("conda/micromamba"));
-    pins::install_once(&lock, &prefix, |text| {
-        let (_, file) = parse(text.trim_end())?;
-        let run =
-            |program, args: &[&str]| stage(program, Command::new(program).args(args).current_dir(&prefix));
-
-        fs::create_dir_all(&prefix)?;
-        run("curl", &["-fsSL", "--retry", "3", "--create-dirs", "-o", file, &format!("{CHANNEL}/{file}")])?;
-        run("sha256sum", &["--check", &lock.to_string_lossy()])?;
-        run("tar", &["-xf", file])
-    })?;
-    Ok(prefix)
+    const NEEDED: &str =
+        "this task needs micromamba 2 or later on the PATH; see https://mamba.readthedocs.io";
+    let program = find_program("micromamba").context(NEEDED)?;
+    let version = Command::new(&program).arg("--version").output()?.stdout;
+    ensure!(!version.starts_with(b"0.") && !version.starts_with(b"1."), NEEDED);
+    Ok(program)
 }
 
 fn lock_file(name: &str) -> PathBuf {

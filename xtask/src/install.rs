@@ -15,7 +15,6 @@ const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/python3", "python3"),
     ("bash", "bash"),
     ("busybox", "busybox-static"),
-    ("bzip2", "bzip2"),
     ("chromedriver", "chromium-driver"),
     ("chromium", "chromium"),
     ("curl", "curl"),

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::lanes::{at_low_priority, side_by_side};
 use crate::run::{INCLUDE_IGNORED, root, stage, target_dir, workspace_tests};
-use crate::{compare, install, lint, sim, verify, web};
+use crate::{compare, install, sim, verify, web};
 
 /// Whether missing packages may be installed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -58,7 +58,6 @@ pub(crate) fn test(install: Install) -> Result<ExitCode> {
     }
 
     verify::check_text()?;
-    lint::lint()?;
     web::check()?;
     install::local_tools()?;
     run_lanes(build()?)?;

@@ -6,8 +6,9 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: stable
+        go-version: "1.26"
         cache: false
+    - uses: mamba-org/setup-micromamba@v2
     - shell: bash
       run: |
         git config --global --add safe.directory "$GITHUB_WORKSPACE"
