@@ -23,7 +23,7 @@ const SHOWN_HITS: usize = 12;
 /// ('job.group.update', 'driver.docker.image'). The end of a path is enough if it is unambiguous and is not a topic or command.
 #[derive(clap::Args, Debug)]
 pub(crate) struct HelpArgs {
-    /// List the sections of the manual that contain all the words, best first
+    /// List the sections of the manual that contain all the words, best first. Put -- before a word that begins with a dash
     #[arg(long)]
     search: bool,
 
@@ -113,7 +113,7 @@ fn section(topic: &'static Topic, name: &str) -> Result<String, CommandError> {
 /// Finds a block or key. This is the last try, so its error also suggests topics and commands.
 fn block(name: &str, root: &clap::Command) -> Result<(&'static Topic, String), CommandError> {
     let blocks = Blocks::of_manual();
-    match blocks.find(name).as_slice() {
+    match blocks.find(&name.replace(' ', ".")).as_slice() {
         [] => {}
         [entry] => return Ok((entry.block.topic, entry.markdown())),
         entries => {

@@ -122,7 +122,7 @@ async fn store<C: Cluster>(call: &Call<C>, namespace: Namespace) -> Result<Reply
     let names: Vec<_> = jobs.iter().take(NAMED).map(|job| job.key().to_string()).collect();
     let warnings = format!(
         "{} job(s) were registered before isolation held, and leave a way open into isolated namespaces \
-         until they are updated or stopped: {}",
+         until they are updated or stopped. Unchanged, they cannot be scaled up or started again: {}",
         jobs.len(),
         names.join(", ")
     );

@@ -1,6 +1,7 @@
 //! Admission control, through every route that writes a job.
 
 use control::request::{Operation, admit};
+use http_api::Watch as _;
 use model::JobKey;
 use serde_json::{Value, json};
 
