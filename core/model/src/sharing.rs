@@ -1,5 +1,28 @@
 //! Access modes of volumes: how many nodes may have one at a time, and how many writers.
 
+use crate::document::Choice;
+use crate::word::words;
+
+words! {
+    /// The users that a volume may have at a time.
+    AccessMode {
+        /// Readers on one node.
+        SingleNodeReaderOnly = "single-node-reader-only",
+        /// One writer on one node.
+        SingleNodeWriter = "single-node-writer",
+        /// The same; a host volume then has no other user.
+        SingleNodeSingleWriter = "single-node-single-writer",
+        /// Any number of writers on one node.
+        SingleNodeMultiWriter = "single-node-multi-writer",
+        /// Readers on any nodes.
+        MultiNodeReaderOnly = "multi-node-reader-only",
+        /// One writer, and readers on any nodes.
+        MultiNodeSingleWriter = "multi-node-single-writer",
+        /// Writers on any nodes.
+        MultiNodeMultiWriter = "multi-node-multi-writer",
+    }
+}
+
 /// The number of simultaneous writers that a volume allows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Writers {
@@ -23,15 +46,14 @@ pub struct Sharing {
 impl Sharing {
     /// Returns the sharing that the named mode allows; none for an unknown name.
     #[must_use]
-    pub fn of(access_mode: &str) -> Option<Self> {
-        let (one_node, writers) = match access_mode {
-            "single-node-reader-only" => (true, Writers::None),
-            "single-node-writer" | "single-node-single-writer" => (true, Writers::One),
-            "single-node-multi-writer" => (true, Writers::Many),
-            "multi-node-reader-only" => (false, Writers::None),
-            "multi-node-single-writer" => (false, Writers::One),
-            "multi-node-multi-writer" => (false, Writers::Many),
-            _ => return None,
+    pub fn of(access_mode: &Choice<AccessMode>) -> Option<Self> {
+        let (one_node, writers) = match access_mode.known()? {
+            AccessMode::SingleNodeReaderOnly => (true, Writers::None),
+            AccessMode::SingleNodeWriter | AccessMode::SingleNodeSingleWriter => (true, Writers::One),
+            AccessMode::SingleNodeMultiWriter => (true, Writers::Many),
+            AccessMode::MultiNodeReaderOnly => (false, Writers::None),
+            AccessMode::MultiNodeSingleWriter => (false, Writers::One),
+            AccessMode::MultiNodeMultiWriter => (false, Writers::Many),
         };
         Some(Self { one_node, writers })
     }

@@ -3,8 +3,8 @@
 //! Limits: directories that operators name in an agent's configuration are only in its node's record
 //! ([`crate::HostVolume`]).
 
-use crate::document::GoMap;
-use crate::{Constraint, JobKey, NodeId, Sharing, document};
+use crate::document::{Choice, GoMap};
+use crate::{AccessMode, AttachmentMode, Constraint, JobKey, NodeId, Sharing, document};
 
 document! {
     /// A volume on one node that was made by a plugin there, or registered.
@@ -52,9 +52,9 @@ document! {
     /// One way in which a volume may be used.
     VolumeCapability / VolumeCapabilityDraft {
         /// `file-system` or `block-device`.
-        attachment_mode: String = "AttachmentMode" val show,
+        attachment_mode: Choice<AttachmentMode> = "AttachmentMode" val show,
         /// The access mode, which limits its readers and writers.
-        access_mode: String = "AccessMode" val show,
+        access_mode: Choice<AccessMode> = "AccessMode" val show,
     }
 }
 
@@ -90,8 +90,6 @@ impl VolumeClaim {
     }
 }
 
-/// The forms that a volume may take in a task.
-pub const ATTACHMENT_MODES: [&str; 2] = ["file-system", "block-device"];
 /// Bytes of a volume's name at most.
 const MAX_NAME: usize = 128;
 /// Capabilities, constraints or parameters of a volume at most.
@@ -148,11 +146,11 @@ pub(crate) fn check_capabilities(
     allowed: impl Fn(Sharing) -> bool,
 ) -> Result<(), VolumeProblem> {
     for capability in capabilities {
-        if !ATTACHMENT_MODES.contains(&capability.attachment_mode.as_str()) {
-            return Err(VolumeProblem::AttachmentMode(capability.attachment_mode.clone()));
+        if capability.attachment_mode.known().is_none() {
+            return Err(VolumeProblem::AttachmentMode(capability.attachment_mode.to_string()));
         }
         if !Sharing::of(&capability.access_mode).is_some_and(&allowed) {
-            return Err(VolumeProblem::AccessMode(capability.access_mode.clone()));
+            return Err(VolumeProblem::AccessMode(capability.access_mode.to_string()));
         }
     }
     Ok(())
@@ -218,8 +216,8 @@ mod tests {
             volume.check().map_err(|problem| problem.to_string())
         };
         let mode = |access: &str| VolumeCapability {
-            attachment_mode: "file-system".to_owned(),
-            access_mode: access.to_owned(),
+            attachment_mode: "file-system".into(),
+            access_mode: access.into(),
         };
         assert_eq!(check(|_| {}), Ok(()));
         assert_eq!(check(|volume| volume.name.clear()), Err("missing name".to_owned()));

@@ -5,10 +5,8 @@ use model::{CsiNodePlugin, CsiVolume, Job, Name, Node, VolumeCapability, VolumeR
 /// A volume of the plugin `ebs` in namespace `default`, to be used in one of these ways.
 #[must_use]
 pub fn csi_volume(id: &str, access_modes: &[&str]) -> CsiVolume {
-    let capability = |mode: &&str| VolumeCapability {
-        attachment_mode: "file-system".to_owned(),
-        access_mode: (*mode).to_owned(),
-    };
+    let capability =
+        |mode: &&str| VolumeCapability { attachment_mode: "file-system".into(), access_mode: (*mode).into() };
     CsiVolume {
         id: id.to_owned(),
         namespace: "default".to_owned(),
@@ -33,8 +31,8 @@ pub fn asking_csi(mut job: Job, source: &str, access_mode: &str) -> Job {
         name: source.to_owned(),
         volume_type: "csi".into(),
         source: source.to_owned(),
-        access_mode: access_mode.to_owned(),
-        attachment_mode: "file-system".to_owned(),
+        access_mode: access_mode.into(),
+        attachment_mode: "file-system".into(),
         read_only: access_mode.ends_with("reader-only"),
         ..VolumeRequest::default()
     };

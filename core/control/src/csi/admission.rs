@@ -78,7 +78,7 @@ pub fn check_canaries(job: &Job) -> Result<(), ChangeError> {
     for group in
         job.task_groups.iter().filter(|group| group.update.as_ref().is_some_and(|update| update.canary > 0))
     {
-        let has_one_writer = |mode: &str| Sharing::of(mode).is_some_and(|one| one.writers == Writers::One);
+        let has_one_writer = |mode| Sharing::of(mode).is_some_and(|one| one.writers == Writers::One);
         if let Some(ask) = group.csi_volumes().find(|ask| !ask.read_only && has_one_writer(&ask.access_mode))
         {
             return Err(ChangeError::Canaries { group: group.name.clone(), volume: ask.name.clone() });

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use model::{Eval, EvalId, EvalTrigger, Job, JobKind, Name, Precedence};
+use model::{Eval, EvalId, EvalTrigger, Job, JobKind, Name, Operator, Precedence};
 use state::State;
 
 use super::demand::Demand;
@@ -62,7 +62,10 @@ impl LineId {
 fn is_unique(state: &State, job: &Job, eval: &Eval) -> bool {
     let has_distinct_rule = || {
         let of_groups = job.task_groups.iter().flat_map(|group| &group.constraints);
-        job.constraints.iter().chain(of_groups).any(|rule| rule.operand.starts_with("distinct"))
+        job.constraints
+            .iter()
+            .chain(of_groups)
+            .any(|rule| rule.operand.known().is_some_and(Operator::is_distinct))
     };
     let depends_on_allocs =
         || eval.kind != JobKind::Batch || job.version > 0 || job.has_gangs() || has_distinct_rule();

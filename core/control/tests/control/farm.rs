@@ -65,7 +65,7 @@ pub(crate) fn pinned(mut job: Job, node: u64) -> Job {
     job.task_groups[0].constraints.push(Constraint {
         ltarget: "${node.unique.name}".to_owned(),
         rtarget: format!("node-{node}"),
-        operand: "=".to_owned(),
+        operand: "=".into(),
     });
     job
 }

@@ -14,7 +14,7 @@ fn database(count: i64) -> Job {
         name: "data".to_owned(),
         volume_type: "host".into(),
         source: "data".to_owned(),
-        access_mode: "single-node-writer".to_owned(),
+        access_mode: "single-node-writer".into(),
         sticky: true,
         ..VolumeRequest::default()
     };
@@ -72,7 +72,7 @@ fn deleting_its_claim_lets_a_waiting_instance_take_another_volume() {
 fn only_instances_that_ask_for_it_share_a_volume() {
     let mut job = database(2);
     assert_eq!(Twins::run(1, job.clone()).homes().len(), 1);
-    job.task_groups[0].volumes.get_mut("data").unwrap().access_mode = "single-node-multi-writer".to_owned();
+    job.task_groups[0].volumes.get_mut("data").unwrap().access_mode = "single-node-multi-writer".into();
     assert_eq!(Twins::run(1, job).homes().len(), 2);
 }
 

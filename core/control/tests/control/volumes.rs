@@ -45,7 +45,7 @@ fn a_volume_goes_to_the_suitable_node_with_the_fewest() {
             volume.constraints.push(Constraint {
                 ltarget: "${attr.kernel.name}".to_owned(),
                 rtarget: "plan9".to_owned(),
-                operand: "=".to_owned(),
+                operand: "=".into(),
             });
         }),
     ] as [(&str, &dyn Fn(&mut DynamicVolume)); 6]

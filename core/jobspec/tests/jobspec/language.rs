@@ -218,7 +218,7 @@ fn the_json_form_has_types_labels_repeated_and_dynamic_blocks() {
     assert_eq!(ports.iter().map(|port| port.label.as_deref()).collect::<Vec<_>>(), [Some("p1"), Some("p2")]);
     let constraints = job.constraints.expect("constraints");
     assert_eq!(constraints[0].ltarget.as_deref(), Some("${attr.cpu.arch}"));
-    assert_eq!(constraints[1].operand.as_deref(), Some("distinct_hosts"));
+    assert_eq!(constraints[1].operand, Some("distinct_hosts".into()));
 }
 
 #[test]

@@ -17,8 +17,7 @@ fn a_server_adds_defaults_names_and_constraints() {
     let group = &job.task_groups[0];
     let mut out = format!("{} {:?} {}\n", job.priority, job.datacenters, job.node_pool);
     for constraint in &group.constraints {
-        let line =
-            [&constraint.ltarget, &constraint.operand, &constraint.rtarget].map(String::as_str).join(" ");
+        let line = constraint.to_string();
         writeln!(out, "{line}").expect("writing to a string does not fail");
     }
     for service in group.services.iter().chain(&group.tasks[0].services) {

@@ -63,7 +63,7 @@ fn a_job_from_nomad_loses_envoy_and_its_constraints() {
     for group in &mut of_nomad.task_groups {
         "docker".clone_into(&mut group.tasks[1].driver);
         let (ltarget, rtarget) = ("${attr.consul.version}".to_owned(), ">= 1.8.0".to_owned());
-        group.constraints.push(Constraint { ltarget, rtarget, operand: "semver".to_owned() });
+        group.constraints.push(Constraint { ltarget, rtarget, operand: "semver".into() });
     }
     assert_eq!(resubmitted(&of_nomad).task_groups, ours.task_groups);
 }

@@ -2,17 +2,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::document::GoMap;
+use crate::document::{Choice, GoMap};
 use crate::lookup::Items;
-use crate::{CsiVolume, MountOptions, VolumeRequest};
+use crate::{AccessMode, AttachmentMode, CsiVolume, MountOptions, VolumeRequest};
 
 /// One way of using a volume: the `VolumeCapability` of the CSI specification, and the read-only flag.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct CsiAccess {
     /// The mode in which the volume is shared.
-    pub access_mode: String,
+    pub access_mode: Choice<AccessMode>,
     /// `file-system` or `block-device`.
-    pub attachment_mode: String,
+    pub attachment_mode: Choice<AttachmentMode>,
     /// The mount options of its file system.
     pub mount_options: MountOptions,
     /// Whether nothing may be written.

@@ -145,8 +145,8 @@ mod tests {
 
     fn volume() -> CsiVolume {
         let capability = VolumeCapability {
-            attachment_mode: "file-system".to_owned(),
-            access_mode: "multi-node-multi-writer".to_owned(),
+            attachment_mode: "file-system".into(),
+            access_mode: "multi-node-multi-writer".into(),
         };
         let (id, plugin_id) = ("db".to_owned(), "ebs".to_owned());
         CsiVolume { id, plugin_id, capabilities: vec![capability], ..CsiVolume::default() }
@@ -164,7 +164,7 @@ mod tests {
             ((|volume| volume.id.clear()) as fn(&mut CsiVolume), "missing volume ID"),
             (|volume| volume.plugin_id.clear(), "missing plugin ID"),
             (|volume| volume.capabilities.clear(), "must include at least one capability"),
-            (|volume| volume.capabilities[0].access_mode.clear(), "invalid access mode: \"\""),
+            (|volume| volume.capabilities[0].access_mode = "".into(), "invalid access mode: \"\""),
             (|volume| volume.min_bytes = -1, "capacity_max (0) must be larger than capacity_min (-1)"),
             (
                 |volume| (volume.clone_id, volume.snapshot_id) = ("a".into(), "b".into()),

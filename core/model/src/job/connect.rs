@@ -1,6 +1,7 @@
 //! Service mesh: sidecars. `mesh` says what becomes of them.
 
-use crate::document::{Any, GoMap, key};
+use crate::document::{Any, Choice, GoMap, key};
+use crate::word::words;
 use crate::{Gateway, Identity, LogConfig, Nanos, Resources, VolumeMount, document};
 
 document! {
@@ -102,8 +103,8 @@ document! {
     ExposePath / ExposePathDraft {
         /// Exact path, such as `/metrics`.
         path: String = "Path" val show => key("path"),
-        /// Protocol of the service: `http`, the default, or `http2`.
-        protocol: String = "Protocol" val show => key("protocol"),
+        /// Protocol of the service; `http` by default.
+        protocol: Choice<ExposeProtocol> = "Protocol" val show => key("protocol"),
         /// Port on which the service serves the path; the service's by default.
         local_path_port: i64 = "LocalPathPort" val show => key("local_path_port"),
         /// Label of the group's port on which the path is offered; required.
@@ -167,5 +168,15 @@ document! {
         exclude_uids: Vec<String> = "ExcludeUIDs" val show => key("exclude_uids"),
         /// Leaves name resolution alone; not supported.
         no_dns: bool = "NoDNS" val show => key("no_dns"),
+    }
+}
+
+words! {
+    /// The protocol of an exposed path.
+    ExposeProtocol {
+        /// HTTP/1.1.
+        Http = "http",
+        /// HTTP/2.
+        Http2 = "http2",
     }
 }

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use crate::AccessMode;
 use crate::document;
 use crate::document::{Choice, key, label};
 use crate::word::words;
@@ -31,12 +32,10 @@ document! {
         read_only: bool = "ReadOnly" val show => key("read_only"),
         /// Ties each instance of the group to the host volume that it first used; not with `per_alloc`.
         sticky: bool = "Sticky" val show => key("sticky"),
-        /// Allowed sharing: `single-node-reader-only`, `single-node-writer`, `single-node-single-writer`,
-        /// `single-node-multi-writer` and, for CSI only, `multi-node-reader-only`, `multi-node-single-writer` or
-        /// `multi-node-multi-writer`; required for CSI.
-        access_mode: String = "AccessMode" val show => key("access_mode"),
-        /// Form in which tasks get the volume, `file-system` or `block-device`; required for CSI.
-        attachment_mode: String = "AttachmentMode" val show => key("attachment_mode"),
+        /// Allowed sharing, of which `multi-node` modes are for CSI only; required for CSI.
+        access_mode: Choice<AccessMode> = "AccessMode" val show => key("access_mode"),
+        /// Form in which tasks get the volume; required for CSI.
+        attachment_mode: Choice<AttachmentMode> = "AttachmentMode" val show => key("attachment_mode"),
         /// Options for mounting the file system of a CSI volume.
         mount_options: Option<MountOptions> = "MountOptions" ptr show => key("mount_options"),
         /// Gives each allocation its own volume by appending its index to `source`, as in `data[0]`; not with canaries
@@ -55,11 +54,21 @@ words! {
     }
 }
 
+words! {
+    /// The form in which tasks get a volume.
+    AttachmentMode {
+        /// A mounted directory.
+        FileSystem = "file-system",
+        /// A device file.
+        BlockDevice = "block-device",
+    }
+}
+
 impl VolumeRequest {
     /// Whether it is a volume of the host that no other allocation may use meanwhile.
     #[must_use]
     pub fn is_exclusive(&self) -> bool {
-        self.volume_type == VolumeType::Host && self.access_mode == "single-node-single-writer"
+        self.volume_type == VolumeType::Host && self.access_mode == AccessMode::SingleNodeSingleWriter
     }
 
     /// Name of the volume that the allocation of this number gets.
@@ -96,7 +105,7 @@ document! {
         propagation_mode: Choice<PropagationMode> = "PropagationMode" ptr show
             => key("propagation_mode").default("private"),
         /// Relabels the volume for SELinux, as shared between containers (`z`) or private (`Z`).
-        selinux_label: String = "SELinuxLabel" ptr show => key("selinux_label").default(""),
+        selinux_label: Choice<SelinuxLabel> = "SELinuxLabel" ptr show => key("selinux_label").default(""),
     }
 }
 
@@ -109,6 +118,16 @@ words! {
         HostToTask = "host-to-task",
         /// Each sees the other's.
         Bidirectional = "bidirectional",
+    }
+}
+
+words! {
+    /// The label that a mounted volume gets.
+    SelinuxLabel {
+        /// Any container may use it.
+        Shared = "z",
+        /// Only this one may.
+        Private = "Z",
     }
 }
 

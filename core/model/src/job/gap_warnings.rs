@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::{Affinity, Artifact, Constraint, Gap, Job, Service, Spread, Task};
+use crate::{Affinity, Artifact, Constraint, Gap, Job, Operator, Service, Spread, Task};
 
 /// Attributes that one warning names.
 const MAX_NAMED: usize = 3;
@@ -72,8 +72,8 @@ impl<'a> NodeNeeds<'a> {
         self.scan_all(spreads.iter().map(|spread| &spread.attribute));
 
         for Constraint { ltarget, operand, rtarget, .. } in constraints {
-            if let ("${attr.kernel.name}", "=" | "==" | "is", "windows" | "darwin") =
-                (ltarget.as_str(), operand.as_str(), rtarget.as_str())
+            if let ("${attr.kernel.name}", "windows" | "darwin") = (ltarget.as_str(), rtarget.as_str())
+                && operand.known().is_some_and(Operator::is_equality)
             {
                 self.note(Gap::OTHER_SYSTEMS, rtarget);
             }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::document::{Any, GoMap, key, label};
+use crate::document::{Any, Choice, GoMap, key, label};
+use crate::word::words;
 use crate::{Nanos, document};
 
 document! {
@@ -92,9 +93,8 @@ document! {
     GatewayListener / GatewayListenerDraft {
         /// Port number to listen on, inside the group's network; required.
         port: i64 = "Port" val show => key("port"),
-        /// Protocol of callers: `tcp`, the default, or `http`, `http2` or `grpc`, which allow several services, hosts
-        /// and header changes.
-        protocol: String = "Protocol" val show => key("protocol"),
+        /// Protocol of callers, `tcp` by default; the others allow several services, hosts and header changes.
+        protocol: Choice<ListenerProtocol> = "Protocol" val show => key("protocol"),
         /// A mesh service that the listener forwards to; at least one is required.
         services: Vec<GatewayService> = "Services" val show => key("service"),
     }
@@ -157,5 +157,27 @@ document! {
         key_file: String = "KeyFile" val show => key("key_file"),
         /// Server name to send in the TLS handshake, which needs `ca_file`.
         sni: String = "SNI" val show => key("sni"),
+    }
+}
+
+words! {
+    /// The protocol of an ingress listener.
+    ListenerProtocol {
+        /// Bytes that are passed on as they are.
+        Tcp = "tcp",
+        /// HTTP, which reaches the service as HTTP/1.1.
+        Http = "http",
+        /// HTTP, which reaches it as HTTP/2.
+        Http2 = "http2",
+        /// The same as `http2`.
+        Grpc = "grpc",
+    }
+}
+
+impl GatewayListener {
+    /// Whether it passes connections on without reading them.
+    #[must_use]
+    pub fn is_tcp(&self) -> bool {
+        self.protocol.is_empty() || self.protocol == ListenerProtocol::Tcp
     }
 }

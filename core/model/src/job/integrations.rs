@@ -1,7 +1,9 @@
 //! The identities and constraints that a server adds to jobs which use Vault and Consul.
 
 use super::server_defaults::{constraint, imply_constraints};
-use crate::{DefaultIdentity, Identity, Integrations, Job, Service, ServiceProvider, Task, TaskGroup};
+use crate::{
+    DefaultIdentity, Identity, Integrations, Job, Operator, Service, ServiceProvider, Task, TaskGroup,
+};
 
 /// Name of the identity with which a task logs in to Vault.
 pub const VAULT_IDENTITY: &str = "vault_default";
@@ -64,11 +66,11 @@ fn identify(integrations: &Integrations, service: &mut Service, task: &str) {
 fn constrain(integrations: &Integrations, group: &mut TaskGroup) {
     // Not `vault.version`, which a client lacks until Vault has answered: tasks are placed during an outage, and wait.
     let vault = integrations.vault && group.tasks.iter().any(|task| task.vault.is_some());
-    let vault = vault.then(|| constraint("${attr.vault.enabled}", "=", "true"));
+    let vault = vault.then(|| constraint("${attr.vault.enabled}", Operator::Equal, "true"));
     let providers = group.tasks.iter().flat_map(|task| &task.secrets).map(|secret| secret.provider.as_str());
-    let plugins = providers
-        .filter(|provider| !["", "nomad", "vault"].contains(provider))
-        .map(|plugin| constraint(&format!("${{attr.plugins.secrets.{plugin}.version}}"), "is_set", ""));
+    let plugins = providers.filter(|provider| !["", "nomad", "vault"].contains(provider)).map(|plugin| {
+        constraint(&format!("${{attr.plugins.secrets.{plugin}.version}}"), Operator::IsSet, "")
+    });
     for implied in vault.into_iter().chain(plugins) {
         if !group.constraints.contains(&implied) {
             group.constraints.push(implied);

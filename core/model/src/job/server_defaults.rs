@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 
 use crate::document::GoMap;
 use crate::{
-    ChangeMode, Constraint, Identity, Job, JobDraft, PayloadRule, Service, ServiceProvider, TaskGroup,
-    TokenChangeMode, Update,
+    ChangeMode, Constraint, Identity, Job, JobDraft, Operator, PayloadRule, Service, ServiceProvider,
+    TaskGroup, TokenChangeMode, Update,
 };
 
 /// Audience of every default identity.
@@ -160,20 +160,20 @@ pub(super) fn imply_constraints(group: &mut TaskGroup) {
     let signals = signals(group);
     if !signals.is_empty() {
         let list = signals.into_iter().collect::<Vec<_>>().join(",");
-        implied.push(constraint("${attr.os.signals}", "set_contains", &list));
+        implied.push(constraint("${attr.os.signals}", Operator::SetContains, &list));
     }
     let identities = services.iter().any(|service| service.identity.is_some())
         || group.tasks.iter().any(|task| !task.identities.is_empty());
     let native: Vec<&&Service> =
         services.iter().filter(|service| service.provider == ServiceProvider::Nomad).collect();
     if !native.is_empty() {
-        implied.push(constraint("${attr.nomad.service_discovery}", "=", "true"));
+        implied.push(constraint("${attr.nomad.service_discovery}", Operator::Equal, "true"));
     }
     if native.iter().any(|service| !service.checks.is_empty()) {
-        implied.push(constraint("${attr.nomad.version}", "semver", ">= 1.4.0"));
+        implied.push(constraint("${attr.nomad.version}", Operator::Semver, ">= 1.4.0"));
     }
     if identities {
-        implied.push(constraint("${attr.nomad.version}", "semver", ">= 1.7.0-a"));
+        implied.push(constraint("${attr.nomad.version}", Operator::Semver, ">= 1.7.0-a"));
     }
     for one in implied {
         if !group.constraints.contains(&one) {
@@ -199,8 +199,8 @@ fn signals(group: &TaskGroup) -> BTreeSet<&str> {
     signals
 }
 
-pub(super) fn constraint(ltarget: &str, operand: &str, rtarget: &str) -> Constraint {
-    Constraint { ltarget: ltarget.to_owned(), operand: operand.to_owned(), rtarget: rtarget.to_owned() }
+pub(super) fn constraint(ltarget: &str, operand: Operator, rtarget: &str) -> Constraint {
+    Constraint { ltarget: ltarget.to_owned(), operand: operand.into(), rtarget: rtarget.to_owned() }
 }
 
 /// Texts as numbers, so that an id follows from them.

@@ -60,8 +60,8 @@ document! {
         identity: Option<Identity> = "Identity" ptr show => key("identity"),
         /// Weights of the instance in Consul's DNS answers.
         weights: Option<ServiceWeights> = "Weights" ptr show => key("weights"),
-        /// Kind of service in Consul: `api-gateway`, `ingress-gateway`, `mesh-gateway` or `terminating-gateway`.
-        kind: String = "Kind" val show => key("kind"),
+        /// Kind of service in Consul.
+        kind: Choice<ServiceKind> = "Kind" val show => key("kind"),
     }
 }
 
@@ -112,8 +112,8 @@ document! {
         interval: Nanos = "Interval" val show => key("interval"),
         /// Time after which a probe fails, at least `1s`; required.
         timeout: Nanos = "Timeout" val show => key("timeout"),
-        /// Status before the first result: `passing`, `warning` or `critical`.
-        initial_status: String = "InitialStatus" val show => key("initial_status"),
+        /// Status before the first result.
+        initial_status: Choice<InitialStatus> = "InitialStatus" val show => key("initial_status"),
         /// Comment that Consul shows, of at most 255 bytes.
         notes: String = "Notes" val show => key("notes"),
         /// Accepts any certificate from the service.
@@ -204,5 +204,31 @@ impl Choice<AddressMode> {
     #[must_use]
     pub fn is_auto(&self) -> bool {
         self.is_empty() || *self == AddressMode::Auto
+    }
+}
+
+words! {
+    /// A service's special role in Consul.
+    ServiceKind {
+        /// An API gateway.
+        Api = "api-gateway",
+        /// A gateway into the mesh.
+        Ingress = "ingress-gateway",
+        /// A gateway between datacenters.
+        Mesh = "mesh-gateway",
+        /// A gateway out of the mesh.
+        Terminating = "terminating-gateway",
+    }
+}
+
+words! {
+    /// The status of a check that has not run yet.
+    InitialStatus {
+        /// Healthy.
+        Passing = "passing",
+        /// Degraded.
+        Warning = "warning",
+        /// Unhealthy.
+        Critical = "critical",
     }
 }

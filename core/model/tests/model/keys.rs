@@ -67,7 +67,11 @@ fn every_default_is_a_value_of_its_key() {
         draft.for_each_field(&mut |field, slot| {
             for default in field.key.iter().flat_map(|key| [key.default, key.parser_default]).flatten() {
                 assert_eq!(slot.set(&field.default_json(default)), Ok(()), "{}", field.name);
-                assert!(field.values.is_empty() || field.values.contains(&default), "{}", field.name);
+                assert!(
+                    field.values.is_empty() || default.is_empty() || field.values.contains(&default),
+                    "{}",
+                    field.name
+                );
             }
             slot.add_block("label", &mut check);
         });

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, GroupAsk, Job, Name, NodeId, Task, TaskGroup};
+use model::{Alloc, AllocId, GroupAsk, Job, Name, NodeId, Operator, Task, TaskGroup};
 
 use super::change::{Change, Resource};
 use super::closed::{Closed, Missing, Short};
@@ -236,7 +236,7 @@ fn constraint_of(job: &Job, group: &TaskGroup, reason: &Reason) -> Option<Name> 
     let text = reason.to_string();
     let found = all.find(|constraint| {
         if let Reason::DistinctProperty { target, .. } = reason {
-            constraint.operand == "distinct_property" && *constraint.ltarget == **target
+            constraint.operand == Operator::DistinctProperty && *constraint.ltarget == **target
         } else {
             text_of(constraint) == text
         }

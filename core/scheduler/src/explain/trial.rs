@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocUpdate, ClientStatus, Constraint, DriverInfo, Eval, HostVolume, Job, Name, NodeId,
-    NumaAffinity, Share, Task, TaskGroup, Timestamp,
+    NumaAffinity, Operator, Share, Task, TaskGroup, Timestamp,
 };
 use state::{Command, Entry, Snapshot, State};
 
@@ -274,9 +274,9 @@ fn constraints_of(task: &mut Task) -> impl Iterator<Item = &mut Vec<Constraint>>
 /// A constraint as changes name it: distinct rules by what they keep apart, others as metrics count them.
 pub(super) fn text_of(constraint: &Constraint) -> String {
     let Constraint { ltarget, operand, rtarget, .. } = constraint;
-    match operand.as_str() {
-        "distinct_hosts" => "distinct_hosts".to_owned(),
-        "distinct_property" => format!("distinct_property {ltarget}"),
+    match operand.known() {
+        Some(Operator::DistinctHosts) => "distinct_hosts".to_owned(),
+        Some(Operator::DistinctProperty) => format!("distinct_property {ltarget}"),
         _ => format!("{ltarget} {operand} {rtarget}"),
     }
 }

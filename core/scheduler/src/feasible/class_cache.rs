@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Constraint, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE, Job, Name, Node, NodeId, TaskGroup};
+use model::{Constraint, GANGS_ATTRIBUTE, ISOLATION_ATTRIBUTE, Job, Name, Node, NodeId, Operator, TaskGroup};
 use state::State;
 
 use super::constraint::Check;
@@ -209,7 +209,7 @@ fn gang_constraints(job: &Job, group: &TaskGroup) -> Vec<Constraint> {
 }
 
 fn is_set(ltarget: String) -> Constraint {
-    Constraint { ltarget, rtarget: String::new(), operand: "is_set".to_owned() }
+    Constraint { ltarget, rtarget: String::new(), operand: Operator::IsSet.into() }
 }
 
 /// The reason why a node is filtered.

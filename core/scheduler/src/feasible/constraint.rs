@@ -7,7 +7,8 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::sync::{Arc, LazyLock};
 
-use model::{Affinity, Constraint, Node};
+use model::document::Choice;
+use model::{Affinity, Constraint, Node, Operator};
 use regex::{Regex, RegexBuilder};
 
 use super::order::compare;
@@ -39,29 +40,29 @@ pub(crate) enum Operand {
 
 impl Operand {
     /// Reads an operand; `literal` is the right side when it is the same for all nodes.
-    pub(crate) fn parse(word: &str, literal: Option<&str>) -> Self {
-        match word {
-            "=" | "==" | "is" => Self::Equal,
-            "!=" | "not" => Self::NotEqual,
-            "<" => Self::Less,
-            "<=" => Self::LessEqual,
-            ">" => Self::Greater,
-            ">=" => Self::GreaterEqual,
-            "version" => Self::Version(
+    pub(crate) fn parse(operator: Option<Operator>, literal: Option<&str>) -> Self {
+        let Some(operator) = operator else { return Self::Unknown };
+        match operator {
+            Operator::Equal | Operator::DoubleEqual | Operator::Is => Self::Equal,
+            Operator::NotEqual | Operator::Not => Self::NotEqual,
+            Operator::Less => Self::Less,
+            Operator::LessEqual => Self::LessEqual,
+            Operator::Greater => Self::Greater,
+            Operator::GreaterEqual => Self::GreaterEqual,
+            Operator::Version => Self::Version(
                 Flavour::Loose,
                 literal.and_then(|text| VersionRange::parse(text, Flavour::Loose)),
             ),
-            "semver" => Self::Version(
+            Operator::Semver => Self::Version(
                 Flavour::Semver,
                 literal.and_then(|text| VersionRange::parse(text, Flavour::Semver)),
             ),
-            "regexp" => Self::Regexp(literal.and_then(pattern)),
-            "set_contains" | "set_contains_all" => Self::ContainsAll,
-            "set_contains_any" => Self::ContainsAny,
-            "is_set" => Self::IsSet,
-            "is_not_set" => Self::IsNotSet,
-            "distinct_hosts" | "distinct_property" => Self::Elsewhere,
-            _ => Self::Unknown,
+            Operator::Regexp => Self::Regexp(literal.and_then(pattern)),
+            Operator::SetContains | Operator::SetContainsAll => Self::ContainsAll,
+            Operator::SetContainsAny => Self::ContainsAny,
+            Operator::IsSet => Self::IsSet,
+            Operator::IsNotSet => Self::IsNotSet,
+            Operator::DistinctHosts | Operator::DistinctProperty => Self::Elsewhere,
         }
     }
 
@@ -140,12 +141,12 @@ pub(crate) struct Check {
 }
 
 impl Check {
-    fn new(ltarget: &str, operand: &str, rtarget: &str) -> Self {
+    fn new(ltarget: &str, operand: &Choice<Operator>, rtarget: &str) -> Self {
         let right = Target::parse(rtarget);
         let literal = matches!(right, Target::Literal(_)).then_some(rtarget);
         Self {
             left: Target::parse(ltarget),
-            operand: Operand::parse(operand, literal),
+            operand: Operand::parse(operand.known(), literal),
             right,
             text: format!("{ltarget} {operand} {rtarget}"),
             unique: is_unique(ltarget) || is_unique(rtarget),

@@ -83,7 +83,7 @@ impl Mount {
         };
         for (_, other) in table.uses_of(volume).filter(|(_, other)| *other.job != *job.id) {
             let same_way =
-                *other.access_mode == *ask.access_mode && *other.attachment_mode == *ask.attachment_mode;
+                other.access_mode == ask.access_mode && other.attachment_mode == ask.attachment_mode;
             let both_write = other.writes && !ask.read_only && sharing.writers == Writers::One;
             if !same_way || both_write {
                 self.refused = Some(self.refusal(WRITTEN));

@@ -5,7 +5,7 @@
 
 use std::cmp::Ordering;
 
-use model::{Affinity, Constraint, DeviceAsk, Node, NodeDevice, Share, TaskGroup, TypedValue};
+use model::{Affinity, Constraint, DeviceAsk, Node, NodeDevice, Operator, Share, TaskGroup, TypedValue};
 use state::tables::DeviceSelector;
 
 use super::constraint::Operand;
@@ -105,8 +105,10 @@ pub(crate) struct SelectorCheck<'a> {
 
 impl<'a> SelectorCheck<'a> {
     pub(crate) fn new(selector: &'a DeviceSelector) -> Self {
-        let rules =
-            selector.constraints.iter().map(|[left, operator, right]| Rule::new(left, operator, right));
+        let rules = selector
+            .constraints
+            .iter()
+            .map(|[left, operator, right]| Rule::new(left, operator.parse().ok(), right));
         Self { name: &selector.name, rules: rules.collect() }
     }
 
@@ -136,7 +138,7 @@ pub(crate) fn is_named(name: &str, [vendor, kind, model]: [&str; 3]) -> bool {
 pub(crate) struct Rule {
     left: Side,
     right: Side,
-    word: String,
+    operator: Option<Operator>,
     operand: Operand,
 }
 
@@ -184,23 +186,18 @@ impl Side {
 }
 
 impl Rule {
-    fn new(ltarget: &str, word: &str, rtarget: &str) -> Self {
+    fn new(ltarget: &str, operator: Option<Operator>, rtarget: &str) -> Self {
         let right = Side::parse(rtarget);
         let literal = matches!(right, Side::Literal(..)).then_some(rtarget);
-        Self {
-            left: Side::parse(ltarget),
-            operand: Operand::parse(word, literal),
-            word: word.to_owned(),
-            right,
-        }
+        Self { left: Side::parse(ltarget), operand: Operand::parse(operator, literal), operator, right }
     }
 
     pub(crate) fn of_constraint(constraint: &Constraint) -> Self {
-        Self::new(&constraint.ltarget, &constraint.operand, &constraint.rtarget)
+        Self::new(&constraint.ltarget, constraint.operand.known(), &constraint.rtarget)
     }
 
     pub(crate) fn of_affinity(affinity: &Affinity) -> Self {
-        Self::new(&affinity.ltarget, &affinity.operand, &affinity.rtarget)
+        Self::new(&affinity.ltarget, affinity.operand.known(), &affinity.rtarget)
     }
 
     fn is_about_ids(&self) -> bool {
@@ -261,6 +258,6 @@ impl Rule {
             return self.operand.matches(Some(&left), Some(literal), true);
         }
         let Some(right) = typed::text(right) else { return false };
-        Operand::parse(&self.word, None).matches(Some(&left), Some(&right), false)
+        Operand::parse(self.operator, None).matches(Some(&left), Some(&right), false)
     }
 }

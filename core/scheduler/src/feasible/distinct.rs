@@ -1,6 +1,6 @@
 //! Distinct hosts and distinct properties: how many allocations of a job may share a node, or a value.
 
-use model::{Job, TaskGroup};
+use model::{Job, Operator, TaskGroup};
 
 use super::target::Target;
 
@@ -18,9 +18,9 @@ pub(crate) enum DistinctHosts {
 impl DistinctHosts {
     pub(crate) fn of(job: &Job, group: &TaskGroup) -> Self {
         let asked = |constraints: &[model::Constraint]| {
-            constraints
-                .iter()
-                .any(|constraint| constraint.operand == "distinct_hosts" && !is_false(&constraint.rtarget))
+            constraints.iter().any(|constraint| {
+                constraint.operand == Operator::DistinctHosts && !is_false(&constraint.rtarget)
+            })
         };
         if asked(&job.constraints) {
             Self::Job
@@ -57,7 +57,7 @@ impl DistinctProperty {
         let all = both
             .into_iter()
             .flat_map(|(list, group_only)| list.iter().map(move |constraint| (constraint, group_only)));
-        all.filter(|(constraint, _)| constraint.operand == "distinct_property")
+        all.filter(|(constraint, _)| constraint.operand == Operator::DistinctProperty)
             .map(|(constraint, group_only)| {
                 let count = constraint.rtarget.as_str();
                 let limit = if count.is_empty() { Some(1) } else { count.parse().ok() };

@@ -30,7 +30,9 @@ impl Request {
         let mut modes = terms.modes.iter();
         *terms.namespace == *namespace
             && (terms.modes.is_empty()
-                || modes.any(|mode| fits(&ask.access_mode, &mode.0) && fits(&ask.attachment_mode, &mode.1)))
+                || modes.any(|mode| {
+                    fits(ask.access_mode.as_str(), &mode.0) && fits(ask.attachment_mode.as_str(), &mode.1)
+                }))
     }
 }
 

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Constraint, Job, NodeId, Share};
+use model::{Constraint, Job, NodeId, Operator, Share};
 use state::columns::FreeGroup;
 
 use super::GangRequest;
@@ -90,7 +90,11 @@ pub(crate) fn domains(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Vec<Do
     let required = if gang.job.task_groups[largest].has_volumes_by_instance() { 1 } else { required };
 
     let domain = |value: String, places: Places| Domain {
-        constraint: Some(Constraint { ltarget: same.clone(), rtarget: value, operand: "=".to_owned() }),
+        constraint: Some(Constraint {
+            ltarget: same.clone(),
+            rtarget: value,
+            operand: Operator::Equal.into(),
+        }),
         may_fit_now: places.free >= required,
         may_fit_empty: places.empty >= required,
         lowest_priority: places.lowest_priority.map_or(i64::MIN, i64::from),

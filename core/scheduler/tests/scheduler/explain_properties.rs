@@ -279,7 +279,7 @@ fn make(change: &Change, snapshot: &Snapshot, job: &Job) -> (Snapshot, Arc<Job>)
         }
         Change::Drop { constraint, .. } => {
             let kept = |one: &Constraint| {
-                !constraint.starts_with(&one.operand)
+                !constraint.starts_with(one.operand.as_str())
                     && **constraint != format!("{} {} {}", one.ltarget, one.operand, one.rtarget)
             };
             let group = &mut job.task_groups[0];

@@ -138,7 +138,7 @@ impl<'a> Reference<'a> {
         let of_tasks = group.tasks.iter().flat_map(|task| &task.affinities);
         let all: Vec<_> = self.job.affinities.iter().chain(&group.affinities).chain(of_tasks).collect();
         let weights: f64 = all.iter().map(|rule| f64::from(rule.weight).abs()).sum();
-        let met = all.iter().filter(|rule| meets(node, &rule.ltarget, &rule.operand, &rule.rtarget));
+        let met = all.iter().filter(|rule| meets(node, &rule.ltarget, rule.operand.as_str(), &rule.rtarget));
         (!all.is_empty()).then(|| met.map(|rule| f64::from(rule.weight)).sum::<f64>() / weights)
     }
 
@@ -150,7 +150,7 @@ impl<'a> Reference<'a> {
                 "distinct_property" => value(node, &rule.ltarget).is_some_and(|value| {
                     u64::from(self.count(&rule.ltarget, &value)) < rule.rtarget.parse().unwrap()
                 }),
-                _ => meets(node, &rule.ltarget, &rule.operand, &rule.rtarget),
+                _ => meets(node, &rule.ltarget, rule.operand.as_str(), &rule.rtarget),
             })
     }
 

@@ -26,8 +26,8 @@ impl World {
             node.host_volumes.insert("data".into(), offered);
             world.apply(Command::RegisterNode { node: Box::new(node), evals: Vec::new() });
             let capability = |access_mode: &str| VolumeCapability {
-                attachment_mode: "file-system".to_owned(),
-                access_mode: access_mode.to_owned(),
+                attachment_mode: "file-system".into(),
+                access_mode: access_mode.into(),
             };
             world.apply(Command::Volume(VolumeCommand::Upsert(Box::new(DynamicVolume {
                 id,
@@ -90,8 +90,8 @@ fn asking(change: impl FnOnce(&mut VolumeRequest)) -> Job {
 fn a_volume_is_used_in_its_namespace_and_in_its_ways() {
     let place = |job: Job| World::new().place(job).is_some();
     assert!(place(asking(|_| {})));
-    assert!(place(asking(|ask| ask.access_mode = "single-node-writer".to_owned())));
-    assert!(!place(asking(|ask| ask.access_mode = "single-node-multi-writer".to_owned())));
+    assert!(place(asking(|ask| ask.access_mode = "single-node-writer".into())));
+    assert!(!place(asking(|ask| ask.access_mode = "single-node-multi-writer".into())));
     let mut world = World::new();
     let team = model::Namespace { name: "team".to_owned(), ..model::Namespace::default() };
     world.apply(Command::UpsertNamespace(Box::new(team)));
@@ -104,7 +104,7 @@ fn a_volume_is_used_in_its_namespace_and_in_its_ways() {
 fn of_three_plans_for_two_volumes_with_a_single_writer_the_third_is_rejected() {
     let mut world = World::new();
     let [first, second, third] = ["first", "second", "third"].map(|id| {
-        let mut job = asking(|ask| ask.access_mode = OWN.to_owned());
+        let mut job = asking(|ask| ask.access_mode = OWN.into());
         job.id = id.to_owned();
         world.plan(job).plan
     });

@@ -28,7 +28,7 @@ impl CsiUse {
     #[must_use]
     pub fn has_modes_of(&self, publication: &CsiPublication) -> bool {
         let access = &publication.access;
-        *self.access_mode == *access.access_mode && *self.attachment_mode == *access.attachment_mode
+        self.access_mode == access.access_mode && self.attachment_mode == access.attachment_mode
     }
 
     /// Whether a publication to its node is enough for it.

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, NodeId, VolumeRequest, VolumeType};
+use model::{AccessMode, Alloc, AllocId, Job, NodeId, VolumeRequest, VolumeType};
 
 use super::disks::took_over_at;
 use crate::State;
@@ -43,7 +43,7 @@ impl VolumeOwners {
         let latest: BTreeMap<u32, &Arc<Alloc>> =
             users.into_iter().map(|alloc| (alloc.index, alloc)).collect();
 
-        let is_shared = request.read_only || request.access_mode == "single-node-multi-writer";
+        let is_shared = request.read_only || request.access_mode == AccessMode::SingleNodeMultiWriter;
         let mut owners =
             Self { spare: claimed_since.keys().copied().collect(), is_shared, ..Self::default() };
         for (index, alloc) in latest {

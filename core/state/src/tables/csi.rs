@@ -7,7 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
+use model::document::Choice;
+use model::{
+    AccessMode, Alloc, AllocId, AttachmentMode, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed,
+    TaskGroup, VolumeRequest,
+};
 use serde::{Deserialize, Serialize};
 
 use super::ranges::{Span, values_in};
@@ -24,9 +28,9 @@ pub struct CsiUse {
     /// Id of its job, which is of the volume's namespace.
     pub job: Name,
     /// The mode in which it shares the volume.
-    pub access_mode: Name,
+    pub access_mode: Choice<AccessMode>,
     /// The form of the volume in its tasks: file system or block device.
-    pub attachment_mode: Name,
+    pub attachment_mode: Choice<AttachmentMode>,
     /// Whether it may write.
     pub writes: bool,
 }
@@ -127,8 +131,8 @@ impl CsiTable {
             let one = CsiUse {
                 node,
                 job: Name::from(job.id.as_str()),
-                access_mode: Name::from(ask.access_mode.as_str()),
-                attachment_mode: Name::from(ask.attachment_mode.as_str()),
+                access_mode: ask.access_mode.clone(),
+                attachment_mode: ask.attachment_mode.clone(),
                 writes: !ask.read_only || self.uses.get(&place).is_some_and(|known| known.writes),
             };
             self.uses.insert(place, one);

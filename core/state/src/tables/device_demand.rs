@@ -116,8 +116,11 @@ impl DeviceDemand {
 
 impl DeviceSelector {
     fn of(job: &Job, ask: &DeviceAsk) -> Self {
-        let rules = ask.constraints.iter().map(|rule| [&rule.ltarget, &rule.operand, &rule.rtarget]);
-        let constraints: Vec<_> = rules.map(|words| words.map(String::clone)).collect();
+        let rules = ask
+            .constraints
+            .iter()
+            .map(|rule| [rule.ltarget.as_str(), rule.operand.as_str(), rule.rtarget.as_str()]);
+        let constraints: Vec<_> = rules.map(|words| words.map(str::to_owned)).collect();
         let hash = digest((&job.node_pool, &ask.name, &constraints));
         Self { pool: job.node_pool.clone(), name: ask.name.clone(), constraints, hash }
     }

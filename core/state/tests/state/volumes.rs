@@ -10,10 +10,8 @@ use crate::world::World;
 const ID: &str = "9f7977d8-c9ac-4656-8292-288f289ee280";
 
 fn volume() -> DynamicVolume {
-    let capability = VolumeCapability {
-        attachment_mode: "file-system".to_owned(),
-        access_mode: "single-node-writer".to_owned(),
-    };
+    let capability =
+        VolumeCapability { attachment_mode: "file-system".into(), access_mode: "single-node-writer".into() };
     DynamicVolume {
         id: ID.to_owned(),
         name: "data".to_owned(),

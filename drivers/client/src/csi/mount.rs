@@ -131,7 +131,7 @@ fn is_in_the_way(other: &MountRecord, alloc: AllocId, ask: &VolumeRequest) -> bo
     let writes_alone =
         !ask.read_only && Sharing::of(&ask.access_mode).is_some_and(|mode| mode.writers == Writers::One);
     // Plugins may refuse a second target for a single-node volume.
-    let leaves = other.ended && ask.access_mode.starts_with("single-node");
+    let leaves = other.ended && Sharing::of(&ask.access_mode).is_some_and(|mode| mode.one_node);
     // One that the servers gave up as lost writes until it has stopped.
     let still_writes = writes_alone && !other.ended && !other.read_only && other.alloc != alloc;
     !other.forced && (leaves || still_writes)

@@ -10,8 +10,8 @@ use mesh::config::{
 };
 use model::document::GoMap;
 use model::{
-    AssignedPort, GatewayFile, GatewayHeaders, GatewayLinkedService, GatewayListener, MeshProxy, Name,
-    ProxyRole, ServiceKey, Task, TaskGroup, Upstream, path_in_alloc_dir,
+    AssignedPort, ExposeProtocol, GatewayFile, GatewayHeaders, GatewayLinkedService, GatewayListener,
+    ListenerProtocol, MeshProxy, Name, ProxyRole, ServiceKey, Task, TaskGroup, Upstream, path_in_alloc_dir,
 };
 
 use crate::services::host_and_port;
@@ -167,7 +167,7 @@ impl Builder<'_> {
 
             routes.entry(self.port(&exposed.listener_port)?).or_default().push(HttpRoute {
                 rule: HttpRule::Expose { path, local: self.local_address(port) },
-                http2: exposed.protocol == "http2",
+                http2: exposed.protocol == ExposeProtocol::Http2,
                 request_headers: HeaderEdits::default(),
                 response_headers: HeaderEdits::default(),
             });
@@ -189,7 +189,9 @@ impl Builder<'_> {
 
     fn ingress(&self, listener: &GatewayListener) -> Result<Listener, ListenerError> {
         let bind = Bind::Any(self.port(&listener.port.to_string())?);
-        if let ("" | "tcp", [service]) = (listener.protocol.as_str(), listener.services.as_slice()) {
+        if listener.is_tcp()
+            && let [service] = listener.services.as_slice()
+        {
             return Ok(Listener {
                 bind,
                 purpose: Purpose::Upstream(self.gateway_destination(&service.name)),
@@ -204,7 +206,7 @@ impl Builder<'_> {
             }
             HttpRoute {
                 rule: HttpRule::Ingress { hosts, destination },
-                http2: listener.protocol != "http",
+                http2: listener.protocol != ListenerProtocol::Http,
                 request_headers: self.header_edits(service.request_headers.as_ref()),
                 response_headers: self.header_edits(service.response_headers.as_ref()),
             }

@@ -57,7 +57,7 @@ impl Owned<'_> {
             counts: counts && counts_for_health(self.place.alloc, self.task),
             restart: check.check_restart.as_ref().filter(|_| made).and_then(|rules| self.restart(rules)),
             initial: (made && self.is_with_servers(instance))
-                .then(|| check.initial_status.parse().unwrap_or(ServiceHealth::Pending)),
+                .then(|| check.initial_status.as_str().parse().unwrap_or(ServiceHealth::Pending)),
         };
         (rules, spec)
     }

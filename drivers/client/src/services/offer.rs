@@ -251,7 +251,7 @@ impl Owned<'_> {
                 .collect(),
             weights: service.weights.as_ref().map(|weights| (weights.passing, weights.warning)),
             enable_tag_override: service.enable_tag_override,
-            kind: service.kind.clone(),
+            kind: service.kind.to_string(),
             identity: service.identity.as_ref().map(|identity| IdentityName {
                 task: self.task.unwrap_or_default().into(),
                 service: service.name.as_str().into(),

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use driver::{
     Device, Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort,
 };
-use model::{AssignedPort, CheckType, Nanos, Node, PropagationMode, Task, VolumeMount, VolumeType};
+use model::{
+    AssignedPort, AttachmentMode, CheckType, Nanos, Node, PropagationMode, Task, VolumeMount, VolumeType,
+};
 
 use super::dev_endpoint::dev_endpoint;
 use super::driver_config::{EvaluateError, evaluate};
@@ -296,7 +298,7 @@ fn mounts(
                 Some(PropagationMode::Bidirectional) => Propagation::Bidirectional,
                 Some(PropagationMode::Private) | None => Propagation::Private,
             },
-            selinux_label: mount.selinux_label.clone(),
+            selinux_label: mount.selinux_label.to_string(),
         })
     };
     task.volume_mounts.iter().map(mount).collect()
@@ -305,8 +307,9 @@ fn mounts(
 /// The mounted volumes of a task that are block devices, which it must be allowed to open.
 fn block_devices(csi: &Mounts, alloc: &AllocContext, task: &Task) -> Vec<Device> {
     let asks = task.volume_mounts.iter().filter_map(|mount| alloc.task_group()?.volumes.get(&mount.volume));
-    let paths =
-        asks.filter(|ask| ask.attachment_mode == "block-device").filter_map(|ask| csi.path_of(alloc, ask));
+    let paths = asks
+        .filter(|ask| ask.attachment_mode == AttachmentMode::BlockDevice)
+        .filter_map(|ask| csi.path_of(alloc, ask));
     let devices = paths.filter(|path| path.metadata().is_ok_and(|found| found.file_type().is_block_device()));
     devices.map(|path| Device::at(&path.to_string_lossy())).collect()
 }

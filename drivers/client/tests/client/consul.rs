@@ -133,7 +133,7 @@ fn consul() {
             name: "up".to_owned(),
             check_type: "script".into(),
             command: "/bin/true".to_owned(),
-            initial_status: "warning".to_owned(),
+            initial_status: "warning".into(),
             interval: Nanos::from_secs(1),
             timeout: Nanos::from_secs(5),
             ..Check::default()

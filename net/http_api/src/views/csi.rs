@@ -137,8 +137,8 @@ impl<'a> CsiAvailability<'a> {
 
         let first_use = state.csi().uses_of(volume).next();
         Self {
-            access_mode: first_use.map_or("", |(_, usage)| &usage.access_mode),
-            attachment_mode: first_use.map_or("", |(_, usage)| &usage.attachment_mode),
+            access_mode: first_use.map_or("", |(_, usage)| usage.access_mode.as_str()),
+            attachment_mode: first_use.map_or("", |(_, usage)| usage.attachment_mode.as_str()),
             schedulable: plugin.nodes_healthy > 0 && (!needs_controller || plugin.controllers_healthy > 0),
             resource_exhausted: "0001-01-01T00:00:00Z",
             plugin,

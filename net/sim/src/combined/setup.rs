@@ -41,10 +41,8 @@ pub(super) fn node(number: u64, files: &[JobFile]) -> Node {
 
 /// Returns the commands that register a node and its volumes.
 pub(super) fn register(node: &Node) -> impl Iterator<Item = Command> {
-    let capability = |mode: &str| VolumeCapability {
-        attachment_mode: "file-system".to_owned(),
-        access_mode: mode.to_owned(),
-    };
+    let capability =
+        |mode: &str| VolumeCapability { attachment_mode: "file-system".into(), access_mode: mode.into() };
     let volumes = node.host_volumes.iter().map(move |(name, volume)| {
         Command::Volume(VolumeCommand::Upsert(Box::new(DynamicVolume {
             id: volume.id.to_string(),

@@ -3,10 +3,11 @@
 //! A job that has them already, from here or from Nomad, gets them anew and so stays the same when it is submitted again.
 
 use super::{MESH_DRIVER, MeshProxy, ProxyRole};
+use crate::document::Choice;
 use crate::job::server_defaults::default_identity;
 use crate::{
-    CheckType, Constraint, ExposePath, Lifecycle, LifecycleHook, LogConfig, Nanos, NetworkAsk, PortAsk,
-    Resources, Service, Task, TaskGroup,
+    CheckType, Constraint, ExposePath, ExposeProtocol, Lifecycle, LifecycleHook, LogConfig, Nanos,
+    NetworkAsk, PortAsk, Resources, Service, Task, TaskGroup,
 };
 
 const CPU_MHZ: i64 = 250;
@@ -88,8 +89,10 @@ fn expose_checks(service: &mut Service, networks: &[NetworkAsk]) -> Vec<String> 
     let mut labels = Vec::new();
     for (number, check) in (1..).zip(&mut service.checks).filter(|(_, check)| check.expose) {
         let (path, protocol) = match check.check_type.known_in_any_case() {
-            Some(CheckType::Http) => (check.path.clone(), ""),
-            Some(CheckType::Grpc) => ("/grpc.health.v1.Health/Check".to_owned(), "http2"),
+            Some(CheckType::Http) => (check.path.clone(), Choice::default()),
+            Some(CheckType::Grpc) => {
+                ("/grpc.health.v1.Health/Check".to_owned(), ExposeProtocol::Http2.into())
+            }
             Some(CheckType::Tcp | CheckType::Script) | None => continue,
         };
         if check.port_label.is_empty() {
@@ -100,7 +103,7 @@ fn expose_checks(service: &mut Service, networks: &[NetworkAsk]) -> Vec<String> 
         let paths = &mut sidecar.proxy.get_or_insert_default().expose.get_or_insert_default().paths;
         let listener_port = check.port_label.clone();
         if !paths.iter().any(|known| known.path == path && known.listener_port == listener_port) {
-            paths.push(ExposePath { path, protocol: protocol.to_owned(), local_path_port, listener_port });
+            paths.push(ExposePath { path, protocol, local_path_port, listener_port });
         }
     }
     labels

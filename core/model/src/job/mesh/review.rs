@@ -195,9 +195,8 @@ impl<'a> Reviewer<'a> {
                 !(0..=65_535).contains(&port),
                 format!("expose: local_path_port {port} is not a port"),
             );
-            let is_http = ["", "http", "http2"].contains(&path.protocol.as_str());
             self.refuse_if(
-                !is_http,
+                path.protocol.is_misspelt(),
                 format!("expose: protocol must be http or http2, not {:?}", path.protocol),
             );
         }
@@ -312,11 +311,11 @@ impl<'a> Reviewer<'a> {
     }
 
     fn ingress_listener(&mut self, listener: &GatewayListener) {
-        let (port, protocol) = (listener.port, listener.protocol.as_str());
+        let (port, protocol) = (listener.port, &listener.protocol);
         self.listen("listener port", port);
-        let is_tcp = ["", "tcp"].contains(&protocol);
+        let is_tcp = listener.is_tcp();
         let why = format!("listener {port}: protocol must be tcp, http, http2 or grpc, not {protocol:?}");
-        self.refuse_if(!is_tcp && !["http", "http2", "grpc"].contains(&protocol), why);
+        self.refuse_if(protocol.is_misspelt(), why);
         self.refuse_if(listener.services.is_empty(), format!("listener {port} has no service"));
 
         for service in &listener.services {

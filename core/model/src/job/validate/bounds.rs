@@ -4,7 +4,7 @@
 //! A job beyond them is looked at no further: its other faults could be as many as its parts.
 
 use super::Problems;
-use crate::{Affinity, Constraint, Job, Spread};
+use crate::{Affinity, Constraint, Job, Operator, Spread};
 
 /// Largest job, in bytes as servers and clients keep it: each message between them holds at least one.
 pub const MAX_JOB_BYTES: usize = 10 << 20;
@@ -53,8 +53,8 @@ pub(super) fn check(job: &Job, problems: &mut Problems) {
         MAX_RULES,
         "constraints, affinities and spreads",
     );
-    let patterns = constraints(job).filter(|rule| rule.operand == "regexp").count()
-        + affinities(job).filter(|rule| rule.operand == "regexp").count();
+    let patterns = constraints(job).filter(|rule| rule.operand == Operator::Regexp).count()
+        + affinities(job).filter(|rule| rule.operand == Operator::Regexp).count();
     at_most(patterns, MAX_PATTERNS, "rules with a regular expression");
     at_most(
         spreads().map(|spread| spread.targets.len()).max().unwrap_or(0),
@@ -62,11 +62,14 @@ pub(super) fn check(job: &Job, problems: &mut Problems) {
         "targets in one spread",
     );
     let sides = constraints(job)
-        .flat_map(|rule| [&rule.ltarget, &rule.operand, &rule.rtarget])
-        .chain(affinities(job).flat_map(|rule| [&rule.ltarget, &rule.operand, &rule.rtarget]))
-        .chain(spreads().map(|spread| &spread.attribute))
-        .chain(spreads().flat_map(|spread| spread.targets.iter().map(|target| &target.value)));
-    let longest = sides.map(String::len).max().unwrap_or(0);
+        .flat_map(|rule| [rule.ltarget.as_str(), rule.operand.as_str(), rule.rtarget.as_str()])
+        .chain(
+            affinities(job)
+                .flat_map(|rule| [rule.ltarget.as_str(), rule.operand.as_str(), rule.rtarget.as_str()]),
+        )
+        .chain(spreads().map(|spread| spread.attribute.as_str()))
+        .chain(spreads().flat_map(|spread| spread.targets.iter().map(|target| target.value.as_str())));
+    let longest = sides.map(str::len).max().unwrap_or(0);
     problems.add_if(longest > MAX_RULE_BYTES, || {
         format!("a constraint, affinity or spread has {longest} bytes of text; at most {MAX_RULE_BYTES} are allowed")
     });

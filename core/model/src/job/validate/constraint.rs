@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Problems;
-use crate::{Affinity, Constraint, Spread};
+use crate::{Affinity, Constraint, Operator, Spread};
 
 /// The level at which a constraint appears, which limits its content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,28 +19,6 @@ const LARGEST_PATTERN: usize = 1 << 20;
 /// Characters that are told of why a pattern does not compile.
 const MAX_WORDS: usize = 1_000;
 
-const OPERANDS: [&str; 19] = [
-    "=",
-    "==",
-    "is",
-    "!=",
-    "not",
-    "<",
-    "<=",
-    ">",
-    ">=",
-    "regexp",
-    "version",
-    "semver",
-    "set_contains",
-    "set_contains_all",
-    "set_contains_any",
-    "is_set",
-    "is_not_set",
-    "distinct_hosts",
-    "distinct_property",
-];
-
 /// Checks constraints of one level.
 pub(super) fn check_all(constraints: &[Constraint], level: Level, problems: &mut Problems) {
     for (at, constraint) in (1..).zip(constraints) {
@@ -51,28 +29,25 @@ pub(super) fn check_all(constraints: &[Constraint], level: Level, problems: &mut
 }
 
 fn check(constraint: &Constraint, level: Level, problems: &mut Problems) {
-    let operand = constraint.operand.as_str();
+    let (operand, operator) = (&constraint.operand, constraint.operand.known());
     problems.add_if(operand.is_empty(), || "Missing constraint operand".to_owned());
-    problems.add_if(!operand.is_empty() && !OPERANDS.contains(&operand), || {
-        format!("Unknown constraint type {operand:?}")
-    });
-    problems.add_if(operand != "distinct_hosts" && constraint.ltarget.is_empty(), || {
+    problems.add_if(operand.is_misspelt(), || format!("Unknown constraint type {operand:?}"));
+    problems.add_if(*operand != Operator::DistinctHosts && constraint.ltarget.is_empty(), || {
         format!("No LTarget provided but is required by constraint {operand:?}")
     });
-    let distinct = operand == "distinct_hosts" || operand == "distinct_property";
+    let distinct = operator.is_some_and(Operator::is_distinct);
     problems.add_if(distinct && matches!(level, Level::Task | Level::Device), || {
         format!("Disallowed constraint {operand:?}: it must be set on the job or group")
     });
-    let needs_right =
-        ["=", "==", "is", "<", "<=", ">", ">=", "set_contains", "set_contains_all", "set_contains_any"];
-    problems.add_if(needs_right.contains(&operand) && constraint.rtarget.is_empty(), || {
+    let needs_right = operator.is_some_and(|known| known.is_equality() || known.tests_order_or_set());
+    problems.add_if(needs_right && constraint.rtarget.is_empty(), || {
         format!("Operator {operand:?} requires an RTarget")
     });
-    problems.add_if(operand.starts_with("is_") && !constraint.rtarget.is_empty(), || {
+    problems.add_if(operator.is_some_and(Operator::tests_presence) && !constraint.rtarget.is_empty(), || {
         format!("Operator {operand:?} does not support an RTarget")
     });
     let right = constraint.rtarget.as_str();
-    if operand == "distinct_property" && !right.is_empty() {
+    if *operand == Operator::DistinctProperty && !right.is_empty() {
         match right.parse::<u64>() {
             Ok(0) => problems.add("Distinct Property must have an allowed count of 1 or greater: 0 < 1"),
             Ok(_) => {}
@@ -81,13 +56,13 @@ fn check(constraint: &Constraint, level: Level, problems: &mut Problems) {
             )),
         }
     }
-    right_side(operand, right, problems);
+    right_side(operator, right, problems);
     target("constraint", &constraint.ltarget, problems);
 }
 
 /// Checks a value that its operand gives a form.
-fn right_side(operand: &str, right: &str, problems: &mut Problems) {
-    if operand == "regexp"
+fn right_side(operator: Option<Operator>, right: &str, problems: &mut Problems) {
+    if operator == Some(Operator::Regexp)
         && !right.contains("${")
         && let Err(error) =
             regex::RegexBuilder::new(&text::translate_go_regex(right)).size_limit(LARGEST_PATTERN).build()
@@ -96,9 +71,10 @@ fn right_side(operand: &str, right: &str, problems: &mut Problems) {
         let words: String = error.to_string().chars().take(MAX_WORDS).collect();
         problems.add(format!("Regular expression failed to compile: {words}"));
     }
-    problems.add_if((operand == "version" || operand == "semver") && !is_version_rule(right), || {
-        format!("Version constraint is invalid: Malformed constraint: {right}")
-    });
+    problems.add_if(
+        matches!(operator, Some(Operator::Version | Operator::Semver)) && !is_version_rule(right),
+        || format!("Version constraint is invalid: Malformed constraint: {right}"),
+    );
 }
 
 /// Whether a text is a list of versions with operators, such as `>= 1.2, < 2.0-beta1`.
@@ -136,16 +112,15 @@ fn is_known_target(target: &str) -> bool {
 pub(super) fn check_affinities(affinities: &[Affinity], problems: &mut Problems) {
     for (at, affinity) in (1..).zip(affinities) {
         let mut inner = Problems::default();
-        let operand = affinity.operand.as_str();
-        let allowed =
-            OPERANDS.contains(&operand) && !operand.starts_with("distinct_") && !operand.starts_with("is_");
+        let (operand, operator) = (&affinity.operand, affinity.operand.known());
+        let allowed = operator.is_some_and(|known| !known.is_distinct() && !known.tests_presence());
         inner.add_if(!allowed, || format!("Unknown affinity operator {operand:?}"));
         inner.add_if(affinity.ltarget.is_empty(), || "No LTarget provided but is required".to_owned());
-        let needs_right = operand.starts_with("set_contains") || operand.starts_with(['<', '>']);
+        let needs_right = operator.is_some_and(Operator::tests_order_or_set);
         inner.add_if(needs_right && affinity.rtarget.is_empty(), || {
             format!("Operator {operand:?} requires an RTarget")
         });
-        right_side(operand, &affinity.rtarget, &mut inner);
+        right_side(operator, &affinity.rtarget, &mut inner);
         target("affinity", &affinity.ltarget, &mut inner);
         inner.add_if(affinity.weight == 0, || "Affinity weight cannot be zero".to_owned());
         inner.add_if(!(-100..=100).contains(&affinity.weight), || {

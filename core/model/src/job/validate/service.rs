@@ -5,7 +5,10 @@
 use std::collections::BTreeSet;
 
 use super::Problems;
-use crate::{AddressMode, Check, CheckType, Nanos, OnUpdate, Service, ServiceProvider, Task, TaskGroup};
+use crate::{
+    AddressMode, Check, CheckType, Nanos, OnUpdate, Service, ServiceKind, ServiceProvider, Task, TaskGroup,
+    Word as _,
+};
 
 /// Shortest interval and timeout of a check.
 const SHORTEST: Nanos = Nanos::from_secs(1);
@@ -72,9 +75,8 @@ fn check_one(service: &Service, owner: Option<&Task>) -> Problems {
     problems.add_if(update.is_misspelt(), || {
         format!("Service on_update must be require_healthy, ignore_warnings or ignore, not {update:?}")
     });
-    let kinds = ["", "api-gateway", "ingress-gateway", "mesh-gateway", "terminating-gateway"];
-    problems.add_if(!kinds.contains(&service.kind.as_str()), || {
-        format!("Service kind must be one of {}, not {:?}", kinds[1..].join(", "), service.kind)
+    problems.add_if(service.kind.is_misspelt(), || {
+        format!("Service kind must be one of {}, not {:?}", ServiceKind::WORDS.join(", "), service.kind)
     });
     if let Some(connect) = &service.connect {
         let ways = [connect.native, connect.sidecar_service.is_some(), connect.gateway.is_some()];
@@ -143,8 +145,8 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
     problems.add_if(no_port && service.connect.is_none(), || {
         invalid("http, tcp and grpc checks need a port: neither the check nor its service has one")
     });
-    let state = check.initial_status.as_str();
-    problems.add_if(!["", "passing", "warning", "critical"].contains(&state), || {
+    let state = &check.initial_status;
+    problems.add_if(state.is_misspelt(), || {
         invalid(&format!("invalid initial check state ({state}), must be one of passing, warning, critical"))
     });
     problems.add_if(check.notes.len() > 255, || invalid("notes must not be longer than 255 characters"));

@@ -1,7 +1,7 @@
 //! Volumes of a group, and where its tasks mount them.
 
 use super::Problems;
-use crate::{ATTACHMENT_MODES, JobKind, Sharing, Task, TaskGroup, VolumeRequest, VolumeType, Writers};
+use crate::{AttachmentMode, JobKind, Sharing, Task, TaskGroup, VolumeRequest, VolumeType, Writers};
 
 /// Checks the volumes that a group asks for.
 pub(super) fn check_group(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
@@ -14,7 +14,7 @@ pub(super) fn check_group(group: &TaskGroup, kind: JobKind, problems: &mut Probl
 
 fn check_one(volume: &VolumeRequest, group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
     problems.add_if(volume.source.is_empty(), || "volume has an empty source".to_owned());
-    let mode = volume.access_mode.as_str();
+    let mode = &volume.access_mode;
     let sharing = Sharing::of(mode);
     match volume.volume_type.known() {
         Some(VolumeType::Host) => {
@@ -43,9 +43,9 @@ fn check_one(volume: &VolumeRequest, group: &TaskGroup, kind: JobKind, problems:
 }
 
 fn check_csi(volume: &VolumeRequest, group: &TaskGroup, problems: &mut Problems) {
-    let (mode, attachment) = (volume.access_mode.as_str(), volume.attachment_mode.as_str());
+    let (mode, attachment) = (&volume.access_mode, &volume.attachment_mode);
     problems.add_if(attachment.is_empty(), || "CSI volumes must have an attachment mode".to_owned());
-    problems.add_if(!attachment.is_empty() && !ATTACHMENT_MODES.contains(&attachment), || {
+    problems.add_if(attachment.is_misspelt(), || {
         format!("CSI volume has unrecognized attachment mode {attachment:?}")
     });
     problems.add_if(mode.is_empty(), || "CSI volumes must have an access mode".to_owned());
@@ -61,7 +61,7 @@ fn check_csi(volume: &VolumeRequest, group: &TaskGroup, problems: &mut Problems)
             group.count
         )
     });
-    problems.add_if(attachment == "block-device" && volume.mount_options.is_some(), || {
+    problems.add_if(*attachment == AttachmentMode::BlockDevice && volume.mount_options.is_some(), || {
         "block devices cannot have mount options".to_owned()
     });
 }
@@ -80,7 +80,7 @@ pub(super) fn check_mounts(task: &Task, group: &TaskGroup, problems: &mut Proble
         problems.add_if(mount.propagation_mode.is_misspelt(), || {
             format!("Volume Mount ({at}) has an invalid propagation mode: {:?}", mount.propagation_mode)
         });
-        problems.add_if(!["", "z", "Z"].contains(&mount.selinux_label.as_str()), || {
+        problems.add_if(mount.selinux_label.is_misspelt(), || {
             format!("Volume Mount ({at}) has an invalid selinux label: {:?}", mount.selinux_label)
         });
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Problems, identity, periodic, policy, sources};
-use crate::{Job, JobKind, JobLimits, Nanos, ServiceProvider, Sharing, Task, TaskGroup, VolumeType};
+use crate::{Job, JobKind, JobLimits, Nanos, ServiceProvider, Task, TaskGroup, VolumeType};
 
 /// Everything doubtful about a job, one sentence each.
 pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
@@ -175,7 +175,7 @@ fn no_effect(group: &TaskGroup, warnings: &mut Vec<String>) {
         }
     }
     for (volume, ask) in group.volumes.iter().filter(|(_, ask)| ask.volume_type == VolumeType::Csi) {
-        if !ask.access_mode.is_empty() && Sharing::of(&ask.access_mode).is_none() {
+        if ask.access_mode.is_misspelt() {
             warnings.push(format!(
                 "group {name:?} volume {volume:?}: there is no access mode {:?}, so no volume has it",
                 ask.access_mode
