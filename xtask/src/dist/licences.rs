@@ -1,6 +1,6 @@
 //! Licence notices of the crates that are linked into the program, and of the C code that they bundle.
 //!
-//! Which licences are acceptable is for cargo-deny to say.
+//! cargo-deny checks that the licences are acceptable.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
