@@ -44,15 +44,11 @@ pub(super) fn mark_unknown(
 
 /// Whether something that goes on has taken the place of an allocation, directly or after others that ended.
 pub(super) fn has_heir(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    let mut next = alloc.next;
-    for _ in 0..LONGEST_CHAIN {
-        let Some(heir) = scope.snapshot.alloc(next) else { return false };
-        if !heir.is_terminal() {
-            return true;
-        }
-        next = heir.next;
-    }
-    false
+    heirs(scope, alloc).any(|heir| !heir.is_terminal())
+}
+
+fn heirs<'a>(scope: &'a Scope<'_>, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
+    successors(scope.snapshot.alloc(alloc.next), |heir| scope.snapshot.alloc(heir.next)).take(LONGEST_CHAIN)
 }
 
 /// Stops the failed replacements of allocations that came back with a sticky disk and go on or move.
@@ -64,8 +60,7 @@ pub(super) fn stop_failed_heirs<'a>(
     others: &mut Vec<Arc<Alloc>>,
 ) {
     for alloc in returned.filter(|alloc| alloc.sticky_disk().is_some() && !alloc.is_terminal()) {
-        let heirs = successors(scope.snapshot.alloc(alloc.next), |heir| scope.snapshot.alloc(heir.next));
-        let Some(last) = heirs.take(LONGEST_CHAIN).last().filter(|last| last.index == alloc.index) else {
+        let Some(last) = heirs(scope, alloc).last().filter(|last| last.index == alloc.index) else {
             continue;
         };
         for heir in take(others, |other| other.id == last.id && other.client == ClientStatus::Failed) {

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocState, ClientStatus, EvalId, Job, StopReason, TaskGroup};
+use model::{Alloc, AllocId, AllocState, Job, StopReason, TaskGroup};
 use state::storage::{took_over_at, unclaimed_disks};
 
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
-use super::taint::{Taint, taint};
+use super::taint::{Taint, taint, was_unknown};
 
 /// The allocations of a group whose disks nobody has taken over, by index. None if the group's disks are not sticky.
 pub(crate) struct UnclaimedDisks(Option<BTreeMap<u32, Arc<Alloc>>>);
@@ -28,7 +28,7 @@ impl UnclaimedDisks {
         holders.extend(stopped.map(|alloc| (alloc.index, Arc::clone(alloc))));
 
         detach_doubles(scope.job, outcome, |index| holders.contains_key(&index));
-        confirm_keepers(scope, outcome);
+        confirm_keepers(scope, outcome, &holders);
         for previous in outcome.place.iter().filter_map(|place| place.previous.as_ref()) {
             if holders.get(&previous.index).is_some_and(|holder| holder.id == previous.id) {
                 holders.remove(&previous.index);
@@ -59,33 +59,56 @@ fn detach_doubles(job: &Arc<Job>, outcome: &mut GroupOutcome, has_disk: impl Fn(
     }
 }
 
-/// Records that an allocation stands for its instance again when a newer double goes. The double would otherwise seem to have
-/// taken its disk over.
-fn confirm_keepers(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
+/// Records that an allocation stands for its instance again when a newer double goes, or a canary has ended beside it. That one
+/// would otherwise seem to have taken its disk over, since a promotion takes the mark from dead canaries too.
+fn confirm_keepers(scope: &Scope<'_>, outcome: &mut GroupOutcome, holders: &BTreeMap<u32, Arc<Alloc>>) {
     let placed = outcome.place.iter().filter_map(|place| place.previous.as_ref());
     let replaced = outcome.destructive.iter().map(|(_, alloc)| alloc).chain(placed);
     let leaving: Vec<&Arc<Alloc>> = outcome.stops.iter().map(|stop| &stop.alloc).chain(replaced).collect();
+    let leaving_ids: BTreeSet<AllocId> = leaving.iter().map(|alloc| alloc.id).collect();
+    let (ended, standing): (Vec<_>, Vec<_>) = placed_canaries(scope, &outcome.group)
+        .partition(|canary| canary.is_terminal() || leaving_ids.contains(&canary.id));
+
     let mut newest = BTreeMap::new();
-    for alloc in leaving.iter().filter(|alloc| !alloc.is_canary()) {
+    for alloc in leaving.into_iter().filter(|alloc| !alloc.is_canary()).chain(ended) {
         let since = newest.entry(alloc.index).or_default();
         *since = took_over_at(alloc).max(*since);
     }
+    // A canary that may yet be promoted has to remain the newest of its instance.
+    for canary in standing.iter().filter(|canary| canary.is_canary()) {
+        newest.remove(&canary.index);
+    }
+    if newest.is_empty() {
+        return;
+    }
 
-    let noted = outcome.notes.iter().map(|note| &note.alloc);
-    let decided: BTreeSet<AllocId> = leaving.into_iter().chain(noted).map(|alloc| alloc.id).collect();
+    let decided: BTreeSet<AllocId> =
+        outcome.notes.iter().map(|note| note.alloc.id).chain(leaving_ids).collect();
     let keeps = |alloc: &&Arc<Alloc>| {
-        let serves = alloc.client == ClientStatus::Running && !alloc.is_terminal() && !alloc.is_canary();
+        let has_disk = if alloc.is_terminal() {
+            holders.get(&alloc.index).is_some_and(|holder| holder.id == alloc.id)
+        } else {
+            !alloc.is_canary()
+        };
         let is_older =
             newest.get(&alloc.index).is_some_and(|since| took_over_at(alloc) < *since && since.0 < scope.now);
-        alloc.group == outcome.group && serves && is_older && !decided.contains(&alloc.id)
+        // A return is recorded by the rules for `disconnect`.
+        has_disk && is_older && was_unknown(alloc).is_none() && !decided.contains(&alloc.id)
     };
-    outcome.notes.extend(scope.snapshot.allocs_of_job(&scope.eval.job).filter(keeps).map(|alloc| Note {
+    let of_group = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| alloc.group == outcome.group);
+    outcome.notes.extend(of_group.filter(keeps).map(|alloc| Note {
         alloc: Arc::clone(alloc),
         client: None,
-        state: Some(AllocState { status: ClientStatus::Running, time: scope.now }),
-        followup: EvalId::NONE,
+        state: Some(AllocState { status: alloc.client, time: scope.now }),
+        followup: alloc.followup_eval,
         reason: StopReason::None,
     }));
+}
+
+fn placed_canaries<'a>(scope: &'a Scope<'_>, group: &str) -> impl Iterator<Item = &'a Arc<Alloc>> {
+    let deployment = scope.deployment.as_ref().filter(|deployment| deployment.status.is_active());
+    let group = deployment.and_then(|deployment| deployment.groups.get(group));
+    group.into_iter().flat_map(|group| &group.placed_canaries).filter_map(|id| scope.snapshot.alloc(*id))
 }
 
 /// Postpones replacements whose disks are on a client that has just fallen silent, as when its agent restarts. Anywhere else they

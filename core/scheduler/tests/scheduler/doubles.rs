@@ -219,3 +219,27 @@ fn the_one_that_stays_stands_for_its_disk_again_when_a_newer_double_goes() {
         "#]],
     );
 }
+
+#[test]
+fn an_instance_keeps_its_disk_when_a_healthy_canary_has_ended_beside_it() {
+    let group =
+        r#"{"Group": {"EphemeralDisk": {"Sticky": true}, "Update": {"MaxParallel": 1, "Canary": 1}}}"#;
+    check(
+        &format!(
+            r#"
+            node a
+            job web service count=2 {group}
+            version web count=2 cpu=600 {group}
+            alloc web 0 a running v=0
+            alloc web 1 a running v=0
+            alloc web 0 a lost desired=stop v=1 id=c canary healthy deployment=1 created=200
+            alloc web 1 a running v=1 id=d canary healthy deployment=1 created=300
+            deployment web 1 v=1 {{"DesiredTotal": 2, "DesiredCanaries": 1, "Canaries": ["c", "d"], "Placed": 2, "Healthy": 2}}
+            eval web deployment-watcher
+            "#
+        ),
+        &expect![[r#"
+            update web/0 state running
+        "#]],
+    );
+}

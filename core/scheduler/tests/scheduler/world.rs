@@ -182,7 +182,7 @@ impl World {
             followup_eval: words.get("followup").map_or(EvalId::NONE, eval_id),
             metrics: Arc::default(),
             rare: None,
-            create_time: seconds("100"),
+            create_time: time("created").unwrap_or(seconds("100")),
             modify_time: time("modified").unwrap_or(seconds("100")),
             create_index: 200,
             modify_index: 200,
