@@ -31,6 +31,8 @@ pub(crate) struct PlanBuilder<'a> {
     pub(crate) quota_hold: Option<Arc<QuotaHold>>,
     /// Quota of the job's namespace; empty without one.
     quota: Name,
+    /// Whether the quota caused any failure, also one that was not its group's first.
+    is_over_quota: bool,
     /// Whether the job asks for volumes of storage plugins, or sticky ones: either can become free without a change of a node.
     asks_csi: bool,
     /// The last run of each group, version and deployment among the first `indexed` runs.
@@ -64,6 +66,7 @@ impl<'a> PlanBuilder<'a> {
             hold: None,
             quota_hold: None,
             quota,
+            is_over_quota: false,
             asks_csi,
             last_runs: BTreeMap::new(),
             indexed: 0,
@@ -202,6 +205,7 @@ impl<'a> PlanBuilder<'a> {
     /// Counts an allocation that found no node.
     pub(crate) fn fail(&mut self, group: &str, metric: Option<Box<AllocMetric>>) {
         *self.queued.entry(group.into()).or_default() += 1;
+        self.is_over_quota |= metric.as_ref().is_some_and(|metric| !metric.pass.quota_exhausted.is_empty());
         match (self.failed.get_mut(group), metric) {
             (Some(known), _) => known.coalesced_failures += 1,
             (None, Some(metric)) => {
@@ -227,8 +231,7 @@ impl<'a> PlanBuilder<'a> {
 
     /// The quota that something waits for; empty for most.
     pub(crate) fn awaited_quota(&self) -> Name {
-        let exceeded = self.failed.values().any(|metric| !metric.pass.quota_exhausted.is_empty());
-        if exceeded { Name::clone(&self.quota) } else { Name::from("") }
+        if self.is_over_quota { Name::clone(&self.quota) } else { Name::from("") }
     }
 
     /// Whether something waits that a volume of a storage plugin may be in the way of.
