@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
     AllocId, ClientStatus, Eval, EvalId, EvalTrigger, InPlaceUpdate, NodeStatus, Outcome, PassMetrics,
-    Placement, PlacementRun, Plan, PlanResult, Timestamp,
+    Placement, PlacementRun, Plan, PlanResult, StopReason, Timestamp,
 };
 use state::State;
 use state::apply::PlanCommit;
@@ -65,10 +65,12 @@ pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcom
     Verified { commit: PlanCommit { plan, evals }, result, partial }
 }
 
-/// Whether a plan gives up batch work whose success was reported after the plan's snapshot.
+/// Whether a plan gives up, moves or evicts batch work whose success was reported after the plan's snapshot.
 fn repeats_finished_work(state: &State, plan: &Plan) -> bool {
-    let given_up = plan.stops.iter().filter(|stop| stop.client.is_some());
-    given_up.filter_map(|stop| state.alloc(stop.id)).any(|alloc| {
+    let given_up =
+        plan.stops.iter().filter(|stop| stop.client.is_some() || stop.reason == StopReason::Migrating);
+    let evicted = plan.preemptions.iter().map(|preemption| preemption.id);
+    given_up.map(|stop| stop.id).chain(evicted).filter_map(|id| state.alloc(id)).any(|alloc| {
         alloc.job.kind().is_batch()
             && alloc.client == ClientStatus::Complete
             && alloc.modify_index > plan.snapshot_index

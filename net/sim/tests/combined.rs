@@ -85,3 +85,15 @@ fn a_node_may_join_just_as_the_only_one_leaves() {
 fn the_end_of_a_drain_does_not_reach_a_restored_one() {
     assert_eq!(run(970_434, Clocks::Wrong, false).violation, None);
 }
+
+/// Its first failure is another one: a volume that is taken.
+#[test]
+fn a_system_job_wakes_when_its_quota_opens() {
+    assert_eq!(run(990_158, Clocks::Right, false).violation, None);
+}
+
+/// The report of its success and the plan for `alloc stop` are committed together.
+#[test]
+fn the_replacement_of_moved_work_is_seen_through() {
+    assert_eq!(run(990_258, Clocks::Right, false).violation, None);
+}

@@ -376,3 +376,18 @@ fn the_estimate_of_a_commit_is_not_below_its_encoding() {
     let encoded = state::codec::encode(&entry).expect("valid in a test").len();
     assert!(encoded <= estimate, "{encoded} bytes were estimated as {estimate}");
 }
+
+#[test]
+fn work_that_has_succeeded_since_the_snapshot_is_not_evicted() {
+    let (job, batch) = (testkit::job("web"), Arc::new(testkit::batch_job("report")));
+    let done = testkit::finished(testkit::alloc(&batch, 0, &node(1)), false, NOW);
+    let mut outcome = outcome(&job, 1, &[1]);
+    let by = outcome.plan.placements[0].placements[0].id;
+    outcome.plan.preemptions.push(model::Preemption { id: done.id, by });
+    outcome.plan.snapshot_index = 5;
+    let done = model::Alloc { modify_index: 10, ..done };
+    let state = Builder::new().index(10).node(node(1)).job(job).job(batch).alloc(done).build();
+
+    let verified = verify(&state, NOW, &[], outcome);
+    assert!(verified.partial && verified.commit.plan.preemptions.is_empty());
+}

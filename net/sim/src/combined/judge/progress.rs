@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Alloc, AllocId, ClientStatus, DesiredStatus, EvalStatus, Job, JobKey, JobKind};
+use model::{Alloc, AllocId, ClientStatus, DesiredStatus, EvalStatus, Job, JobKey, JobKind, StopReason};
 use state::{Change, State};
 
 use super::{Scene, Verdict, plain_search};
@@ -31,6 +31,13 @@ impl FinishedWork {
                 self.0
                     .entry((alloc.job.create_index, alloc.job.version, alloc.index))
                     .or_insert(commit.after.index);
+            }
+            // So has one whose move was on its way into the log with the report. `check` refuses a move that is decided later.
+            if let Change::Alloc { alloc, .. } = change
+                && alloc.reason == StopReason::Migrating
+                && commit.before.alloc(alloc.id).is_some_and(|before| has_succeeded(before))
+            {
+                self.0.remove(&(alloc.job.create_index, alloc.job.version, alloc.index));
             }
         }
         Ok(())
