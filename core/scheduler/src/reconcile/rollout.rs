@@ -19,7 +19,7 @@ pub(super) struct Updates {
     pub(super) doubles: Vec<Arc<Alloc>>,
     /// The number of failed ones that keep their version. They cannot become healthy, so no deployment waits for them.
     pub(super) failed: u32,
-    /// Whether a replacement is more than the move of a failed allocation whose room was taken.
+    /// Whether a replacement is more than the move of a failed allocation whose room was taken, or the rollback of one with a disk.
     pub(super) needs_canaries: bool,
 }
 
@@ -41,6 +41,17 @@ pub(super) fn update_of(group: &TaskGroup) -> Option<&Update> {
     group.update.as_ref().filter(|update| update.max_parallel > 0)
 }
 
+/// Returns a test for the allocations that go back to the last stable version with a sticky disk. They need no canary, which would
+/// prove nothing new and leave its instance empty.
+pub(super) fn rolled_back_with_disk(scope: &Scope<'_>, group: &TaskGroup) -> impl Fn(&Alloc) -> bool + use<> {
+    let stable = group.sticky_disk().and_then(|_| {
+        let versions = scope.snapshot.job_versions(&scope.eval.job);
+        versions.filter(|job| job.stable && job.version < scope.job.version).max_by_key(|job| job.version)
+    });
+    let target = stable.filter(|job| !needs_replacement(job, scope.job, &group.name)).map(|job| job.version);
+    move |alloc| target.is_some_and(|version| version < alloc.job.version)
+}
+
 pub(super) fn sort_updates(
     scope: &Scope<'_>,
     group: &TaskGroup,
@@ -55,13 +66,15 @@ pub(super) fn sort_updates(
         let version = (old.create_index, old.job_modify_index, old.version);
         *differs_by_version.entry(version).or_insert_with(|| needs_replacement(old, scope.job, &group.name))
     };
+    let is_rolled_back = rolled_back_with_disk(scope, group);
     for alloc in untainted {
         let same = alloc.job.job_modify_index == scope.job.job_modify_index
             && alloc.job.create_index == scope.job.create_index
             && alloc.job.version == scope.job.version;
         let done = same || scope.held || (scope.batch && alloc.ran_successfully());
         if !done && (differs(&alloc.job) || !can_stay(alloc, group)) {
-            updates.needs_canaries |= !alloc.client_terminal() || differs(&alloc.job);
+            updates.needs_canaries |=
+                (!alloc.client_terminal() || differs(&alloc.job)) && !is_rolled_back(alloc);
             updates.destructive.push(Arc::clone(alloc));
         } else if doubles.contains(&alloc.id) {
             updates.doubles.push(Arc::clone(alloc));

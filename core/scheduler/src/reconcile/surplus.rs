@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{Alloc, ClientStatus, DeploymentGroup, TaskGroup, needs_replacement};
 
+use super::rollout::rolled_back_with_disk;
 use super::scope::Scope;
 
 /// Returns the count of the version that still serves, if it is higher than the new one and canaries come first.
@@ -27,7 +28,9 @@ pub(super) fn serving_count<'a>(
     }
 
     // Without a replacement among those that remain, this is plain scaling.
-    let mut remaining = older.iter().filter(|alloc| i64::from(alloc.index) < group.count);
+    let is_rolled_back = rolled_back_with_disk(scope, group);
+    let mut remaining =
+        older.iter().filter(|alloc| i64::from(alloc.index) < group.count && !is_rolled_back(alloc));
     let is_replaced = |alloc: &&Arc<Alloc>| {
         needs_replacement(&alloc.job, scope.job, &group.name)
             || (!alloc.client_terminal() && !can_stay(alloc, group))

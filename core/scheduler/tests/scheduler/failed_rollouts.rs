@@ -44,3 +44,26 @@ fn a_version_that_was_never_stable_is_not_kept() {
 fn an_instance_that_was_stopped_on_purpose_does_not_come_back() {
     assert_eq!(placements(true, "alloc web 1 a complete v=0 desired=stop"), "");
 }
+
+#[test]
+fn a_rollback_hands_a_sticky_disk_over_instead_of_placing_a_canary() {
+    let group = r#""Group": {"Update": {"MaxParallel": 1, "Canary": 1}, "EphemeralDisk": {"Sticky": true}}"#;
+    for (status, cpu, expected) in [
+        ("failed ended=999", 500, "after web/0"),
+        ("running", 500, "after web/0"),
+        ("running", 700, "on a canary"),
+    ] {
+        let decided = decisions(&format!(
+            r#"
+            node a
+            job web service cpu=500 {{"Stable": true, {group}}}
+            version web cpu=600 {{{group}}}
+            version web cpu={cpu} {{{group}}}
+            alloc web 0 a {status} v=1 unhealthy deployment=1
+            deployment web 1 v=1 {{"Status": "failed", "DesiredTotal": 1}}
+            eval web deployment-watcher
+            "#
+        ));
+        assert!(decided.contains(expected), "{status}: {decided}");
+    }
+}
