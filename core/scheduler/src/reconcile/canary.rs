@@ -35,6 +35,8 @@ pub(super) fn clean_up(
             Class::Untainted | Class::Disconnecting | Class::Reconnecting => {
                 standing.insert(alloc.id);
             }
+            // It stands for its instance now, and is replaced like any other.
+            Class::Migrate | Class::Lost if state.promoted => {}
             Class::Migrate => {
                 gone.insert(alloc.id);
                 outcome.stops.push(Stop::new(Arc::clone(alloc), StopReason::Migrating));

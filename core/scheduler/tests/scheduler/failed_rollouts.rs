@@ -67,3 +67,35 @@ fn a_rollback_hands_a_sticky_disk_over_instead_of_placing_a_canary() {
         assert!(decided.contains(expected), "{status}: {decided}");
     }
 }
+
+/// Returns the placements of a group with sticky disks whose rollout has come to a halt after a promotion.
+fn halted(status: &str, allocs: &str) -> Vec<String> {
+    let group = r#""Group": {"Update": {"MaxParallel": 1, "Canary": 1}, "EphemeralDisk": {"Sticky": true}}"#;
+    let decided = decisions(&format!(
+        r#"
+        node a
+        node b drain
+        node c status=down
+        job web service count=3 {{"Stable": true, {group}}}
+        version web count=3 cpu=600 {{{group}}}
+        {allocs}
+        deployment web 1 v=1 {{"Status": "{status}", "DesiredTotal": 3, "DesiredCanaries": 1, "Canaries": ["0"], "Promoted": true}}
+        eval web node-update
+        "#
+    ));
+    decided
+        .lines()
+        .filter(|line| line.starts_with("place"))
+        .map(|line| line.replace(" deployed", ""))
+        .collect()
+}
+
+#[test]
+fn a_promoted_canary_is_replaced_like_any_instance() {
+    for status in ["failed", "paused"] {
+        for fate in ["b running migrate", "c running"] {
+            let placed = halted(status, &format!("alloc web 0 {fate} healthy deployment=1"));
+            assert_eq!(placed, ["place g[0] on a after web/0"], "{status}: {fate}");
+        }
+    }
+}
