@@ -179,3 +179,20 @@ fn a_canary_is_not_promoted_while_it_is_down_and_is_replaced_if_it_ends() {
     twins.end(&canary, false);
     assert_eq!(numbers(&twins, Alloc::is_canary), [0]);
 }
+
+#[test]
+fn a_drained_instance_returns_under_a_paused_deployment_after_a_collection() {
+    let mut twins = Twins::run(1, counted("db", 1));
+    twins.edit();
+    let (state, homes) = (&twins.cluster.state, twins.homes());
+    let id = state.latest_deployment(&twins.key()).unwrap().id;
+    let pause = request::pause_deployment(state, twins.cluster.now, id, true, model::EvalId::NONE).unwrap();
+    twins.cluster.commit(pause);
+    twins.drain(homes[0].1, true);
+    twins.obey();
+    assert_eq!(twins.homes(), []);
+
+    twins.cluster.send(control::Event::ForceGc);
+    twins.drain(homes[0].1, false);
+    assert_eq!(twins.homes(), homes);
+}

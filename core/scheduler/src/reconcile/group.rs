@@ -107,7 +107,7 @@ pub(crate) fn reconcile_group(
     let place = if delayed { Vec::new() } else { wanted.placements(scope, &group.name, &mut names) };
     let ready = !scope.paused() && !scope.failed() && !canarying;
     let step = Step { group, count, staying: &kinds.untainted, placed: place.len() };
-    take_placements(scope, &mut outcome, place, ready);
+    take_placements(scope, &mut outcome, place, ready, canarying);
     // The numbers of lost ones that may still run only look free.
     let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
     if ready {
@@ -348,14 +348,20 @@ fn place_canaries(
     outcome.place.extend(names.canaries(missing, &existing, &replaced).into_iter().map(canary));
 }
 
-/// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
+/// Takes placements into the plan: all when the deployment allows it, else only instances that return, what replaces
 /// lost ones and failed ones that are not held back.
-fn take_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
+fn take_placements(
+    scope: &Scope<'_>,
+    outcome: &mut GroupOutcome,
+    place: Vec<PendingPlacement>,
+    ready: bool,
+    canarying: bool,
+) {
     for place in place {
         let previous = place.previous.as_ref();
         let held_back = previous.is_some_and(|alloc| is_held_back(scope, alloc));
-        let of_older = previous.is_none() && place.job.version < scope.job.version;
-        if !(ready || place.lost || of_older || (place.reschedule && !held_back)) {
+        let returns = previous.is_none() && (!canarying || place.job.version < scope.job.version);
+        if !(ready || place.lost || returns || (place.reschedule && !held_back)) {
             continue;
         }
         outcome.desired.place += 1;

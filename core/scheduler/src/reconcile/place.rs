@@ -1,13 +1,15 @@
 //! Placements that a group needs, each with the version of the job that it gets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, Job};
+use model::{Alloc, ClientStatus, DesiredStatus, Job, TaskGroup};
+use state::storage::unclaimed_disks;
 
 use super::disconnect::has_heir;
 use super::names::Names;
 use super::outcome::PendingPlacement;
+use super::reschedule::is_held_back;
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 
@@ -38,6 +40,11 @@ impl PlacementSources<'_> {
         let lost = lost.take(self.serving.saturating_sub(existing));
         place.extend(lost.map(|alloc| self.replacing(scope, group, alloc, true)));
         self.rename_doubles(&mut place, names);
+        if (scope.paused() || scope.failed()) && !self.canarying {
+            self.bring_back(scope, group, &mut place);
+            return place;
+        }
+
         let job = version(scope, group, None, self.canarying);
         let older = job.version < scope.job.version;
         // Beside canaries an older version gets back what it wanted itself; the rest comes with the promotion.
@@ -52,8 +59,30 @@ impl PlacementSources<'_> {
         } else {
             names.next(missing)
         };
-        place.extend(indexes.into_iter().map(|index| PendingPlacement::new(index, &job)));
+        let departed = if self.canarying && is_stateful(scope, group) {
+            departed(scope, group)
+        } else {
+            BTreeMap::new()
+        };
+        place.extend(indexes.into_iter().map(|index| {
+            let own = departed.get(&index).and_then(|alloc| older_version(scope, alloc));
+            PendingPlacement::new(index, own.unwrap_or(&job))
+        }));
         place
+    }
+
+    /// Completes the moves that found no room at first. A deployment that has come to a halt adds no other instances.
+    fn bring_back(&self, scope: &Scope<'_>, group: &str, place: &mut Vec<PendingPlacement>) {
+        let missing = self.count.saturating_sub(self.existing.len() + place.len());
+        let taken: BTreeSet<u32> =
+            self.existing.iter().copied().chain(place.iter().map(|place| place.index)).collect();
+        let is_wanted = |index: u32| (index as usize) < self.count || !is_stateful(scope, group);
+        let returning = departed(scope, group).into_values().filter(|alloc| {
+            !taken.contains(&alloc.index) && is_wanted(alloc.index) && !is_held_back(scope, alloc)
+        });
+        for alloc in returning.take(missing) {
+            place.push(PendingPlacement::new(alloc.index, &version(scope, group, Some(alloc), false)));
+        }
     }
 
     /// Gives a free number to what would take one that others have: a lost allocation may have been replaced before. Only
@@ -92,10 +121,12 @@ pub(super) fn runs_here(scope: &Scope<'_>, alloc: &Alloc) -> bool {
 }
 
 /// The version that an allocation runs: the newest, or, beside canaries, that of the older one that it replaces, else the last
-/// one that was promoted. A failed version does not replace a stable one.
+/// one that was promoted. A failed version does not replace a stable one, nor does a paused one where there is data.
 pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, downgrade: bool) -> Arc<Job> {
     if !downgrade {
-        return Arc::clone(stable_after_failure(scope, group, previous).unwrap_or(scope.job));
+        let keeps_stable = scope.failed() || (scope.paused() && is_stateful(scope, group));
+        let own = previous.filter(|_| keeps_stable).and_then(|alloc| older_version(scope, alloc));
+        return Arc::clone(own.filter(|job| job.stable).unwrap_or(scope.job));
     }
     if let Some(job) = previous.and_then(|alloc| older_version(scope, alloc)) {
         return Arc::clone(job);
@@ -114,29 +145,20 @@ pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, 
     promoted.and_then(stored).unwrap_or_else(|| Arc::clone(scope.job))
 }
 
-/// After a failed deployment, returns the stable version of `previous`, or of an allocation that left its node and found no room.
-fn stable_after_failure<'a>(
-    scope: &Scope<'a>,
-    group: &str,
-    previous: Option<&Alloc>,
-) -> Option<&'a Arc<Job>> {
-    if !scope.failed() {
-        return None;
-    }
+fn is_stateful(scope: &Scope<'_>, group: &str) -> bool {
+    scope.job.group(group).is_some_and(TaskGroup::is_stateful)
+}
 
-    let stable_version = |alloc: &Alloc| older_version(scope, alloc).filter(|job| job.stable);
-    if let Some(previous) = previous {
-        return stable_version(previous);
-    }
-
-    let left_its_node =
-        |alloc: &Alloc| alloc.client == ClientStatus::Lost || alloc.transition().should_migrate();
-    scope
-        .snapshot
-        .allocs_of_job(&scope.eval.job)
-        .filter(|alloc| &*alloc.group == group && left_its_node(alloc) && !has_heir(scope, alloc))
-        .filter_map(|alloc| stable_version(alloc))
-        .max_by_key(|job| job.version)
+/// Returns the last allocation of each instance that had to leave its node and was not placed again.
+fn departed<'a>(scope: &Scope<'a>, group: &str) -> BTreeMap<u32, &'a Arc<Alloc>> {
+    let had_to_leave = |alloc: &Alloc| {
+        alloc.desired != DesiredStatus::Stop
+            || alloc.client == ClientStatus::Lost
+            || alloc.transition().should_migrate()
+    };
+    let allocs = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| &*alloc.group == group);
+    let last = unclaimed_disks(scope.job, allocs).into_iter();
+    last.filter(|alloc| had_to_leave(alloc)).map(|alloc| (alloc.index, alloc)).collect()
 }
 
 /// Returns the stored version of an allocation that runs an older one than the job's.

@@ -99,3 +99,26 @@ fn a_promoted_canary_is_replaced_like_any_instance() {
         }
     }
 }
+
+#[test]
+fn each_instance_that_found_no_room_returns_with_its_own_version() {
+    for status in ["failed", "paused"] {
+        for fate in ["b complete migrate desired=stop", "c lost desired=stop", "a complete desired=evict"] {
+            let placed =
+                halted(status, &format!("alloc web 0 {fate} healthy deployment=1\nalloc web 2 {fate} v=0"));
+            assert_eq!(
+                placed,
+                ["place g[0] on a after web/0", "place g[2] on a version 0 after web/2"],
+                "{status}: {fate}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_instance_that_never_became_healthy_does_not_return() {
+    assert_eq!(
+        halted("failed", "alloc web 0 b complete migrate desired=stop unhealthy deployment=1"),
+        [""; 0]
+    );
+}

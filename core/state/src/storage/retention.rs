@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::link::DiskNeed;
-use model::{Alloc, AllocId, ClientStatus, Job, JobKey, JobKind, JobStatus, Name, StopReason, TaskGroup};
+use model::{
+    Alloc, AllocId, ClientStatus, DeploymentStatus, Job, JobKey, JobKind, JobStatus, Name, StopReason,
+    TaskGroup,
+};
 
 use super::disks::{may_be_unclaimed, unclaimed_disks};
 use super::volumes::VolumeOwners;
@@ -41,12 +44,13 @@ impl<'a> Retention<'a> {
         Some(if may_move { DiskNeed::Remote } else { DiskNeed::Local })
     }
 
-    /// Whether the record of an ended allocation has to stay: it leads a later one to its data, or to one that is still stopping.
+    /// Whether the record of an ended allocation has to stay: it leads a later one to its data or version, or to one that is still stopping.
     pub fn keeps_record(&mut self, alloc: &Alloc) -> bool {
         let is_waiting = |heir: &Alloc| heir.client == ClientStatus::Pending && !heir.is_terminal();
         self.state.unstarted_successors(alloc).any(|heir| is_waiting(heir))
             || self.disk(alloc).is_some()
             || self.names_volume_owner(alloc)
+            || self.may_return_during_rollout(alloc)
     }
 
     /// Whether a dead job has to stay, because it would find data if it ran again.
@@ -78,14 +82,27 @@ impl<'a> Retention<'a> {
                 let may_return = || !node.is_ready() || state.open_evals_of_job(&key).next().is_some();
                 alloc.next.is_none() && (alloc.reason != StopReason::NotNeeded || may_return())
             }),
-            JobKind::Service | JobKind::Batch => {
-                let find = |key: &JobKey| {
-                    unclaimed_disks(job, state.allocs_of_job(key)).into_iter().map(|alloc| alloc.id).collect()
-                };
-                may_be_unclaimed(alloc)
-                    && self.unclaimed.entry(key).or_insert_with_key(find).contains(&alloc.id)
-            }
+            JobKind::Service | JobKind::Batch => self.awaits_heir(job, alloc),
         }
+    }
+
+    /// Whether an allocation is the last of its instance, and was interrupted.
+    fn awaits_heir(&mut self, job: &Job, alloc: &Alloc) -> bool {
+        let state = self.state;
+        let find = |key: &JobKey| {
+            unclaimed_disks(job, state.allocs_of_job(key)).into_iter().map(|alloc| alloc.id).collect()
+        };
+        may_be_unclaimed(alloc)
+            && self.unclaimed.entry(job.key()).or_insert_with_key(find).contains(&alloc.id)
+    }
+
+    /// A failed or paused deployment places only instances that are known to have run.
+    fn may_return_during_rollout(&mut self, alloc: &Alloc) -> bool {
+        let job = self.job_of(alloc).filter(|job| !job.stop && job.kind() == JobKind::Service);
+        let Some(job) = job.filter(|_| alloc.client != ClientStatus::Failed) else { return false };
+        let status = self.state.latest_deployment(&job.key()).map(|deployment| deployment.status);
+        matches!(status, Some(DeploymentStatus::Failed | DeploymentStatus::Paused))
+            && self.awaits_heir(job, alloc)
     }
 
     fn names_volume_owner(&mut self, alloc: &Alloc) -> bool {

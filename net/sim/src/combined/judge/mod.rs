@@ -7,6 +7,7 @@ mod limits;
 mod plain_search;
 mod progress;
 mod rebalancing;
+mod returns;
 mod shortcuts;
 pub(super) mod timers;
 mod writers;
@@ -41,6 +42,7 @@ impl Judge {
         self.data.note_moves(decision);
         self.finished.check(decision)?;
         contention::check_victims(decision)?;
+        returns::check(decision)?;
         shortcuts::check(decision)
     }
 
