@@ -87,3 +87,15 @@ fn a_volume_stays_taken_while_an_instance_runs_on_it_without_a_claim() {
     }
     assert_eq!(twins.homes(), homes[1..]);
 }
+
+#[test]
+fn a_lower_count_ends_the_highest_instance_while_a_lower_one_waits() {
+    let mut twins = Twins::run(3, database(3));
+    let homes = twins.homes();
+    twins.drain(homes[0].1, true);
+    twins.obey();
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    twins.drain(homes[0].1, false);
+    assert_eq!(twins.homes(), homes[..2]);
+}

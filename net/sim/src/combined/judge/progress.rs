@@ -118,7 +118,8 @@ fn check_job(state: &State, job: &Job, running: &BTreeSet<AllocId>) -> Verdict {
     let missing: Vec<u32> = (0..)
         .take(count)
         .filter(|index| !present.contains(index))
-        .take(count.saturating_sub(present.len()))
+        // Only without data can a higher number stand in for a lower one.
+        .take(if group.is_stateful() { count } else { count.saturating_sub(present.len()) })
         .collect();
     let is_updating = state
         .latest_deployment(&key)
