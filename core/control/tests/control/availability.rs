@@ -3,6 +3,7 @@
 use control::request::{self, RequestError, RestartJob};
 use model::{Alloc, Nanos};
 use state::FEATURE_LEVEL;
+use state::availability::Condition;
 use state::tables::{RestartStatus, RollingRestart};
 
 use crate::servers::counted;
@@ -195,4 +196,20 @@ fn a_drained_instance_returns_under_a_paused_deployment_after_a_collection() {
     twins.cluster.send(control::Event::ForceGc);
     twins.drain(homes[0].1, false);
     assert_eq!(twins.homes(), homes);
+}
+
+#[test]
+fn an_update_in_place_does_not_make_healthy_instances_unproven() {
+    let mut twins = service();
+    twins.cluster.pass(Nanos::from_mins(1));
+    twins.drain(twins.live()[0].node, true);
+    twins.obey();
+    twins.job.task_groups[0].reschedule.as_mut().unwrap().delay = Nanos::from_secs(7);
+    twins.submit();
+    let before = twins.live();
+    let condition = |number: usize| Condition::of(&twins.cluster.state, twins.cluster.now, &before[number]);
+    assert_eq!([0, 1].map(condition), [Condition::Unproven, Condition::Available]);
+
+    twins.drain(before[1].node, true);
+    assert_eq!(twins.live()[1].id, before[1].id);
 }

@@ -60,7 +60,9 @@ impl Condition {
             if verdict.is_some() { Self::FailingChecks } else { Self::Starting }
         } else if verdict == Some(false) {
             Self::Unhealthy
-        } else if (verdict.is_none() && awaits_verdict(state, alloc)) || has_just_restarted(now, alloc) {
+        } else if (verdict.is_none() && awaits_verdict(state, alloc) && !has_run_through_update(now, alloc))
+            || has_just_restarted(now, alloc)
+        {
             Self::Unproven
         } else {
             Self::Available
@@ -134,6 +136,15 @@ fn awaits_verdict(state: &State, alloc: &Alloc) -> bool {
     };
     let update = alloc.task_group().and_then(|group| group.update.as_ref());
     update.is_some_and(|update| deployment.status.is_active() || update.health_check != UpdateHealth::Manual)
+}
+
+/// Whether it was updated in place, which clears its verdict, and has run for `min_healthy_time`. Its creation bounds the start
+/// that a client with a slow clock reports.
+fn has_run_through_update(now: Timestamp, alloc: &Alloc) -> bool {
+    let update = alloc.task_group().and_then(|group| group.update.as_ref());
+    let started = || lasting_tasks(alloc).map(|task| task.started_at).fold(alloc.create_time, Ord::max);
+    alloc.create_index < alloc.job.job_modify_index
+        && update.is_some_and(|update| now.since(started()) >= update.min_healthy_time)
 }
 
 /// A task in a crash loop runs for a moment now and then. Its start is dated by the client's clock, so the time since then is
