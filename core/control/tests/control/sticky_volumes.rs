@@ -99,3 +99,18 @@ fn a_lower_count_ends_the_highest_instance_while_a_lower_one_waits() {
     twins.drain(homes[0].1, false);
     assert_eq!(twins.homes(), homes[..2]);
 }
+
+#[test]
+fn an_instance_that_is_down_when_its_volume_becomes_sticky_keeps_it() {
+    let mut job = database(1);
+    job.task_groups[0].volumes.get_mut("data").unwrap().sticky = false;
+    let mut twins = Twins::run(2, job);
+    let homes = twins.homes();
+    twins.end(&twins.live()[0], true);
+    twins.drain(homes[0].1, true);
+    twins.job = database(1);
+    twins.submit();
+    twins.cluster.pass(Nanos::from_mins(1));
+    twins.drain(homes[0].1, false);
+    assert_eq!(twins.homes(), homes);
+}

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{AccessMode, Alloc, AllocId, Job, NodeId, VolumeRequest, VolumeType};
+use model::{AccessMode, Alloc, AllocId, Job, NodeId, NodeStatus, VolumeRequest, VolumeType};
 
 use super::disks::took_over_at;
 use crate::State;
@@ -48,12 +48,21 @@ impl VolumeOwners {
             Self { spare: claimed_since.keys().copied().collect(), is_shared, ..Self::default() };
         for (index, alloc) in latest {
             let is_claimed = claimed_since.get(&alloc.node).is_some_and(|since| *since <= alloc.create_index);
+            let has_volume = || state.volumes_on(alloc.node).any(|volume| volume.name == request.source);
+            // Without a claim to delete, nothing would free it of a node that is gone.
+            let is_down_here = || {
+                !alloc.desired.is_terminal()
+                    && alloc.job.create_index == job.create_index
+                    && state.node(alloc.node).is_some_and(|node| node.status != NodeStatus::Down)
+                    && has_volume()
+            };
             // An update that adds `sticky` finds no claim, and has to keep each instance where it is.
-            let becomes_sticky = !alloc.is_terminal() && host_volumes(alloc).all(|other| !other.sticky);
+            let becomes_sticky =
+                host_volumes(alloc).all(|other| !other.sticky) && (!alloc.is_terminal() || is_down_here());
             // There is none either for an allocation that the job has adopted, or taken over from a purged job of its name.
             let is_inherited = alloc.create_index <= job.create_index
                 && (alloc.job.create_index == job.create_index || !alloc.is_terminal())
-                && state.volumes_on(alloc.node).any(|volume| volume.name == request.source);
+                && has_volume();
             if is_claimed || becomes_sticky || is_inherited {
                 owners.assign(index, alloc.node);
                 owners.witnesses.push(alloc.id);
