@@ -125,6 +125,9 @@ impl<'a> Look<'a, '_> {
             new.job.kind().is_batch() && new.client == ClientStatus::Complete && !new.desired.is_terminal();
         let condition = if has_finished { Condition::Available } else { Condition::of(state, now, new) };
         let phase = match condition {
+            Condition::Leaving if state.node(planned.to).is_some_and(|node| !node.eligible) => {
+                Err(Failure::NoRoom { old: old.id, node: planned.to })
+            }
             Condition::Leaving if new.client != ClientStatus::Lost => Ok(MovePhase::Skipped),
             _ if new.node != planned.to => {
                 Err(Failure::Elsewhere { old: old.id, node: Name::clone(&new.node_name) })

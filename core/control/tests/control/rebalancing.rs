@@ -362,3 +362,21 @@ fn a_move_counts_although_its_job_is_scaled_meanwhile() {
     while farm.judge_new(true) {}
     assert_eq!(farm.outcome(), (RebalanceStatus::Successful, 1));
 }
+
+#[test]
+fn a_move_fails_if_its_destination_is_drained_under_it() {
+    let mut farm = lopsided();
+    farm.begin(&farm.try_plan(RebalanceGoal::Spread, EVERYTHING, Some(1)).unwrap());
+    farm.obey();
+    let drain = request::DrainNode {
+        id: testkit::node_id(3),
+        spec: Some((Nanos::from_mins(60), false)),
+        mark_eligible: false,
+        by_itself: false,
+        note: model::DrainNote::default(),
+    };
+    let ids = &mut EvalIds::new(farm.cluster.state.index.into());
+    farm.cluster.commit(request::drain_node(&farm.cluster.state, farm.cluster.now, ids, &drain).unwrap());
+    farm.pass(Nanos::from_secs(30));
+    assert_eq!(farm.outcome(), (RebalanceStatus::Failed, 0));
+}
