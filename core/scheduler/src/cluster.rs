@@ -3,7 +3,7 @@
 //! Rows are in the order of node ids, which is the same on every server. Ports, cores, devices and host volumes are looked
 //! at only where a group asks for them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use model::{Alloc, AllocId, Job, Node, NodeId, Share, TaskGroup, VolumeRequest, VolumeType};
@@ -51,6 +51,8 @@ pub(crate) struct Cluster<'a> {
     most_known: usize,
     /// The current claims on the volumes of storage plugins.
     csi: CsiTable,
+    /// The job's users of such volumes that the plan stops or is about to replace.
+    pub(crate) unmounting: BTreeSet<AllocId>,
     /// The instances with sticky volumes that the plan places, by group.
     sticky: BTreeMap<String, Vec<(u32, NodeId)>>,
     /// Empty unless the job has a network and candidates share a host.
@@ -130,6 +132,7 @@ impl<'a> Cluster<'a> {
             most_held: OnceLock::new(),
             most_known: 0,
             csi: snapshot.csi().clone(),
+            unmounting: BTreeSet::new(),
             sticky: BTreeMap::new(),
             shared_ports: SharedPorts::default(),
         };

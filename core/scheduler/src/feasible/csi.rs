@@ -1,37 +1,47 @@
 //! Volumes of storage plugins: whether a node can mount those of an allocation, and whether their other users let it.
 //!
-//! Allocations of one job never keep each other off a volume: one replaces the other, or their groups were written to
-//! share it. Reasons do not name the node, so that all nodes that lack the same are counted together.
+//! An allocation waits on its node for those of its own job that are on their way out, so only the others count. Reasons do not
+//! name the node, so that all nodes that lack the same are counted together.
+//!
+//! Limits: the first user of a single-node volume chooses the node, whether or not the others fit there.
 
 use std::sync::Arc;
 
-use model::{CsiVolume, Job, Node, NodeId, Sharing, TaskGroup, VolumeRequest, Writers};
+use model::{AllocId, CsiVolume, Job, Node, NodeId, Sharing, TaskGroup, VolumeRequest, Writers};
 use state::tables::CsiTable;
 
 /// The reason given when others already write to a volume.
 const WRITTEN: &str = "has exhausted its available writer claims";
 
 /// The volumes of storage plugins that one allocation is to have.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Mounts(Vec<Mount>);
 
 /// One of them.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 struct Mount {
     source: String,
     /// None while it is not registered.
     volume: Option<Arc<CsiVolume>>,
     /// The reason why no node may mount it.
     refused: Option<String>,
-    /// The only node that may mount it, since another job has it there.
+    /// The only node that may mount it, since another allocation has it there.
     only_on: Option<NodeId>,
     read_only: bool,
+    /// Whether it is for one node, or wanted by its only writer.
+    is_exclusive: bool,
 }
 
 impl Mounts {
-    /// The volumes of a group's allocation of that number; none for most groups.
-    pub(crate) fn of(table: &CsiTable, job: &Job, group: &TaskGroup, index: u32) -> Self {
-        Self(group.csi_volumes().map(|ask| Mount::of(table, job, ask, index)).collect())
+    /// The volumes of a group's allocation of that number; none for most groups. `stays` tells which of the job's own users count.
+    pub(crate) fn of(
+        table: &CsiTable,
+        job: &Job,
+        group: &TaskGroup,
+        index: u32,
+        stays: &dyn Fn(AllocId) -> bool,
+    ) -> Self {
+        Self(group.csi_volumes().map(|ask| Mount::of(table, job, ask, index, stays)).collect())
     }
 
     /// Whether there is none.
@@ -39,7 +49,12 @@ impl Mounts {
         self.0.is_empty()
     }
 
-    /// Whether one of them can be had on a single node only, because another job has it there.
+    /// Whether one placement of a plan can restrict the next.
+    pub(crate) fn is_exclusive(&self) -> bool {
+        self.0.iter().any(|mount| mount.is_exclusive)
+    }
+
+    /// Whether one of them can be had on a single node only, because another allocation has it there.
     pub(crate) fn is_bound_to_node(&self) -> bool {
         self.0.iter().any(|mount| mount.only_on.is_some())
     }
@@ -59,19 +74,32 @@ impl Mounts {
 }
 
 impl Mount {
-    fn of(table: &CsiTable, job: &Job, ask: &VolumeRequest, index: u32) -> Self {
+    fn of(
+        table: &CsiTable,
+        job: &Job,
+        ask: &VolumeRequest,
+        index: u32,
+        stays: &dyn Fn(AllocId) -> bool,
+    ) -> Self {
         let source = ask.source_of(index).into_owned();
         let volume = table.volume(&job.namespace, &source).cloned();
         let read_only = ask.read_only;
-        let mut mount = Self { source, volume, refused: None, only_on: None, read_only };
+        let mut mount = Self { source, volume, refused: None, only_on: None, read_only, is_exclusive: false };
         if let Some(volume) = mount.volume.clone() {
-            mount.heed_others(table, job, ask, &volume);
+            mount.heed_others(table, job, ask, &volume, stays);
         }
         mount
     }
 
-    /// Follows from what the volume may be used for, and what other jobs use it for.
-    fn heed_others(&mut self, table: &CsiTable, job: &Job, ask: &VolumeRequest, volume: &CsiVolume) {
+    /// Follows from what the volume may be used for, and what others use it for.
+    fn heed_others(
+        &mut self,
+        table: &CsiTable,
+        job: &Job,
+        ask: &VolumeRequest,
+        volume: &CsiVolume,
+        stays: &dyn Fn(AllocId) -> bool,
+    ) {
         let mut ways = volume.capabilities.iter();
         let known =
             ways.any(|way| way.access_mode == ask.access_mode && way.attachment_mode == ask.attachment_mode);
@@ -81,10 +109,12 @@ impl Mount {
             self.refused = Some(self.refusal("is unschedulable or is read-only"));
             return;
         };
-        for (_, other) in table.uses_of(volume).filter(|(_, other)| *other.job != *job.id) {
+        let writes_alone = !ask.read_only && sharing.writers == Writers::One;
+        self.is_exclusive = sharing.one_node || writes_alone;
+        for (_, other) in table.uses_of(volume).filter(|(id, other)| *other.job != *job.id || stays(*id)) {
             let same_way =
                 other.access_mode == ask.access_mode && other.attachment_mode == ask.attachment_mode;
-            let both_write = other.writes && !ask.read_only && sharing.writers == Writers::One;
+            let both_write = other.writes && writes_alone;
             if !same_way || both_write {
                 self.refused = Some(self.refusal(WRITTEN));
             }

@@ -46,6 +46,10 @@ impl Writer<'_, '_> {
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
+        // Groups that share a volume could otherwise never change their node or access mode together.
+        for (_, alloc) in outcomes.iter().flat_map(|outcome| &outcome.destructive) {
+            self.placer.unmount(alloc);
+        }
         for (group, outcome) in outcomes.iter().enumerate() {
             self.replace(outcome, &unplaced[group].updates);
             if outcome.place.is_empty() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{EvalId, GroupAsk, Job, TaskGroup};
+use model::{Alloc, AllocId, EvalId, GroupAsk, Job, NodeStatus, TaskGroup};
 
 use super::GroupFeasibility;
 use super::change::{Change, Log};
@@ -293,10 +293,31 @@ impl GroupPass {
             self.feasible =
                 GroupFeasibility::of(cluster, &self.job, self.group, self.ruled_out.as_ref(), index);
             self.scan(cluster);
+        } else if self.mounts.is_exclusive() {
+            self.index = index;
+            if self.current_mounts(cluster) != self.mounts {
+                self.scan(cluster);
+            }
         }
         for row in cluster.rows_sharing_ports() {
             self.refresh(cluster, row);
         }
+    }
+
+    /// Returns the CSI volumes of the next allocation, given the job's other instances and what the plan has placed.
+    pub(super) fn current_mounts(&self, cluster: &Cluster<'_>) -> Mounts {
+        let (state, group) = (cluster.snapshot(), self.task_group());
+        let is_other_instance = |alloc: &Arc<Alloc>| {
+            !alloc.is_terminal()
+                && (*alloc.group != *group.name || alloc.index != self.index)
+                && state.node(alloc.node).is_some_and(|node| node.status == NodeStatus::Ready || node.awaited)
+        };
+        let stays = |id: AllocId| {
+            !self.job.kind().is_system()
+                && !cluster.unmounting.contains(&id)
+                && state.alloc(id).is_none_or(is_other_instance)
+        };
+        Mounts::of(cluster.csi(), &self.job, group, self.index, &stays)
     }
 
     fn follow(&mut self, cluster: &mut Cluster<'_>, change: &Change) {

@@ -160,8 +160,16 @@ impl<'a> Placer<'a> {
         AllocId::derive(&[self.eval.id.0, (snapshot << 64) | u128::from(self.seed), self.placed as u128])
     }
 
+    /// Lets the job's placements disregard an allocation's use of CSI volumes.
+    pub(crate) fn unmount(&mut self, alloc: &Alloc) {
+        if alloc.task_group().is_some_and(|group| group.csi_volumes().next().is_some()) {
+            self.cluster.unmounting.insert(alloc.id);
+        }
+    }
+
     /// Takes the room of an allocation that the plan stops.
     pub(crate) fn stop(&mut self, alloc: &Alloc) {
+        self.unmount(alloc);
         let row = self.cluster.free(alloc);
         self.quota.stop(alloc);
         if !alloc.client_terminal() {
@@ -179,6 +187,7 @@ impl<'a> Placer<'a> {
 
     /// Gives the room back to an allocation that is not stopped after all.
     pub(crate) fn unstop(&mut self, alloc: &Alloc) {
+        self.cluster.unmounting.remove(&alloc.id);
         self.cluster.unfree(alloc);
         self.quota.unstop(alloc);
         if !alloc.client_terminal() {

@@ -16,7 +16,6 @@ use super::roster::Roster;
 use super::shortage::{ByShortage, Shortage};
 use super::tally::Verdict;
 use crate::cluster::Cluster;
-use crate::feasible::Mounts;
 use crate::parallel::map_runs;
 use crate::rank::{Bounds, Scan};
 
@@ -26,7 +25,7 @@ impl GroupPass {
         let version = self.tally.version + 1;
         self.tally.clone_from(&self.feasible.tally);
         self.tally.version = version;
-        self.mounts = Mounts::of(cluster.csi(), &self.job, self.task_group(), self.index);
+        self.mounts = self.current_mounts(cluster);
         let terms = 1 + u8::from(self.feasible.affinity.is_some());
         self.defers_idle_devices = false;
         let Some(scan) = self.plain_scan(terms) else {

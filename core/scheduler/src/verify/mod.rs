@@ -292,15 +292,17 @@ impl<'a> Verifier<'a> {
     /// Takes a placement where it was placed, or on its first runner-up that has room.
     fn find_room(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
         let ask = GroupAsk::of(task_group);
-        let mounts = Mounts::of(&self.csi, job, task_group, placement.index);
+        // A job has one plan at a time, which has heeded its own allocations.
+        let mounts = Mounts::of(&self.csi, job, task_group, placement.index, &|_| false);
         let (id, index, assigned) = (placement.id, placement.index, &placement.assigned);
         let claim = Claim { id, ask, group: Some(task_group), assigned, index };
         if self.has_room(placement.node, once(claim), &mounts) {
             return Ruling::Accepted;
         }
         let evicts = placement.rare.as_ref().is_some_and(|rare| !rare.preempted.is_empty());
-        // A runner-up's sticky volume may have gone to a later placement of the plan.
-        if evicts || job.kind().is_system() || task_group.sticky_volumes().next().is_some() {
+        // A runner-up's sticky volume may have gone to a later placement of the plan, and users of one CSI volume must not part.
+        let is_tied = task_group.sticky_volumes().next().is_some() || mounts.is_exclusive();
+        if evicts || job.kind().is_system() || is_tied {
             return Ruling::Rejected;
         }
         let filter = GroupFilter::new(job, task_group).holding(self.state, job, task_group);

@@ -144,3 +144,41 @@ fn of_two_plans_for_one_writer_the_second_is_rejected() {
         "its own job does not keep it off"
     );
 }
+
+/// A writer, and a second group on the same volume.
+fn two_groups(count: i64, read_only: bool) -> Job {
+    let mut job = asking("db", "single-node-writer");
+    let mut second = model::TaskGroup { name: "second".to_owned(), count, ..job.task_groups[0].clone() };
+    second.volumes.values_mut().for_each(|ask| ask.read_only = read_only);
+    job.task_groups.push(second);
+    job
+}
+
+fn occupied(world: &World) -> Vec<NodeId> {
+    world.0.allocs().filter(|alloc| !alloc.is_terminal()).map(|alloc| alloc.node).collect()
+}
+
+#[test]
+fn the_users_of_a_single_node_volume_in_one_job_start_and_move_together() {
+    for writers in [0, 1] {
+        let mut world = world(&["single-node-writer"]);
+        let mut job = two_groups(3 - writers, true);
+        job.task_groups[0].count = writers;
+        let first = world.place(job.clone()).unwrap();
+        assert_eq!(occupied(&world), [first; 3]);
+
+        let (ltarget, rtarget) = ("${node.unique.id}".to_owned(), first.to_string());
+        job.constraints.push(model::Constraint { ltarget, rtarget, operand: "!=".into() });
+        let second = world.place(job).unwrap();
+        assert_ne!(first, second);
+        assert_eq!(occupied(&world), [second; 3]);
+    }
+}
+
+#[test]
+fn a_second_writer_of_the_same_job_waits_in_the_queue() {
+    let mut world = world(&["single-node-writer"]);
+    world.place(two_groups(1, false));
+    assert_eq!(occupied(&world).len(), 1);
+    assert!(world.0.evals().any(|eval| eval.awaits_csi));
+}
