@@ -24,7 +24,7 @@ pub const MAX_LATE: usize = 16_384;
 pub struct LoggedEvent {
     /// The changes that it made.
     pub applied: Arc<Applied>,
-    /// A state that has those records, and no others.
+    /// A state that has those records as it left them, and no others.
     pub records: Snapshot,
     /// A state that has the records which it removed, as they were before; none if it removed nothing.
     pub removed: Option<Snapshot>,
@@ -56,8 +56,6 @@ pub struct EventRing {
     /// The last entry that each reader has.
     readers: BTreeMap<ReaderId, u64>,
     last_reader: u64,
-    /// The state before what is recorded next: what that removes is shown as it was there.
-    before: Option<Snapshot>,
 }
 
 impl EventRing {
@@ -86,13 +84,11 @@ impl EventRing {
             self.events.push_back(LoggedEvent { applied: Arc::clone(applied), records, removed: None });
         }
         let added = self.events.len() - known;
-        // Excerpts are made only for what stays: of the thousands of entries that a restart replays, that is a few.
+        // States are built only for what stays: of the thousands of entries that a restart replays, that is a few.
         self.trim();
-        let before = self.before.replace(Snapshot::clone(snapshot));
         for event in self.events.iter_mut().rev().take(added) {
-            let changes = &event.applied.changes;
-            event.records = snapshot.excerpt(changes);
-            event.removed = before.as_ref().and_then(|before| before.excerpt_of_removed(snapshot, changes));
+            event.records = event.applied.excerpt.written();
+            event.removed = event.applied.excerpt.removed();
         }
     }
 

@@ -1,134 +1,145 @@
 //! The records that one entry changed, apart from all others: what can be shown of it long after.
 //!
-//! A snapshot is free while it is the newest. Later it keeps alive whatever was replaced since, which after a few large
-//! plans is every index of every allocation.
+//! They are taken while the entry is applied, since the next one may replace them, and cost a lookup and a pointer each. A snapshot
+//! for each entry would make every write copy its path through the tables, and keep alive whatever was replaced since.
 
 use std::sync::{Arc, LazyLock};
 
-use imbl::OrdMap;
+use model::{
+    AclAuthMethod, AclBindingRule, AclRole, AclToken, Alloc, CsiVolume, Deployment, DynamicVolume, Eval, Job,
+    Name, Node, NodePool, Variable,
+};
 
 use crate::apply::AclChange;
+use crate::tables::StoredPolicy;
 use crate::{Change, Snapshot, State};
 
-/// What every excerpt begins with. There is one for each entry, and a copy shares all that a new state would allocate.
+/// What the state of every excerpt begins with. A copy shares all that a new state would allocate.
 static BLANK: LazyLock<State> = LazyLock::new(State::new);
 
-impl State {
-    /// A state that has the records which `changes` name, as they are in this one, and no others. Allocations are in the
-    /// changes themselves.
+/// The records that the event stream shows of one entry. Allocations and services are in its changes instead.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Excerpt {
+    written: Vec<Record>,
+    removed: Vec<Record>,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+enum Record {
+    Job(Arc<Job>),
+    Eval(Arc<Eval>),
+    Deployment(Arc<Deployment>),
+    Node(Arc<Node>),
+    Alloc(Arc<Alloc>),
+    NodePool(Arc<NodePool>),
+    Variable(Arc<Variable>),
+    Volume(Arc<DynamicVolume>),
+    CsiVolume(Arc<CsiVolume>),
+    Policy(Arc<StoredPolicy>),
+    Role(Arc<AclRole>),
+    Token(Arc<AclToken>),
+    AuthMethod(Arc<AclAuthMethod>),
+    BindingRule(Arc<AclBindingRule>),
+}
+
+impl Excerpt {
+    /// Builds a state that has the records as the entry left them, and no others.
     #[must_use]
-    pub fn excerpt(&self, changes: &[Change]) -> Snapshot {
-        let mut excerpt = Self { index: self.index, base: self.base, now: self.now, ..Self::clone(&BLANK) };
+    pub fn written(&self) -> Snapshot {
+        state_of(&self.written)
+    }
+
+    /// Builds a state that has the records which the entry removed, as they last were; none if it removed nothing.
+    #[must_use]
+    pub fn removed(&self) -> Option<Snapshot> {
+        (!self.removed.is_empty()).then(|| state_of(&self.removed))
+    }
+
+    pub(crate) fn keep_written(&mut self, after: &State, changes: &[Change]) {
         for change in changes {
-            excerpt.take_over(self, change);
-        }
-        Arc::new(excerpt)
-    }
-
-    /// A state that has the records which `changes` removed, as they are in this one; `after` has the changes. None if
-    /// nothing was removed.
-    #[must_use]
-    pub fn excerpt_of_removed(&self, after: &Self, changes: &[Change]) -> Option<Snapshot> {
-        let removed: Vec<Change> = changes.iter().filter(|change| after.lacks(change)).cloned().collect();
-        (!removed.is_empty()).then(|| self.excerpt(&removed))
-    }
-
-    /// Whether a change removed its record.
-    fn lacks(&self, change: &Change) -> bool {
-        match change {
-            Change::JobRemoved(_) | Change::NodeRemoved(_) => true,
-            Change::NodePool(name) => !self.node_pools.contains_key(name),
-            Change::Variable(key) => !self.variables.contains_key(key),
-            Change::Volume(id) => !self.volumes.contains_key(id),
-            Change::CsiVolume((namespace, id)) => self.csi().volume(namespace, id).is_none(),
-            Change::Acl(change) => match change {
-                AclChange::Policy(name) => !self.acl.policies.contains_key(name),
-                AclChange::Role(id) => !self.acl.roles.contains_key(id),
-                AclChange::Token(accessor) => !self.acl.tokens.contains_key(accessor),
-                AclChange::AuthMethod(name) => !self.acl.auth_methods.contains_key(name),
-                AclChange::BindingRule(id) => !self.acl.binding_rules.contains_key(id),
-            },
-            Change::Job(_)
-            | Change::Eval(_)
-            | Change::Deployment(_)
-            | Change::Node(_)
-            | Change::Quota(_)
-            | Change::Service(_)
-            | Change::Alloc { .. }
-            | Change::Table(_)
-            | Change::Summary(_)
-            | Change::EvalRemoved(_)
-            | Change::AllocRemoved { .. }
-            | Change::DeploymentRemoved(_)
-            | Change::Namespace(_)
-            | Change::LockRenewed(_)
-            | Change::RestartDue(_)
-            | Change::Rebalance
-            | Change::Config => false,
+            collect(after, change, &mut self.written);
         }
     }
 
-    fn take_over(&mut self, from: &Self, change: &Change) {
-        match change {
-            Change::Job(key) | Change::JobRemoved(key) => copy(&from.jobs, &mut self.jobs, key),
-            Change::Eval(id) => copy(&from.evals, &mut self.evals, id),
-            Change::Deployment(id) => copy(&from.deployments, &mut self.deployments, id),
-            Change::Node(id) | Change::NodeRemoved(id) => {
-                copy(&from.nodes, &mut self.nodes, id);
-                // A node is shown with the index of its last allocation update.
-                if let Some(last) = from.allocs_on_node(*id).max_by_key(|alloc| alloc.modify_index) {
-                    self.allocs.insert(last.id, Arc::clone(last));
-                    self.allocs_by_node.insert(*id, last.id);
-                }
-            }
-            Change::NodePool(name) => copy(&from.node_pools, &mut self.node_pools, name),
-            Change::Variable(key) => copy(&from.variables, &mut self.variables, key),
-            Change::Volume(id) => copy(&from.volumes, &mut self.volumes, id),
-            Change::Quota(name) => copy(&from.quotas, &mut self.quotas, name),
-            Change::CsiVolume((namespace, id)) => {
-                from.csi()
-                    .volume(namespace, id)
-                    .into_iter()
-                    .for_each(|one| self.put_csi_volume(Arc::clone(one)));
-            }
-            Change::Acl(change) => self.take_over_acl(from, change),
-            // A service is shown with the datacenter of its node.
-            Change::Service(change) => copy(&from.nodes, &mut self.nodes, &change.node),
-            // An allocation comes with its change.
-            Change::Alloc { .. }
-            | Change::Table(_)
-            | Change::Summary(_)
-            | Change::EvalRemoved(_)
-            | Change::AllocRemoved { .. }
-            | Change::DeploymentRemoved(_)
-            | Change::Namespace(_)
-            | Change::LockRenewed(_)
-            | Change::RestartDue(_)
-            | Change::Rebalance
-            | Change::Config => {}
-        }
-    }
-
-    fn take_over_acl(&mut self, from: &Self, change: &AclChange) {
-        let (from, to) = (&from.acl, &mut self.acl);
-        match change {
-            AclChange::Policy(name) => copy(&from.policies, &mut to.policies, name),
-            AclChange::Role(id) => copy(&from.roles, &mut to.roles, id),
-            AclChange::Token(accessor) => {
-                copy(&from.tokens, &mut to.tokens, accessor);
-                // A token is shown with the names of its roles.
-                let links = from.tokens.get(accessor).into_iter().flat_map(|token| &token.roles);
-                links.for_each(|link| copy(&from.roles, &mut to.roles, &Arc::from(link.id.as_str())));
-            }
-            AclChange::AuthMethod(name) => copy(&from.auth_methods, &mut to.auth_methods, name),
-            AclChange::BindingRule(id) => copy(&from.binding_rules, &mut to.binding_rules, id),
-        }
+    pub(crate) fn keep_removed(&mut self, before: &State, change: &Change) {
+        collect(before, change, &mut self.removed);
     }
 }
 
-/// Copies an entry, if it is there.
-fn copy<K: Ord + Clone, V>(from: &OrdMap<K, Arc<V>>, to: &mut OrdMap<K, Arc<V>>, key: &K) {
-    if let Some(record) = from.get(key) {
-        to.insert(key.clone(), Arc::clone(record));
+fn collect(state: &State, change: &Change, records: &mut Vec<Record>) {
+    let record = match change {
+        Change::Job(key) | Change::JobRemoved(key) => state.job(key).cloned().map(Record::Job),
+        Change::Eval(id) => state.eval(*id).cloned().map(Record::Eval),
+        Change::Deployment(id) => state.deployment(*id).cloned().map(Record::Deployment),
+        Change::Node(id) => {
+            // A node is shown with the index of its last allocation update.
+            let last = state.allocs_on_node(*id).max_by_key(|alloc| alloc.modify_index);
+            records.extend(last.cloned().map(Record::Alloc));
+            state.node(*id).cloned().map(Record::Node)
+        }
+        Change::NodeRemoved(id) => state.node(*id).cloned().map(Record::Node),
+        Change::NodePool(name) => state.node_pool(name).cloned().map(Record::NodePool),
+        Change::Variable(key) => state.variable(key).cloned().map(Record::Variable),
+        Change::Volume(id) => state.volume(id).cloned().map(Record::Volume),
+        Change::CsiVolume((namespace, id)) => {
+            state.csi().volume(namespace, id).cloned().map(Record::CsiVolume)
+        }
+        Change::Acl(AclChange::Policy(name)) => state.acl_policy(name).cloned().map(Record::Policy),
+        Change::Acl(AclChange::Role(id)) => state.acl_role(id).cloned().map(Record::Role),
+        Change::Acl(AclChange::Token(accessor)) => {
+            let token = state.acl_token(accessor);
+            // A token is shown with the names of its roles.
+            let links = token.into_iter().flat_map(|token| &token.roles);
+            records.extend(links.filter_map(|link| state.acl_role(&link.id)).cloned().map(Record::Role));
+            token.cloned().map(Record::Token)
+        }
+        Change::Acl(AclChange::AuthMethod(name)) => {
+            state.acl_auth_method(name).cloned().map(Record::AuthMethod)
+        }
+        Change::Acl(AclChange::BindingRule(id)) => {
+            state.acl_binding_rule(id).cloned().map(Record::BindingRule)
+        }
+        // A service is shown with the datacenter of its node.
+        Change::Service(change) => state.node(change.node).cloned().map(Record::Node),
+        Change::Alloc { .. }
+        | Change::Table(_)
+        | Change::Summary(_)
+        | Change::EvalRemoved(_)
+        | Change::AllocRemoved { .. }
+        | Change::DeploymentRemoved(_)
+        | Change::Namespace(_)
+        | Change::Quota(_)
+        | Change::LockRenewed(_)
+        | Change::RestartDue(_)
+        | Change::Rebalance
+        | Change::Config => return,
+    };
+    records.extend(record);
+}
+
+fn state_of(records: &[Record]) -> Snapshot {
+    let mut state = State::clone(&BLANK);
+    let name = |text: &str| Name::from(text);
+    for record in records.iter().cloned() {
+        match record {
+            Record::Job(job) => drop(state.jobs.insert(job.key(), job)),
+            Record::Eval(eval) => drop(state.evals.insert(eval.id, eval)),
+            Record::Deployment(deployment) => drop(state.deployments.insert(deployment.id, deployment)),
+            Record::Node(node) => drop(state.nodes.insert(node.id, node)),
+            Record::Alloc(alloc) => {
+                state.allocs_by_node.insert(alloc.node, alloc.id);
+                state.allocs.insert(alloc.id, alloc);
+            }
+            Record::NodePool(pool) => drop(state.node_pools.insert(name(&pool.name), pool)),
+            Record::Variable(variable) => drop(state.variables.insert(variable.key.clone(), variable)),
+            Record::Volume(volume) => drop(state.volumes.insert(name(&volume.id), volume)),
+            Record::CsiVolume(volume) => state.put_csi_volume(volume),
+            Record::Policy(stored) => drop(state.acl.policies.insert(name(&stored.policy.name), stored)),
+            Record::Role(role) => drop(state.acl.roles.insert(name(&role.id), role)),
+            Record::Token(token) => drop(state.acl.tokens.insert(name(&token.accessor_id), token)),
+            Record::AuthMethod(method) => drop(state.acl.auth_methods.insert(name(&method.name), method)),
+            Record::BindingRule(rule) => drop(state.acl.binding_rules.insert(name(&rule.id), rule)),
+        }
     }
+    Arc::new(state)
 }

@@ -38,6 +38,7 @@ pub use apply::{
 };
 pub use builder::Builder;
 pub use check::Violations;
+pub use excerpt::Excerpt;
 pub use snapshot::Snapshot;
 pub use store::{Indexes, State};
 pub use working::{News, Working};

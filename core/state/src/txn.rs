@@ -10,12 +10,13 @@ use model::{
 };
 
 use crate::tables::JobSummary;
-use crate::{Change, State};
+use crate::{Change, Excerpt, State};
 
 /// One entry while it is applied.
 pub(crate) struct Txn<'a> {
     pub(crate) state: &'a mut State,
     pub(crate) changes: Vec<Change>,
+    excerpt: Excerpt,
     /// Summaries that changed, to be stored by [`Txn::finish`].
     pub(crate) summaries: BTreeMap<JobKey, JobSummary>,
     /// Deployments that changed, to be stored by [`Txn::finish`].
@@ -33,6 +34,7 @@ impl<'a> Txn<'a> {
         Self {
             state,
             changes: Vec::new(),
+            excerpt: Excerpt::default(),
             summaries: BTreeMap::new(),
             deployments: BTreeMap::new(),
             joined: Vec::new(),
@@ -52,12 +54,19 @@ impl<'a> Txn<'a> {
     }
 
     /// Derives what follows, stores it, and hands out what changed.
-    pub(crate) fn finish(mut self) -> Vec<Change> {
+    pub(crate) fn finish(mut self) -> (Vec<Change>, Excerpt) {
         self.advance_restarts();
         self.flush_deployments();
         self.derive_job_statuses();
         self.flush_summaries();
-        self.changes
+        self.excerpt.keep_written(self.state, &self.changes);
+        (self.changes, self.excerpt)
+    }
+
+    /// Notes the change of a record that is about to be removed, and keeps the record for the event stream.
+    pub(crate) fn will_remove(&mut self, change: Change) {
+        self.excerpt.keep_removed(self.state, &change);
+        self.changes.push(change);
     }
 
     /// Says that the status of a job may be another now.
@@ -149,8 +158,9 @@ impl<'a> Txn<'a> {
     /// Forgets a node.
     pub(crate) fn forget_node(&mut self, id: NodeId) {
         self.forget_services_on(id);
-        if self.state.remove_node(id).is_some() {
-            self.changes.push(Change::NodeRemoved(id));
+        if self.state.node(id).is_some() {
+            self.will_remove(Change::NodeRemoved(id));
+            self.state.remove_node(id);
             self.follow_volumes(id);
         }
     }

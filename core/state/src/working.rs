@@ -98,12 +98,12 @@ impl Working {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Cause, Change, Reply};
+    use crate::{Cause, Change, Excerpt, Reply};
 
     fn news(indexes: std::ops::Range<u64>) -> News {
         let applied = |index| {
             let (cause, changes) = (Cause::Other, vec![Change::Config]);
-            Arc::new(Applied { index, cause, reply: Ok(Reply::Done), changes })
+            Arc::new(Applied { index, cause, reply: Ok(Reply::Done), changes, excerpt: Excerpt::default() })
         };
         News { applied: indexes.map(applied).collect(), incomplete: false }
     }

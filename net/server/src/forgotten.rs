@@ -50,7 +50,7 @@ mod tests {
     use std::sync::Arc;
 
     use model::NodeId;
-    use state::{Applied, Cause, Reply};
+    use state::{Applied, Cause, Excerpt, Reply};
 
     use super::*;
 
@@ -69,8 +69,13 @@ mod tests {
     #[test]
     fn nodes_are_looked_up_after_a_removal_or_a_gap_and_not_after_a_registration() {
         let news = |change| {
-            let applied =
-                Applied { index: 9, cause: Cause::Other, reply: Ok(Reply::Done), changes: vec![change] };
+            let applied = Applied {
+                index: 9,
+                cause: Cause::Other,
+                reply: Ok(Reply::Done),
+                changes: vec![change],
+                excerpt: Excerpt::default(),
+            };
             News { applied: vec![Arc::new(applied)], incomplete: false }
         };
         let mut removals = Removals::default();

@@ -4,7 +4,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use control::event_ring::{EventRing, MAX_CHANGES, MAX_LATE, Missed, ReaderId};
-use state::{Applied, Cause, Change, News, Reply, State};
+use model::{NodePool, Timestamp};
+use state::{Applied, Cause, Change, Command, Entry, Excerpt, News, Reply, State, Working};
 
 const LATE: u64 = MAX_LATE as u64;
 
@@ -12,12 +13,29 @@ const LATE: u64 = MAX_LATE as u64;
 fn record(ring: &mut EventRing, indexes: RangeInclusive<u64>, changes: usize, incomplete: bool) {
     let applied = |index| {
         let changes = vec![Change::Config; changes];
-        Arc::new(Applied { index, cause: Cause::Other, reply: Ok(Reply::Done), changes })
+        Arc::new(Applied {
+            index,
+            cause: Cause::Other,
+            reply: Ok(Reply::Done),
+            changes,
+            excerpt: Excerpt::default(),
+        })
     };
     let mut state = State::new();
     state.index = *indexes.end();
     let snapshot = Arc::new(state);
     ring.record(&snapshot, &News { applied: indexes.map(applied).collect(), incomplete });
+}
+
+/// A ring that has learned of all these commands at once, as after a restart.
+fn after_one_run(kept: usize, commands: impl IntoIterator<Item = Command>) -> EventRing {
+    let (mut working, mut ring) = (Working::default(), EventRing::new(kept));
+    for (index, command) in (1..).zip(commands) {
+        working.apply(index, &Entry::new(Timestamp(1), command), 0);
+    }
+    let (snapshot, news) = working.publish();
+    ring.record(&snapshot, &news);
+    ring
 }
 
 /// Everything that a reader gets now.
@@ -92,17 +110,26 @@ fn large_entries_drive_out_older_ones_but_the_newest_stays() {
 
 #[test]
 fn entries_that_stay_of_a_long_run_have_their_own_records_and_no_others() {
-    let state = (1..=5).map(testkit::node).fold(state::Builder::new(), state::Builder::node).build();
-    let applied = |index| {
-        let changes = vec![Change::Node(testkit::node_id(index))];
-        Arc::new(Applied { index, cause: Cause::Other, reply: Ok(Reply::Done), changes })
-    };
-    let mut ring = EventRing::new(2);
-    ring.record(&Arc::new(state), &News { applied: (1..=5).map(applied).collect(), incomplete: false });
+    let register =
+        |number| Command::RegisterNode { node: Box::new(testkit::node(number)), evals: Vec::new() };
+    let mut ring = after_one_run(2, (1..=5).map(register));
     let (reader, _) = ring.open(0);
     for index in [4, 5] {
         let event = ring.next(reader).expect("valid in a test").expect("it is kept");
         let nodes: Vec<_> = event.records.nodes().map(|node| node.id).collect();
         assert_eq!(nodes, [testkit::node_id(index)]);
+    }
+}
+
+#[test]
+fn each_entry_of_a_run_has_its_record_as_it_was_then() {
+    let write =
+        || Command::UpsertNodePool(Box::new(NodePool { name: "spare".to_owned(), ..NodePool::default() }));
+    let mut ring = after_one_run(4, [write(), write(), Command::DeleteNodePool("spare".into()), write()]);
+    let (reader, _) = ring.open(0);
+    let modified = |state: &State| state.node_pool("spare").map(|pool| pool.modify_index);
+    for expected in [(Some(1), None), (Some(2), None), (None, Some(2)), (Some(4), None)] {
+        let event = ring.next(reader).expect("valid in a test").expect("it is kept");
+        assert_eq!((modified(&event.records), event.removed.as_deref().and_then(modified)), expected);
     }
 }

@@ -10,14 +10,20 @@ use model::{
     AllocMetric, Deployment, DeploymentStatus, Eval, EvalStatus, JobKey, JobKind, Nanos, Node, NodeStatus,
     PassMetrics,
 };
-use state::{Applied, Builder, Cause, Change, Reply, State};
+use state::{Applied, Builder, Cause, Change, Excerpt, Reply, State};
 use testkit::{deployment, eval, job, node};
 
 use crate::cluster::Cluster;
 use crate::servers::{add_node, counted, register};
 
 fn applied(changes: Vec<Change>) -> [Arc<Applied>; 1] {
-    [Arc::new(Applied { index: 9, cause: Cause::Other, reply: Ok(Reply::Done), changes })]
+    [Arc::new(Applied {
+        index: 9,
+        cause: Cause::Other,
+        reply: Ok(Reply::Done),
+        changes,
+        excerpt: Excerpt::default(),
+    })]
 }
 
 fn check(before: &State, after: &State, changes: Vec<Change>, expected: &Expect) {

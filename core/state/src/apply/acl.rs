@@ -110,6 +110,11 @@ impl Txn<'_> {
         self.changes.push(Change::Acl(change));
     }
 
+    fn will_remove_acl(&mut self, change: AclChange) {
+        self.state.indexes.set(change.table(), self.state.index);
+        self.will_remove(Change::Acl(change));
+    }
+
     fn bootstrap_acl(&mut self, token: &AclToken, reset: u64) -> Result<(), ApplyError> {
         let before = self.state.acl.bootstrapped;
         if before != 0 && before != reset {
@@ -129,8 +134,9 @@ impl Txn<'_> {
     }
 
     fn forget_policy(&mut self, name: &Name) {
-        if self.state.acl.policies.remove(name).is_some() {
-            self.acl_changed(AclChange::Policy(Name::clone(name)));
+        if self.state.acl_policy(name).is_some() {
+            self.will_remove_acl(AclChange::Policy(Name::clone(name)));
+            self.state.acl.policies.remove(name);
         }
     }
 
@@ -154,8 +160,8 @@ impl Txn<'_> {
             return Err(ApplyError::AclRoleNotFound);
         }
         for id in ids {
+            self.will_remove_acl(AclChange::Role(Name::clone(id)));
             self.state.acl.roles.remove(id);
-            self.acl_changed(AclChange::Role(Name::clone(id)));
         }
         Ok(())
     }
@@ -175,8 +181,8 @@ impl Txn<'_> {
             return Err(ApplyError::AclTokensNotFound(missing.join(", ")));
         }
         for accessor in accessors {
+            self.will_remove_acl(AclChange::Token(Name::clone(accessor)));
             self.state.remove_acl_token(accessor);
-            self.acl_changed(AclChange::Token(Name::clone(accessor)));
         }
         Ok(())
     }
@@ -185,8 +191,8 @@ impl Txn<'_> {
         let expired = self.state.acl_tokens().filter(|token| token.is_expired(since));
         let expired: Vec<Name> = expired.map(|token| Name::from(token.accessor_id.as_str())).collect();
         for accessor in expired {
+            self.will_remove_acl(AclChange::Token(Name::clone(&accessor)));
             self.state.remove_acl_token(&accessor);
-            self.acl_changed(AclChange::Token(accessor));
         }
         let used = self.state.acl.one_time.iter().filter(|(_, token)| token.expires <= since);
         let used: Vec<SecretHash> = used.map(|(secret, _)| *secret).collect();
@@ -235,8 +241,8 @@ impl Txn<'_> {
             return Err(ApplyError::AclAuthMethodNotFound(Name::clone(name)));
         }
         for name in names {
+            self.will_remove_acl(AclChange::AuthMethod(Name::clone(name)));
             self.state.acl.auth_methods.remove(name);
-            self.acl_changed(AclChange::AuthMethod(Name::clone(name)));
             let rules = self.state.acl_binding_rules().filter(|rule| *rule.auth_method == **name);
             let rules: Vec<Name> = rules.map(|rule| Name::from(rule.id.as_str())).collect();
             self.forget_rules(&rules)?;
@@ -265,8 +271,8 @@ impl Txn<'_> {
             return Err(ApplyError::AclBindingRuleNotFound);
         }
         for id in ids {
+            self.will_remove_acl(AclChange::BindingRule(Name::clone(id)));
             self.state.acl.binding_rules.remove(id);
-            self.acl_changed(AclChange::BindingRule(Name::clone(id)));
         }
         Ok(())
     }

@@ -17,8 +17,8 @@ impl State {
         self.drop_late_restore();
         let mut txn = Txn::new(self);
         let reply = txn.carry_out(&entry.command);
-        let changes = txn.finish();
-        Applied { index: self.index, cause: Cause::of(&entry.command), reply, changes }
+        let (changes, excerpt) = txn.finish();
+        Applied { index: self.index, cause: Cause::of(&entry.command), reply, changes, excerpt }
     }
 
     /// Takes note of an entry without a command: a blank one, or one that changes the membership.

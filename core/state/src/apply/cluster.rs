@@ -113,8 +113,8 @@ impl Txn<'_> {
         if by_node || by_job {
             return Err(ApplyError::NodePoolInUse(Arc::clone(name)));
         }
+        self.will_remove(Change::NodePool(Arc::clone(name)));
         self.state.remove_node_pool(name);
-        self.changes.push(Change::NodePool(Arc::clone(name)));
         Ok(())
     }
 

@@ -189,8 +189,8 @@ impl Txn<'_> {
 
     fn forget_csi_volume(&mut self, volume: &CsiVolume) -> Result<(), ApplyError> {
         self.state.require_unpublished(volume)?;
+        self.will_remove(Change::CsiVolume(volume.key()));
         self.state.remove_csi_volume(volume);
-        self.note_csi_volume(&volume.namespace, &volume.id);
         Ok(())
     }
 

@@ -39,9 +39,9 @@ impl Txn<'_> {
         let Some(job) = self.state.job(key).cloned() else { return };
         self.count_child(key, &job, Some(&job.status), None);
         self.summaries.remove(key);
-        self.state.remove_job(key);
         self.drop_claims(key);
-        self.changes.push(Change::JobRemoved(key.clone()));
+        self.will_remove(Change::JobRemoved(key.clone()));
+        self.state.remove_job(key);
     }
 
     fn skip_shutdown_delay(&mut self, key: &JobKey) {

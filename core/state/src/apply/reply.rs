@@ -8,6 +8,7 @@ use model::{
 };
 
 use super::{AclChange, Cause, Table};
+use crate::Excerpt;
 use crate::tables::CsiKey;
 
 /// The outcome of one entry.
@@ -21,6 +22,8 @@ pub struct Applied {
     pub reply: Result<Reply, ApplyError>,
     /// Everything that changed, in order.
     pub changes: Vec<Change>,
+    /// The records that the changes name.
+    pub excerpt: Excerpt,
 }
 
 /// A service that an allocation registered, or does not offer any more.

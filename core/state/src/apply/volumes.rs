@@ -68,8 +68,8 @@ impl Txn<'_> {
         for claim in claims.map(|claim| claim.id.clone()).collect::<Vec<_>>() {
             self.state.remove_volume_claim(&claim);
         }
+        self.will_remove(Change::Volume(Name::from(id)));
         self.state.remove_volume(id);
-        self.changes.push(Change::Volume(Name::from(id)));
     }
 
     /// Forgets a volume that nobody uses.

@@ -132,7 +132,9 @@ mod tests {
         let alloc = |job: &model::Job| Alloc { job: Arc::new(job.clone()), ..placed.clone() };
         let hash = |alloc: Alloc| {
             let changes = vec![Change::Alloc { alloc: Arc::new(alloc), by_client: true }];
-            Applied { index: 7, cause: crate::Cause::Other, reply: Ok(crate::Reply::Done), changes }.hash()
+            let excerpt = crate::Excerpt::default();
+            Applied { index: 7, cause: crate::Cause::Other, reply: Ok(crate::Reply::Done), changes, excerpt }
+                .hash()
         };
         let first = hash(alloc(&job));
         let later = model::Job { modify_index: job.modify_index + 1, ..job.clone() };

@@ -9,7 +9,7 @@ use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, O
 use crate::{State, Table};
 
 /// A policy with what its text says.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct StoredPolicy {
     /// The policy.
     pub policy: AclPolicy,

@@ -10,8 +10,8 @@ fn an_excerpt_has_the_records_that_an_entry_changed_and_no_others() {
     world.register(job("other"));
     let registration = world.registration(job("web"));
     let applied = world.done(Command::RegisterJob(Box::new(registration)));
-    let excerpt = world.state.excerpt(&applied.changes);
+    let excerpt = applied.excerpt.written();
     let jobs: Vec<&str> = excerpt.jobs().map(|job| job.id.as_str()).collect();
     assert_eq!((jobs, excerpt.evals().count(), excerpt.nodes().count()), (vec!["web"], 1, 0));
-    assert_eq!(excerpt.index, world.state.index);
+    assert!(applied.excerpt.removed().is_none());
 }

@@ -50,7 +50,7 @@ pub(super) struct EventPayload<'a> {
     pub(super) binding_rule: Option<Last<Doc<'a, AclBindingRule>>>,
 }
 
-/// A record as it last was, or only its key if it came and went before the server looked.
+/// A record as it last was, or only its key if the entry has no record of it.
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
 #[schemars(inline)]
