@@ -32,7 +32,7 @@ use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMa
 use crate::streams::{EVENT_STREAM, Streams};
 use crate::{
     ApiError, Backend, Call, Destination, Guard, GuardError, Position, Query, Reply, RouteTable,
-    answer::ReplyBody, cors, forward, requests,
+    answer::ReplyBody, cors, cut_off, forward, requests,
 };
 
 /// The time limit for resolving the token of a request that is audited.
@@ -292,10 +292,13 @@ impl<B: Backend + ?Sized> Api<B> {
         loop {
             let Running { route, answer, mut revoked, mut again, pretty, .. } = running;
             let blocks = again.as_ref().is_some_and(|request| request.query.index > 0);
+            let of_region = again.as_ref().filter(|_| route.reach == Reach::Region);
+            let consistency = of_region.map_or(Consistency::Stale, |request| request.query.consistency);
             let outcome = tokio::select! {
                 biased;
                 outcome = answer => Some(outcome),
                 () = &mut revoked, if blocks => None,
+                () = cut_off(&*self.0.backend, consistency), if blocks => Some(Err(ApiError::no_leader())),
             };
 
             if let Some(outcome) = outcome {

@@ -2,7 +2,8 @@
 //!
 //! A stream begins at the given index, and without one with the oldest entry that is kept. It sends `{}` first and every
 //! 10 s. What is missing at its beginning is said in the first line. From then on it has every event; a reader that is
-//! too slow for that gets a line with an error, which says where to go on, and the end.
+//! too slow for that gets a line with an error, which says where to go on, and the end. Unless it is `stale`, a stream
+//! also ends when its server has lost the leader.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
@@ -11,6 +12,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use http::{HeaderValue, header};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -21,7 +23,7 @@ use crate::cluster::{Cluster, Events};
 use crate::query::parse_int;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::views::{ACL_TOPICS, Event, LockIds};
-use crate::{ApiError, Call, EVENT_STREAM, Reply, Route};
+use crate::{ApiError, Call, EVENT_STREAM, Reply, Route, cut_off};
 
 /// The interval between heartbeats of an idle stream.
 const SILENCE: Duration = Duration::from_secs(10);
@@ -98,9 +100,11 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     // Index 0 and 1 ask for as much as there is.
     let first = missed.filter(|_| index > 0).map_or(HEARTBEAT, |missed| incomplete(index, missed));
     let (authorized, namespace) = (call.authorized.clone(), call.query.namespace.clone());
+    let (backend, consistency) = (call.backend, call.query.consistency);
     let feed = Feed {
         subscription: Subscription { authorized, namespace, wanted },
         entries: events,
+        cut_off: Box::pin(async move { cut_off(&*backend, consistency).await }),
         account: call.account,
         postponed: None,
         lines: VecDeque::new(),
@@ -109,7 +113,7 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let mut feed = feed?;
         match feed.next().await {
             Ok(line) => Some((line, Some(feed))),
-            Err(missed) => Some((too_slow(missed), None)),
+            Err(end) => Some((last_line(&end), None)),
         }
     });
     let lines = futures::stream::once(std::future::ready(first)).chain(lines);
@@ -149,14 +153,25 @@ fn incomplete(index: u64, missed: Missed) -> Bytes {
     line(&EventLine { warning: Some(text), ..EventLine::default() })
 }
 
-/// The last line for a reader that was too slow. Clients that do not know it see that the stream ends.
-fn too_slow(missed: Missed) -> Bytes {
-    let resume = missed.last + 1;
-    let text = format!(
-        "the reader is too slow: events before index {resume} are not kept any more. Look at what you follow, then go \
-         on with index={resume}"
-    );
-    line(&EventLine { error: Some(text), resume_index: Some(resume), ..EventLine::default() })
+/// The reason why a stream cannot go on.
+#[derive(Debug, thiserror::Error)]
+enum StreamEnd {
+    #[error(
+        "the reader is too slow, or the server's state was restored: events before index {resume} are not kept any more. \
+         Look at what you follow, then go on with index={resume}"
+    )]
+    Missed { resume: u64 },
+    #[error("No cluster leader: this server gets no more events, so go on at another")]
+    CutOff,
+}
+
+/// Clients that do not know this line see that the stream ends.
+fn last_line(end: &StreamEnd) -> Bytes {
+    let resume_index = match end {
+        StreamEnd::Missed { resume } => Some(*resume),
+        StreamEnd::CutOff => None,
+    };
+    line(&EventLine { error: Some(end.to_string()), resume_index, ..EventLine::default() })
 }
 
 fn line(line: &EventLine<'_>) -> Bytes {
@@ -178,6 +193,7 @@ fn encode(view: &impl Serialize) -> Vec<u8> {
 struct Feed {
     subscription: Subscription,
     entries: Events,
+    cut_off: BoxFuture<'static, ()>,
     account: AnswerAccount,
     /// An entry that waits for memory.
     postponed: Option<LoggedEvent>,
@@ -187,7 +203,7 @@ struct Feed {
 
 impl Feed {
     /// The next line.
-    async fn next(&mut self) -> Result<Bytes, Missed> {
+    async fn next(&mut self) -> Result<Bytes, StreamEnd> {
         let silent = tokio::time::sleep(SILENCE);
         tokio::pin!(silent);
         loop {
@@ -200,11 +216,12 @@ impl Feed {
                 None => tokio::select! {
                     next = self.entries.next() => next,
                     () = &mut silent => return Ok(HEARTBEAT),
+                    () = &mut self.cut_off => return Err(StreamEnd::CutOff),
                 },
             };
             // The log of events is there as long as the server.
             let Some(next) = next else { return std::future::pending().await };
-            let logged = next?;
+            let logged = next.map_err(|missed| StreamEnd::Missed { resume: missed.last + 1 })?;
 
             let Ok(lines) = self.subscription.lines(&logged, self.account.pace()).await else {
                 self.postponed = Some(logged);

@@ -127,3 +127,16 @@ async fn a_purged_node_is_sent_as_it_last_was() {
     assert_eq!(events[0]["Type"], "NodeDeregistration");
     assert_eq!(events[0]["Payload"]["Node"]["Name"], node["Name"]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn only_stale_reads_outlast_the_leader() {
+    let world = World::one_node();
+    *world.fake.knows_leader.lock() = false;
+    let patience = Duration::from_secs(15);
+    for path in ["/v1/event/stream?topic=Job", "/v1/job/web?index=99"] {
+        let answer = tokio::time::timeout(patience, world.get(path)).await.unwrap();
+        assert!(answer.text.contains("No cluster leader"), "{path}: {}", answer.text);
+        let stale = format!("{path}&stale");
+        assert!(tokio::time::timeout(patience, world.get(&stale)).await.is_err(), "{stale}");
+    }
+}

@@ -47,6 +47,7 @@ pub(super) struct Fake {
     history: Mutex<Arc<Vec<history::Record>>>,
     examined: Mutex<u64>,
     ids: Mutex<u128>,
+    pub(super) knows_leader: Mutex<bool>,
     acl: AclSettings,
     logins: login::Pending,
     volume_locks: http_api::csi::VolumeLocks,
@@ -72,6 +73,7 @@ impl Fake {
             state: watch::Sender::new(Arc::new(State::default())),
             log: Arc::new(Mutex::new(EventRing::new(KEPT_EVENTS))),
             ids: Mutex::new(0),
+            knows_leader: Mutex::new(true),
             history: Mutex::default(),
             examined: Mutex::default(),
             gossip_keys: Mutex::default(),
@@ -169,7 +171,7 @@ impl Backend for Fake {
     }
 
     fn contact(&self) -> Contact {
-        Contact { known_leader: true, last_contact_ms: 0 }
+        Contact { known_leader: *self.knows_leader.lock(), last_contact_ms: 0 }
     }
 
     fn prepare_read(&self, _: Consistency) -> BoxFuture<'_, Result<(), ApiError>> {
