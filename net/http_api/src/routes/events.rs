@@ -5,7 +5,7 @@
 //! too slow for that gets a line with an error, which says where to go on, and the end. Unless it is `stale`, a stream
 //! also ends when its server has lost the leader.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -29,8 +29,6 @@ use crate::{ApiError, Call, EVENT_STREAM, Reply, Route, cut_off};
 const SILENCE: Duration = Duration::from_secs(10);
 /// The line by which it says so.
 const HEARTBEAT: Bytes = Bytes::from_static(b"{}\n");
-/// Topics of a request.
-const MAX_TOPICS: usize = 64;
 
 /// The endpoint of the event stream.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -61,13 +59,6 @@ struct EventLine<'a> {
     resume_index: Option<u64>,
 }
 
-/// A topic, and the key wanted of it; `*` stands for any.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct TopicFilter {
-    topic: String,
-    key: String,
-}
-
 /// `GET /v1/event/stream?topic=Job:web&index=…`
 async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let index = match call.query.raw.get("index") {
@@ -81,18 +72,18 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             })?
             .saturating_sub(1),
     };
-    let mut wanted = Vec::new();
-    for topic in call.query.raw.all("topic").take(MAX_TOPICS) {
+    let mut wanted = HashMap::<String, HashSet<String>>::new();
+    for topic in call.query.raw.all("topic") {
         let (topic, key) = topic.split_once(':').unwrap_or((topic, "*"));
         if topic.is_empty() || key.is_empty() || key.starts_with(':') {
             return Err(ApiError::bad_request(format!("Invalid key value pair for topic, topic: {topic:?}")));
         }
-        wanted.push(TopicFilter { topic: topic.to_owned(), key: key.to_owned() });
+        wanted.entry(topic.to_owned()).or_default().insert(key.to_owned());
     }
     if wanted.is_empty() {
-        wanted.push(TopicFilter { topic: "*".to_owned(), key: "*".to_owned() });
+        wanted.insert("*".to_owned(), HashSet::from(["*".to_owned()]));
     }
-    if !wanted.iter().all(|wanted| may_follow(&call, &wanted.topic)) {
+    if !wanted.keys().all(|topic| may_follow(&call, topic)) {
         // The head of the answer is sent before anything is checked, so a refusal is a stream that ends.
         return Ok(lasting(Body::empty()));
     }
@@ -247,7 +238,8 @@ impl Feed {
 struct Subscription {
     authorized: Authorized,
     namespace: String,
-    wanted: Vec<TopicFilter>,
+    /// Keys by topic; `*` stands for any of either.
+    wanted: HashMap<String, HashSet<String>>,
 }
 
 impl Subscription {
@@ -285,13 +277,12 @@ impl Subscription {
     fn is_wanted(&self, event: &Event) -> bool {
         let in_namespace =
             self.namespace == "*" || event.namespace.is_empty() || event.namespace == self.namespace;
-        let matches = |wanted: &TopicFilter| {
-            (wanted.topic == "*" || wanted.topic == event.topic)
-                && (wanted.key == "*"
-                    || wanted.key == event.key
-                    || event.filter_keys.iter().flatten().any(|key| *key == wanted.key))
+        let matches = |keys: &HashSet<String>| {
+            keys.contains("*")
+                || keys.contains(&event.key)
+                || event.filter_keys.iter().flatten().any(|key| keys.contains(key))
         };
-        in_namespace && self.wanted.iter().any(matches)
+        in_namespace && ["*", event.topic].into_iter().filter_map(|topic| self.wanted.get(topic)).any(matches)
     }
 
     fn may_see(&self, event: &Event) -> bool {

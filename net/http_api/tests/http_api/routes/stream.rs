@@ -140,3 +140,10 @@ async fn only_stale_reads_outlast_the_leader() {
         assert!(tokio::time::timeout(patience, world.get(&stale)).await.is_err(), "{stale}");
     }
 }
+
+#[tokio::test]
+async fn the_last_of_many_topics_is_followed_too() {
+    let others: Vec<_> = (0..100).map(|number| format!("topic=Job:j{number}")).collect();
+    let events = first_batch(&World::one_node(), &format!("{}&topic=Node", others.join("&"))).await;
+    assert_eq!(events[0]["Topic"], "Node");
+}
