@@ -16,6 +16,7 @@ use futures::future::BoxFuture;
 use http::{HeaderValue, header};
 use schemars::JsonSchema;
 use serde::Serialize;
+use wire::http::ERROR_KIND;
 
 use crate::answer::{AnswerAccount, Pace, ReplyBody};
 use crate::authorize::{Authorized, Capability, On, Scope};
@@ -84,8 +85,9 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         wanted.insert("*".to_owned(), HashSet::from(["*".to_owned()]));
     }
     if !wanted.keys().all(|topic| may_follow(&call, topic)) {
-        // The head of the answer is sent before anything is checked, so a refusal is a stream that ends.
-        return Ok(lasting(Body::empty()));
+        // Nomad sends the head of the answer before it checks anything, so a refusal is a stream that ends.
+        let kind = HeaderValue::from_static(ApiError::permission_denied().kind().as_str());
+        return Ok(lasting(Body::empty()).with_header(ERROR_KIND, kind));
     }
     let (events, missed) = call.backend.follow_events(index);
     // Index 0 and 1 ask for as much as there is.
@@ -121,15 +123,25 @@ fn lasting(body: Body) -> Reply {
 fn may_follow<C: Cluster>(call: &Call<C>, topic: &str) -> bool {
     let authorized = &call.authorized;
     match topic {
-        "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" => {
+        "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" | "HostVolume" | "CSIVolume" => {
             let namespace = &call.query.namespace;
             let on = if call.query.all_namespaces() { On::AnyNamespace } else { On::Namespace(namespace) };
-            authorized.allows(Capability::Namespace("read-job"), on)
+            authorized.allows(right_to_read(topic), on)
         }
         "Node" | "NodePool" => authorized.allows(Capability::NodeRead, On::Cluster),
+        "CSIPlugin" => authorized.allows(Capability::Plugin("read"), On::Cluster),
         // Rights on variables belong to paths: each event is looked at.
         "Variable" => true,
         _ => authorized.is_management(),
+    }
+}
+
+/// The right that a topic needs whose records belong to a namespace.
+fn right_to_read(topic: &str) -> Capability {
+    match topic {
+        "HostVolume" => Capability::Namespace("host-volume-read"),
+        "CSIVolume" => Capability::Namespace("csi-read-volume"),
+        _ => Capability::Namespace("read-job"),
     }
 }
 
@@ -296,8 +308,7 @@ impl Subscription {
             let on = On::Variables { namespace: event.namespace, path: &event.key };
             self.authorized.allows(Capability::Variables("read"), on)
         } else {
-            let read_job = Capability::Namespace("read-job");
-            self.authorized.allows(read_job, On::Namespace(event.namespace))
+            self.authorized.allows(right_to_read(event.topic), On::Namespace(event.namespace))
         }
     }
 }

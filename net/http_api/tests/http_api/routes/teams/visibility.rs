@@ -112,3 +112,20 @@ async fn the_stream_of_a_task_ends_with_its_job() {
     cluster.manage("DELETE /v1/job/web-alpha?namespace=alpha").await;
     assert!(timeout(Duration::from_secs(3), stream).await.is_ok());
 }
+
+#[tokio::test]
+async fn volumes_are_followed_with_the_right_to_read_them() {
+    let cluster = Cluster::new().await;
+    for (topic, right, name) in
+        [("HostVolume", "host-volume-read", "idle"), ("CSIVolume", "csi-read-volume", "marker")]
+    {
+        let rules = format!(r#"namespace "alpha" {{ capabilities = ["{right}"] }}"#);
+        let token = cluster.add_token(right, &rules).await;
+        let uri = format!("/v1/event/stream?namespace=*&topic={topic}");
+        let text = first_of(cluster.world.open_as(&token, "GET", &uri, None).await).await;
+        assert!(text.contains(&format!("{name}-alpha")) && !text.contains("bravo"), "{uri}: {text}");
+
+        let refused = cluster.world.open_as(&token, "GET", &format!("{uri}&topic=Job"), None).await;
+        assert_eq!(refused.headers()["x-nomad-error-kind"], "permission_denied");
+    }
+}
