@@ -74,6 +74,10 @@ impl<'a> Event<'a> {
     fn also(self, keys: impl Into<Vec<String>>) -> Self {
         Self { filter_keys: Some(keys.into()), ..self }
     }
+
+    fn also_if_known<const N: usize>(self, keys: Option<[&String; N]>) -> Self {
+        Self { filter_keys: keys.map(|keys| keys.into_iter().cloned().collect()), ..self }
+    }
 }
 
 impl<'a> Source<'a> {
@@ -191,6 +195,7 @@ impl<'a> Source<'a> {
         let view = volume.map(|volume| EventVolume::Host(Doc::Borrowed(volume)));
         Event::new("HostVolume", kind, id, volume.map_or("", |volume| &volume.namespace))
             .with(|payload| payload.volume = last(view, &[("ID", id)]))
+            .also_if_known(volume.map(|volume| [&volume.id, &volume.name, &volume.plugin_id]))
     }
 
     fn csi_volume(self, namespace: &'a str, id: &str) -> Event<'a> {
@@ -200,6 +205,7 @@ impl<'a> Source<'a> {
         let view = volume.map(|volume| EventVolume::Csi(redacted_csi_volume(volume)));
         Event::new("CSIVolume", kind, id, namespace)
             .with(|payload| payload.volume = last(view, &[("ID", id), ("Namespace", namespace)]))
+            .also_if_known(volume.map(|volume| [&volume.id, &volume.name, &volume.plugin_id]))
     }
 
     fn acl(self, change: &AclChange) -> Event<'a> {
@@ -216,7 +222,9 @@ impl<'a> Source<'a> {
                 let (kind, role) =
                     self.find(["ACLRoleUpserted", "ACLRoleDeleted"], |state| state.acl_role(id));
                 let view = role.map(|role| Doc::Borrowed(&**role));
-                Event::new(roles, kind, id, "").with(|payload| payload.role = last(view, &[("ID", id)]))
+                Event::new(roles, kind, id, "")
+                    .with(|payload| payload.role = last(view, &[("ID", id)]))
+                    .also_if_known(role.map(|role| [&role.name]))
             }
             AclChange::Token(accessor) => {
                 let (kind, view) = self.find(["ACLTokenUpserted", "ACLTokenDeleted"], |state| {
@@ -241,6 +249,7 @@ impl<'a> Source<'a> {
                 let view = rule.map(|rule| Doc::Borrowed(&**rule));
                 Event::new(binding_rules, kind, id, "")
                     .with(|payload| payload.binding_rule = last(view, &[("ID", id)]))
+                    .also_if_known(rule.map(|rule| [&rule.auth_method]))
             }
         }
     }

@@ -117,13 +117,13 @@ async fn what_is_deleted_of_acls_is_sent_as_it_last_was() {
         assert_eq!(world.ask_as(&root, "DELETE", &path, None).await.status, 200, "{path}");
     }
     assert_eq!(world.ask_as(&root, "DELETE", "/v1/acl/auth-method/m", None).await.status, 200);
-    for (topic, pointer, value) in [
-        ("ACLRole", "/ACLRole/Name", "r"),
-        ("ACLToken", "/ACLToken/Name", "t"),
-        ("ACLBindingRule", "/ACLBindingRule/BindName", "p"),
-        ("ACLAuthMethod", "/AuthMethod/Type", "JWT"),
+    for (topic, key, pointer, value) in [
+        ("ACLRole", "r", "/ACLRole/Name", "r"),
+        ("ACLToken", "*", "/ACLToken/Name", "t"),
+        ("ACLBindingRule", "m", "/ACLBindingRule/BindName", "p"),
+        ("ACLAuthMethod", "m", "/AuthMethod/Type", "JWT"),
     ] {
-        let path = format!("/v1/event/stream?index=1&topic={topic}");
+        let path = format!("/v1/event/stream?index=1&topic={topic}:{key}");
         let mut body = world.open_as(&root, "GET", &path, None).await.into_body();
         let deleted = async {
             loop {

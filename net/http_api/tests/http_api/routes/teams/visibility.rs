@@ -121,7 +121,8 @@ async fn volumes_are_followed_with_the_right_to_read_them() {
     {
         let rules = format!(r#"namespace "alpha" {{ capabilities = ["{right}"] }}"#);
         let token = cluster.add_token(right, &rules).await;
-        let uri = format!("/v1/event/stream?namespace=*&topic={topic}");
+        let uri =
+            format!("/v1/event/stream?namespace=*&topic={topic}:{name}-alpha&topic={topic}:{name}-bravo");
         let text = first_of(cluster.world.open_as(&token, "GET", &uri, None).await).await;
         assert!(text.contains(&format!("{name}-alpha")) && !text.contains("bravo"), "{uri}: {text}");
 
