@@ -27,6 +27,10 @@ pub enum Cause {
     Drain,
     /// Whether a node takes allocations.
     Eligibility,
+    /// What a node offers: its fingerprint, or a dynamic volume.
+    NodeRegistration,
+    /// A note on a job that leaves its specification alone: a tag, its stability, a scaling message.
+    Annotation,
     /// Something else, which the changes themselves say.
     Other,
 }
@@ -49,6 +53,11 @@ impl Cause {
             Command::SetAllocHealth { .. } => Self::Health,
             Command::SetNodeDrain { .. } => Self::Drain,
             Command::SetNodeEligibility { .. } => Self::Eligibility,
+            Command::RegisterNode { .. } | Command::Volume(_) => Self::NodeRegistration,
+            Command::TagJobVersion { .. }
+            | Command::UntagJobVersion { .. }
+            | Command::SetJobStability { .. }
+            | Command::ScaleJob { registration: None, .. } => Self::Annotation,
             _ => Self::Other,
         }
     }

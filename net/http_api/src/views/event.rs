@@ -33,6 +33,7 @@ pub(crate) struct Event<'a> {
 /// The records of an entry of the log.
 #[derive(Clone, Copy)]
 struct Source<'a> {
+    index: u64,
     /// Those that it wrote.
     state: &'a State,
     /// Those that it removed, as they last were.
@@ -42,10 +43,16 @@ struct Source<'a> {
 impl<'a> Event<'a> {
     /// The event of a change. Events of one entry are of one type, where the entry has a name for all that it did.
     pub(crate) fn of(change: &'a Change, logged: &'a LoggedEvent, lock_ids: LockIds) -> Option<Self> {
-        let event =
-            Source { state: &logged.records, removed: logged.removed.as_deref() }.event(change, lock_ids)?;
+        let index = logged.applied.index;
+        let event = Source { index, state: &logged.records, removed: logged.removed.as_deref() }
+            .event(change, lock_ids)?;
         let kind = match (logged.applied.cause, event.topic) {
-            (_, "Service") => event.kind,
+            (Cause::Annotation, _) => return None,
+            (Cause::NodeRegistration, "Node") => "NodeRegistration",
+            // Nomad stores the outcome of an evaluation apart from its plan.
+            (Cause::Plan, "Evaluation") | (Cause::NodeRegistration | Cause::Other, _) | (_, "Service") => {
+                event.kind
+            }
             (Cause::Plan, _) => "PlanResult",
             (Cause::Reports, _) => "AllocationUpdated",
             (Cause::Transitions, _) => "AllocationUpdateDesiredStatus",
@@ -57,9 +64,8 @@ impl<'a> Event<'a> {
             (Cause::Health, _) => "DeploymentAllocHealth",
             (Cause::Drain, _) => "NodeDrain",
             (Cause::Eligibility, _) => "NodeEligibility",
-            (Cause::Other, _) => event.kind,
         };
-        Some(Self { kind, index: logged.applied.index, ..event })
+        Some(Self { kind, index, ..event })
     }
 
     fn new(topic: &'static str, kind: &'static str, key: impl ToString, namespace: &'a str) -> Self {
@@ -135,7 +141,8 @@ impl<'a> Source<'a> {
     }
 
     fn job(self, key: &'a JobKey) -> Option<Event<'a>> {
-        let job = &**self.state.job(key)?;
+        // What is stored beside a job, such as an older version or a rolling restart, is no event of it.
+        let job = &**self.state.job(key).filter(|job| job.modify_index == self.index)?;
         let kind = if job.stop { "JobDeregistered" } else { "JobRegistered" };
         Some(
             Event::new("Job", kind, &key.id, &key.namespace)
@@ -145,7 +152,8 @@ impl<'a> Source<'a> {
 
     fn removed_job(self, key: &'a JobKey) -> Event<'a> {
         let job = self.removed.and_then(|removed| removed.job(key)).map(|job| Doc::Borrowed(&**job));
-        Event::new("Job", "JobDeregistered", &key.id, &key.namespace).with(|payload| {
+        // The type of garbage collection: a purge has that of its cause.
+        Event::new("Job", "JobBatchDeregistered", &key.id, &key.namespace).with(|payload| {
             payload.deleted = true;
             payload.job = last(job, &[("ID", &key.id), ("Namespace", &key.namespace)]);
         })
@@ -161,10 +169,11 @@ impl<'a> Source<'a> {
 
     fn node(self, id: NodeId) -> Option<Event<'a>> {
         let node = self.state.node(id)?;
-        let kind =
-            if node.create_index == node.modify_index { "NodeRegistration" } else { "NodeStreamEvent" };
         let view = NodeDetails::with_alloc_index(self.state, node);
-        Some(Event::new("Node", kind, id, "").with(|payload| payload.node = last(Some(view), &[])))
+        Some(
+            Event::new("Node", "NodeStreamEvent", id, "")
+                .with(|payload| payload.node = last(Some(view), &[])),
+        )
     }
 
     fn removed_node(self, id: NodeId) -> Event<'a> {
@@ -185,8 +194,10 @@ impl<'a> Source<'a> {
             Some(variable) => VariableMetadata::new(variable, lock_ids),
             None => VariableMetadata::absent(key),
         };
-        Event::new("Variable", "VariableUpdated", &key.path, &key.namespace)
-            .with(|payload| payload.variable = Some(view))
+        Event::new("Variable", "VariableUpdated", &key.path, &key.namespace).with(|payload| {
+            payload.deleted = self.state.variable(key).is_none();
+            payload.variable = Some(view);
+        })
     }
 
     fn host_volume(self, id: &str) -> Event<'a> {

@@ -5,6 +5,8 @@ use std::time::Duration;
 use http_api::Watch as _;
 use http_body_util::BodyExt;
 use serde_json::{Value, json};
+use state::Command;
+use state::apply::GcBatch;
 
 use super::populate::World;
 
@@ -146,4 +148,43 @@ async fn the_last_of_many_topics_is_followed_too() {
     let others: Vec<_> = (0..100).map(|number| format!("topic=Job:j{number}")).collect();
     let events = first_batch(&World::one_node(), &format!("{}&topic=Node", others.join("&"))).await;
     assert_eq!(events[0]["Topic"], "Node");
+}
+
+#[tokio::test]
+async fn events_have_the_types_that_nomad_gives_them() {
+    let world = World::one_node();
+    let from_now = |topic: &str| format!("topic={topic}&index={}", world.fake.snapshot().index + 1);
+    world.run_file("too-big").await;
+    let key = world.fake.snapshot().jobs().next().unwrap().key();
+    let path = format!("/v1/job/{}", key.id);
+
+    let stopped = from_now("Job");
+    assert_eq!(world.put(&format!("{path}/versions/first/tag"), &json!({ "Version": 0 })).await.status, 200);
+    assert_eq!(world.ask("DELETE", &path, None).await.status, 200);
+    world.schedule();
+    let collected = from_now("Job");
+    world.fake.apply(Command::Gc(GcBatch { jobs: vec![key], ..GcBatch::default() }));
+    world.run_file("web").await;
+    let planned = from_now("Evaluation");
+    world.schedule();
+    let registered = from_now("Node");
+    world.fake.apply(Command::RegisterNode { node: Box::new(testkit::big_node(1)), evals: Vec::new() });
+
+    for (query, expected) in [
+        (stopped, "JobDeregistered"),
+        (collected, "JobBatchDeregistered"),
+        (planned, "EvaluationUpdated"),
+        (registered, "NodeRegistration"),
+    ] {
+        assert_eq!(first_batch(&world, &query).await[0]["Type"], expected);
+    }
+}
+
+#[tokio::test]
+async fn a_deleted_variable_is_marked() {
+    let world = World::one_node();
+    assert_eq!(world.put("/v1/var/x", &json!({ "Path": "x", "Items": { "a": "1" } })).await.status, 200);
+    let index = world.ask("DELETE", "/v1/var/x", None).await.index;
+    let events = first_batch(&world, &format!("topic=Variable&index={index}")).await;
+    assert_eq!(events[0]["Payload"]["Deleted"], true);
 }
