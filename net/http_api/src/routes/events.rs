@@ -21,7 +21,7 @@ use wire::http::ERROR_KIND;
 use crate::answer::{AnswerAccount, Pace, ReplyBody};
 use crate::authorize::{Authorized, Capability, On, Scope};
 use crate::cluster::{Cluster, Events};
-use crate::query::parse_int;
+use crate::query::{Consistency, parse_int};
 use crate::route::{Filter, Method, Reach, handler};
 use crate::views::{ACL_TOPICS, Event, LockIds};
 use crate::{ApiError, Call, EVENT_STREAM, Reply, Route, cut_off};
@@ -63,7 +63,7 @@ struct EventLine<'a> {
 /// `GET /v1/event/stream?topic=Job:web&index=…`
 async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let index = match call.query.raw.get("index") {
-        None | Some("0") => 0,
+        None | Some("" | "0") => 0,
         Some(text) => text
             .parse::<u64>()
             .map_err(|_| {
@@ -89,9 +89,17 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let kind = HeaderValue::from_static(ApiError::permission_denied().kind().as_str());
         return Ok(lasting(Body::empty()).with_header(ERROR_KIND, kind));
     }
-    let (events, missed) = call.backend.follow_events(index);
-    // Index 0 and 1 ask for as much as there is.
-    let first = missed.filter(|_| index > 0).map_or(HEARTBEAT, |missed| incomplete(index, missed));
+    // Only the leader knows that an index does not exist: another server may be behind.
+    let newest = call.backend.snapshot().index;
+    let is_ahead = index > newest && call.query.consistency != Consistency::Stale;
+    let (events, missed) = call.backend.follow_events(if is_ahead { newest } else { index });
+    let first = if is_ahead {
+        let text = format!("the cluster is only at index {newest}: this stream has all later changes");
+        line(&EventLine { warning: Some(text), ..EventLine::default() })
+    } else {
+        // Index 0 and 1 ask for as much as there is.
+        missed.filter(|_| index > 0).map_or(HEARTBEAT, |missed| incomplete(index, missed))
+    };
     let (authorized, namespace) = (call.authorized.clone(), call.query.namespace.clone());
     let (backend, consistency) = (call.backend, call.query.consistency);
     let feed = Feed {

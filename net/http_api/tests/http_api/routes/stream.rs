@@ -188,3 +188,15 @@ async fn a_deleted_variable_is_marked() {
     let events = first_batch(&world, &format!("topic=Variable&index={index}")).await;
     assert_eq!(events[0]["Payload"]["Deleted"], true);
 }
+
+#[tokio::test]
+async fn an_index_from_the_future_gets_a_warning_and_what_happens_next() {
+    let world = World::one_node();
+    let mut body = world.open("/v1/event/stream?index=99999").await;
+    assert_eq!(world.put("/v1/node/pools", &json!({ "Name": "spare" })).await.status, 200);
+    for expected in ["Warning", "NodePoolUpserted"] {
+        let line = body.frame().await.unwrap().unwrap().into_data().unwrap();
+        assert!(String::from_utf8_lossy(&line).contains(expected), "{line:?}");
+    }
+    assert_eq!(first_batch(&world, "topic=Node&index=").await[0]["Topic"], "Node");
+}
