@@ -3,7 +3,8 @@
 //! Purpose: walk a document as the original walks its structures. JSON no longer says which objects are
 //! structures, whose fields exist or are a mistake, and which are maps, whose keys may be missing; the names of
 //! the fields that hold maps are therefore listed here.
-//! Limits: a map field that is missing from the list makes an absent key an error instead of a mismatch.
+//! Limits: a map field that is missing from the list makes an absent key an error instead of a mismatch. A test of
+//! `http_api` compares the list with the schemas of the records.
 
 use std::borrow::Cow;
 
@@ -12,15 +13,18 @@ use serde_json::Value;
 use super::error::EvaluateError;
 use super::syntax::Selector;
 
-/// Fields of API objects that hold maps with keys of the user's or the cluster's choice.
-const MAPS: [&str; 56] = [
+/// Fields of API objects that hold maps with keys of the user's or the cluster's choice. Some are lists in other objects.
+const MAPS: &[&str] = &[
+    "Add",
     "AllocStates",
     "AllocatedResources",
     "Allocations",
+    "Args",
     "Attributes",
     "CSIControllerPlugins",
     "CSINodePlugins",
     "CanaryMeta",
+    "ClassEligibility",
     "ClassEvaluated",
     "ClassExhausted",
     "ClassFiltered",
@@ -28,16 +32,19 @@ const MAPS: [&str; 56] = [
     "ConstraintFiltered",
     "Context",
     "Controllers",
-    "DesiredTGUpdates",
     "DeprecatedNodes",
+    "DesiredTGUpdates",
     "Details",
     "DeviceAttributes",
     "DimensionExhausted",
     "Drivers",
     "Env",
+    "EnvoyGatewayBindAddresses",
     "EscapedComputedClass",
     "FailedTGAllocs",
     "FollowupEvals",
+    "GetterHeaders",
+    "GetterOptions",
     "Header",
     "HostNetworks",
     "HostVolumes",
@@ -59,21 +66,28 @@ const MAPS: [&str; 56] = [
     "Parameters",
     "Policy",
     "QueuedAllocations",
+    "ReadAllocs",
     "Requested",
+    "ResourcesExhausted",
     "Scores",
     "Secrets",
     "Segments",
+    "Set",
     "SignedIdentities",
+    "Summary",
     "Sysctl",
     "TaggedAddresses",
+    "Tags",
+    "Target",
+    "TaskGroups",
+    "TaskLifecycles",
     "TaskResources",
     "TaskStates",
-    "Tags",
     "Tasks",
+    "Used",
+    "Volumes",
+    "WriteAllocs",
 ];
-
-/// Fields that hold a map in some objects and a list in others: a map if they are an object here.
-const MAPS_IF_OBJECT: [&str; 4] = ["TaskGroups", "Summary", "ReadAllocs", "WriteAllocs"];
 
 /// The result of a selector.
 #[derive(Debug)]
@@ -118,7 +132,7 @@ fn walk<'a>(
             Err(EvaluateError::Select(text))
         };
         let is_last = at + 1 == path.len();
-        let is_map = MAPS.contains(&container) || (value.is_object() && MAPS_IF_OBJECT.contains(&container));
+        let is_map = MAPS.contains(&container);
         value = match value {
             Value::Object(fields) => match fields.get(part) {
                 Some(found) => found,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use boon::{Compiler, SchemaIndex, Schemas};
+use http_api::filter::Filter;
 use http_api::route::{Cleaned, Route, RouteTable, clean};
 use http_api::routes;
 use regex::Regex;
@@ -76,6 +77,10 @@ fn operations() -> impl Iterator<Item = &'static Value> {
     TABLE.all_routes().flat_map(operations_of)
 }
 
+fn parameter<'a>(operation: &'a Value, name: &str) -> Option<&'a Value> {
+    operation["parameters"].as_array().unwrap().iter().find(|parameter| parameter["name"] == name)
+}
+
 fn id_of(operation: &Value) -> &str {
     operation["operationId"].as_str().unwrap()
 }
@@ -120,4 +125,24 @@ fn an_answer_of_another_shape_is_noticed() {
     let Contract { schemas, by_operation } = Contract::get();
     let fits = |answer: Value| schemas.validate(&answer, by_operation["get_allocations"]).is_ok();
     assert_eq!([json!([]), json!([{ "ID": 1 }])].map(fits), [true, false]);
+}
+
+#[test]
+fn filters_know_every_map_of_the_records_that_they_see() {
+    let (schemas, reference) = (&DOCUMENT["components"]["schemas"], Regex::new(r"schemas/(\w+)").unwrap());
+    let lists = operations().filter(|operation| parameter(operation, "filter").is_some());
+    let mut pending: Vec<&Value> = lists.filter_map(answer_schema).collect();
+    pending.extend(["Job", "Evaluation", "Allocation", "NodeDetails"].map(|name| &schemas[name]));
+    let mut seen = BTreeSet::new();
+    while let Some(schema) = pending.pop() {
+        let text = schema.to_string();
+        let names = reference.captures_iter(&text).map(|found| found[1].to_owned());
+        pending.extend(names.filter(|name| seen.insert(name.clone())).map(|name| &schemas[name]));
+
+        let fields = schema["properties"].as_object().into_iter().flatten();
+        for (name, _) in fields.filter(|(_, field)| field.get("additionalProperties").is_some()) {
+            let filter = Filter::parse(&format!("{name}.key == x")).unwrap();
+            assert!(filter.matches(&json!({ name: null })).is_ok(), "add {name} to MAPS in filter/select.rs");
+        }
+    }
 }
