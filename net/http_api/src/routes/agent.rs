@@ -57,14 +57,14 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         get("/v1/agent/self", &[Capability::AgentRead], Scope::Cluster, handler(this::<C>)),
         get("/v1/agent/conditions", &[Capability::AgentRead], Scope::Cluster, handler(conditions::<C>)),
-        get("/v1/agent/health", &[], Scope::Open, handler(health::<C>).texts(&["type"])),
+        get("/v1/agent/health", &[], Scope::Open, handler(health::<C>).lists(&["type"])),
         get("/v1/agent/servers", &[Capability::AgentRead], Scope::Cluster, handler(servers::<C>)),
         Route::of_cluster(
             Method::Write,
             "/v1/agent/servers",
             &[Capability::AgentWrite],
             Reach::Agent,
-            handler(set_servers::<C>).texts(&["address"]),
+            handler(set_servers::<C>).lists(&["address"]).requires(&["address"]),
         ),
     ]
 }

@@ -42,7 +42,8 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     let (region, leader) = (Reach::Region, Reach::Leader);
 
-    let of_storage = |list: Handler<C>| list.texts(&["plugin_id", "next_token"]).numbers(&["per_page"]);
+    let of_storage =
+        |list: Handler<C>| list.texts(&["plugin_id", "next_token"]).numbers(&["per_page"]).never_blocks();
     let register = || detached(register::<C>).takes::<Request>();
     let deregister = detached(deregister::<C>).flags(&["force"]);
     let create = detached(create::<C>).takes::<Request>();

@@ -40,7 +40,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         scope: Scope::Open,
         filter: Filter::None,
         reach: Reach::Region,
-        handler: handler(stream::<C>).texts(&["topic"]).streams::<EventLine<'_>>(),
+        handler: handler(stream::<C>)
+            .lists(&["topic"])
+            .numbers(&["index"])
+            .never_blocks()
+            .streams::<EventLine<'_>>(),
     }]
 }
 

@@ -44,6 +44,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             reach,
             handler: handler(move |call| begin::<C>(call, sessions.clone(), find))
                 .produces(FRAMES)
+                .never_blocks()
                 .texts(parameters)
                 .texts(&["task", "session"])
                 .flags(&["tty", "ws_handshake", "prompt", "screen"]),

@@ -44,7 +44,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler,
     };
     let explaining = |path, scope, handler: Handler<C>| {
-        let handler = handler.texts(&["group", "node", "next_token"]).numbers(&["per_page"]).flags(&["all"]);
+        let handler = handler
+            .texts(&["group", "node", "next_token"])
+            .numbers(&["per_page"])
+            .flags(&["all"])
+            .never_blocks();
         route(Method::Get, path, READ, scope, handler)
     };
     vec![

@@ -37,17 +37,25 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     vec![
         route(Method::Get, "/v1/client/fs/ls/:id", handler(list::<C>)),
-        route(Method::Get, "/v1/client/fs/stat/:id", handler(stat::<C>)),
-        route(Method::Get, "/v1/client/fs/cat/:id", handler(cat::<C>).produces("application/octet-stream")),
+        route(Method::Get, "/v1/client/fs/stat/:id", handler(stat::<C>).requires(&["path"])),
+        route(
+            Method::Get,
+            "/v1/client/fs/cat/:id",
+            handler(cat::<C>).requires(&["path"]).produces("application/octet-stream"),
+        ),
         route(
             Method::Get,
             "/v1/client/fs/readat/:id",
-            handler(read_at::<C>).produces("application/octet-stream").numbers(&["offset", "limit"]),
+            handler(read_at::<C>)
+                .requires(&["path"])
+                .produces("application/octet-stream")
+                .numbers(&["offset", "limit"]),
         ),
         route(
             Method::Get,
             "/v1/client/fs/stream/:id",
             handler(stream_file::<C>)
+                .requires(&["path"])
                 .streams::<FileFrame<'static>>()
                 .flags(&["follow"])
                 .numbers(&["offset"])

@@ -28,6 +28,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         &[Capability::AnyToken],
         Reach::Region,
         handler(list::<C>)
+            .never_blocks()
             .texts(&["job", "node", "alloc", "since", "until", "search", "next_token"])
             .numbers(&["per_page"])
             .flags(&["problems", "requests"]),

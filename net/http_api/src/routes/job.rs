@@ -40,7 +40,7 @@ fn reads<C: Cluster>() -> Vec<Route<C>> {
         read(
             "/v1/job/*id/submission",
             Method::Get,
-            handler(job_reads::submission::<C>).numbers(&["version"]),
+            handler(job_reads::submission::<C>).numbers(&["version"]).requires(&["version"]),
         ),
     ]
 }

@@ -49,7 +49,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Scope::Namespace,
             filter: Filter::None,
             reach: Reach::Region,
-            handler: handler(actions::<C>),
+            handler: handler(actions::<C>).never_blocks(),
         },
     ]
 }

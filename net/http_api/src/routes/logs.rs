@@ -22,6 +22,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler: handler(logs::<C>)
             .streams::<FileFrame<'static>>()
             .texts(&["task", "type", "origin", "find", "resume"])
+            .requires(&["task", "type"])
             .flags(&["follow", "until_end", "plain"])
             .numbers(&["offset"]),
     }]

@@ -29,13 +29,19 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const WRITE: &[Capability] = &[Capability::AgentWrite];
     vec![
         route(Method::Get, "/v1/agent/members", READ, Reach::Agent, handler(members::<C>)),
-        route(Method::Write, "/v1/agent/join", WRITE, Reach::Agent, handler(join::<C>).texts(&["address"])),
+        route(
+            Method::Write,
+            "/v1/agent/join",
+            WRITE,
+            Reach::Agent,
+            handler(join::<C>).lists(&["address"]).requires(&["address"]),
+        ),
         route(
             Method::Write,
             "/v1/agent/force-leave",
             WRITE,
             Reach::Leader,
-            handler(force_leave::<C>).texts(&["node"]).flags(&["prune"]),
+            handler(force_leave::<C>).texts(&["node"]).requires(&["node"]).flags(&["prune"]),
         ),
         Route {
             scope: Scope::Cluster,

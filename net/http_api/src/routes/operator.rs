@@ -52,7 +52,13 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         ),
         Route {
             scope: Scope::Open,
-            ..route(Method::Get, "/v1/operator/license", &[], Reach::Agent, handler(license::<C>))
+            ..route(
+                Method::Get,
+                "/v1/operator/license",
+                &[],
+                Reach::Agent,
+                handler(license::<C>).no_content(),
+            )
         },
         route(Method::Put, "/v1/system/gc", ALL, Reach::Leader, handler(gc::<C>)),
         route(Method::Put, "/v1/system/reconcile/summaries", ALL, Reach::Leader, handler(summaries::<C>)),

@@ -21,7 +21,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     const READ: &[Capability] = &[Capability::OperatorRead];
     const WRITE: &[Capability] = &[Capability::OperatorWrite];
     vec![
-        route(Method::Get, CONFIGURATION, READ, Reach::Region, handler(configuration::<C>)),
+        route(Method::Get, CONFIGURATION, READ, Reach::Region, handler(configuration::<C>).never_blocks()),
         route(
             Method::Put,
             CONFIGURATION,

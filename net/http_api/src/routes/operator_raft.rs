@@ -18,7 +18,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     let refused = Route::<C>::refusing;
     vec![
-        route(Method::Get, CONFIGURATION, Reach::Region, handler(configuration::<C>)),
+        route(Method::Get, CONFIGURATION, Reach::Region, handler(configuration::<C>).never_blocks()),
         refused(CONFIGURATION, handler(only_get::<C>)),
         route(Method::Delete, PEER, Reach::Leader, handler(remove::<C>).texts(&["id"])),
         refused(PEER, handler(super::operator::no_such_method::<C>)),

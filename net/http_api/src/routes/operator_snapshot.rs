@@ -32,8 +32,10 @@ const MAX_ARCHIVE: usize = 512 << 20;
 /// The endpoints that save and restore the state.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let saving = Arc::new(Mutex::new(()));
-    let save =
-        handler(move |call| save::<C>(call, Arc::clone(&saving))).produces(ARCHIVE).flags(&["without_keys"]);
+    let save = handler(move |call| save::<C>(call, Arc::clone(&saving)))
+        .produces(ARCHIVE)
+        .never_blocks()
+        .flags(&["without_keys"]);
     let restore = handler(restore::<C>).consumes(ARCHIVE).flags(&["without_keys"]);
     vec![
         Route::of_cluster(Method::Get, PATH, &[Capability::Operator("snapshot-save")], Reach::Region, save),

@@ -54,7 +54,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Reach::Agent,
             handler(of_tasks::<C>).texts(&["node_id", "job", "alloc", "since"]).flags(&["summary"]),
         ),
-        of_job("/v1/jobs/usage", Reach::Region, handler(summary::<C>).texts(&["job", "alloc", "since"])),
+        of_job(
+            "/v1/jobs/usage",
+            Reach::Region,
+            handler(summary::<C>).never_blocks().texts(&["job", "alloc", "since"]),
+        ),
     ]
 }
 

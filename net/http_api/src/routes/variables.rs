@@ -62,7 +62,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             Method::Delete,
             &[Capability::Variables("destroy")],
             Reach::Leader,
-            handler(delete::<C>).numbers(&["cas"]),
+            handler(delete::<C>).no_content().numbers(&["cas"]),
         ),
         Route::refusing("/v1/var/*path", handler(no_such_method::<C>)),
     ]

@@ -3,6 +3,7 @@
 use std::pin::Pin;
 
 use futures::TryFutureExt as _;
+use http::StatusCode;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use crate::{ApiError, Call, Json, Reply};
@@ -19,6 +20,11 @@ pub struct Handler<B: ?Sized> {
     pub(super) answer: Option<Content>,
     /// Its own query parameters, each with its type in JSON Schema.
     pub(super) parameters: Vec<(&'static str, &'static str)>,
+    pub(super) required: &'static [&'static str],
+    /// Whether it minds `index` and `wait`, if it is a read of the region's state.
+    pub(super) blocks: bool,
+    /// The status of a success.
+    pub(super) status: StatusCode,
 }
 
 /// A body.
@@ -58,6 +64,9 @@ where
         request: None,
         answer: A::SCHEMA.map(Content::Json),
         parameters: Vec::new(),
+        required: &[],
+        blocks: true,
+        status: StatusCode::OK,
     }
 }
 
@@ -104,6 +113,12 @@ impl<B: ?Sized> Handler<B> {
         self.with_parameters(names, "integer")
     }
 
+    /// Declares query parameters that may be given several times.
+    #[must_use]
+    pub fn lists(self, names: &[&'static str]) -> Self {
+        self.with_parameters(names, "array")
+    }
+
     /// Declares any other query parameters.
     #[must_use]
     pub fn texts(self, names: &[&'static str]) -> Self {
@@ -114,6 +129,24 @@ impl<B: ?Sized> Handler<B> {
     #[must_use]
     pub fn paged(self) -> Self {
         self.texts(&["prefix", "filter", "next_token"]).numbers(&["per_page"]).flags(&["reverse"])
+    }
+
+    /// Declares which of its query parameters must be given.
+    #[must_use]
+    pub fn requires(self, required: &'static [&'static str]) -> Self {
+        Self { required, ..self }
+    }
+
+    /// Declares that a read is no blocking query.
+    #[must_use]
+    pub fn never_blocks(self) -> Self {
+        Self { blocks: false, ..self }
+    }
+
+    /// Declares that a success has the status 204.
+    #[must_use]
+    pub fn no_content(self) -> Self {
+        Self { status: StatusCode::NO_CONTENT, ..self }
     }
 
     pub(crate) fn run(&self, call: Call<B>) -> HandlerFuture {

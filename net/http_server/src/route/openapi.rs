@@ -14,7 +14,8 @@ use crate::authorize::Scope;
 
 const DESCRIPTION: &str = "Nomad's HTTP API with nomadctl's additions. `nomadctl help api` explains blocking queries, pages and errors.";
 const EVERYWHERE: [(&str, &str); 2] = [("region", "string"), ("namespace", "string")];
-const ON_READS: [(&str, &str); 3] = [("index", "integer"), ("wait", "string"), ("stale", "boolean")];
+const ON_READS: [(&str, &str); 1] = [("stale", "boolean")];
+const ON_BLOCKING_READS: [(&str, &str); 2] = [("index", "integer"), ("wait", "string")];
 
 /// A field that is always in an answer may be missing from a request, so each direction has its own generator.
 struct Schemas {
@@ -93,17 +94,18 @@ impl Schemas {
         let words: Vec<&str> =
             spelled.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
 
+        let status = route.handler.status.as_str();
         let mut operation = json!({
             "operationId": format!("{method}_{}", words.join("_")),
             "tags": [words.first()],
             "parameters": parameters(route),
-            "responses": { "200": { "description": "Success" }, "default": { "$ref": "#/components/responses/Error" } },
+            "responses": { status: success_response(route), "default": { "$ref": "#/components/responses/Error" } },
         });
         if let Some(request) = route.handler.request.filter(|_| method != "get") {
             operation["requestBody"] = json!({ "content": content(request, &mut self.requests) });
         }
         if let Some(answer) = route.handler.answer {
-            operation["responses"]["200"]["content"] = content(answer, &mut self.answers);
+            operation["responses"][status]["content"] = content(answer, &mut self.answers);
         }
         operation
     }
@@ -121,13 +123,25 @@ fn parameter_name(segment: &str) -> Option<&str> {
     segment.strip_prefix([':', '*'])
 }
 
+fn blocks<B: ?Sized>(route: &Route<B>) -> bool {
+    route.reach == Reach::Region && route.method != Method::Write && route.handler.blocks
+}
+
 fn parameters<B: ?Sized>(route: &Route<B>) -> Value {
     let of_reads = ON_READS.iter().filter(|_| route.reach == Reach::Region);
+    let of_blocking = ON_BLOCKING_READS.iter().filter(|_| blocks(route));
     let mut by_name = Map::new();
-    for (name, schema_type) in route.handler.parameters.iter().chain(&EVERYWHERE).chain(of_reads) {
-        by_name
-            .entry(*name)
-            .or_insert(json!({ "name": name, "in": "query", "schema": { "type": schema_type } }));
+    for (name, schema_type) in
+        route.handler.parameters.iter().chain(&EVERYWHERE).chain(of_blocking).chain(of_reads)
+    {
+        let mut parameter = json!({ "name": name, "in": "query", "schema": { "type": schema_type } });
+        if *schema_type == "array" {
+            parameter["schema"]["items"] = json!({ "type": "string" });
+        }
+        if route.handler.required.contains(name) {
+            parameter["required"] = json!(true);
+        }
+        by_name.entry(*name).or_insert(parameter);
     }
 
     let in_path = route.path.split('/').filter_map(parameter_name);
@@ -154,6 +168,17 @@ fn content(content: Content, generator: &mut SchemaGenerator) -> Value {
             json!({ media_type: { "schema": { "type": "string", "format": "binary" } } })
         }
     }
+}
+
+fn success_response<B: ?Sized>(route: &Route<B>) -> Value {
+    let mut response = json!({ "description": "Success" });
+    if blocks(route) || matches!(route.reach, Reach::Leader | Reach::AuthoritativeRegion) {
+        response["headers"]["X-Nomad-Index"] = json!({ "schema": { "type": "integer" } });
+    }
+    if route.handler.parameters.iter().any(|(name, _)| *name == "next_token") {
+        response["headers"]["X-Nomad-NextToken"] = json!({ "schema": { "type": "string" } });
+    }
+    response
 }
 
 fn error_response() -> Value {

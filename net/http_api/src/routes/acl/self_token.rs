@@ -39,7 +39,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     );
     vec![
         own("/v1/acl/token/self", Filter::None, handler(mine::<C>)),
-        own("/v1/acl/permit", Filter::None, handler(permit::<C>)),
+        own("/v1/acl/permit", Filter::None, handler(permit::<C>).never_blocks()),
         Route { scope: Scope::Open, ..one_time },
         open(
             Method::Write,

@@ -146,3 +146,15 @@ fn filters_know_every_map_of_the_records_that_they_see() {
         }
     }
 }
+
+#[test]
+fn statuses_headers_and_parameters_are_those_of_the_handler() {
+    let get = |path: &str| &DOCUMENT["paths"][path]["get"];
+    assert!(DOCUMENT["paths"]["/v1/var/{path}"]["delete"]["responses"]["204"].is_object());
+    for header in ["X-Nomad-Index", "X-Nomad-NextToken"] {
+        assert!(get("/v1/jobs")["responses"]["200"]["headers"][header].is_object(), "{header}");
+    }
+    assert_eq!(parameter(get("/v1/event/stream"), "topic").unwrap()["schema"]["type"], "array");
+    assert_eq!(parameter(get("/v1/job/{id}/submission"), "version").unwrap()["required"], true);
+    assert_eq!(["/v1/jobs", "/v1/history"].map(|path| parameter(get(path), "wait").is_some()), [true, false]);
+}
