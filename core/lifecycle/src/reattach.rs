@@ -85,9 +85,7 @@ pub fn reattach(
             if !was_running {
                 machine.record(now, TaskEventKind::Started);
             }
-            let actions =
-                if machine.state().awaits_restart() { machine.resume_restart(now) } else { Vec::new() };
-            (machine, actions)
+            (machine, Vec::new())
         }
         TaskRecovery::Lost { message, .. } => lost(now, with(RunState::Pending), message),
         TaskRecovery::NoHandle if was_running => {

@@ -97,6 +97,7 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
+        machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
         (machine, actions)
     }
@@ -253,25 +254,6 @@ impl AllocMachine {
         }
     }
 
-    pub(super) fn restart(
-        &mut self,
-        now: Now,
-        task: Option<&Name>,
-        revive: bool,
-        reason: &Name,
-        actions: &mut Vec<Action>,
-    ) {
-        let names: Vec<Name> = self
-            .tasks
-            .iter()
-            .map(|machine| machine.rules().name.clone())
-            .filter(|name| task.is_none_or(|task| task == name))
-            .collect();
-        for name in names {
-            self.tell_task(now, &name, task::Event::Restart { revive, reason: reason.clone() }, actions);
-        }
-    }
-
     /// Brings the allocation as far as it can go now, and says so.
     fn advance(&mut self, now: Now, actions: &mut Vec<Action>) {
         if self.stop_after().is_some_and(|at| at <= now.uptime) {
@@ -281,6 +263,7 @@ impl AllocMachine {
         if self.stage == Stage::Running || self.stop.is_some() {
             self.stop_tasks(now, actions);
         }
+        self.release_next_rank(now, actions);
         if self.stage == Stage::Running {
             match self.pause {
                 Some(pause) => self.pause_tasks(now, pause, actions),
@@ -320,6 +303,9 @@ impl AllocMachine {
     }
 
     fn start_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
+        if self.tasks.iter().any(TaskMachine::is_leaving) {
+            return;
+        }
         let stopping = self.stop_cause().is_some();
         let lacks_proxy = self
             .tasks

@@ -18,6 +18,7 @@ mod event;
 mod machine;
 mod offering;
 mod pausing;
+mod restarting;
 mod rolling;
 mod rules;
 mod stopping;

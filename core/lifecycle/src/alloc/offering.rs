@@ -82,6 +82,7 @@ impl AllocMachine {
         if track.note(now.uptime, started, restart.as_ref(), outcome) {
             let reason =
                 Name::from(format!("{}: check {:?} unhealthy", model::TaskEventKind::FAILED_CHECK, &*name));
+            self.order_restart(|task| task.is_serving() && tasks.contains(&task.rules().name), actions);
             for task in tasks {
                 self.tell_task(now, &task, task::Event::Unhealthy { reason: reason.clone() }, actions);
             }

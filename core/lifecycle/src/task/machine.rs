@@ -21,6 +21,8 @@ enum Stage {
     Delaying {
         until: Uptime,
     },
+    /// It runs on until the tasks that stop before it have ended.
+    Queued,
     Stopping(Stop),
     BackingOff {
         until: Uptime,
@@ -49,6 +51,8 @@ pub struct TaskMachine {
     fetched: bool,
     /// Instead of starting again it goes back to waiting.
     paused: bool,
+    /// It restarts together with others, and its allocation says when it is signalled.
+    in_order: bool,
     started: Option<Uptime>,
 }
 
@@ -81,6 +85,7 @@ impl TaskMachine {
             withdrawn: false,
             fetched,
             paused: false,
+            in_order: false,
             started: None,
         }
     }
@@ -166,7 +171,12 @@ impl TaskMachine {
         match self.stage {
             Stage::Delaying { until } | Stage::BackingOff { until } => Some(until),
             Stage::Stopping(ref stop) => stop.wake_at(),
-            Stage::Waiting | Stage::Preparing(_) | Stage::Starting | Stage::Running | Stage::Dead => None,
+            Stage::Waiting
+            | Stage::Preparing(_)
+            | Stage::Starting
+            | Stage::Running
+            | Stage::Queued
+            | Stage::Dead => None,
         }
     }
 
@@ -227,7 +237,7 @@ impl TaskMachine {
         if self.stage != Stage::Waiting || self.stopping {
             return Vec::new();
         }
-        self.paused = false;
+        (self.paused, self.in_order) = (false, false);
         // One that ran under an earlier agent has its directory.
         if self.state.started_at.is_never() {
             self.record(now, TaskEventKind::Setup { message: Name::from("Building Task Directory") });
@@ -274,7 +284,8 @@ impl TaskMachine {
     }
 
     fn exited(&mut self, now: Now, exit: Exit) -> Vec<Action> {
-        if !matches!(self.stage, Stage::Running | Stage::Delaying { .. } | Stage::Stopping(_)) {
+        if !matches!(self.stage, Stage::Running | Stage::Delaying { .. } | Stage::Queued | Stage::Stopping(_))
+        {
             return Vec::new();
         }
         // A kill can make the driver lose track of a task that survives it.
@@ -285,7 +296,7 @@ impl TaskMachine {
         let ended = if exit.is_success() && !unhealthy { Ended::Success } else { Ended::Failure };
         // Work that has finished before the signal of a pause was not interrupted.
         let is_done = ended == Ended::Success && self.rules.runs_to_end;
-        if is_done && self.paused && matches!(self.stage, Stage::Delaying { .. }) {
+        if is_done && self.paused && !self.in_order && matches!(self.stage, Stage::Delaying { .. }) {
             self.restarting = false;
         }
         self.record(
@@ -364,7 +375,7 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
-            Stage::Running | Stage::Delaying { .. } => self.send_stop(now),
+            Stage::Running | Stage::Delaying { .. } | Stage::Queued => self.send_stop(now),
             // The result of what goes on is awaited: then it ends.
             Stage::Preparing(_) => vec![Action::Interrupt],
             Stage::Starting | Stage::Stopping(_) | Stage::Dead => Vec::new(),
@@ -394,7 +405,7 @@ impl TaskMachine {
         self.withdrawn = true;
         let until = now.uptime + delay;
         if until <= now.uptime {
-            return self.send_stop(now);
+            return self.end_delay(now);
         }
 
         if self.rules.shutdown_delay > Nanos::ZERO {
@@ -448,7 +459,7 @@ impl TaskMachine {
 
     fn tick(&mut self, now: Now) -> Vec<Action> {
         match self.stage {
-            Stage::Delaying { until } if until <= now.uptime => self.send_stop(now),
+            Stage::Delaying { until } if until <= now.uptime => self.end_delay(now),
             Stage::BackingOff { until } if until <= now.uptime => self.prepare(now, None),
             Stage::Stopping(ref mut stop) => Vec::from_iter(stop.tick(now.uptime, &self.rules)),
             Stage::Waiting
@@ -456,6 +467,7 @@ impl TaskMachine {
             | Stage::Starting
             | Stage::Running
             | Stage::Delaying { .. }
+            | Stage::Queued
             | Stage::BackingOff { .. }
             | Stage::Dead => Vec::new(),
         }

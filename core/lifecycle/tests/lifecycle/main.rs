@@ -12,6 +12,7 @@ mod reattach;
 mod reconcile;
 mod restart;
 mod restart_delays;
+mod restart_order;
 mod rolling_restart;
 mod script;
 mod stops;

@@ -116,6 +116,26 @@ pub(crate) fn check_events_taken_over(job: &Arc<Job>, task: &str, script: &str, 
     expected.assert_eq(&taken_over(job, script).events(task));
 }
 
+/// Plays a script, then returns when a `later` one has tasks signalled and prepared.
+pub(crate) fn steps_after(job: &Arc<Job>, offers: Vec<Offer>, script: &str, later: &str) -> String {
+    let (machine, actions) = AllocMachine::new(BEGIN, rules_with(job, offers));
+    let mut run = Run::new(machine, &actions);
+    run.advance(script);
+    run.out.clear();
+
+    let (mut time, mut steps) = ("", Vec::new());
+    let shown = run.play(later);
+    for line in shown.lines() {
+        let (first, rest) = line.split_once(' ').expect("a time or an indent");
+        if !first.is_empty() {
+            time = first;
+        } else if rest.ends_with(": prepare") || rest.contains(": stop") {
+            steps.push(format!("{time} {}", rest.trim()));
+        }
+    }
+    steps.join("\n")
+}
+
 fn taken_over(job: &Arc<Job>, script: &str) -> Run {
     let (machine, actions) = AllocMachine::new(BEGIN, rules(job));
     let mut run = Run::new(machine, &actions);
@@ -271,6 +291,7 @@ fn parse_event(words: &str) -> Event {
         "network lost" => return Event::Pause(Pause::NetworkLost),
         "forget" => return Event::Forget,
         "restart" => return Event::Restart { task: None, revive: false, reason: Name::from("asked for") },
+        "restart all" => return Event::Restart { task: None, revive: true, reason: Name::from("all") },
         "turn" => return Event::RollingRestart { request: 1 },
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(true),

@@ -34,6 +34,7 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. }
+            | Stage::Queued
             | Stage::Stopping(_)
             | Stage::Waiting
             | Stage::Preparing(_)
@@ -80,8 +81,35 @@ impl TaskMachine {
         (!was_paused && matches!(self.stage, Stage::Preparing(_))).then_some(Action::Interrupt)
     }
 
+    /// Leaves it to the allocation when the coming restart signals it and when it starts again.
+    pub(crate) fn keep_order(&mut self) -> Option<Action> {
+        self.in_order = true;
+        self.hold_back()
+    }
+
+    /// Whether a restart in order has yet to end its old process.
+    pub(crate) const fn is_leaving(&self) -> bool {
+        self.in_order && self.has_process()
+    }
+
+    pub(super) fn end_delay(&mut self, now: Now) -> Vec<Action> {
+        if self.in_order && !self.stopping {
+            self.stage = Stage::Queued;
+            return Vec::new();
+        }
+        self.send_stop(now)
+    }
+
+    /// Signals it if it only waits for other tasks.
+    pub(crate) fn release(&mut self, now: Now) -> Vec<Action> {
+        if self.stage == Stage::Queued { self.send_stop(now) } else { Vec::new() }
+    }
+
     /// Whether it runs, or its driver is starting it.
     const fn has_process(&self) -> bool {
-        matches!(self.stage, Stage::Starting | Stage::Running | Stage::Delaying { .. } | Stage::Stopping(_))
+        matches!(
+            self.stage,
+            Stage::Starting | Stage::Running | Stage::Delaying { .. } | Stage::Queued | Stage::Stopping(_)
+        )
     }
 }

@@ -1,0 +1,74 @@
+//! The order of tasks that restart together.
+
+use std::sync::Arc;
+
+use expect_test::expect;
+use lifecycle::offer::CheckRestartRules;
+use model::{Job, Name, Nanos};
+
+use crate::offers::{offer, up};
+use crate::script::{check_taken_over, hook, steps_after, task, with_tasks};
+
+const RUNNING: &str = "0s prepared
+    0s init prepared
+    0s init started
+    0s init exit 0
+    0s side prepared
+    0s side started
+    0s web prepared
+    0s web started";
+
+fn job() -> Arc<Job> {
+    let tasks = vec![hook("init", "prestart", false), hook("side", "prestart", true), task("web")];
+    with_tasks(testkit::job("web"), tasks)
+}
+
+#[test]
+fn a_prestart_task_runs_again_between_the_old_main_task_and_the_new() {
+    let script = "20s restart all
+        22s web exit 0
+        23s side exit 0
+        24s side prepared
+        24s side started
+        24s init prepared
+        24s init started
+        26s init exit 0";
+    expect![[r"
+        20s web: stop by SIGINT within 5s
+        22s side: stop by SIGINT within 5s
+        23s init: prepare
+        23s side: prepare
+        26s web: prepare"]]
+    .assert_eq(&steps_after(&job(), Vec::new(), RUNNING, script));
+}
+
+#[test]
+fn a_sidecar_outlasts_the_main_task_whatever_restarts_them() {
+    for cause in ["restart", "turn", "up fails", "restart\n21s stop", "restart\n21s shutdown"] {
+        let tasks = vec![Name::from("side"), Name::from("web")];
+        let rules = CheckRestartRules { limit: 1, grace: Nanos::ZERO, ignore_warnings: false, tasks };
+        let offers = vec![offer(None, "group", vec![up(Some(rules))])];
+
+        let steps = steps_after(&job(), offers, RUNNING, &format!("20s {cause}\n22s web exit 0"));
+        assert_eq!(steps, "20s web: stop by SIGINT within 5s\n22s side: stop by SIGINT within 5s", "{cause}");
+    }
+}
+
+#[test]
+fn the_next_agent_keeps_the_order() {
+    check_taken_over(
+        &job(),
+        &format!("{RUNNING}\n20s restart"),
+        "22s web exit 0",
+        expect![[r"
+            0s begin
+                init: destroy
+                web: stop by SIGINT within 5s
+                report running (Tasks are running) init=dead side=running web=running
+            22s web exit 0
+                web: destroy
+                side: stop by SIGINT within 5s
+                report running (Tasks are running) init=dead side=running web=pending
+        "]],
+    );
+}
