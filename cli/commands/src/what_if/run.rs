@@ -15,7 +15,7 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     ask: AskArgs,
 
-    /// Reject variable files that set variables which the job does not declare
+    /// Reject -var flags and variable files that set variables which the job does not declare
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     hcl2_strict: bool,
 

@@ -11,7 +11,7 @@ pub struct JobFileArgs {
     #[arg(long = "json", id = "json_input")]
     pub json: bool,
 
-    /// Reject variable files that set variables which the job does not declare
+    /// Reject -var flags and variable files that set variables which the job does not declare
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     pub hcl2_strict: bool,
 

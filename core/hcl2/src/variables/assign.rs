@@ -80,7 +80,7 @@ pub fn assign_variables(
             let nearest = nearest_name(name, declared.keys().map(AsRef::as_ref));
             let finding = Diagnostic::global("Undefined -var variable", detail);
             let finding = finding.help(format!("variable \"{name}\" {{}}")).nearest(nearest);
-            evaluator.report.add(finding);
+            evaluator.report.add(if texts.inputs.strict { finding } else { finding.warning() });
         }
     }
     assigner.found

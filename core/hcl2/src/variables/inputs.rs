@@ -15,7 +15,7 @@ pub struct Inputs {
     pub var_files: Vec<Source>,
     /// `name` and `value` of each `NOMAD_VAR_name` of the environment; undeclared names are ignored.
     pub env_vars: Vec<(String, String)>,
-    /// Whether a name in a variables file that the job does not declare is an error and not a warning.
+    /// Whether a name in a flag or variables file that the job does not declare is an error and not a warning.
     pub strict: bool,
     /// Whether flags and files are meant for several jobs, so that names which this one does not declare are ignored.
     pub shared: bool,

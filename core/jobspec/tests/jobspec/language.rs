@@ -180,6 +180,15 @@ fn the_json_of_the_api_is_read_bare_or_wrapped() {
 }
 
 #[test]
+fn an_undeclared_flag_is_only_a_warning_unless_parsing_is_strict() {
+    for (strict, warnings) in [(true, None), (false, Some(1))] {
+        let inputs = Inputs { vars: vec![("flag".to_owned(), "1".to_owned())], strict, ..Inputs::default() };
+        let parsed = parse(hcl(example(ExampleKind::Short)), &inputs, None, Limits::default());
+        assert_eq!(parsed.ok().map(|parsed| parsed.warnings.len()), warnings);
+    }
+}
+
+#[test]
 fn shared_variables_need_not_be_declared() {
     for shared in [false, true] {
         let vars = vec![("flag".to_owned(), "1".to_owned())];
