@@ -11,7 +11,7 @@ use gotmpl::parse::{ActionNode, CommandNode, Expr, ListNode, Node, Number, PipeN
 use gotmpl::{TemplateError, Value};
 
 use crate::records::Shape;
-use crate::sprig::{Arguments, Function};
+use crate::sprig::{Arguments, Function, json_method};
 use crate::template::World;
 
 // Functions that no template can name.
@@ -184,6 +184,11 @@ fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Va
     }
     if let Some(scalar) = world.scalars.get(value)
         && let Some(result) = scalar.call(&Arguments { world, name, values: args })?
+    {
+        return Ok(result);
+    }
+    if world.is_command
+        && let Some(result) = json_method(value, &Arguments { world, name, values: args })?
     {
         return Ok(result);
     }

@@ -101,7 +101,7 @@ pub(crate) struct World {
     pub(crate) scalars: Scalars,
     pub(crate) builtins: Builtins,
     /// Whether this formats the output of a command, where fields may be null or unknown.
-    is_command: bool,
+    pub(crate) is_command: bool,
     pub(crate) destination: String,
     secret_variables: Arc<BTreeSet<String>>,
     /// Whether one of them was read.

@@ -71,6 +71,34 @@ pub(crate) fn time_method(time: &Zoned, of: &Arguments<'_>) -> gotmpl::Result<Op
     }))
 }
 
+/// Calls a method of a time or duration in the API's JSON, where they are plain strings and numbers.
+pub(crate) fn json_method(value: &Value, of: &Arguments<'_>) -> gotmpl::Result<Option<Value>> {
+    match value {
+        Value::String(text) => match text.parse::<Timestamp>() {
+            Ok(instant) => time_method(&instant.to_zoned(TimeZone::UTC), of),
+            Err(_) => Ok(None),
+        },
+        Value::Int(_) | Value::Uint(_) => Ok(duration_method(int_of(value), of.name)),
+        // A time that has not come yet is null.
+        Value::Nil if of.name == "IsZero" => Ok(Some(Value::Bool(true))),
+        _ => Ok(None),
+    }
+}
+
+fn duration_method(nanos: i64, name: &str) -> Option<Value> {
+    let in_seconds = SignedDuration::from_nanos(nanos).as_secs_f64();
+    Some(match name {
+        "String" => Value::String(Nanos(nanos).to_string().into()),
+        "Hours" => Value::Float(in_seconds / 3_600.0),
+        "Minutes" => Value::Float(in_seconds / 60.0),
+        "Seconds" => Value::Float(in_seconds),
+        "Milliseconds" => Value::Int(nanos / 1_000_000),
+        "Microseconds" => Value::Int(nanos / 1_000),
+        "Nanoseconds" => Value::Int(nanos),
+        _ => return None,
+    })
+}
+
 /// As in Go, a day that the month lacks spills into the next.
 fn add_date(time: &Zoned, [years, months, days]: [i64; 3]) -> Result<Zoned, jiff::Error> {
     time.first_of_month()?

@@ -28,7 +28,7 @@ use crate::template::World;
 use arguments::text_of;
 pub(super) use arguments::{Arguments, Function, float_of, int_of};
 pub(super) use convert::{base64_decode, escape_html, go_type, json};
-pub(super) use dates::time_method;
+pub(super) use dates::{json_method, time_method};
 pub(super) use maps::{Conflict, merge};
 pub(super) use versions::version_method;
 

@@ -146,3 +146,12 @@ fn a_generated_authority_signs_certificates() {
         );
     }
 }
+
+#[test]
+fn times_and_durations_of_the_api_have_their_methods() {
+    let data =
+        serde_json::json!({ "Start": "2001-09-09T01:46:40.5Z", "End": null, "Delay": 90_000_000_000_i64 });
+    let template =
+        "{{.Start.Unix}} {{.Start.Format `2006`}} {{.End.IsZero}} {{.Delay.String}} {{.Delay.Minutes}}";
+    assert_eq!(render_template(template, &data).unwrap(), "1000000000 2001 true 1m30s 1.5");
+}
