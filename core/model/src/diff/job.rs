@@ -43,7 +43,7 @@ fn groups(old: Option<&Job>, new: Option<&Job>, annotations: Option<&PlanAnnotat
     let side = |job: Option<&Job>| -> BTreeMap<String, TaskGroup> {
         job.into_iter()
             .flat_map(|job| &job.task_groups)
-            .map(|group| (group.name.clone(), group.clone()))
+            .map(|group| (group.name.clone(), without_indexes(group)))
             .collect()
     };
     let (old, new) = (side(old), side(new));
@@ -62,6 +62,16 @@ fn groups(old: Option<&Job>, new: Option<&Job>, annotations: Option<&PlanAnnotat
             diff
         })
         .collect()
+}
+
+/// Scaling policies get their indexes when they are stored, so a planned job lacks them.
+fn without_indexes(group: &TaskGroup) -> TaskGroup {
+    let mut group = group.clone();
+    let of_tasks = group.tasks.iter_mut().flat_map(|task| &mut task.scaling_policies);
+    for policy in group.scaling.iter_mut().chain(of_tasks) {
+        (policy.create_index, policy.modify_index) = (0, 0);
+    }
+    group
 }
 
 fn group(name: &str, old: Option<&TaskGroup>, new: Option<&TaskGroup>) -> GroupDiff {

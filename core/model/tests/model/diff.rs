@@ -173,6 +173,17 @@ fn a_full_job_does_not_differ_from_itself() {
 }
 
 #[test]
+fn the_indexes_of_scaling_policies_are_no_edit() {
+    let planned = job(&full(Job::fields()));
+    let mut stored = planned.clone();
+    for policy in stored.scaling_policies_mut() {
+        (policy.create_index, policy.modify_index) = (70, 80);
+    }
+    assert_ne!(stored, planned);
+    assert_eq!(job_diff(Some(&stored), Some(&planned), None).change, DiffType::None);
+}
+
+#[test]
 fn every_changed_field_is_named() {
     let json = full(Job::fields());
     let before = job(&json);
