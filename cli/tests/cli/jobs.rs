@@ -175,6 +175,10 @@ fn versions_are_named() {
     assert_eq!((ran.code, ran.out.as_str()), (0, "Job version 7 tagged with name \"last\"\n"));
     let ran = run(&["job", "tag", "unset", "-address", &agent.address, "-name=last", "quick"]);
     assert_eq!((ran.code, ran.out.as_str()), (0, "Tag \"last\" removed from job \"quick\"\n"));
+    for verb in ["apply", "unset"] {
+        let ran = run(&["job", "tag", verb, "-address", &agent.address, "-name=release/1", "quick"]);
+        assert_eq!((ran.code, ran.err.as_str()), (1, "The name of a tag cannot contain a slash\n"));
+    }
     let ran = run(&["job", "tag", "apply", "quick"]);
     assert_eq!((ran.code, ran.err.as_str()), (1, "A name is required: give it with -name\n"));
 }

@@ -35,9 +35,7 @@ pub(crate) struct ApplyArgs {
 
 impl ApplyArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let Some(name) = self.name.as_deref().filter(|name| !name.is_empty()) else {
-            return Err(CommandError::usage("A name is required: give it with -name"));
-        };
+        let name = super::tag_name(self.name.as_deref())?;
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
         let client = in_namespace(&client, &job);

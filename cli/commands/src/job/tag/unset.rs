@@ -24,9 +24,7 @@ pub(crate) struct UnsetArgs {
 
 impl UnsetArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let Some(name) = self.name.as_deref().filter(|name| !name.is_empty()) else {
-            return Err(CommandError::usage("A name is required: give it with -name"));
-        };
+        let name = super::tag_name(self.name.as_deref())?;
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
         let asked = in_namespace(&client, &job).jobs().untag(&job.id, name).await;
