@@ -21,6 +21,9 @@ pub enum LaunchError {
     /// The job has no schedule.
     #[error("can't force launch non-periodic job")]
     NotPeriodic,
+    /// The schedule applies only to the jobs that are dispatched from it.
+    #[error("can't force launch a parameterized job: dispatch it, then force the dispatched job")]
+    NotDispatched,
     /// The job is stopped, or its schedule is disabled.
     #[error(
         "force launch for job {:?} failed: can't force run non-tracked job {:?} ({})", &*.0.id, &*.0.id, .0.namespace
@@ -114,8 +117,11 @@ pub fn force_launch(
     eval: EvalId,
 ) -> Result<(JobKey, Command), RequestError> {
     let job = state.job(key).ok_or_else(|| RequestError::JobNotFound(key.clone()))?;
-    if !job.is_periodic() || job.is_parameterized() {
+    if !job.is_periodic() {
         return Err(LaunchError::NotPeriodic.into());
+    }
+    if job.is_parameterized() {
+        return Err(LaunchError::NotDispatched.into());
     }
     if !launches(job) {
         return Err(LaunchError::NotTracked(key.clone()).into());

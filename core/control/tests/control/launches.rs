@@ -165,6 +165,15 @@ fn a_launch_can_be_forced_at_any_time() {
     assert_eq!(refused.to_string(), text);
 }
 
+#[test]
+fn a_parameterized_job_has_to_be_dispatched_before_it_is_forced() {
+    let mut cluster = Cluster::new(0);
+    let job = Job { parameterized: Some(Parameterized::default()), ..periodic("report", "0 0 1 1 *", false) };
+    let key = register(&mut cluster, job);
+    let refused = request::force_launch(&cluster.state, cluster.now, &key, EvalId(9)).unwrap_err();
+    assert!(refused.to_string().contains("dispatch it"), "{refused}");
+}
+
 fn dispatch(key: &JobKey) -> DispatchJob {
     DispatchJob {
         key: key.clone(),

@@ -87,6 +87,7 @@ fn launch_kind(error: &LaunchError) -> ErrorKind {
         LaunchError::NotTracked(..) | LaunchError::Stopped(..) => ErrorKind::Conflict,
         LaunchError::TooOften(..) => ErrorKind::Unavailable,
         LaunchError::NotPeriodic
+        | LaunchError::NotDispatched
         | LaunchError::NotParameterized(..)
         | LaunchError::PayloadTooLong { .. }
         | LaunchError::PayloadRequired
