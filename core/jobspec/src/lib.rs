@@ -12,6 +12,7 @@
 
 mod decode;
 mod example;
+mod ignored;
 mod parse;
 mod write;
 

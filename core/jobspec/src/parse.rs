@@ -19,6 +19,7 @@ use hcl2::variables::{
 use model::JobDraft;
 
 use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, split_file};
+use crate::ignored::ignored_settings;
 
 /// An accepted job file.
 #[derive(Clone, Debug)]
@@ -202,11 +203,12 @@ fn sentence(text: &str) -> String {
 }
 
 impl Parsed {
-    /// Returns the warnings, each on one line.
+    /// Returns the warnings about the text and about ignored settings, each on one line.
     pub fn warning_lines(&self) -> impl Iterator<Item = String> {
         self.warnings
             .iter()
             .filter(|item| item.severity == Severity::Warning)
             .map(|item| item.to_one_line(&self.sources))
+            .chain(ignored_settings(&self.job))
     }
 }

@@ -245,3 +245,30 @@ fn a_warning_says_that_an_argument_has_no_effect() {
         ["web.nomad.hcl:4,5-11: Argument without effect; \"is_set\" has no effect as an argument here."]
     );
 }
+
+#[test]
+fn settings_that_servers_ignore_draw_a_warning() {
+    let never = "reschedule { attempts = 0 }";
+    for (job, group, wanted) in [
+        ("", never, Some("unlimited = false")),
+        (never, "", Some("unlimited = false")),
+        (never, "reschedule { unlimited = false }", None),
+        ("type = \"batch\"", never, None),
+        ("", "volume \"v\" { source = \"v\" }", Some("host or csi")),
+        ("", "volume \"v\" { type = \"hots\" }", Some("host or csi")),
+        ("", "volume \"v\" { type = \"host\" }", None),
+        ("", "task \"t\" {\nlogs { enabled = false }\n}", Some("logs.disabled")),
+        ("", "service {\ncheck { address_mode = \"hots\" }\n}", Some("address_mode \"hots\"")),
+        ("", "service {\ncheck { on_update = \"never\" }\n}", Some("on_update \"never\"")),
+        ("", "service {\ncheck { on_update = \"ignore\" }\n}", None),
+    ] {
+        let text = format!("job \"j\" {{\n{job}\ngroup \"g\" {{\n{group}\n}}\n}}\n");
+        let source = Source { file_name: "j.hcl".to_owned(), text, format: Format::Hcl };
+        let parsed = parse(source, &Inputs::default(), None, Limits::default()).expect("accepted");
+        let warnings: String = parsed.warning_lines().collect();
+        assert!(
+            wanted.map_or(warnings.is_empty(), |end| warnings.ends_with(end)),
+            "{job} {group}: {warnings}"
+        );
+    }
+}
