@@ -1,6 +1,8 @@
 //! Blocks that a job or a group gives to all of its tasks: `vault` and `secret`.
 //!
-//! Limits: keeps Nomad's results exactly, its quirk with secrets of groups included.
+//! Limits: the closest `vault`, and the closest `secret` of each name, wins as a whole.
+
+use std::collections::BTreeSet;
 
 use model::{SecretBlockDraft, TaskDraft, TaskGroupDraft, VaultDraft};
 
@@ -14,24 +16,22 @@ pub(super) struct Pushed {
 pub(super) fn push_group(pushed: &Pushed, group: &mut TaskGroupDraft) {
     for task in group.tasks.iter_mut().flatten() {
         push_vault(pushed, task);
-        if let Some(secrets) = &pushed.secrets {
-            match &mut task.secrets {
-                // Nomad repeats the task's own secrets here instead of adding the group's.
-                Some(own) => own.extend_from_within(..),
-                None => task.secrets = Some(secrets.clone()),
-            }
-        }
+        push_secrets(pushed, task);
     }
 }
 
 /// Gives a job's blocks to all tasks of its groups.
 pub(super) fn push_job(pushed: &Pushed, groups: &mut [TaskGroupDraft]) {
-    for task in groups.iter_mut().flat_map(|group| group.tasks.iter_mut().flatten()) {
-        push_vault(pushed, task);
-        if let Some(secrets) = &pushed.secrets {
-            task.secrets.get_or_insert_default().extend(secrets.iter().cloned());
-        }
+    for group in groups {
+        push_group(pushed, group);
     }
+}
+
+fn push_secrets(pushed: &Pushed, task: &mut TaskDraft) {
+    let Some(secrets) = &pushed.secrets else { return };
+    let own = task.secrets.get_or_insert_default();
+    let taken: BTreeSet<_> = own.iter().map(|secret| secret.name.clone()).collect();
+    own.extend(secrets.iter().filter(|secret| !taken.contains(&secret.name)).cloned());
 }
 
 fn push_vault(pushed: &Pushed, task: &mut TaskDraft) {

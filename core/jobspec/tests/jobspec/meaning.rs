@@ -211,3 +211,21 @@ fn what_is_not_said_is_empty_or_null_as_clients_know_it() {
         /Services/0/Connect/SidecarTask/LogConfig {"MaxFiles":10,"MaxFileSizeMB":10,"Enabled":null,"Disabled":false}
     "#]].assert_eq(&out);
 }
+
+#[test]
+fn a_task_gets_the_closest_secret_of_each_name() {
+    let secrets = |path: &str, names: [&str; 2]| {
+        names
+            .map(|name| format!("secret \"{name}\" {{\nprovider = \"nomad\"\npath = \"{path}\"\n}}\n"))
+            .concat()
+    };
+    let job = admitted(
+        "service",
+        &secrets("job", ["c", "d"]),
+        &secrets("group", ["b", "c"]),
+        &secrets("task", ["a", "b"]),
+    );
+    let found = job.task_groups[0].tasks[0].secrets.iter();
+    let found: Vec<String> = found.map(|secret| format!("{}={}", secret.name, secret.path)).collect();
+    assert_eq!(found, ["a=task", "b=task", "c=group", "d=job"]);
+}

@@ -70,10 +70,13 @@ const LONE_TASK: FieldDef =
     shorthand::<Vec<Task>>("task", "Short for a group of the same name with only this task.");
 const VAULT: FieldDef =
     shorthand::<Vault>("vault", "The `vault` block of every task that has no closer one.");
-const JOB_SECRET: FieldDef = shorthand::<Vec<SecretBlock>>("secret", "A secret for every task of the job.");
+const JOB_SECRET: FieldDef = shorthand::<Vec<SecretBlock>>(
+    "secret",
+    "A secret for every task of the job that has no closer one of that name.",
+);
 const GROUP_SECRET: FieldDef = shorthand::<Vec<SecretBlock>>(
     "secret",
-    "A secret for every task of the group; the tasks can then have none of their own.",
+    "A secret for every task of the group that has none of that name.",
 );
 
 const VERSION: FieldDef = shorthand::<String>(
