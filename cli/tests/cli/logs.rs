@@ -65,6 +65,20 @@ fn a_crashed_group_is_found_beside_a_running_one() {
 }
 
 #[test]
+fn a_job_is_found_by_a_prefix() {
+    let running = alloc(1, "api", "running");
+    let agent = Agent::start(&[
+        ("GET /v1/jobs", 200, r#"[{"ID":"apple"}]"#),
+        ("GET /v1/job/apple/allocations", 200, &json!([running]).to_string()),
+        ("GET /v1/allocation/a1", 200, &running.to_string()),
+        ("GET /v1/client/fs/logs/a1", 200, "ready\n"),
+    ]);
+
+    assert_eq!(logs(&agent, &[]), "ready\n");
+    assert_eq!(logs(&agent, &["-all"]), "a1 api | ready\n");
+}
+
+#[test]
 fn a_job_is_followed_across_replacements_until_it_ends() {
     let job = json!({ "Status": "running", "TaskGroups": [{ "Name": "api", "Count": 1, "Tasks": [{ "Name": "api" }] }] });
     let agent = Agent::start(&[

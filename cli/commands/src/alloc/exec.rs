@@ -31,7 +31,7 @@ pub(crate) struct ExecArgs {
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Allocation ID or ID prefix; with -job, a job ID
+    /// Allocation ID or ID prefix; with -job, a job ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 

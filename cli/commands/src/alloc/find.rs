@@ -7,6 +7,7 @@ use frontend::format::Length;
 use frontend::{CommandError, ErrorKind};
 
 use crate::id_prefix::{IdPrefix, is_hexadecimal};
+use crate::job::{find_job, in_namespace};
 use crate::show;
 
 /// The allocations that match the prefix of an id.
@@ -67,7 +68,8 @@ pub(super) async fn alloc_with_task(
     task: Option<&str>,
 ) -> Result<AllocView, CommandError> {
     let id = if job {
-        newest_of(client, name, group, task).await?
+        let (client, job) = resolve_job(client, context, name).await?;
+        newest_of(&client, &job, group, task).await?
     } else {
         match look_for(client, context, name, Length::Short).await? {
             PrefixMatch::One(alloc) => alloc.id,
@@ -77,6 +79,20 @@ pub(super) async fn alloc_with_task(
     let alloc = read(client, &id).await?.value;
     check_group(&alloc, group)?;
     Ok(alloc)
+}
+
+/// Returns the ID of the job that `prefix` means, with the client for its namespace.
+pub(super) async fn resolve_job(
+    client: &Client,
+    context: &Context<'_>,
+    prefix: &str,
+) -> Result<(Client, String), CommandError> {
+    match find_job(client, context, prefix).await {
+        Ok(job) => Ok((in_namespace(client, &job), job.id)),
+        Err(error) if error.kind == ErrorKind::Ambiguous => Err(error),
+        // A whole ID needs no right to list jobs.
+        Err(_) => Ok((client.clone(), prefix.to_owned())),
+    }
 }
 
 /// Reads an allocation.

@@ -57,7 +57,7 @@ pub(crate) struct FsArgs {
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation ID or ID prefix; with -job, a job ID
+    /// Allocation ID or ID prefix; with -job, a job ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 

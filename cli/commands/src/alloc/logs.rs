@@ -5,7 +5,7 @@ use frontend::format::Length;
 use frontend::logs::{Labels, Prefixes, ReadMode, Selection, Streams, Tail, TaskOutput, follow_tasks};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 
-use super::find::{alloc_with_task, choose_task};
+use super::find::{alloc_with_task, choose_task, resolve_job};
 
 /// Lines that -tail shows unless told otherwise.
 const DEFAULT_LINES: u64 = 10;
@@ -64,7 +64,7 @@ pub(crate) struct LogsArgs {
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation ID or ID prefix; with -job, a job ID
+    /// Allocation ID or ID prefix; with -job, a job ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 
@@ -77,7 +77,8 @@ impl LogsArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         if self.all {
-            return self.print_all(&client, context).await;
+            let (client, job) = resolve_job(&client, context, &self.id).await?;
+            return self.print_all(&client, context, &job).await;
         }
 
         let alloc =
@@ -89,9 +90,9 @@ impl LogsArgs {
     }
 
     /// Prints the logs of a whole job. One that cannot be read does not end the others.
-    async fn print_all(&self, client: &Client, context: &Context<'_>) -> CommandResult {
+    async fn print_all(&self, client: &Client, context: &Context<'_>, job: &str) -> CommandResult {
         let selection = Selection {
-            job: Some(self.id.clone()),
+            job: Some(job.to_owned()),
             group: self.group.clone(),
             task: self.named_task().map(str::to_owned),
             streams: self.streams(),
@@ -103,7 +104,7 @@ impl LogsArgs {
             return follow_tasks(client, context, &selection, prefixes).await.map(|()| Exit::OK);
         }
 
-        let reply = client.jobs().allocations(&self.id, JobQuery::Current).await;
+        let reply = client.jobs().allocations(job, JobQuery::Current).await;
         let allocs = reply.map_err(|error| CommandError::request("querying job", &error))?.value;
         if allocs.iter().all(|alloc| selection.tasks(alloc).next().is_none()) {
             return Err(selection.no_match());
