@@ -69,7 +69,7 @@ impl TlsClient {
         let roots = match &tls.trust {
             Trust::System => Some(system_cas.roots()),
             Trust::Path(path) => Some(read_cas(path, read)?),
-            Trust::Pem(pem) => Some(parse_cas(pem.as_bytes()).ok_or(TlsError::InvalidCa)?),
+            Trust::Pem(pem) => Some(parse_cas(&text::clean_pem(pem)).ok_or(TlsError::InvalidCa)?),
             Trust::Unverified => None,
         };
         let verifier = Verifier { roots, algorithms: provider.signature_verification_algorithms };
@@ -164,6 +164,7 @@ fn read_pem<T>(
     parse: fn(&[u8]) -> Option<T>,
 ) -> Result<T, TlsError> {
     let pem = read(path).map_err(|source| TlsError::Read { what, path: path.to_owned(), source })?;
+    let pem = text::clean_pem(&String::from_utf8_lossy(&pem));
     parse(&pem).ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() })
 }
 
@@ -174,4 +175,23 @@ fn parse_cas(pem: &[u8]) -> Option<Arc<Roots>> {
 fn usable_roots(certificates: Vec<CertificateDer<'static>>) -> Option<Arc<Roots>> {
     let roots = Roots::new(certificates);
     (!roots.is_empty()).then(|| Arc::new(roots))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::Certificates;
+
+    #[test]
+    fn byte_order_marks_are_skipped_also_within_a_bundle() {
+        let files = Certificates::generate();
+        let (cert, key) = files.identity();
+        let read = |path: &Path| {
+            std::fs::read_to_string(path).map(|pem| format!("\u{feff}{pem}").repeat(2).into_bytes())
+        };
+
+        assert_eq!(read_chain(&cert, &read).unwrap().len(), 2);
+        read_key(&key, &read).unwrap();
+        read_cas(&cert, &read).unwrap();
+    }
 }

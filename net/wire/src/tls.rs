@@ -99,7 +99,7 @@ impl Credentials {
     pub fn from_pem(ca_pem: &str, cert_pem: &str, key_pem: &str) -> Result<Credentials, CredentialsError> {
         let roots = authorities(ca_pem)?;
         let chain = certificates(CredentialsPart::Certificate, cert_pem)?;
-        let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(|error| {
+        let key = PrivateKeyDer::from_pem_slice(&text::clean_pem(key_pem)).map_err(|error| {
             CredentialsError::Pem { what: CredentialsPart::Key, reason: describe_pem_error(&error) }
         })?;
         let identity = PeerIdentity::from_chain(&chain)?;
@@ -266,7 +266,7 @@ fn authorities(pem: &str) -> Result<Arc<RootCertStore>, CredentialsError> {
 }
 
 fn certificates(what: CredentialsPart, pem: &str) -> Result<Vec<CertificateDer<'static>>, CredentialsError> {
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text::clean_pem(pem)).collect();
     let found = found.map_err(|error| CredentialsError::Pem { what, reason: describe_pem_error(&error) })?;
     if found.is_empty() {
         return Err(CredentialsError::Pem { what, reason: "no certificate in it".to_owned() });

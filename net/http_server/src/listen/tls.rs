@@ -54,7 +54,7 @@ pub enum TlsError {
 pub fn tls_config(files: &TlsFiles) -> Result<Arc<ServerConfig>, TlsError> {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let chain = certificates("the certificate", &files.cert_pem)?;
-    let key = PrivateKeyDer::from_pem_slice(files.key_pem.as_bytes())
+    let key = PrivateKeyDer::from_pem_slice(&text::clean_pem(&files.key_pem))
         .map_err(|error| TlsError::Pem { what: "the private key", reason: error.to_string() })?;
     let versions = if files.only_newest { &[&rustls::version::TLS13][..] } else { rustls::DEFAULT_VERSIONS };
     let builder = ServerConfig::builder_with_provider(provider.clone()).with_protocol_versions(versions)?;
@@ -77,7 +77,7 @@ pub fn tls_config(files: &TlsFiles) -> Result<Arc<ServerConfig>, TlsError> {
 }
 
 fn certificates(what: &'static str, pem: &str) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text::clean_pem(pem)).collect();
     let found = found.map_err(|error| TlsError::Pem { what, reason: error.to_string() })?;
     if found.is_empty() {
         Err(TlsError::Pem { what, reason: "no certificate in it".to_owned() })

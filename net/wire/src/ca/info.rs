@@ -45,7 +45,7 @@ pub struct CertInfo {
 impl CertInfo {
     /// Reads the first certificate of a PEM text.
     pub fn from_pem(pem: &str) -> Result<CertInfo, CaError> {
-        let der = CertificateDer::from_pem_slice(pem.as_bytes())
+        let der = CertificateDer::from_pem_slice(&text::clean_pem(pem))
             .map_err(|error| CaError::Read { reason: crate::describe_pem_error(&error) })?;
         CertInfo::from_der(&der)
     }

@@ -89,7 +89,7 @@ pub struct Presented(pub(crate) Vec<u8>);
 impl Presented {
     /// The own certificate of a process, PEM, which has the key as well.
     pub fn own(pem: &str) -> Result<Presented, CaError> {
-        let der = CertificateDer::from_pem_slice(pem.as_bytes());
+        let der = CertificateDer::from_pem_slice(&text::clean_pem(pem));
         der.map(|der| Presented(der.to_vec()))
             .map_err(|error| CaError::Read { reason: crate::describe_pem_error(&error) })
     }
