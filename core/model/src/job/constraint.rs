@@ -31,7 +31,7 @@ document! {
         ltarget: String = "LTarget" val show => key("attribute"),
         /// Value that the attribute is compared with.
         rtarget: String = "RTarget" val show => key("value"),
-        /// Comparison, as in a constraint, but none of the last four values.
+        /// Comparison, as in a constraint, but not `is_set`, `is_not_set`, `distinct_hosts` or `distinct_property`.
         operand: Choice<Operator> = "Operand" val show => key("operator").parser_default("="),
         /// Strength from -100 to 100, but not 0; a negative weight avoids the nodes that match.
         weight: i8 = "Weight" ptr show => key("weight").default("50"),
