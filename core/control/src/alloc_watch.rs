@@ -92,6 +92,8 @@ pub struct AllocWatch {
     waiting: BTreeSet<AllocId>,
     /// The disks that it was told to keep.
     disks: BTreeMap<AllocId, DiskNeed>,
+    /// Whether it was told that its node is ineligible.
+    ineligible: bool,
     complete: bool,
     /// Index at which a saved state had been restored when it was told.
     restored: u64,
@@ -101,12 +103,19 @@ impl AllocWatch {
     /// Returns the push for `node` now that the `dirty` allocations changed; none if it is up to date. The snapshot has
     /// to hold those changes.
     pub fn next(&mut self, snapshot: &Snapshot, node: NodeId, dirty: &Dirty) -> Option<AllocPush> {
-        match dirty {
+        let push = match dirty {
             Dirty::Only(ids) if self.complete && self.restored == snapshot.restored => {
                 self.some(snapshot, node, ids)
             }
             Dirty::Only(_) | Dirty::Anything => self.all(snapshot, node),
-        }
+        };
+        let ineligible = snapshot.node(node).is_some_and(|node| !node.eligible);
+        let is_news = std::mem::replace(&mut self.ineligible, ineligible) != ineligible;
+        (push.is_some() || is_news).then(|| AllocPush {
+            index: snapshot.index,
+            ineligible,
+            ..push.unwrap_or_default()
+        })
     }
 
     /// Looks at what changed: a node may have thousands of allocations that did not.

@@ -238,6 +238,9 @@ pub struct AllocPush {
     /// All sticky disks of the node that must not be deleted. None if they are the same as before, and from servers before 0.4.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disks: Option<Vec<(AllocId, DiskNeed)>>,
+    /// Whether the node is ineligible, for the labels of its metrics. Never said by servers before 0.4.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub ineligible: bool,
 }
 
 /// The place where a sticky disk is needed once its allocation has ended.

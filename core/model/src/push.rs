@@ -21,6 +21,7 @@ impl AllocPush {
             index: self.index,
             complete: self.complete,
             report: self.report,
+            ineligible: self.ineligible,
             cluster: Arc::clone(&self.cluster),
             more: true,
             ..Self::default()
@@ -113,6 +114,7 @@ mod tests {
             index: 9,
             complete: true,
             report: true,
+            ineligible: true,
             jobs: ["a", "b", "c", "d"].map(job).into(),
             allocs: (0..12).map(|number| assignment(number, number as u32 % 4)).collect(),
             ended: vec![AllocId(50)],
@@ -133,7 +135,7 @@ mod tests {
             let rest = |push: &AllocPush| {
                 let AllocPush { index, complete, report, ended, removed, cluster, more, disks, .. } =
                     push.clone();
-                (index, complete, report, ended, removed, cluster, more, disks)
+                (index, complete, report, ended, removed, cluster, more, disks, push.ineligible)
             };
             assert_eq!(rest(&joined), rest(&push));
         }

@@ -82,6 +82,12 @@ impl Client {
         self.shared.node.current()
     }
 
+    /// Returns the node's status and whether it is eligible, as far as the client knows.
+    #[must_use]
+    pub fn standing(&self) -> (model::NodeStatus, bool) {
+        self.shared.contact.standing()
+    }
+
     /// Watches where the client stands with its servers.
     #[must_use]
     pub fn registration(&self) -> watch::Receiver<Registration> {

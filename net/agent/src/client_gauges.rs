@@ -2,7 +2,7 @@
 
 use agent_config::TelemetrySection;
 use client::{AllocStats, AllocWait, Client, HostStats, LocalAlloc, TaskUsage, Traffic, TrafficCounts};
-use model::{AllocId, GroupAsk, Job, Node, NodeId, NodeStatus, RunState};
+use model::{AllocId, GroupAsk, Job, Node, NodeId, RunState};
 use server::Server;
 use telemetry::metrics::{Gauge, Gauges};
 
@@ -52,7 +52,7 @@ pub(crate) async fn gauges(
     let node = client.node();
     // Servers decide about these; one that is here is asked.
     let known = server.and_then(|server| server.snapshot().node(node.id).cloned());
-    let (status, eligible) = known.map_or((NodeStatus::Ready, true), |known| (known.status, known.eligible));
+    let (status, eligible) = known.map_or_else(|| client.standing(), |known| (known.status, known.eligible));
     let mut labels = host.to_vec();
     labels.extend([
         ("node_id", node.id.to_string()),

@@ -2,6 +2,7 @@
 
 mod absences;
 mod accounts;
+mod alloc_watch;
 mod autopilot;
 mod availability;
 mod blocked;

@@ -1,9 +1,10 @@
 //! Contact with the servers, as the session last found it.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use lifecycle::gc::NeededDisks;
-use model::Nanos;
+use model::{Nanos, NodeStatus};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -18,6 +19,8 @@ pub(crate) struct Contact {
     pub(crate) drain: Mutex<Option<ShutdownDrain>>,
     /// The sticky disks that the servers last wanted kept.
     pub(crate) disks: Mutex<NeededDisks>,
+    /// Whether the servers last called the node ineligible.
+    ineligible: AtomicBool,
 }
 
 /// A drain before the agent leaves. Servers take any registration for the agent's return, and end the drain.
@@ -53,11 +56,24 @@ impl Default for Contact {
             heard: Mutex::new(None),
             drain: Mutex::new(None),
             disks: Mutex::default(),
+            ineligible: AtomicBool::new(false),
         }
     }
 }
 
 impl Contact {
+    pub(crate) fn set_ineligible(&self, ineligible: bool) {
+        self.ineligible.store(ineligible, Ordering::Relaxed);
+    }
+
+    /// Returns the node's status, and whether it is eligible.
+    pub(crate) fn standing(&self) -> (NodeStatus, bool) {
+        let is_registered = matches!(*self.registration.borrow(), Registration::Registered(_));
+        let is_cut_off = !is_registered && self.last_heard().is_some();
+        let status = if is_cut_off { NodeStatus::Disconnected } else { NodeStatus::Ready };
+        (status, !self.ineligible.load(Ordering::Relaxed))
+    }
+
     /// A server has answered a registration or a ping.
     pub(crate) fn was_heard(&self) {
         *self.heard.lock() = Some(Instant::now());
@@ -66,5 +82,18 @@ impl Contact {
     /// Returns the time since a server last heard from this client.
     pub(crate) fn last_heard(&self) -> Option<Duration> {
         self.heard.lock().map(|heard| heard.elapsed())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_client_that_lost_its_servers_is_disconnected_and_keeps_its_eligibility() {
+        let contact = Contact::default();
+        contact.was_heard();
+        contact.set_ineligible(true);
+        assert_eq!(contact.standing(), (NodeStatus::Disconnected, false));
     }
 }

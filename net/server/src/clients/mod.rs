@@ -17,7 +17,7 @@ use control::alloc_watch::{Dirty, changed_allocs};
 use model::link::{QUICK_CLIENTS, ServerMessage};
 use model::{Nanos, NodeId};
 use parking_lot::Mutex;
-use state::{News, State};
+use state::{Change, News, State};
 use tokio::sync::Notify;
 use wire::Connection;
 
@@ -112,7 +112,7 @@ impl Clients {
         table.by_node.iter().map(client).collect()
     }
 
-    /// Wakes the pushes of nodes whose allocations changed.
+    /// Wakes the pushes of nodes that changed, or whose allocations did.
     pub(crate) fn notify(&self, state: &State, news: &News) {
         let mut table = self.table.lock();
         table.removals.note(state.index, news);
@@ -123,6 +123,13 @@ impl Clients {
             }
             return;
         };
+        for change in news.applied.iter().flat_map(|applied| &applied.changes) {
+            if let Change::Node(node) = change
+                && let Some(client) = table.by_node.get(node)
+            {
+                client.wake.arrived.notify_one();
+            }
+        }
         for (node, alloc) in changed {
             if let Some(one) = table.by_node.get(&node) {
                 one.wake.dirty.lock().note(alloc);
