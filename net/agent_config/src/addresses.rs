@@ -1,6 +1,6 @@
 //! Addresses that an agent binds and those that it tells others.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use crate::address_template::{expand, host_addresses, is_here};
@@ -44,6 +44,10 @@ pub fn bind_on_host(config: &AgentConfig, listener: &str, port: u16) -> Result<V
 /// their only guard may be a firewall that was written for IPv4.
 fn needs_ipv6(config: &AgentConfig, listener: &str, host: &[IpAddr]) -> bool {
     let checks_certificates = listener != "http" && !config.tls.insecure;
+    if host.is_empty() && checks_certificates && !config.server.enabled {
+        // The address from which this client will dial may be of either family.
+        return UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok();
+    }
     let advertises_ipv6 = || {
         advertise(config, listener, (Ipv4Addr::UNSPECIFIED, 0).into())
             .is_ok_and(|address| address.starts_with('['))
@@ -143,5 +147,6 @@ mod tests {
         assert_eq!(api_and_rpc("10.0.0.1", &[v4, v6]), [false, true]);
         assert_eq!(api_and_rpc("fd00::1", &[v4, v6]), [true, true]);
         assert_eq!(api_and_rpc("host.example", &[v6]), [true, true]);
+        assert_eq!(api_and_rpc("host.example", &[]), [false, UdpSocket::bind("[::]:0").is_ok()]);
     }
 }

@@ -37,8 +37,8 @@ impl fmt::Display for Openness {
                  bind_addr = \"0.0.0.0\" lets others join"
             }
             Self::NoAddress => {
-                "there is no tls block, and this host has no private address: the agent listens on loopback only; bind_addr and \
-                 advertise say where others reach it"
+                "there is no tls block, and this host has no private address: the API, and a server's other ports, are on loopback \
+                 only; bind_addr and advertise say where others reach the agent"
             }
         })
     }
@@ -81,12 +81,39 @@ impl AgentConfig {
 
     /// Binds loopback where nothing says otherwise and nobody else is meant to reach the agent.
     pub fn settle_address(&mut self) {
-        if self.bind_addr.is_empty()
-            && !self.has_certificates()
-            && !self.tls.insecure
-            && self.by_itself() != Openness::Networks
-        {
+        if self.bind_addr.is_empty() && !self.has_certificates() && !self.tls.insecure {
+            self.confine(self.by_itself());
+        }
+    }
+
+    fn confine(&mut self, openness: Openness) {
+        if openness != Openness::Networks {
             self.bind_addr = "127.0.0.1".to_owned();
+        }
+        // A client dials from this socket, and its address may only be late. Nobody can join through a client.
+        if openness == Openness::NoAddress && !self.server.enabled && !self.addresses.contains_key("rpc") {
+            self.addresses.insert("rpc".to_owned(), "0.0.0.0".to_owned());
+            self.advertise.entry("rpc".to_owned()).or_insert_with(|| "127.0.0.1".to_owned());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_client_that_starts_without_an_address_can_dial_once_it_has_one() {
+        for (is_server, expected) in [(false, "0.0.0.0:7"), (true, "127.0.0.1:7")] {
+            let mut config = AgentConfig::default();
+            config.server.enabled = is_server;
+            config.confine(Openness::NoAddress);
+
+            let [rpc, http] =
+                ["rpc", "http"].map(|listener| addresses::bind(&config, listener, 7).unwrap()[0]);
+            assert_eq!(rpc.to_string(), expected);
+            assert_eq!(addresses::advertise(&config, "rpc", rpc).unwrap(), "127.0.0.1:7");
+            assert!(http.ip().is_loopback());
         }
     }
 }
