@@ -100,7 +100,9 @@ pub(crate) fn read_interfaces(
         interface.addresses.sort_by_key(|address| address.ip.is_ipv6());
         interface.addresses.dedup();
     }
-    let route = read(&sources.proc, "net/route").and_then(|table| default_device(&table));
+    let route = read(&sources.proc, "net/route")
+        .and_then(|table| default_device(&table))
+        .or_else(|| default_ipv6_device(&read(&sources.proc, "net/ipv6_route")?));
     // A bridge leads to the containers of this host.
     let is_bridge = |device: &str| sources.sys.join("class/net").join(device).join("bridge").exists();
     choose_default(&mut interfaces, wanted, route.as_deref(), is_bridge);
@@ -181,6 +183,17 @@ fn default_device(table: &str) -> Option<String> {
     table.lines().filter_map(route).min().map(|(_, device)| device)
 }
 
+/// The same for the IPv6 table, in which routes that reject everything belong to the loopback.
+fn default_ipv6_device(table: &str) -> Option<String> {
+    let route = |line: &str| {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        let [_, "00", _, _, _, metric, _, _, _, device] = fields[..] else { return None };
+        let metric = u32::from_str_radix(metric, 16).ok()?;
+        (device != "lo").then(|| (metric, device.to_owned()))
+    };
+    table.lines().filter_map(route).min().map(|(_, device)| device)
+}
+
 fn is_link_local(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(v4) => v4.is_link_local(),
@@ -203,6 +216,18 @@ eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0
     fn the_default_route_with_the_lowest_metric_names_the_device() {
         assert_eq!(default_device(ROUTES).as_deref(), Some("eth0"));
         assert_eq!(default_device("Iface\tDestination\n"), None);
+    }
+
+    #[test]
+    fn an_ipv6_default_route_names_the_device_unless_it_rejects() {
+        let any = "0".repeat(32);
+        let routes = [("00", 1, "lo"), ("40", 2, "lan0"), ("00", 1_024, "eth0"), ("00", 10, "wan0")].map(
+            |(prefix, metric, device)| {
+                format!("{any} {prefix} {any} 00 {any} {metric:08x} 00000001 00000000 00000003 {device}\n")
+            },
+        );
+        assert_eq!(default_ipv6_device(&routes.concat()).as_deref(), Some("wan0"));
+        assert_eq!(default_ipv6_device(&routes[..2].concat()), None);
     }
 
     #[test]
