@@ -14,11 +14,6 @@ impl Leader {
     pub(super) fn replace_stranded(&mut self, now: Timestamp, node: &Node, actions: &mut Vec<Action>) {
         let lost = node.conditions.iter().filter(|condition| condition.kind == ConditionKind::Address);
         for address in lost.map(|condition| &condition.subject) {
-            // Until the client has another address, replacements could get this one again.
-            if node.resources.networks.iter().any(|network| network.ip == *address) {
-                continue;
-            }
-
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
                 stays
@@ -45,11 +40,38 @@ impl Leader {
 }
 
 /// Whether the port's host network has a real address of its family. Without one, the old address may only be late after a boot.
+/// For the loopback either family will do.
 fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
     let Ok(lost) = port.host_ip.parse::<IpAddr>() else { return false };
     let alias = if port.host_network.is_empty() { "default" } else { &port.host_network };
     let networks = node.resources.networks.iter().filter(|network| *network.alias == *alias);
-    networks
-        .filter_map(|network| network.ip.parse::<IpAddr>().ok())
-        .any(|ip| !ip.is_loopback() && ip.is_ipv4() == lost.is_ipv4())
+    let addresses: Vec<IpAddr> = networks.filter_map(|network| network.ip.parse().ok()).collect();
+    // While the network lists the old address, a replacement could get it again.
+    !addresses.contains(&lost)
+        && addresses
+            .iter()
+            .any(|ip| !ip.is_loopback() && (lost.is_loopback() || ip.is_ipv4() == lost.is_ipv4()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_of_either_family_stands_in_for_the_loopback() {
+        let port = |alias: &str| AssignedPort {
+            label: "http".into(),
+            value: 80,
+            to: 0,
+            host_ip: "127.0.0.1".into(),
+            host_network: alias.into(),
+            reserved: true,
+        };
+        let mut node = testkit::node(1);
+        for (ip, stands_in) in [("10.0.0.1", true), ("fd00::1", true), ("127.0.0.1", false)] {
+            node.resources.networks[0].ip = ip.into();
+            assert_eq!(has_substitute(&node, &port("default")), stands_in, "{ip}");
+            assert!(!has_substitute(&node, &port("local")));
+        }
+    }
 }

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use fingerprint::{Interface, Options};
-use model::{ConditionKind, Name, Node, NodeNetwork};
+use model::{AssignedPort, ConditionKind, Name, Node, NodeNetwork};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -36,9 +36,10 @@ impl Addresses {
         let networks = wanted_networks(&shared.config, &node, shared.db.address(), interfaces.clone());
 
         let live = shared.allocs.live();
-        let of_ports = live.iter().flat_map(|context| &context.assigned.ports).map(|port| &port.host_ip);
-        let used = of_ports.chain(networks.first().map(|network| &network.ip));
-        let lost: BTreeSet<Name> = used.filter(|ip| is_gone(ip, &interfaces)).cloned().collect();
+        let ports = || live.iter().flat_map(|context| &context.assigned.ports);
+        let left = ports().filter(|port| is_left_on_loopback(port, &networks)).map(|port| &port.host_ip);
+        let used = ports().map(|port| &port.host_ip).chain(networks.first().map(|network| &network.ip));
+        let lost: BTreeSet<Name> = used.filter(|ip| is_gone(ip, &interfaces)).chain(left).cloned().collect();
 
         let is_changed = networks != node.resources.networks;
         if (is_changed || !lost.is_subset(&self.lost))
@@ -61,7 +62,7 @@ impl Addresses {
         shared.conditions.retain(ConditionKind::Address, |ip| lost.contains(ip));
         for ip in &lost {
             let failure =
-                format!("this host no longer has the address {ip}, so services there cannot be reached");
+                format!("this node no longer has the address {ip}, so services there cannot be reached");
             shared.conditions.report(ConditionKind::Address, ip, Some(failure));
         }
         (self.lost, self.differs_since) = (lost, None);
@@ -76,6 +77,15 @@ fn has(interface: &Interface, ip: IpAddr) -> bool {
 fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
     ip.parse()
         .is_ok_and(|ip: IpAddr| !ip.is_loopback() && !interfaces.iter().any(|interface| has(interface, ip)))
+}
+
+/// Whether a port was assigned while the node had only its loopback, which it has given up for a real address since.
+fn is_left_on_loopback(port: &AssignedPort, networks: &[NodeNetwork]) -> bool {
+    let is_loopback = |ip: &str| ip.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let default = networks.iter().find(|network| &*network.alias == "default");
+    matches!(&*port.host_network, "" | "default")
+        && is_loopback(&port.host_ip)
+        && default.is_some_and(|network| !is_loopback(&network.ip))
 }
 
 /// Returns the node's networks for these interfaces. A host network without a usable address keeps its old ones.
@@ -120,4 +130,27 @@ fn can_replace(old: &[NodeNetwork], new: &[NodeNetwork], recorded: Option<IpAddr
     let first = |networks: &[NodeNetwork]| networks.first()?.ip.parse::<IpAddr>().ok();
     first(new)
         .is_some_and(|new| Some(new) == recorded || first(old).is_none_or(|old| host::can_stand_in(old, new)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_on_loopback_is_left_behind_unless_its_network_is_there() {
+        let port = |alias: &str| AssignedPort {
+            label: "http".into(),
+            value: 80,
+            to: 0,
+            host_ip: "127.0.0.1".into(),
+            host_network: alias.into(),
+            reserved: true,
+        };
+        let mut networks = testkit::node(1).resources.networks;
+        assert!(is_left_on_loopback(&port("default"), &networks));
+        assert!(!is_left_on_loopback(&port("local"), &networks));
+
+        networks[0].ip = "127.0.0.1".into();
+        assert!(!is_left_on_loopback(&port("default"), &networks));
+    }
 }
