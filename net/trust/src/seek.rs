@@ -3,12 +3,12 @@
 //! Limits: servers are looked for until one has signed, at most every [`PAUSE`] after the first looks.
 
 use std::net::SocketAddr;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
 use pki::admission::{Founder, makes_authority};
 use tokio::time::Instant;
-use wire::ca::key_and_request;
+use wire::ca::{CertInfo, key_and_request};
 use wire::endpoint::AskError;
 use wire::{Backoff, DialError, Role, with_causes};
 
@@ -196,6 +196,9 @@ impl Trust {
         if let Some(pinned) = self.authority()
             && !credentials.are_vouched_for_by(&pinned, SystemTime::now())
         {
+            if was_signed_by(&membership, &pinned) {
+                return Err("the certificate that it has just signed is not valid at this host's date: compare the clocks".to_owned());
+            }
             return Err(self.of_another(&fingerprint(&pinned), &fingerprint(&certified.authority)));
         }
         // What answered must itself belong to the authority, and the certificate must be the one that was asked for.
@@ -316,10 +319,42 @@ impl Trust {
     }
 }
 
+/// Whether a certificate is of one of these authorities, whatever this host's date.
+fn was_signed_by(membership: &Membership, authorities: &str) -> bool {
+    let Ok(info) = CertInfo::from_pem(&membership.certificate) else { return false };
+    let valid_from = UNIX_EPOCH + Duration::from_secs(info.not_before_s.try_into().unwrap_or(0));
+    membership.credentials().is_ok_and(|credentials| credentials.are_vouched_for_by(authorities, valid_from))
+}
+
 /// Words why a server gave no answer to a host without a certificate.
 fn explain(error: &AskError) -> String {
     match error {
         AskError::Dial(DialError::WrongProtocol { .. }) => NEEDS_TOKEN.to_owned(),
         error => with_causes(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wire::Region;
+    use wire::ca::{CaRequest, ClusterCa, LeafRequest};
+
+    use super::*;
+
+    #[test]
+    fn a_wrong_date_is_told_from_another_authority() {
+        let long_ago = UNIX_EPOCH + Duration::from_hours(300_001);
+        let create = || ClusterCa::create(&CaRequest::default(), long_ago).unwrap();
+        let (ours, other) = (create(), create());
+        let pair =
+            ours.issue(&LeafRequest::new(Role::Client, Region::new("global").unwrap()), long_ago).unwrap();
+        let membership = Membership {
+            authority: ours.cert_pem().to_owned(),
+            certificate: pair.cert_pem,
+            key: pair.key_pem,
+        };
+
+        assert!(was_signed_by(&membership, ours.cert_pem()));
+        assert!(!was_signed_by(&membership, other.cert_pem()));
     }
 }

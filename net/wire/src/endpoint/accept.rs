@@ -258,7 +258,7 @@ fn in_plain_words(code: quinn::TransportErrorCode) -> Option<&'static str> {
 }
 
 /// Cuts the Unix times out of a complaint about a certificate's dates: with them no line would count as a repetition.
-fn without_times(error: String) -> String {
+pub(super) fn without_times(error: String) -> String {
     match error.split_once(": verification time") {
         Some((what, _)) => format!("{what}; check its dates and the clocks of both hosts"),
         None => error,

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use quinn::ConnectionError;
 
 use super::Endpoint;
+use super::accept::without_times;
 use super::handshake::Handshake;
 use super::hello::{self, HelloError};
 use crate::connection::CLOSE_REFUSED;
@@ -222,8 +223,9 @@ pub(super) fn explain(
     expected: &str,
     error: ConnectionError,
 ) -> DialError {
-    let reason =
-        |code, reason: String| if code == UNKNOWN_AUTHORITY { TWO_AUTHORITIES.to_owned() } else { reason };
+    let reason = |code, reason: String| {
+        if code == UNKNOWN_AUTHORITY { TWO_AUTHORITIES.to_owned() } else { without_times(reason) }
+    };
     match &error {
         ConnectionError::ConnectionClosed(close) => match u64::from(close.error_code) {
             CONNECTION_REFUSED => DialError::Busy { addr },
