@@ -39,8 +39,8 @@ pub struct AllocMachine {
     network: Option<NetworkStatus>,
     failure: Option<Name>,
     pub(super) stop: Option<bool>,
-    /// It is stopped because its group has run for as long as it may.
-    pub(super) expired: bool,
+    /// The reason for `stop`.
+    pub(super) cause: StopCause,
     pub(super) hold: Hold,
     pub(super) pause: Option<Pause>,
     /// The group's services are withdrawn for a restart.
@@ -117,7 +117,7 @@ impl AllocMachine {
             network: None,
             failure: None,
             stop: None,
-            expired: false,
+            cause: StopCause::Requested,
             hold: Hold::NotYet,
             pause: None,
             withdrawn: false,
@@ -198,8 +198,9 @@ impl AllocMachine {
                     task.record(now, TaskEventKind::Hook { kind, message: Name::clone(&message), details });
                 }
             }
-            Event::Disconnected(lost) => {
-                self.disconnected_at = lost.then(|| self.disconnected_at.unwrap_or(now.uptime));
+            Event::Disconnected(absence) => {
+                let since = absence.map(|span| (now.uptime - span).max(self.rules.received));
+                self.disconnected_at = since.map(|since| self.disconnected_at.unwrap_or(since));
             }
             Event::Forget => {
                 self.forgotten = true;
@@ -257,6 +258,9 @@ impl AllocMachine {
     /// Brings the allocation as far as it can go now, and says so.
     fn advance(&mut self, now: Now, actions: &mut Vec<Action>) {
         if self.stop_after().is_some_and(|at| at <= now.uptime) {
+            if self.rules.job.kind().is_batch() && self.stop_cause().is_none() {
+                self.cause = StopCause::CutOff;
+            }
             self.stop = Some(self.stop.unwrap_or(false));
         }
         self.expire(now);
@@ -291,7 +295,7 @@ impl AllocMachine {
     fn expire(&mut self, now: Now) {
         let over = self.stop.is_some() || self.tasks.iter().all(TaskMachine::is_dead);
         if !over && self.rules.runs_until().is_some_and(|until| until <= now.uptime) {
-            self.expired = true;
+            self.cause = StopCause::TimeOver;
             self.stop = Some(false);
         }
     }

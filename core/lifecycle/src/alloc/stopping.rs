@@ -74,7 +74,7 @@ impl AllocMachine {
 
     pub(super) fn stop_cause(&self) -> Option<StopCause> {
         if self.stop.is_some() {
-            return Some(if self.expired { StopCause::TimeOver } else { StopCause::Requested });
+            return Some(self.cause.clone());
         }
         let others = || self.tasks.iter().filter(|task| task.rules().phase != Phase::Poststop);
         if let Some(failed) = others().find(|task| task.is_dead() && task.state().failed) {

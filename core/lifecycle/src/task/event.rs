@@ -17,6 +17,8 @@ pub enum StopCause {
     MainDead,
     /// Its group has run for as long as it may.
     TimeOver,
+    /// Its client has been without servers for longer than its batch job allows.
+    CutOff,
 }
 
 /// The exit status of a task.

@@ -10,6 +10,7 @@ use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
 /// The reason for stopping a task whose group has reached its maximum run time, as the API words it.
 pub const EXPIRED: &str = TaskEventKind::EXPIRED;
+const CUT_OFF: &str = "the client was without servers for longer than stop_on_client_after";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Stage {
@@ -43,7 +44,7 @@ pub struct TaskMachine {
     restarting: bool,
     /// It is stopped because a check failed: however it ends, it has failed.
     unhealthy: bool,
-    /// It is stopped because something of it failed: no restart.
+    /// It is stopped because something of it failed, or with its work undone: no restart.
     doomed: bool,
     /// It was taken out of service on purpose, and has not started again.
     withdrawn: bool,
@@ -294,10 +295,12 @@ impl TaskMachine {
         }
         let unhealthy = std::mem::take(&mut self.unhealthy);
         let ended = if exit.is_success() && !unhealthy { Ended::Success } else { Ended::Failure };
-        // Work that has finished before the signal of a pause was not interrupted.
+        // Work that has finished before the signal of a pause or a stop was not interrupted.
         let is_done = ended == Ended::Success && self.rules.runs_to_end;
-        if is_done && self.paused && !self.in_order && matches!(self.stage, Stage::Delaying { .. }) {
-            self.restarting = false;
+        if is_done && matches!(self.stage, Stage::Delaying { .. }) {
+            self.restarting &= !self.paused || self.in_order;
+            // One that was withdrawn for a failure of its own has still failed.
+            self.doomed &= self.withdrawn;
         }
         self.record(
             now,
@@ -347,7 +350,7 @@ impl TaskMachine {
     fn die(&mut self, now: Now, failed: bool) -> Vec<Action> {
         self.stage = Stage::Dead;
         self.state.state = RunState::Dead;
-        self.state.failed = failed;
+        self.state.failed = std::mem::take(&mut self.doomed) || failed;
         self.state.finished_at = now.date;
         vec![Action::Destroy]
     }
@@ -360,7 +363,15 @@ impl TaskMachine {
             self.stopping = true;
             // Of one that nobody had started there is nothing to end.
             let begun = cause != StopCause::Requested || self.stage != Stage::Waiting;
-            let reason = if cause == StopCause::TimeOver { EXPIRED } else { "" };
+            let reason = if cause == StopCause::TimeOver {
+                EXPIRED
+            } else if cause == StopCause::CutOff && self.rules.runs_to_end {
+                // The servers may still want the work, and would take it for done.
+                self.doomed = true;
+                CUT_OFF
+            } else {
+                ""
+            };
             self.record_cause(now, cause);
             if begun {
                 self.record_kill(now, Name::from(reason));
@@ -384,7 +395,7 @@ impl TaskMachine {
 
     fn record_cause(&mut self, now: Now, cause: StopCause) {
         let kind = match cause {
-            StopCause::Requested | StopCause::TimeOver => return,
+            StopCause::Requested | StopCause::TimeOver | StopCause::CutOff => return,
             StopCause::SiblingFailed(task) => TaskEventKind::SiblingFailed { task },
             StopCause::LeaderDead => TaskEventKind::LeaderDead,
             StopCause::MainDead => TaskEventKind::Hook {

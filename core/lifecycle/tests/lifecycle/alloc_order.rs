@@ -333,6 +333,39 @@ fn a_client_without_servers_stops_what_the_job_says() {
 }
 
 #[test]
+fn batch_work_that_is_stopped_for_lack_of_servers_has_failed() {
+    let mut job = testkit::batch_job("web");
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(5)), ..Disconnect::default() });
+    check_alone(
+        &with_tasks(job, vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         1s disconnected
+         7s web exit 0",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            0s prepared
+                web: prepare
+            0s web prepared
+                web: start
+            0s web started
+                report running (Tasks are running) web=running
+            1s disconnected
+            6s (tick)
+                web: stop by SIGINT within 5s
+            7s web exit 0
+                web: destroy
+                cleanup
+                report failed (Failed tasks) web=dead!
+        "#]],
+    );
+}
+
+#[test]
 fn a_stop_before_the_preparation_is_done_starts_nothing() {
     let job = with_tasks(testkit::job("web"), vec![task("web")]);
     check(

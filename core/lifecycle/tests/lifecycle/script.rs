@@ -294,8 +294,9 @@ fn parse_event(words: &str) -> Event {
         "restart all" => return Event::Restart { task: None, revive: true, reason: Name::from("all") },
         "turn" => return Event::RollingRestart { request: 1 },
         "reconnected" => return Event::Reconnected,
-        "disconnected" => return Event::Disconnected(true),
-        "connected" => return Event::Disconnected(false),
+        "disconnected" => return Event::Disconnected(Some(Nanos::ZERO)),
+        "disconnected for 3s" => return Event::Disconnected(Some(Nanos::from_secs(3))),
+        "connected" => return Event::Disconnected(None),
         _ => {}
     }
     let (task, words) = words.split_once(' ').expect("a task, then words");
