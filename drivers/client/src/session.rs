@@ -140,6 +140,7 @@ async fn serve(
         error = receive(link, engine, on_push) => error,
         error = renew(shared) => error,
         never = follow_date(shared), if !shared.is_simulated() => match never {},
+        never = record_contact(shared), if !shared.is_simulated() => match never {},
         never = catalog::follow(shared) => match never {},
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
@@ -157,6 +158,17 @@ async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
             Err(error) => return error,
         }
         shared.contact.was_heard();
+    }
+}
+
+/// Lets the next agent go on counting `stop_on_client_after`. The disk is left alone while no allocation has that.
+async fn record_contact(shared: &Shared) -> Infallible {
+    loop {
+        let is_needed = shared.allocs.live().iter().any(|context| {
+            context.task_group().and_then(|group| group.disconnect.as_ref()?.stop_on_client_after).is_some()
+        });
+        shared.db.put_contact(is_needed.then(clock::both));
+        tokio::time::sleep(clock::LOOK_EVERY).await;
     }
 }
 

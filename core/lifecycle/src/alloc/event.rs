@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{AllocUpdate, Job, Name, NetworkStatus, Uptime};
+use model::{AllocUpdate, Job, Name, Nanos, NetworkStatus, Uptime};
 
 use crate::offer::{CheckOutcome, Offer};
 use crate::task;
@@ -64,8 +64,8 @@ pub enum Event {
     },
     /// The servers had taken it for unknown, since they missed its client.
     Reconnected,
-    /// The client lost its servers (`true`), or found them again.
-    Disconnected(bool),
+    /// The client has been without its servers for so long, or has found them again (`None`).
+    Disconnected(Option<Nanos>),
     /// The servers have forgotten it: it is to be stopped and removed.
     Forget,
     /// Its tasks have to end for now, through no fault of their own.

@@ -342,7 +342,7 @@ fn batch_work_that_is_stopped_for_lack_of_servers_has_failed() {
         "0s prepared
          0s web prepared
          0s web started
-         1s disconnected
+         4s disconnected for 3s
          7s web exit 0",
         expect![[r#"
             0s begin
@@ -354,7 +354,7 @@ fn batch_work_that_is_stopped_for_lack_of_servers_has_failed() {
                 web: start
             0s web started
                 report running (Tasks are running) web=running
-            1s disconnected
+            4s disconnected for 3s
             6s (tick)
                 web: stop by SIGINT within 5s
             7s web exit 0

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use lifecycle::alloc::Event;
 use lifecycle::ownership::was_of;
 use model::link::{AllocPush, Assignment};
-use model::{AllocId, DesiredStatus, Name};
+use model::{AllocId, DesiredStatus, Name, Nanos};
 
 use super::run::Engine;
 use super::runner::Runner;
+use crate::clock;
 use crate::foreign::Foreign;
 use crate::message::ControlError;
 use crate::task::AllocContext;
@@ -102,8 +103,9 @@ impl Engine {
     pub(super) fn tell_connection(&mut self) {
         let lost = |runner: &Runner| !self.connected || runner.foreign;
         let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
+        let absence = self.earlier_contact.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
         for (id, lost) in all {
-            self.tell(id, Event::Disconnected(lost));
+            self.tell(id, Event::Disconnected(lost.then_some(absence)));
         }
     }
 

@@ -34,6 +34,8 @@ pub(crate) struct Engine {
     /// False only while no allocation is stopping, so that a new one need not look at all others.
     pub(super) may_be_stopping: bool,
     pub(super) connected: bool,
+    /// An earlier agent's last contact with the servers, until this one has had its own.
+    pub(super) earlier_contact: Option<Uptime>,
     /// Leftovers are removed once, after the first push that names all allocations of the node.
     pub(super) had_complete_push: bool,
     /// Id of the cluster whose servers the client met last; empty before the first.
@@ -55,6 +57,7 @@ impl Engine {
             wakes: BTreeSet::new(),
             may_be_stopping: true,
             connected: true,
+            earlier_contact: None,
             had_complete_push: false,
             leaving: None,
         }
@@ -114,6 +117,9 @@ impl Engine {
                 Vec::from_iter(self.runners.keys().copied()).into_iter().for_each(|id| self.renew_offers(id))
             }
             Message::Connected(connected) => {
+                if connected {
+                    self.earlier_contact = None;
+                }
                 if self.connected != connected {
                     self.connected = connected;
                     self.tell_connection();

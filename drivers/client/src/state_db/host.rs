@@ -1,4 +1,4 @@
-//! Records about the host: the node's address, and when allocations arrived by its clocks.
+//! Records about the host: the node's address, and by its clocks when allocations arrived and servers last answered.
 
 use std::net::IpAddr;
 
@@ -13,6 +13,14 @@ impl StateDb {
 
     pub(crate) fn address(&self) -> Option<IpAddr> {
         self.get::<String>("address")?.parse().ok()
+    }
+
+    pub(crate) fn put_contact(&self, at: Option<Now>) {
+        self.put("contact".to_owned(), at.as_ref().and_then(encode));
+    }
+
+    pub(crate) fn contact(&self) -> Option<Now> {
+        self.get("contact")
     }
 
     pub(crate) fn put_arrival(&self, alloc: AllocId, at: Now) {

@@ -148,7 +148,7 @@ impl Agent {
             return;
         }
         for id in self.ids() {
-            self.tell(records, id, Event::Disconnected(!connected));
+            self.tell(records, id, Event::Disconnected((!connected).then_some(Nanos::ZERO)));
         }
     }
 
