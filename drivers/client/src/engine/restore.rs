@@ -9,7 +9,7 @@ use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
 use model::link::Assignment;
-use model::{AllocId, Name, Now, Uptime};
+use model::{AllocId, Name, Nanos, Now, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
 
 use super::operate::{learn_address, wait};
@@ -107,6 +107,15 @@ pub(super) fn recovered(found: &BTreeMap<Name, TaskRecovery>) -> Vec<Name> {
         .collect()
 }
 
+/// Whether a task has ended by itself, and waits out the delay of its restart policy.
+fn is_in_restart_delay(task: &TaskState) -> bool {
+    use TaskEventKind::{Restarting, Started};
+
+    let mut events = task.events.iter().map(|event| &event.kind);
+    let last = events.rfind(|kind| matches!(kind, Restarting { .. } | Started));
+    matches!(last, Some(Restarting { start_delay, .. }) if *start_delay > Nanos::ZERO)
+}
+
 impl Engine {
     /// Goes on with what an earlier agent ran.
     pub(crate) fn restore(&mut self, restored: Vec<Restored>) {
@@ -169,6 +178,21 @@ impl Engine {
         }
     }
 
+    /// Lets the restarts go on that the earlier agent would have made without servers too, now that none answers.
+    pub(super) fn resume_restarts(&mut self) {
+        for (id, actions) in std::mem::take(&mut self.unconfirmed) {
+            let own = self.runners.get(&id).filter(|runner| !runner.foreign);
+            let report = own.and_then(|runner| runner.machine.reported());
+            if !self.shared.rebooted
+                && report.is_some_and(|report| report.tasks.values().any(is_in_restart_delay))
+            {
+                self.act(id, actions);
+            } else {
+                self.unconfirmed.insert(id, actions);
+            }
+        }
+    }
+
     fn take_over(&mut self, Restored { recorded, found }: Restored) -> TakenOver {
         let Recorded { assignment, job, tasks, restarts, identities, cluster, .. } = recorded;
         let id = assignment.id;
@@ -180,6 +204,12 @@ impl Engine {
         let running = recovered(&found);
         for task in &running {
             record_service_environment(&self.shared, &context, task);
+        }
+        // A reboot empties the directory of secrets.
+        for (task, _) in
+            tasks.iter().filter(|(_, state)| !self.shared.rebooted && !state.started_at.is_never())
+        {
+            context.credentials.note_running(task);
         }
         let prepared =
             prepare(&self.shared, context, &assignment, Arc::clone(&job), arrival(&self.shared, &assignment));

@@ -123,6 +123,9 @@ impl Engine {
                 if self.connected != connected {
                     self.connected = connected;
                     self.tell_connection();
+                    if !connected {
+                        self.resume_restarts();
+                    }
                 }
             }
             Message::Restart { id, task, revive, reply } => {

@@ -44,7 +44,7 @@ struct OfTask {
     /// Serves the API to the task.
     serving: Option<Background>,
     access: Option<Arc<Access>>,
-    /// Whether this agent has seen the task run, so that its setup was once complete.
+    /// Whether the task has run since the boot, so that its setup was once complete.
     has_run: bool,
 }
 
@@ -93,7 +93,7 @@ impl TaskCredentials {
         self.0.lock().entry(Name::clone(task)).or_default().has_run = true;
     }
 
-    /// Whether this agent has seen a task run.
+    /// Whether a task has run since the boot.
     pub(crate) fn has_run(&self, task: &str) -> bool {
         self.0.lock().get(task).is_some_and(|credentials| credentials.has_run)
     }

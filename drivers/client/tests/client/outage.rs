@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::ShutdownMode;
-use model::{AllocId, ClientStatus, Identity, Nanos, SecretBlock, Task};
+use model::{AllocId, ClientStatus, Identity, Nanos, Restart, SecretBlock, Task};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
 use crate::templates::{PORTS, template};
@@ -12,6 +12,7 @@ use crate::templates::{PORTS, template};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("in_an_outage_a_task_restarts_with_the_data_of_its_last_run", reused),
     ("in_an_outage_a_task_waits_if_that_data_has_expired_or_is_lost", not_reused),
+    ("in_an_outage_the_next_agent_restarts_a_task_that_was_in_its_delay", delayed),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -110,5 +111,28 @@ fn not_reused() {
         assert_ne!(run(&host, expired, 2).await, run(&host, expired, 1).await);
         assert_eq!(run(&host, forgotten, 2).await, "up u");
         assert_eq!(run(&host, deleted, 2).await, "up 1;");
+    });
+}
+
+fn delayed() {
+    block_on(async {
+        let host = Host::new();
+        host.servers.serve(&[1]);
+        let first = host.client().await;
+        let alloc = start(&host, |task| {
+            add_template(task);
+            let (delay, interval) = (Nanos::from_secs(5), Nanos::from_mins(10));
+            task.restart =
+                Some(Restart { attempts: 3, delay, interval, mode: "fail".into(), ..Restart::default() });
+        })
+        .await;
+        crash(&host, alloc);
+        host.reach(alloc, ClientStatus::Pending).await;
+        first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(first);
+
+        host.servers.set_down(true);
+        let _second = host.client().await;
+        assert_eq!(run(&host, alloc, 2).await, "up 1;");
     });
 }
