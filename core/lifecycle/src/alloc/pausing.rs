@@ -54,7 +54,7 @@ impl AllocMachine {
         }
     }
 
-    /// Whether it counts as running while its host is down. Servers give a pending allocation up despite its `disconnect` block.
+    /// Whether it counts as running while its host is down. Older servers give a pending allocation up despite its `disconnect` block.
     pub(super) fn awaits_its_host(&self) -> bool {
         self.pause == Some(Pause::HostShutdown)
             && self.rules.task_group().is_some_and(|group| group.disconnect.is_some())

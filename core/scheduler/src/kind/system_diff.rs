@@ -9,7 +9,7 @@ use model::{
 use state::State;
 
 use crate::feasible::{GroupFilter, in_scope};
-use crate::reconcile::{Taint, lost_after, taint, was_unknown};
+use crate::reconcile::{Taint, has_started, lost_after, taint, was_unknown};
 
 /// The action to take on an allocation of a system job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -208,7 +208,7 @@ impl SystemScope<'_> {
             Taint::Awaited => SystemClass::Ignore,
             Taint::Gone | Taint::Down if self.sysbatch && alloc.ran_successfully() => SystemClass::Ignore,
             Taint::Gone | Taint::Down => SystemClass::Lost,
-            Taint::Disconnected if alloc.client == ClientStatus::Running => SystemClass::Disconnect,
+            Taint::Disconnected if has_started(alloc) => SystemClass::Disconnect,
             Taint::Disconnected => SystemClass::Lost,
         }
     }

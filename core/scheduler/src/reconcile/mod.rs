@@ -33,4 +33,4 @@ pub(crate) use held::{reconcile_held, reconcile_held_gang};
 pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 pub(crate) use scope::Scope;
 pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
-pub(crate) use taint::{Taint, lost_after, taint, was_unknown};
+pub(crate) use taint::{Taint, has_started, lost_after, taint, was_unknown};

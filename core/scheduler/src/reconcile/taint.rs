@@ -54,6 +54,11 @@ pub(crate) fn replaces(group: Option<&TaskGroup>) -> bool {
         .unwrap_or(true)
 }
 
+/// Whether it is known to have run. It is `pending` again while its tasks are between two starts.
+pub(crate) fn has_started(alloc: &Alloc) -> bool {
+    alloc.client != ClientStatus::Pending || alloc.tasks.values().any(|task| !task.started_at.is_never())
+}
+
 /// Whether it was marked unknown and not marked back since.
 pub(crate) fn was_unknown(alloc: &Alloc) -> Option<AllocState> {
     let states = alloc.rare.as_ref().map(|rare| rare.states.as_slice()).unwrap_or_default();
@@ -101,7 +106,8 @@ fn by_node(alloc: &Alloc, taint: Taint, reconnects: bool) -> Class {
     let group = alloc.task_group();
     match taint {
         Taint::Awaited | Taint::Disconnected if alloc.client == ClientStatus::Unknown => Class::Untainted,
-        Taint::Disconnected if alloc.client == ClientStatus::Pending || lost_after(group).is_none() => {
+        // One that has yet to start may do so without its servers.
+        Taint::Disconnected if lost_after(group).is_none() || (replaces(group) && !has_started(alloc)) => {
             Class::Lost
         }
         Taint::Disconnected => Class::Disconnecting,
@@ -111,7 +117,7 @@ fn by_node(alloc: &Alloc, taint: Taint, reconnects: bool) -> Class {
         Taint::Gone => Class::Lost,
         Taint::Down => match (replaces(group), alloc.client) {
             (false, ClientStatus::Unknown) => Class::Untainted,
-            (false, ClientStatus::Running) => Class::Disconnecting,
+            (false, ClientStatus::Pending | ClientStatus::Running) => Class::Disconnecting,
             _ => Class::Lost,
         },
     }

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot read its input fails")]
 
+mod absences;
 mod affinities;
 #[path = "../../benches/placements/cluster.rs"]
 mod bench;
