@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, ReconcileRule, RunState, StopReason,
-    Timestamp,
+    TaskGroup, Timestamp,
 };
 
 use super::canary::take;
@@ -40,6 +40,20 @@ pub(super) fn mark_unknown(
             reason: StopReason::Unknown,
         });
     }
+}
+
+/// Returns the longest that a client takes to stop a group: its delay, then the leader, the other tasks and the sidecars in turn.
+pub(super) fn time_to_stop(group: &TaskGroup) -> Nanos {
+    let mut turns = [0_i64; 3];
+    for task in &group.tasks {
+        let turn = match &task.lifecycle {
+            None if task.leader => 0,
+            Some(lifecycle) if lifecycle.sidecar => 2,
+            None | Some(_) => 1,
+        };
+        turns[turn] = turns[turn].max(task.shutdown_delay.0.saturating_add(task.kill_timeout.0));
+    }
+    Nanos(turns.into_iter().fold(group.shutdown_delay.unwrap_or(Nanos::ZERO).0, i64::saturating_add))
 }
 
 /// Whether something that goes on has taken the place of an allocation, directly or after others that ended.

@@ -9,7 +9,7 @@ use model::{
 };
 
 use super::canary::{clean_up, take};
-use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
+use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs, time_to_stop};
 use super::doubles::Bearers;
 use super::excess::Excess;
 use super::followup::Followups;
@@ -263,8 +263,7 @@ fn stop_lost(
     for alloc in lost {
         let group = alloc.task_group();
         let Some(span) = stop_on_client_after(group) else { continue };
-        let kill = group.into_iter().flat_map(|group| &group.tasks).map(|task| task.kill_timeout).max();
-        waits.push((scope.now + span + kill.unwrap_or(Nanos::ZERO), alloc.id));
+        waits.push((scope.now + span + group.map_or(Nanos::ZERO, time_to_stop), alloc.id));
     }
     waits.sort_unstable();
     let times: Vec<Timestamp> = waits.iter().map(|wait| wait.0).collect();
