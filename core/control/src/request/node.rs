@@ -88,7 +88,7 @@ pub fn set_status(
             if may_come_back(state, id) {
                 stored = NodeStatus::Disconnected;
             }
-            evals_of_node(state, now, ids, node)
+            evals_of_allocs(state, now, ids, node, |_| true)
         }
         NodeStatus::Ready | NodeStatus::Init => evals_of_return(state, now, ids, node),
     };
@@ -212,7 +212,7 @@ pub fn evaluate_node(
 }
 
 /// One evaluation for each job with an allocation on the node that its client is not done with. Sysbatch jobs are left alone:
-/// their work goes on while a client is silent, and is not to be repeated when it is back.
+/// their work is neither moved by a drain nor repeated when a client is back.
 fn evals_of_node(state: &State, now: Timestamp, ids: &mut EvalIds, node: &Node) -> Vec<Eval> {
     evals_of_allocs(state, now, ids, node, |kind| kind != JobKind::Sysbatch)
 }

@@ -412,7 +412,8 @@ fn sysbatch_work_is_not_begun_anew_because_of_nodes() {
     cluster.send(Event::Pings(vec![node_id(1)]));
     expect![[r#"
         1 × eval job-register complete
-        1 × node-1 run/pending
+        1 × eval node-update complete
+        1 × node-1 run/unknown
     "#]]
     .assert_eq(&cluster.show("sweep"));
 }

@@ -48,6 +48,9 @@ pub(super) struct SystemScope<'a> {
     pub(super) sysbatch: bool,
     /// The job is an earlier version that held groups go on running, so no allocation is updated.
     pub(super) held: bool,
+    /// A sysbatch job is looked at only because a client has gone or returned. Its work there may go on, and is not to be
+    /// ended or repeated; nor does it spread to nodes that came later.
+    pub(super) follows_client: bool,
 }
 
 impl SystemScope<'_> {
@@ -128,7 +131,7 @@ impl SystemScope<'_> {
         }
         let groups: Vec<(Name, i64)> =
             groups.map(|group| (group.name.as_str().into(), group.count)).collect();
-        for node in usable {
+        for node in usable.iter().filter(|node| !self.follows_client || self.awaits_first_run(**node)) {
             for group in &groups {
                 self.fill(&mut diff, *node, group, &taken, &ended);
             }
@@ -141,6 +144,14 @@ impl SystemScope<'_> {
             }
         }
         diff
+    }
+
+    /// Whether a node was there when this version was submitted, and has had none of it.
+    fn awaits_first_run(&self, node: NodeId) -> bool {
+        let submitted = self.job.job_modify_index;
+        let is_own = |job: &Job| job.job_modify_index == submitted && job.key() == self.job.key();
+        self.snapshot.node(node).is_some_and(|node| node.create_index <= submitted)
+            && !self.snapshot.allocs_on_node(node).any(|alloc| is_own(&alloc.job))
     }
 
     fn is_sticky(&self, group: &str) -> bool {
@@ -195,6 +206,7 @@ impl SystemScope<'_> {
         let lost_after = lost_after(alloc.task_group());
         let expired = marked.zip(lost_after).is_some_and(|(state, span)| state.time + span <= self.now);
         let node = taint(self.snapshot, alloc);
+        let node = if self.follows_client && node == Taint::Down { Taint::Disconnected } else { node };
         if alloc.client == ClientStatus::Unknown {
             // Without a time of its own it is awaited for as long as its node is.
             let given_up = lost_after.is_none() && matches!(node, Taint::Gone | Taint::Down);
@@ -208,7 +220,7 @@ impl SystemScope<'_> {
             Taint::Awaited => SystemClass::Ignore,
             Taint::Gone | Taint::Down if self.sysbatch && alloc.ran_successfully() => SystemClass::Ignore,
             Taint::Gone | Taint::Down => SystemClass::Lost,
-            Taint::Disconnected if has_started(alloc) => SystemClass::Disconnect,
+            Taint::Disconnected if self.follows_client || has_started(alloc) => SystemClass::Disconnect,
             Taint::Disconnected => SystemClass::Lost,
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocState, ClientStatus, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, Eval,
-    InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
+    EvalTrigger, InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
     needs_replacement,
 };
 use state::Snapshot;
@@ -32,7 +32,12 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     };
     let mut builder = PlanBuilder::new(snapshot, eval, Some(&job));
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
-    let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch, held: false };
+    let follows_client = sysbatch
+        && matches!(
+            eval.trigger,
+            EvalTrigger::NodeUpdate | EvalTrigger::Reconnect | EvalTrigger::MaxDisconnectTimeout
+        );
+    let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch, held: false, follows_client };
     let Survey { usable, allocs, settled } = Survey::of(snapshot, &job);
     for group in &job.task_groups {
         builder.desired_of(&Name::from(group.name.as_str())).ignore +=

@@ -42,3 +42,25 @@ fn a_replacement_waits_for_the_shutdown_delays_of_one_that_its_client_stops() {
         "#]],
     );
 }
+
+#[test]
+fn sysbatch_work_on_a_node_that_is_down_is_unknown_until_its_job_is_evaluated() {
+    let world = |status: &str, trigger: &str| {
+        format!(
+            "now 1000\n node a status=down\n job once sysbatch\n alloc once 0 a {status}\n eval once {trigger}"
+        )
+    };
+    check(
+        &world("running", "node-update"),
+        &expect![[r#"
+            update once/0 client unknown state unknown
+        "#]],
+    );
+    check(&world("unknown unknown_at=900", "node-update"), &expect![""]);
+    check(
+        &world("unknown unknown_at=900", "job-register"),
+        &expect![[r#"
+            stop once/0 as lost "alloc is lost since its node is down"
+        "#]],
+    );
+}
