@@ -441,3 +441,11 @@ fn bandwidth_is_not_said_to_be_ignored() {
     let lines = verdict(&admitted("service", "", "network {\n mbits = 10\n}", ""));
     assert!(lines.contains("mbits is deprecated, but still limits") && !lines.contains("ignored"), "{lines}");
 }
+
+#[test]
+fn forbidding_replacements_without_a_time_draws_a_warning() {
+    for (time, warns) in [("", true), ("lost_after = \"1h\"", false)] {
+        let job = admitted("service", "", &format!("disconnect {{\nreplace = false\n{time}\n}}"), "");
+        assert_eq!(verdict(&job).contains("no effect without lost_after"), warns, "{time}");
+    }
+}

@@ -67,7 +67,7 @@ document! {
         scaling: Option<Scaling> = "Scaling" ptr show => key("scaling"),
         /// Gives tasks a Consul token, if the servers have a `task_identity`; the block may be empty.
         consul: Option<ConsulBlock> = "Consul" ptr show => key("consul"),
-        /// Ignored; use `replace` in `disconnect`.
+        /// Ignored; use `replace` and `lost_after` in `disconnect`.
         prevent_reschedule_on_lost: bool = "PreventRescheduleOnLost" ptr show
             => key("prevent_reschedule_on_lost"),
     }

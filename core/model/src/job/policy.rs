@@ -130,12 +130,13 @@ document! {
     /// The policy for allocations while their client is disconnected.
     Disconnect / DisconnectDraft {
         /// Time for which allocations stay `unknown` and may come back; without it they are lost as soon as the node is
-        /// down.
+        /// down, except that those of a sysbatch job stay `unknown` until the node is purged or the job evaluated.
         lost_after: Option<Nanos> = "LostAfter" ptr show => key("lost_after"),
-        /// Time after which the disconnected client stops the allocations itself; it cannot be combined with
-        /// `lost_after`.
+        /// Time after which the disconnected client stops the allocations itself, which fails unfinished batch work; it
+        /// cannot be combined with `lost_after`.
         stop_on_client_after: Option<Nanos> = "StopOnClientAfter" ptr show => key("stop_on_client_after"),
-        /// Whether replacements are started while the node is away.
+        /// Whether a service's allocations are replaced during `lost_after`, when and as often as `reschedule` allows; batch work
+        /// waits until it is lost, and a new version of the job replaces allocations either way.
         replace: Option<bool> = "Replace" ptr show => key("replace").default("true"),
         /// Rule that decides whether the original or its replacement stays when the node returns.
         reconcile: Choice<ReconcileRule> = "Reconcile" ptr show => key("reconcile").default("best_score"),

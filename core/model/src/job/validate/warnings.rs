@@ -150,6 +150,14 @@ fn ignored(job: &Job, group: &TaskGroup, warnings: &mut Vec<String>) {
 /// Warns of a group's settings that cannot take effect.
 fn no_effect(group: &TaskGroup, warnings: &mut Vec<String>) {
     let name = &group.name;
+    if let Some(disconnect) = &group.disconnect
+        && disconnect.replace == Some(false)
+        && disconnect.lost_after.is_none_or(|span| span == Nanos::ZERO)
+    {
+        warnings.push(format!(
+            "group {name:?}: replace = false has no effect without lost_after; allocations are replaced once their node is down"
+        ));
+    }
     for network in group.networks.iter().filter(|network| !network.hostname.is_empty()) {
         if network.mode != "bridge" && !network.mode.starts_with("cni/") {
             warnings.push(format!(
