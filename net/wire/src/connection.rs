@@ -32,6 +32,10 @@ const SLOWEST_PING: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_secs(1);
 /// Looks without an answer after which it hangs up: a ping is due, and 5 s more.
 const SILENT_LOOKS: u32 = 6;
+/// The period over which packet loss is measured.
+const LOSS_PERIOD: Duration = Duration::from_secs(5);
+/// Lost bytes in a period that are more than a few pings: one full packet.
+const LEAST_LOSS: u64 = 1_200;
 
 /// An established connection that speaks protocol `P`. Clones share it; it closes when the last one is dropped.
 pub struct Connection<P: Protocol> {
@@ -215,6 +219,25 @@ impl Connection<Client> {
             silent = if counted == before { silent + 1 } else { 0 };
             if silent >= SILENT_LOOKS {
                 self.close("the server does not answer");
+            }
+        }
+    }
+
+    /// Ends the connection when most of what this side sends is lost for two periods in a row; returns once it has ended.
+    ///
+    /// An MTU black hole lets pings through, so the connection never falls silent. A new one falls back to TCP.
+    pub async fn close_when_lossy(self) {
+        let totals = || {
+            let stats = self.quic.stats();
+            (stats.udp_tx.bytes, stats.path.lost_bytes)
+        };
+        let (mut counted, mut was_lossy) = (totals(), false);
+        while tokio::time::timeout(LOSS_PERIOD, self.quic.closed()).await.is_err() {
+            let before = std::mem::replace(&mut counted, totals());
+            let (sent, lost) = (counted.0.saturating_sub(before.0), counted.1.saturating_sub(before.1));
+            let is_lossy = lost >= LEAST_LOSS.max(sent / 3 * 2);
+            if std::mem::replace(&mut was_lossy, is_lossy) && is_lossy {
+                self.close("most packets are lost; check the MTU of the path");
             }
         }
     }

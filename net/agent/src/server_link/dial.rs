@@ -58,6 +58,7 @@ impl QuicLink {
             Err(error) => return Err(self.explain(server, error).await),
         };
         tokio::spawn(connection.clone().close_when_silent());
+        tokio::spawn(connection.clone().close_when_lossy());
         if let Some(api) = self.api() {
             tokio::spawn(api.serve_server(connection.clone()));
         } else if let Some(refusal) = self.refusal {

@@ -50,7 +50,11 @@ pub(crate) async fn serve(connection: Connection<wire::Client>, context: Arc<Cli
         registered: Mutex::new(None),
         duplicate_of: Mutex::new(None),
     });
-    wire::frame::serve::<ToServer, Session>(connection, CLIENT_FRAME, Arc::clone(&session)).await;
+    tokio::select! {
+        biased;
+        () = wire::frame::serve::<ToServer, Session>(connection.clone(), CLIENT_FRAME, Arc::clone(&session)) => {}
+        () = connection.close_when_lossy() => {}
+    }
     if let Some(registered) = session.registered() {
         session.context.clients.remove(registered.node, registered.number);
     }

@@ -28,6 +28,7 @@ struct Wrong {
     silent: bool,
     cut: BTreeSet<SocketAddr>,
     delay: Duration,
+    largest_packet: Option<usize>,
 }
 
 impl Faults {
@@ -45,6 +46,11 @@ impl Faults {
         self.change(|wrong| wrong.cut.extend(addresses));
     }
 
+    /// Loses packets of more than this many bytes.
+    pub fn limit_packets(&self, bytes: usize) {
+        self.change(|wrong| wrong.largest_packet = Some(bytes));
+    }
+
     /// Sends everything later by this much.
     pub fn delay(&self, by: Duration) {
         self.change(|wrong| wrong.delay = by);
@@ -55,10 +61,12 @@ impl Faults {
         self.change(|wrong| *wrong = Wrong::default());
     }
 
-    /// Returns the delay of a packet to an address; `None` if the packet is lost.
-    fn fate(&self, to: &SocketAddr) -> Option<Duration> {
+    /// Returns the delay of a packet; `None` if it is lost.
+    fn fate(&self, transmit: &Transmit<'_>) -> Option<Duration> {
         let wrong = self.0.read();
-        (!wrong.silent && !wrong.cut.contains(to)).then_some(wrong.delay)
+        let size = transmit.segment_size.unwrap_or(transmit.contents.len());
+        let fits = wrong.largest_packet.is_none_or(|largest| size <= largest);
+        (fits && !wrong.silent && !wrong.cut.contains(&transmit.destination)).then_some(wrong.delay)
     }
 }
 
@@ -76,7 +84,7 @@ impl FaultySender {
     }
 
     pub(super) fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
-        match self.faults.fate(&transmit.destination) {
+        match self.faults.fate(transmit) {
             None => Ok(()),
             Some(Duration::ZERO) => self.socket.try_send(transmit),
             Some(delay) => {

@@ -151,3 +151,21 @@ async fn a_call_on_a_closed_connection_fails_with_its_reason() {
     let error = frame::call_bytes(&dialled, b"?", CAP).await.unwrap_err();
     assert!(matches!(error, CallError::Closed(_)), "{error:?}");
 }
+
+#[tokio::test]
+async fn a_server_hangs_up_on_a_path_that_only_lets_pings_through() {
+    let (cluster, faults) = (Cluster::new(), wire::endpoint::Faults::default());
+    let mut server =
+        cluster.agent_with(Role::Server, "global", |config| config.faults = Some(faults.clone()));
+    let agent = cluster.agent(Role::Client, "global");
+    let (client, accepted) = connect::<Client>(&agent.endpoint, &mut server).await;
+    let Accepted::Client(accepted) = accepted else { panic!("{accepted:?}") };
+    let handler = Arc::new(Answers { hanging: parking_lot::Mutex::default() });
+    tokio::spawn(frame::serve(accepted.clone(), CAP, handler));
+    faults.limit_packets(1_100);
+
+    let _answers = frame::call_stream(&client, &Ask::Echo("x".repeat(8_000)), CAP).await.unwrap();
+    tokio::spawn(accepted.close_when_lossy());
+    let reason = tokio::time::timeout(DEADLINE * 2, client.closed()).await.unwrap();
+    assert!(reason.contains("MTU"), "{reason}");
+}
