@@ -6,7 +6,7 @@ use control::queue::queues;
 use control::request::{Operation, admit};
 use model::{ClientStatus, Job, Nanos};
 
-use crate::farm::{Farm, as_service, gang, gpu_job, lasting, with_cpu};
+use crate::farm::{Farm, as_service, gang, gpu_job, lasting, pinned, with_cpu};
 use crate::quotas::{allow, hold};
 
 /// One node of four cards, all busy; `large` needs all four and `late1` and `late2` are behind it.
@@ -261,4 +261,20 @@ fn the_latest_start_allows_for_the_shutdown_delay_of_stopped_work() {
 
     let start = farm.cluster.state.holds().next().unwrap().hold.latest_start.unwrap();
     assert!(start > farm.cluster.now + Nanos::from_mins(9));
+}
+
+/// Puts a group that no node suits before that of a job.
+pub(crate) fn with_unplaceable_group(job: Job) -> Job {
+    let mut nowhere = pinned(testkit::batch_job("other"), 9).task_groups[0].clone();
+    nowhere.name = String::from("arm");
+    Job { task_groups: vec![nowhere, job.task_groups[0].clone()].into(), ..job }
+}
+
+#[test]
+fn a_group_that_fits_nowhere_does_not_cost_the_next_its_hold() {
+    let mut farm = Farm::new(&[4]);
+    farm.submit(gpu_job("a", 1, 2));
+    farm.submit(with_unplaceable_group(gpu_job("matrix", 1, 4)));
+    farm.submit(gpu_job("late", 1, 1));
+    farm.expect("a", "matrix(1) late");
 }

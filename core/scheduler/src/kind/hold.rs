@@ -15,6 +15,8 @@ use crate::reconcile::{Followups, GangRun, GroupOutcome, Scope};
 
 /// Most allocations of a batch job that room is held for, unless they are a gang. The others follow as those start.
 const MAX_BATCH_ALLOCS: usize = 32;
+/// Most gangs and groups of one job that are tried for a hold: each takes a look at all nodes.
+const MAX_REQUESTS: usize = 64;
 /// The longest reschedule delay for which a gang keeps its room idle.
 const MAX_DELAY: Nanos = Nanos::from_mins(2);
 
@@ -48,7 +50,8 @@ pub(super) fn next_hold(
     let mut placer = Placer::new(snapshot, Cluster::new(snapshot, job), job, eval, 0);
     placer.set_preemption(false);
     placer.respect_holds(job, now);
-    let planned = plan_hold(&mut placer, &wanted(scope, builder, outcomes)?, earlier.map(AsRef::as_ref))?;
+    let planned = wanted(scope, builder, outcomes)
+        .find_map(|request| plan_hold(&mut placer.clone(), &request, earlier.map(AsRef::as_ref)))?;
     Some(Arc::new(Hold {
         since: earlier.map_or(now, |hold| hold.since),
         job_modify_index: job.job_modify_index,
@@ -84,15 +87,19 @@ pub(super) fn hold_through_delays(
     }
 }
 
-/// Returns the missing allocations of the first gang or group that waits.
+/// Returns the missing allocations of each gang or group that waits. The first that can ever start gets the hold.
 pub(super) fn wanted<'a>(
     scope: &Scope<'_>,
     builder: &PlanBuilder<'_>,
     outcomes: &'a [GroupOutcome],
-) -> Option<GangRequest<'a>> {
-    let waits =
-        |outcome: &&GroupOutcome| builder.failed.contains_key(&outcome.group) && !outcome.place.is_empty();
-    let outcome = outcomes.iter().find(|outcome| outcome.gang.is_some() || waits(outcome))?;
+) -> impl Iterator<Item = GangRequest<'a>> {
+    let waiting = outcomes.iter().filter(move |outcome| {
+        outcome.gang.is_some() || (builder.failed.contains_key(&outcome.group) && !outcome.place.is_empty())
+    });
+    waiting.take(MAX_REQUESTS).filter_map(move |outcome| missing(scope, outcome))
+}
+
+fn missing<'a>(scope: &Scope<'_>, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
     if let Some(start) = &outcome.gang {
         // A service that is down needs room for the version that is known to fit.
         let mut gang = gang_request(scope.snapshot, start.fallback.as_ref().unwrap_or(start));

@@ -44,14 +44,15 @@ pub(super) fn next_quota_hold(
         Some(_) | None => {}
     }
 
-    let request = wanted(scope, builder, outcomes)?;
-    let unplaced = builder.failed.values().map(|metric| metric.coalesced_failures as usize + 1).sum();
-    let mut amounts = QuotaUse::default();
-    for member in request.members.iter().take(request.required.min(unplaced)) {
-        amounts.add(&QuotaUse::of(&request.job.task_groups[member.group]));
-    }
-
-    let start = latest_start(snapshot, quota, &amounts, now)?;
+    let unplaced: usize = builder.failed.values().map(|metric| metric.coalesced_failures as usize + 1).sum();
+    let (amounts, start) = wanted(scope, builder, outcomes).find_map(|request| {
+        let mut amounts = QuotaUse::default();
+        for member in request.members.iter().take(request.required.min(unplaced)) {
+            amounts.add(&QuotaUse::of(&request.job.task_groups[member.group]));
+        }
+        let start = latest_start(snapshot, quota, &amounts, now)?;
+        Some((amounts, start))
+    })?;
     Some(Arc::new(QuotaHold {
         since: earlier.map_or(now, |hold| hold.since),
         job_modify_index: job.job_modify_index,
