@@ -66,6 +66,11 @@ impl<'a> QuotaLedger<'a> {
         }
     }
 
+    /// Limits nothing from now on.
+    pub(crate) fn lift(&mut self) {
+        (self.held, self.dispatches) = (None, None);
+    }
+
     fn reached_limit(&self) -> Option<&DispatchLimit> {
         self.dispatches.as_ref().filter(|limit| limit.is_reached())
     }

@@ -4,7 +4,8 @@ use control::queue::queues;
 use control::request::{Operation, admit};
 use model::{Job, LimitKind, Nanos, WaitReason};
 
-use crate::farm::{Farm, as_service, cpu_only, lasting};
+use crate::farm::{Farm, as_service, cpu_only, lasting, pinned, with_cpu};
+use crate::holds::with_unplaceable_group;
 use crate::quotas::{allow, hold};
 
 /// The memory of one allocation.
@@ -135,4 +136,26 @@ fn a_hold_ends_at_its_limit_and_when_holds_are_switched_off() {
         end(&mut farm);
         farm.expect("a small", "large");
     }
+}
+
+#[test]
+fn nothing_is_held_for_a_job_that_no_node_will_take() {
+    let large = || sized("large", 4);
+    let elsewhere = Job { datacenters: vec!["empty".to_owned()], ..large() };
+    for hopeless in [pinned(large(), 9), with_cpu(large(), 50_000), elsewhere] {
+        let mut farm = farm();
+        farm.submit(sized("a", 1));
+        farm.submit(hopeless);
+        farm.submit(sized("small", 1));
+        farm.expect("a small", "large");
+    }
+}
+
+#[test]
+fn the_quota_is_held_for_the_group_that_can_use_it() {
+    let mut farm = farm();
+    farm.submit(sized("a", 1));
+    farm.submit(with_unplaceable_group(sized("matrix", 4)));
+    farm.submit(sized("small", 1));
+    farm.expect("a", "matrix small");
 }

@@ -1,6 +1,6 @@
 //! The hold on a quota, which keeps a large job from being passed for ever by smaller ones of its team.
 //!
-//! Limits: working one out takes a look at the batch work of the quota's namespaces, so only the first job that waits does.
+//! Limits: working one out takes a look at the nodes and at the work of the quota's namespaces, so only the first job that waits does.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -9,7 +9,9 @@ use model::{Alloc, EvalStatus, JobKey, LimitKind, Quota, QuotaHold, QuotaUse, Ti
 use state::State;
 
 use super::hold::wanted;
-use crate::hold_plan::UNKNOWN;
+use crate::cluster::Cluster;
+use crate::hold_plan::{UNKNOWN, plan_hold};
+use crate::place::Placer;
 use crate::plan_builder::PlanBuilder;
 use crate::quota::{holds_ahead, is_queued_for_quota};
 use crate::reconcile::{GroupOutcome, Scope};
@@ -44,6 +46,9 @@ pub(super) fn next_quota_hold(
         Some(_) | None => {}
     }
 
+    let mut placer = Placer::new(snapshot, Cluster::new(snapshot, job), job, eval, 0);
+    placer.set_preemption(false);
+    placer.ignore_quota();
     let unplaced: usize = builder.failed.values().map(|metric| metric.coalesced_failures as usize + 1).sum();
     let (amounts, start) = wanted(scope, builder, outcomes).find_map(|request| {
         let mut amounts = QuotaUse::default();
@@ -51,7 +56,8 @@ pub(super) fn next_quota_hold(
             amounts.add(&QuotaUse::of(&request.job.task_groups[member.group]));
         }
         let start = latest_start(snapshot, quota, &amounts, now)?;
-        Some((amounts, start))
+        // The quota is of no use to work that no node will take.
+        plan_hold(&mut placer.clone(), &request, builder.hold.as_deref()).map(|_| (amounts, start))
     })?;
     Some(Arc::new(QuotaHold {
         since: earlier.map_or(now, |hold| hold.since),

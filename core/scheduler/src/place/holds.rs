@@ -47,6 +47,11 @@ impl Placer<'_> {
         }
     }
 
+    /// Leaves it to the nodes alone whether something fits.
+    pub(crate) fn ignore_quota(&mut self) {
+        self.quota.lift();
+    }
+
     /// Returns the rows on which room is held for jobs that are ahead.
     pub(crate) fn held_rows(&self) -> BTreeSet<usize> {
         self.holds.rows.iter().map(|(row, _)| *row).collect()
