@@ -169,9 +169,11 @@ impl Leader {
             }
             Change::Quota(name) => {
                 touched.opened.limits.insert(Name::clone(name));
+                touched.opened.narrowed = true;
             }
             Change::Namespace(name) => {
                 touched.namespaces.insert(Name::clone(name));
+                touched.opened.narrowed = true;
             }
             Change::RestartDue(key) => {
                 touched.restarts.insert(key.clone());
@@ -222,6 +224,7 @@ impl Leader {
             touched.opened.nodes.insert(alloc.node);
             touched.opened.reshaped |= !alloc.job.kind().is_batch();
         }
+        touched.opened.narrowed |= alloc.create_index == alloc.modify_index && !alloc.job.kind().is_batch();
         // Work that passes a hold may delay its job, or keep it out for good.
         if !by_client && self.snapshot.holds().any(|held| held.hold.on(alloc.node).is_some()) {
             touched.opened.nodes.insert(alloc.node);

@@ -177,11 +177,13 @@ impl Demand {
         let hold_is_stale = || {
             has_expired() || openings.reshaped > self.tried || !holders.leave_room_for(&self.eval, precedence)
         };
+        let quota_expiry = self.quota_hold_expiry(state);
 
         self.has_open_limit(openings)
             || (self.eval.awaits_csi && openings.csi > self.tried)
             || self.conflict_retry().is_some_and(|at| now >= at)
-            || self.quota_hold_expiry(state).is_some_and(|at| now >= at)
+            || quota_expiry
+                .is_some_and(|at| now >= at || openings.reshaped.max(openings.narrowed) > self.tried)
             || (has_hold(&self.eval) && hold_is_stale())
     }
 

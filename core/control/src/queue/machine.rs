@@ -106,7 +106,8 @@ impl Queue {
         opened.limits.extend(released.map(|(quota, _)| Name::clone(quota)));
         self.quota_holds = quota_holds;
 
-        if self.openings.advance(now, index, opened) || has_other_holds {
+        let has_stale_hold = opened.narrowed && !self.quota_holds.is_empty();
+        if self.openings.advance(now, index, opened) || has_other_holds || has_stale_hold {
             self.lines.rewind();
         }
 

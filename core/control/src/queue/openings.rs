@@ -27,6 +27,8 @@ pub struct Opened {
     pub csi: bool,
     /// Whether the room that is left when all batch work has ended may be another.
     pub reshaped: bool,
+    /// Whether a service has grown or a quota has changed, which may keep the holder of a quota out for good.
+    pub narrowed: bool,
 }
 
 /// Resources as far as the node columns tell them apart.
@@ -138,6 +140,7 @@ pub(super) struct Openings {
     limits: BTreeMap<Name, (u64, Timestamp)>,
     pub(super) csi: u64,
     pub(super) reshaped: u64,
+    pub(super) narrowed: u64,
     /// The nodes that opened after `surveyed`, newest first.
     vacancies: Vec<Vacancy>,
     surveyed: Option<u64>,
@@ -165,6 +168,7 @@ impl Openings {
         self.limits.extend(opened.limits.into_iter().map(|name| (name, (index, now))));
         self.csi = if opened.csi { index } else { self.csi };
         self.reshaped = if opened.reshaped { index } else { self.reshaped };
+        self.narrowed = if opened.narrowed { index } else { self.narrowed };
         any
     }
 

@@ -2,7 +2,7 @@
 
 use control::queue::queues;
 use control::request::{Operation, admit};
-use model::{Job, LimitKind, Nanos, WaitReason};
+use model::{Job, LimitKind, Nanos, Update, WaitReason};
 
 use crate::farm::{Farm, as_service, cpu_only, lasting, pinned, with_cpu};
 use crate::holds::with_unplaceable_group;
@@ -158,4 +158,36 @@ fn the_quota_is_held_for_the_group_that_can_use_it() {
     farm.submit(with_unplaceable_group(sized("matrix", 4)));
     farm.submit(sized("small", 1));
     farm.expect("a", "matrix small");
+}
+
+#[test]
+fn a_hold_ends_when_a_service_takes_its_quota_or_its_node_goes() {
+    let ends: [fn(&mut Farm); 2] =
+        [|farm| farm.submit(as_service(cpu_only("web", 2))), |farm| farm.lose_node(3)];
+    for end in ends {
+        let mut farm = farm();
+        farm.submit(as_service(cpu_only("web", 1)));
+        farm.submit(sized("a", 1));
+        farm.add_node(testkit::big_node(3));
+        farm.submit(pinned(sized("large", 3), 3));
+        farm.submit(sized("small", 1));
+        farm.expect("a web", "large small");
+
+        end(&mut farm);
+        assert_eq!(farm.waiting(), "large");
+    }
+}
+
+#[test]
+fn a_hold_outlasts_a_canary() {
+    let service = |mhz| {
+        let mut job = with_cpu(as_service(sized("web", 1)), mhz);
+        job.task_groups[0].update = Some(Update { max_parallel: 1, canary: 1, ..Update::default() });
+        job
+    };
+    let mut farm = farm();
+    for job in [service(100), sized("a", 1), sized("large", 3), sized("small", 1), service(200)] {
+        farm.submit(job);
+    }
+    farm.expect("a web×2", "large small");
 }

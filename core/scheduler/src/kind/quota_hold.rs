@@ -55,7 +55,7 @@ pub(super) fn next_quota_hold(
         for member in request.members.iter().take(request.required.min(unplaced)) {
             amounts.add(&QuotaUse::of(&request.job.task_groups[member.group]));
         }
-        let start = latest_start(snapshot, quota, &amounts, now)?;
+        let start = latest_start(snapshot, quota, &amounts, now, earlier.is_some())?;
         // The quota is of no use to work that no node will take.
         plan_hold(&mut placer.clone(), &request, builder.hold.as_deref()).map(|_| (amounts, start))
     })?;
@@ -68,14 +68,22 @@ pub(super) fn next_quota_hold(
 }
 
 /// Returns the time by which enough batch work has ended for some amounts to fit a quota; none if they never would.
-fn latest_start(state: &State, quota: &Quota, wanted: &QuotaUse, now: Timestamp) -> Option<Timestamp> {
+/// A quota that `is_held` already stays so while an update doubles instances of a service.
+fn latest_start(
+    state: &State,
+    quota: &Quota,
+    wanted: &QuotaUse,
+    now: Timestamp,
+    is_held: bool,
+) -> Option<Timestamp> {
     let mut used = state.quota_use(&quota.spec.name);
     let fits = |used: &QuotaUse| quota.exceeded(used, wanted).is_empty();
     if fits(&used) {
         return Some(now);
     }
 
-    let mut work: Vec<_> = batch_work(state, &quota.spec.name)
+    let mut work: Vec<_> = work_of(state, &quota.spec.name)
+        .filter(|alloc| alloc.job.kind().is_batch() || (is_held && is_transient(state, alloc)))
         .filter_map(|alloc| Some((alloc.latest_end().unwrap_or(UNKNOWN), alloc.task_group()?)))
         .collect();
     work.sort_by_key(|(end, _)| *end);
@@ -85,12 +93,17 @@ fn latest_start(state: &State, quota: &Quota, wanted: &QuotaUse, now: Timestamp)
     })
 }
 
-fn batch_work<'s>(state: &'s State, quota: &'s str) -> impl Iterator<Item = &'s Arc<Alloc>> {
+/// Whether a service will give back the quota of an allocation: it is stopping, or a canary that either ends or replaces another.
+fn is_transient(state: &State, alloc: &Alloc) -> bool {
+    let is_deploying =
+        || state.deployment(alloc.deployment).is_some_and(|deployment| deployment.status.is_active());
+    alloc.desired.is_terminal() || (alloc.is_canary() && is_deploying())
+}
+
+fn work_of<'s>(state: &'s State, quota: &'s str) -> impl Iterator<Item = &'s Arc<Alloc>> {
     let jobs = state.namespaces_of_quota(quota).flat_map(|namespace| {
         let from_first = (Bound::Included(JobKey::new(namespace, "")), Bound::Unbounded);
         state.jobs_in(from_first).take_while(move |job| job.namespace == namespace)
     });
-    jobs.filter(|job| job.kind().is_batch())
-        .flat_map(|job| state.allocs_of_job(&job.key()))
-        .filter(|alloc| !alloc.client_terminal())
+    jobs.flat_map(|job| state.allocs_of_job(&job.key())).filter(|alloc| !alloc.client_terminal())
 }

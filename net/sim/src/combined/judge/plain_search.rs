@@ -68,7 +68,11 @@ pub(super) fn all_fit(state: &State, job: &Job, indexes: &[u32]) -> bool {
             found.map(|position| free.swap_remove(position)).is_some()
         })
     };
-    is_within_quota(state, job, indexes.len()) && ["rack0", "rack1"].into_iter().any(fit_in)
+    // A hold on the quota outlasts canaries, even those that are never promoted.
+    let is_held_up =
+        state.quota_holds().any(|held| held.job.id != job.id && held.job.priority >= job.priority)
+            && state.allocs().any(|alloc| alloc.is_canary() && !alloc.is_terminal());
+    !is_held_up && is_within_quota(state, job, indexes.len()) && ["rack0", "rack1"].into_iter().any(fit_in)
 }
 
 pub(super) fn is_within_quota(state: &State, job: &Job, instances: usize) -> bool {
