@@ -11,7 +11,7 @@ use model::{
 use state::State;
 use state::columns::Room;
 
-use super::holders::{Holders, has_hold};
+use super::holders::{Holders, has_hold, lacks_slot};
 use super::openings::{Openings, Supply, Vacancy};
 
 /// The wait of an evaluation that was blocked because its plans kept colliding with others.
@@ -185,6 +185,7 @@ impl Demand {
             || quota_expiry
                 .is_some_and(|at| now >= at || openings.reshaped.max(openings.narrowed) > self.tried)
             || (has_hold(&self.eval) && hold_is_stale())
+            || ((has_hold(&self.eval) || quota_expiry.is_some()) && lacks_slot(state, &self.eval.job))
     }
 
     /// Whether the quota or concurrency limit that it waits for has opened.

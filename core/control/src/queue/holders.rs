@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Eval, Hold, JobKey, NodeId, Precedence};
+use scheduler::DispatchLimit;
 use state::State;
 
 /// The most jobs that have holds on nodes for which they compete.
@@ -111,4 +112,9 @@ impl Holders {
 /// Whether room is held for a blocked evaluation.
 pub(super) fn has_hold(eval: &Eval) -> bool {
     eval.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty())
+}
+
+/// Whether a dispatched job cannot start, because its siblings have all slots of their parent.
+pub(super) fn lacks_slot(state: &State, job: &JobKey) -> bool {
+    DispatchLimit::awaited_by(state, job).is_some_and(|limit| limit.is_reached())
 }

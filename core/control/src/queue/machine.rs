@@ -11,7 +11,7 @@ use state::tables::Weighed;
 use state::{State, Table};
 
 use super::demand::{Chance, Demand, HeadTry, Outlook};
-use super::holders::{Holders, has_hold};
+use super::holders::{Holders, has_hold, lacks_slot};
 use super::lines::{LaneId, LineId, Lines, Place};
 use super::openings::{Opened, Openings};
 use super::shares::{Capacity, sum, wanted};
@@ -106,7 +106,9 @@ impl Queue {
         opened.limits.extend(released.map(|(quota, _)| Name::clone(quota)));
         self.quota_holds = quota_holds;
 
-        let has_stale_hold = opened.narrowed && !self.quota_holds.is_empty();
+        let has_stale_hold = (opened.narrowed && !self.quota_holds.is_empty())
+            || state.holds().any(|held| held.is_queued && lacks_slot(state, &held.eval.job))
+            || state.quota_holds().any(|held| lacks_slot(state, &held.job.key()));
         if self.openings.advance(now, index, opened) || has_other_holds || has_stale_hold {
             self.lines.rewind();
         }

@@ -2,11 +2,14 @@
 
 use control::queue::queues;
 use control::request::{Operation, admit};
-use model::{Job, LimitKind, Nanos, Update, WaitReason};
+use model::{Job, LimitKind, Nanos, Parameterized, Update, WaitReason};
+use state::Command;
+use state::apply::JobRegistration;
 
 use crate::farm::{Farm, as_service, cpu_only, lasting, pinned, with_cpu};
 use crate::holds::with_unplaceable_group;
 use crate::quotas::{allow, hold};
+use crate::servers::registration;
 
 /// The memory of one allocation.
 const UNIT_MB: i64 = 256;
@@ -190,4 +193,30 @@ fn a_hold_outlasts_a_canary() {
         farm.submit(job);
     }
     farm.expect("a web×2", "large small");
+}
+
+#[test]
+fn a_copy_holds_neither_quota_nor_nodes_once_a_sibling_has_the_last_slot() {
+    let on_first = |id: &str, mhz| pinned(with_cpu(sized(id, 1), mhz), 1);
+    let dispatch = |farm: &mut Farm, number, job: Job| {
+        let job = Job { parent_id: "work".to_owned(), dispatched: true, ..job };
+        let eval = Some(testkit::eval(number, &job));
+        farm.cluster.commit(Command::RegisterJob(Box::new(JobRegistration {
+            job,
+            eval,
+            ..registration(number, 1)
+        })));
+    };
+    for large in [sized("large", 4), on_first("large", 35_000)] {
+        let mut farm = farm();
+        let parameterized = Some(Parameterized { max_concurrent: Some(1), ..Parameterized::default() });
+        farm.submit(Job { parameterized, ..sized("work", 1) });
+        farm.submit(on_first("a", 10_000));
+        dispatch(&mut farm, 901, large);
+        farm.submit(on_first("small", 10_000));
+        assert_eq!(farm.running(), "a");
+
+        dispatch(&mut farm, 902, Job { priority: 55, ..pinned(sized("sibling", 1), 2) });
+        farm.expect("a sibling small", "large");
+    }
 }
