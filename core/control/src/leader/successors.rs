@@ -1,11 +1,11 @@
 //! The first try for work that follows from an ended allocation: its replacement, or the next step of its pipeline.
 //!
 //! That work reaches the queue a commit or two after the room became free. Until then, plans of less important jobs give way on
-//! that node. Limits: a plan does so for [`MAX_WAIT`] at most, and to [`MAX_DEPENDENTS`] jobs for each allocation.
+//! that node and in that quota. Limits: a plan does so for [`MAX_WAIT`] at most, and to [`MAX_DEPENDENTS`] jobs for each allocation.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use model::{Alloc, ClientStatus, EvalStatus, JobKey, Nanos, NodeId, Plan, Timestamp};
+use model::{Alloc, ClientStatus, EvalStatus, JobKey, Name, Nanos, NodeId, Plan, Timestamp};
 use state::State;
 
 use crate::dependencies::DependencyWatcher;
@@ -15,12 +15,25 @@ use crate::queue::Judgement;
 const MAX_WAIT: Nanos = Nanos::from_secs(2);
 const MAX_DEPENDENTS: usize = 16;
 
+/// A place in which an allocation leaves room when it ends.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Freed {
+    Node(NodeId),
+    Quota(Name),
+}
+
+impl Freed {
+    fn quota_of(state: &State, job: &JobKey) -> Option<Self> {
+        state.quota_of(&job.namespace).map(|quota| Self::Quota(Name::from(quota.spec.name.as_str())))
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Successors {
-    /// The jobs that may want the room which has just become free on each node, with the index of that; oldest first.
-    by_node: BTreeMap<NodeId, VecDeque<(u64, JobKey)>>,
+    /// The jobs that may want the room which has just become free in each place, with the index of that; oldest first.
+    by_freed: BTreeMap<Freed, VecDeque<(u64, JobKey)>>,
     /// One for each of those, in the same order.
-    deadlines: VecDeque<(Timestamp, NodeId)>,
+    deadlines: VecDeque<(Timestamp, Freed)>,
 }
 
 impl Successors {
@@ -34,8 +47,10 @@ impl Successors {
         let dependents =
             state.dependents(&key).take(MAX_DEPENDENTS).filter(|job| state.awaits_dependencies(job));
         for job in dependents.chain(goes_on.then_some(&key)) {
-            self.by_node.entry(alloc.node).or_default().push_back((alloc.modify_index, job.clone()));
-            self.deadlines.push_back((now + MAX_WAIT, alloc.node));
+            for freed in Freed::quota_of(state, &key).into_iter().chain([Freed::Node(alloc.node)]) {
+                self.by_freed.entry(freed.clone()).or_default().push_back((alloc.modify_index, job.clone()));
+                self.deadlines.push_back((now + MAX_WAIT, freed));
+            }
         }
     }
 
@@ -59,13 +74,14 @@ impl Successors {
             judgements.max().or_else(|| watcher.may_release(job).then_some(Judgement::Wait))
         };
         let placements = plan.placements.iter().flat_map(|run| &run.placements);
-        let nodes: BTreeSet<_> = placements
-            .map(|placement| placement.node)
-            .filter(|node| self.by_node.contains_key(node))
+        let taken: BTreeSet<_> = placements
+            .map(|placement| Freed::Node(placement.node))
+            .chain(Freed::quota_of(state, &plan.job))
+            .filter(|freed| self.by_freed.contains_key(freed))
             .collect();
-        let seen = nodes
+        let seen = taken
             .iter()
-            .flat_map(|node| &self.by_node[node])
+            .flat_map(|freed| &self.by_freed[freed])
             .filter(|(index, _)| *index <= plan.snapshot_index);
         let jobs: BTreeSet<_> = seen.map(|(_, job)| job).collect();
         jobs.into_iter()
@@ -77,11 +93,11 @@ impl Successors {
     }
 
     pub(super) fn expire(&mut self, now: Timestamp) {
-        while let Some((_, node)) = self.deadlines.pop_front_if(|(deadline, _)| *deadline <= now) {
-            let jobs = self.by_node.entry(node).or_default();
+        while let Some((_, freed)) = self.deadlines.pop_front_if(|(deadline, _)| *deadline <= now) {
+            let jobs = self.by_freed.entry(freed.clone()).or_default();
             jobs.pop_front();
             if jobs.is_empty() {
-                self.by_node.remove(&node);
+                self.by_freed.remove(&freed);
             }
         }
     }

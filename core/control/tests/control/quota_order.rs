@@ -6,6 +6,7 @@ use model::{Job, LimitKind, Nanos, Parameterized, Update, WaitReason};
 use state::Command;
 use state::apply::JobRegistration;
 
+use crate::dependencies::chained;
 use crate::farm::{Farm, as_service, cpu_only, lasting, pinned, with_cpu};
 use crate::holds::with_unplaceable_group;
 use crate::quotas::{allow, hold};
@@ -218,5 +219,19 @@ fn a_copy_holds_neither_quota_nor_nodes_once_a_sibling_has_the_last_slot() {
 
         dispatch(&mut farm, 902, Job { priority: 55, ..pinned(sized("sibling", 1), 2) });
         farm.expect("a sibling small", "large");
+    }
+}
+
+#[test]
+fn a_pipeline_keeps_its_quota_between_its_steps() {
+    for chance in 0..20 {
+        let mut farm = farm();
+        farm.submit(Job { priority: 80, ..chained(pinned(sized("steps", 4), 1), &["build", "test"]) });
+        farm.submit(Job { priority: 10, ..pinned(sized("filler", 4), 2) });
+        farm.cluster.chance = chance;
+        for next in ["steps", "filler"] {
+            farm.finish("steps");
+            assert_eq!(farm.running(), next, "chance {chance}");
+        }
     }
 }
