@@ -1,10 +1,10 @@
 //! Decides what the state forgets: terminal evaluations, allocations, deployments, jobs and nodes after a while.
 //!
 //! A pass goes through the jobs in slices, so that the leader serves heartbeats and other writes get into the log in between.
-//! Limits: a step looks at about [`SLICE`] records, or one job, and deletes about [`BATCH`], or one finished batch job;
+//! Limits: a step looks at about [`SLICE`] records, or one job with its dependents, and deletes about [`BATCH`], or one finished batch job;
 //! one pass every [`GcOptions::interval`].
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::{
     Alloc, ClientStatus, DateTrust, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeId,
@@ -136,8 +136,38 @@ fn dead_jobs(
 ) -> impl Iterator<Item = JobKey> {
     let mut data = Retention::new(state);
     let mut is_over = move |key: &JobKey| is_dead(state, key, now, options) && !data.keeps_job(key);
-    // A job that a remaining one names in `depends_on` stays: the next version or child will ask for its result.
-    keys.iter().copied().filter(move |key| is_over(key) && state.dependents(key).all(&mut is_over)).cloned()
+    let mut verdicts = BTreeMap::new();
+    keys.iter()
+        .copied()
+        .filter(move |key| goes_with_dependents(state, key, &mut is_over, &mut verdicts))
+        .cloned()
+}
+
+/// Whether a job is over, and so are all that depend on it, directly or not. One that a remaining job names in `depends_on` has
+/// to stay: the next version or child will ask for its result. `verdicts` spares a long chain a walk for each of its jobs.
+fn goes_with_dependents(
+    state: &State,
+    key: &JobKey,
+    is_over: &mut impl FnMut(&JobKey) -> bool,
+    verdicts: &mut BTreeMap<JobKey, bool>,
+) -> bool {
+    let (mut seen, mut open) = (BTreeSet::new(), vec![(0, key)]);
+    let mut path: Vec<&JobKey> = Vec::new();
+    while let Some((depth, next)) = open.pop() {
+        let known = verdicts.get(next).copied();
+        if known == Some(true) || !seen.insert(next) {
+            continue;
+        }
+        path.truncate(depth);
+        if known == Some(false) || !is_over(next) {
+            verdicts.extend(path.into_iter().map(|needed| (needed.clone(), false)));
+            return false;
+        }
+        path.push(next);
+        open.extend(state.dependents(next).map(|dependent| (depth + 1, dependent)));
+    }
+    verdicts.extend(seen.into_iter().map(|over| (over.clone(), true)));
+    true
 }
 
 /// Returns what may be forgotten of the jobs of `keys`, of which `jobs` go whole.

@@ -347,3 +347,16 @@ fn a_plan_shows_all_steps_without_adding_up_their_resources() {
     assert_eq!(report.failed.keys().map(|group| &**group).collect::<Vec<_>>(), ["c"]);
     assert_eq!(report.dependencies.len(), 2);
 }
+
+#[test]
+fn a_chain_of_finished_jobs_is_kept_whole_until_its_last_goes() {
+    let mut cluster = two_nodes();
+    run(&mut cluster, batch_job("a"));
+    run(&mut cluster, after("a", "", batch_job("b")));
+    run(&mut cluster, after("b", "", batch_job("c")));
+    for (id, left) in [("a", 3), ("b", 3), ("c", 0)] {
+        report(&mut cluster, id, ClientStatus::Complete);
+        cluster.send(Event::ForceGc);
+        assert_eq!(cluster.state.job_count(), left, "after {id}");
+    }
+}
