@@ -14,6 +14,7 @@ use testkit::{batch_job, job, system_job};
 
 use crate::cluster::{Cluster, Consensus};
 use crate::drains::pass;
+use crate::farm::{Farm, pinned, with_cpu};
 use crate::servers::{add_node, counted, register, registration, stop};
 
 pub(crate) fn key(id: &str) -> JobKey {
@@ -358,5 +359,46 @@ fn a_chain_of_finished_jobs_is_kept_whole_until_its_last_goes() {
         report(&mut cluster, id, ClientStatus::Complete);
         cluster.send(Event::ForceGc);
         assert_eq!(cluster.state.job_count(), left, "after {id}");
+    }
+}
+
+#[test]
+fn a_sysbatch_job_that_no_node_suits_fails_its_dependents() {
+    let mut cluster = two_nodes();
+    run(&mut cluster, after("sweep", "", batch_job("next")));
+    run(&mut cluster, pinned(sysbatch_job("sweep"), 9));
+    assert_eq!(
+        status(&cluster, "next"),
+        r#"dead: its dependency job "sweep" will not succeed (no node was suitable)"#
+    );
+}
+
+#[test]
+fn a_sysbatch_job_succeeds_only_if_it_does_so_on_every_node() {
+    let lose: fn(&mut Farm) = |farm| farm.lose_node(2);
+    let cancel: fn(&mut Farm) = |farm| farm.stop("sweep");
+    let complete: fn(&mut Farm) = |farm| {
+        farm.finish("busy");
+        farm.finish("sweep");
+        farm.stop("sweep");
+    };
+    // Beside 30,000 MHz, it is queued for the second node.
+    for (busy_mhz, end, expected) in [
+        (100, lose, "before it finished)"),
+        (100, cancel, "(it was stopped)"),
+        (30_000, cancel, "(it was stopped)"),
+        (30_000, complete, "running"),
+    ] {
+        let mut farm = Farm::new(&[1, 1]);
+        farm.submit(pinned(with_cpu(batch_job("busy"), busy_mhz), 2));
+        farm.submit(with_cpu(sysbatch_job("sweep"), 20_000));
+        let mut on_first = farm.live("sweep");
+        on_first.retain(|alloc| alloc.node == testkit::node_id(1));
+        farm.end(&on_first, ClientStatus::Complete);
+
+        end(&mut farm);
+        farm.submit(after("sweep", "", batch_job("next")));
+        let found = status(&farm.cluster, "next");
+        assert!(found.ends_with(expected), "{found}");
     }
 }

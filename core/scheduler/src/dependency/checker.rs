@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use model::{
-    Dependency, DependencyCondition, DeploymentStatus, EvalStatus, Job, JobKey, JobKind, Name, TaskGroup,
-    UnmeetableError,
+    Dependency, DependencyCondition, DeploymentStatus, Eval, EvalStatus, Job, JobKey, JobKind, Name,
+    TaskGroup, UnmeetableError,
 };
 use state::State;
 
@@ -46,6 +46,10 @@ enum Obstacle {
     InProgress { met: u64, wanted: u64 },
     #[error("it was stopped")]
     Stopped,
+    #[error("no node was suitable")]
+    NoNode,
+    #[error("an allocation was lost or stopped before it finished")]
+    Unfinished,
     #[error("its deployment failed")]
     DeploymentFailed,
     #[error("its own dependency failed")]
@@ -61,6 +65,8 @@ impl Obstacle {
         match self {
             Self::NoJob | Self::NoGroup | Self::NoAllocs | Self::Held | Self::InProgress { .. } => false,
             Self::Stopped
+            | Self::NoNode
+            | Self::Unfinished
             | Self::DeploymentFailed
             | Self::DependencyFailed
             | Self::Alloc(_)
@@ -196,6 +202,9 @@ impl Target<'_> {
             if let Some(failure) = progress.failure.filter(|_| kind.is_system() || progress.viable < count) {
                 return Err(failure.into());
             }
+            if progress.viable < count && self.is_given_up(state, group) {
+                return Err(if progress.unfinished > 0 { Obstacle::Unfinished } else { Obstacle::NoNode });
+            }
             met += progress.meeting(condition).min(count);
             wanted += count;
         }
@@ -225,11 +234,40 @@ impl Target<'_> {
             JobKind::Service | JobKind::Batch => progress.members.unwrap_or(count),
             JobKind::System => progress.viable.max(count),
             JobKind::Sysbatch => {
-                let summary =
-                    state.job_summary(&self.key).and_then(|summary| summary.groups.get(&group.name));
-                (progress.viable + summary.map_or(0, |summary| u64::from(summary.queued))).max(count)
+                (progress.viable + progress.unfinished.max(self.queued(state, group))).max(count)
             }
         }
+    }
+
+    /// Returns the allocations of a group that wait for room, or did so when the job was stopped.
+    fn queued(&self, state: &State, group: &TaskGroup) -> u64 {
+        let queued = if self.job.stop {
+            self.last_eval(state).and_then(|eval| eval.queued.get(group.name.as_str()).copied())
+        } else {
+            let summary = state.job_summary(&self.key).and_then(|summary| summary.groups.get(&group.name));
+            summary.map(|summary| summary.queued)
+        };
+        queued.map_or(0, u64::from)
+    }
+
+    /// Returns the last evaluation that completed while the newest version that was to run was current.
+    fn last_eval<'s>(&'s self, state: &'s State) -> Option<&'s Eval> {
+        let since = state.job_versions(&self.key).rfind(|version| !version.stop)?.job_modify_index;
+        let stop = state.job_versions(&self.key).find(|version| version.job_modify_index > since);
+        let span = since..stop.map_or(u64::MAX, |version| version.job_modify_index);
+        state
+            .evals_of_job(&self.key)
+            .filter(|eval| eval.status == EvalStatus::Complete && span.contains(&eval.modify_index))
+            .max_by_key(|eval| eval.modify_index)
+            .map(AsRef::as_ref)
+    }
+
+    /// Whether nothing more of a sysbatch group will be placed: it is not rescheduled, and does not wait for new nodes.
+    fn is_given_up(&self, state: &State, group: &TaskGroup) -> bool {
+        self.job.kind() == JobKind::Sysbatch
+            && state.open_evals_of_job(&self.key).next().is_none()
+            && state.held_groups(&self.key).is_none_or(|held| !held.contains(&group.name))
+            && self.last_eval(state).is_some()
     }
 
     /// Only the scheduler knows on how many nodes a sysbatch job has to run.

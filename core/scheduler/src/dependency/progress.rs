@@ -22,6 +22,8 @@ pub(super) struct GroupProgress {
     succeeded: u64,
     /// One that ended without success and will not be replaced.
     pub(super) failure: Option<AllocFailure>,
+    /// The instances of a sysbatch job that were lost or stopped, and have no replacement on their node.
+    pub(super) unfinished: u64,
     /// In a gang that has started, the group's members. With `min` they may be fewer than its count.
     pub(super) members: Option<u64>,
 }
@@ -46,15 +48,23 @@ impl GroupProgress {
             state.job_versions(&key).rfind(|version| !version.stop).map_or(job.version, |last| last.version);
 
         let mut groups = BTreeMap::<Name, Self>::new();
+        let mut instances = BTreeMap::new();
         for alloc in state.allocs_of_job(&key) {
             let progress = groups.entry(Name::clone(&alloc.group)).or_default();
             let is_current = alloc.job.create_index == job.create_index && alloc.job.version == version;
+            if is_current && kind == JobKind::Sysbatch {
+                *instances.entry((&alloc.group, alloc.node, alloc.index)).or_insert(true) &=
+                    alloc.desired != DesiredStatus::Run || alloc.client == ClientStatus::Lost;
+            }
             if is_current && !alloc.is_canary() {
                 progress.add(state, kind, alloc);
             } else if kind.is_system() && !alloc.is_terminal() && alloc.client != ClientStatus::Unknown {
                 // Its node has yet to get the version.
                 progress.viable += 1;
             }
+        }
+        for ((group, ..), is_unfinished) in instances {
+            groups.entry(Name::clone(group)).or_default().unfinished += u64::from(is_unfinished);
         }
 
         let in_gangs = job.task_groups.iter().filter(|group| job.is_in_gang(group));
