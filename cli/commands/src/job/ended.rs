@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use api::view::{AllocStub, JobView};
+use api::view::{AllocStub, EvalView, JobView};
 
 /// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
 const EXPIRED: &str = "allocation exceeded max_run_duration";
@@ -62,6 +62,15 @@ fn starts_of_gangs<'a>(job: &'a JobView, allocs: &[AllocStub]) -> BTreeMap<&'a s
         }
     }
     began
+}
+
+/// Describes what a stopped job had yet to place. Its allocations do not show that if it is a sysbatch job, or has run before.
+pub(super) fn unplaced_at_stop(job: &JobView, evals: &[EvalView]) -> Option<String> {
+    let before =
+        evals.iter().filter(|eval| eval.status == "complete" && eval.modify_index < job.job_modify_index);
+    let last = before.max_by_key(|eval| eval.modify_index)?;
+    let group = last.failed_tg_allocs.keys().find(|group| gang_with_min(job, group).is_none())?;
+    Some(format!("group {group:?} had allocations that were never placed"))
 }
 
 /// The last exit of a task that has failed.
@@ -155,7 +164,7 @@ impl Ended {
 
 #[cfg(test)]
 mod tests {
-    use api::view::{GangView, TaskGroupView};
+    use api::view::{GangView, Metric, TaskGroupView};
 
     use super::*;
 
@@ -186,6 +195,17 @@ mod tests {
         assert_eq!(check_group("batch", group(), &[lost, done]), "success");
         assert_eq!(check_group("batch", group(), &[done, lost]), "1 failed of 2 wanted");
         assert_eq!(check_group("batch", group(), &[]), "4 never placed of 4 wanted");
+    }
+
+    #[test]
+    fn a_stop_does_not_hide_what_was_queued() {
+        let job = JobView { job_modify_index: 20, ..JobView::default() };
+        let done =
+            |modify_index| EvalView { status: "complete".to_owned(), modify_index, ..EvalView::default() };
+        let queued =
+            || EvalView { failed_tg_allocs: [("g".to_owned(), Metric::default())].into(), ..done(10) };
+        assert!(unplaced_at_stop(&job, &[done(5), queued(), done(21)]).is_some());
+        assert_eq!(unplaced_at_stop(&job, &[queued(), done(15), done(21)]), None);
     }
 
     #[test]

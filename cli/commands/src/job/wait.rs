@@ -10,7 +10,7 @@ use frontend::format::Length;
 use frontend::logs::{Log, ReadMode, Target};
 use frontend::{CommandError, CommandResult, Exit};
 
-use super::ended::{Ended, cause, last_attempts, task_exit};
+use super::ended::{Ended, cause, last_attempts, task_exit, unplaced_at_stop};
 use crate::show;
 
 /// Time between two looks at the job.
@@ -97,9 +97,8 @@ impl WaitArgs {
         // A job that is over has a description only if a dependency failed.
         let failed_dependency = (job.status == "dead" && !job.status_description.is_empty())
             .then(|| job.status_description.clone());
-        let Some(shortfall) = failed_dependency.clone().or_else(|| ended.shortfall()) else {
-            return Ok(Exit::OK);
-        };
+        let shortfall = shortfall(client, &job, &ended).await?;
+        let Some(shortfall) = failed_dependency.clone().or(shortfall) else { return Ok(Exit::OK) };
         let how = if job.stop { "was stopped" } else { "did not succeed" };
         let exit = task_exit(&last);
         let why = exit.as_ref().map(ToString::to_string);
@@ -111,6 +110,16 @@ impl WaitArgs {
             _ => Exit::FAILED,
         })
     }
+}
+
+/// Describes what keeps a job that is over from being a success.
+async fn shortfall(client: &Client, job: &JobView, ended: &Ended) -> Result<Option<String>, CommandError> {
+    let of_allocs = ended.shortfall();
+    if of_allocs.is_some() || !job.stop {
+        return Ok(of_allocs);
+    }
+    let evals = patiently(|| async move { client.jobs().evaluations(&job.id).await }).await;
+    Ok(unplaced_at_stop(job, &evals.map_err(waiting)?.value))
 }
 
 /// Lists the allocations of a job's current version; none if there are too many, or if the request fails.
