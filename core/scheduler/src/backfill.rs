@@ -1,7 +1,38 @@
-//! Work that has started on held capacity because it ends in time keeps that promise through later versions of its job.
+//! Backfill. Work that has started on held capacity because it ends in time keeps that promise through later versions of its job.
 
-use model::{Alloc, Job, Precedence, Timestamp, needs_replacement};
+use std::collections::BTreeSet;
+
+use model::{
+    Alloc, ClientStatus, DesiredStatus, Job, Nanos, Precedence, TaskGroup, Timestamp, needs_replacement,
+};
 use state::State;
+
+/// Returns the longest stay of what a job may place now; none if some of that has no limit. Groups that have finished or wait for
+/// a dependency do not count. Running ones do, since any plan may replace their allocations.
+#[must_use]
+pub fn longest_stay(state: &State, job: &Job) -> Option<Nanos> {
+    if job.task_groups.len() == 1 || !job.kind().is_batch() {
+        return job.longest_stay();
+    }
+
+    let key = job.key();
+    let finished = state.allocs_of_job(&key).filter(|alloc| {
+        (alloc.job.create_index, alloc.job.version) == (job.create_index, job.version)
+            && (alloc.desired, alloc.client) == (DesiredStatus::Run, ClientStatus::Complete)
+    });
+    let finished: BTreeSet<(&str, i64)> =
+        finished.map(|alloc| (&*alloc.group, i64::from(alloc.index))).collect();
+    let held = state.held_groups(&key);
+    let open = job.task_groups.iter().filter(|group| {
+        let name = group.name.as_str();
+        let waits = held.is_some_and(|held| held.contains(name) && !held.serving.contains_key(name));
+        // Finished members of a job's gang start again with its other groups.
+        let is_done = job.gang.is_none() && (0..group.count).all(|index| finished.contains(&(name, index)));
+        !waits && !is_done
+    });
+    let stays: Vec<Nanos> = open.map(TaskGroup::longest_stay).collect::<Option<_>>()?;
+    stays.into_iter().max().or_else(|| job.longest_stay())
+}
 
 /// Whether an allocation that backfills would delay the holder with the `max_run_duration` that an update in place to `job` gives it.
 #[must_use]

@@ -12,6 +12,7 @@ use model::{
 };
 use state::State;
 
+use crate::backfill::longest_stay;
 use crate::feasible::{GroupFilter, in_scope};
 use crate::fits::amounts_fit;
 use crate::lazy_use::LazyUse;
@@ -40,13 +41,14 @@ impl BindingHolds {
             return Self::default();
         }
 
+        let stay = longest_stay(state, job);
         let own = Precedence::of(job, priority);
         let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
         let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
         let holds = state.holds().filter(|held| {
             !is_own(held.job)
                 && held.precedence.binds(&own, sticky) == is_ahead
-                && !held.hold.allows_backfill(now, job.longest_stay())
+                && !held.hold.allows_backfill(now, stay)
         });
         Self(holds.map(|held| Arc::clone(held.hold)).collect())
     }

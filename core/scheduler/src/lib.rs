@@ -9,7 +9,7 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`,
+//! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `backfill`, `quota`, `triggers`, `plain`,
 //!    `evicted_gangs`
 //! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
 //! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `cluster`, `device_survey`
@@ -58,7 +58,7 @@ mod triggers;
 mod usage;
 mod verify;
 
-pub use backfill::would_outlast_hold;
+pub use backfill::{longest_stay, would_outlast_hold};
 pub use dependency::{DependencyChecker, UnmetDependency};
 pub use device_survey::{DeviceSurvey, DeviceUse};
 pub use dispatch_limit::DispatchLimit;

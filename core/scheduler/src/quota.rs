@@ -13,6 +13,7 @@ use state::State;
 use state::tables::ActiveQuotaHold;
 
 use crate::DispatchLimit;
+use crate::backfill::longest_stay;
 
 /// The remaining allowance of a quota; without a quota nothing is limited.
 #[derive(Debug, Clone)]
@@ -60,7 +61,7 @@ impl<'a> QuotaLedger<'a> {
         let state = self.state;
         let Some(held) = self.held.as_mut().filter(|_| is_queued_for_quota(state, job)) else { return };
         for ahead in holds_ahead(state, job, priority) {
-            if !ahead.hold.allows_backfill(now, job.longest_stay()) {
+            if !ahead.hold.allows_backfill(now, longest_stay(state, job)) {
                 held.reserved.get_or_insert_default().add(ahead.wanted);
             }
         }

@@ -54,6 +54,7 @@ pub(super) struct Demand {
     /// The number of allocations that have to fit at once.
     members: u64,
     job_priority: i64,
+    /// That of the missing group that ends soonest. Other groups of the job may finish while it waits.
     longest_stay: Option<Nanos>,
     /// False for a job that may replace its own allocations, and so need less room than it asks for.
     needs_free_room: bool,
@@ -81,11 +82,12 @@ impl Demand {
             kind: eval.kind,
             members: missing.clone().map(|group| members_of(state, job, group)).min().unwrap_or(1),
             need: missing
+                .clone()
                 .map(need_of)
                 .reduce(|least, next| least.combine(&next, Ord::min))
                 .unwrap_or_default(),
             job_priority: job.priority,
-            longest_stay: job.longest_stay(),
+            longest_stay: missing.filter_map(TaskGroup::longest_stay).min(),
             needs_free_room: !eval.kind.is_system() && (job.version == 0 || !has_allocs),
             respects_holds: eval.kind == JobKind::Batch || !has_allocs,
             awaits_only_limit: !eval.quota.is_empty()

@@ -52,7 +52,7 @@ impl LineId {
         let shape = if is_unique(state, job, eval) {
             Shape::Alone(eval.id)
         } else {
-            Shape::Like(hash_request(job, eval))
+            Shape::Like(hash_request(state, job, eval))
         };
         Self { lane: LaneId { priority: precedence.priority, namespace, family: demand.family() }, shape }
     }
@@ -78,7 +78,7 @@ fn is_unique(state: &State, job: &Job, eval: &Eval) -> bool {
         || (state.allocs_of_job(&eval.job).next().is_some() && depends_on_allocs())
 }
 
-fn hash_request(job: &Job, eval: &Eval) -> u64 {
+fn hash_request(state: &State, job: &Job, eval: &Eval) -> u64 {
     let mut hasher = DefaultHasher::new();
     (
         &job.node_pool,
@@ -91,7 +91,7 @@ fn hash_request(job: &Job, eval: &Eval) -> u64 {
         .hash(&mut hasher);
     // A child that its parent's limit holds back says nothing about the room for other jobs.
     job.dispatched.then_some(&job.parent_id).hash(&mut hasher);
-    job.longest_stay().map(|duration| duration.0).hash(&mut hasher);
+    scheduler::longest_stay(state, job).map(|duration| duration.0).hash(&mut hasher);
 
     let missing = job.task_groups.iter().filter(|group| eval.failed.contains_key(group.name.as_str()));
     let groups = missing.map(|group| {
@@ -102,6 +102,7 @@ fn hash_request(job: &Job, eval: &Eval) -> u64 {
         let count = (job.is_in_gang(group) || eval.kind != JobKind::Batch).then_some(group.count);
         (
             count,
+            group.longest_stay().map(|duration| duration.0),
             &group.gang,
             &group.constraints,
             &group.networks,

@@ -6,6 +6,7 @@ use control::queue::queues;
 use control::request::{Operation, admit};
 use model::{ClientStatus, Job, Nanos};
 
+use crate::dependencies::{chained, placed};
 use crate::farm::{Farm, as_service, gang, gpu_job, lasting, pinned, with_cpu};
 use crate::quotas::{allow, hold};
 
@@ -277,4 +278,20 @@ fn a_group_that_fits_nowhere_does_not_cost_the_next_its_hold() {
     farm.submit(with_unplaceable_group(gpu_job("matrix", 1, 4)));
     farm.submit(gpu_job("late", 1, 1));
     farm.expect("a", "matrix(1) late");
+}
+
+#[test]
+fn each_step_of_a_pipeline_backfills_by_its_own_limit() {
+    let mut steps = chained(gpu_job("steps", 1, 1), &["first", "short", "last"]);
+    steps.task_groups[0].tasks.clone_from(&testkit::batch_job("without-cards").task_groups[0].tasks);
+    steps.task_groups[1].max_run_duration = Some(Nanos::from_mins(5));
+    let mut farm = Farm::new(&[4]);
+    farm.submit(lasting(gpu_job("a", 1, 2), 60));
+    farm.submit(gpu_job("large", 1, 4));
+    farm.submit(steps);
+
+    farm.finish("steps");
+    assert_eq!(placed(&farm.cluster, "steps"), "short@0");
+    farm.finish("steps");
+    farm.expect("a", "large(1) steps");
 }
