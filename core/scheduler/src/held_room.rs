@@ -11,6 +11,7 @@ use model::{
     Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
+use state::tables::ActiveHold;
 
 use crate::backfill::longest_stay;
 use crate::feasible::{GroupFilter, in_scope};
@@ -49,6 +50,7 @@ impl BindingHolds {
             !is_own(held.job)
                 && held.precedence.binds(&own, sticky) == is_ahead
                 && !held.hold.allows_backfill(now, stay)
+                && !makes_way_for(state, job, held)
         });
         Self(holds.map(|held| Arc::clone(held.hold)).collect())
     }
@@ -66,6 +68,16 @@ impl BindingHolds {
     pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = &HeldRoom> {
         self.0.iter().filter_map(move |hold| hold.on(node))
     }
+}
+
+/// Whether a rebalance moves a job onto a held node in order to clear another for the holder.
+fn makes_way_for(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
+    let for_holder =
+        state.running_rebalance().filter(|rebalance| rebalance.goal.job() == Some(&held.eval.job));
+    for_holder.is_some_and(|rebalance| {
+        let key = job.key();
+        rebalance.moves.iter().any(|planned| planned.job == key && held.hold.on(planned.to).is_some())
+    })
 }
 
 /// The part of a hold's room that is free.

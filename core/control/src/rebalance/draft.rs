@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, ClientStatus, DesiredStatus, NodeId, Timestamp};
+use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Eval, NodeId, Timestamp};
 use scheduler::{Destination, relocate};
 use state::tables::PlannedMove;
 use state::{Builder, State};
@@ -101,6 +101,12 @@ impl<'a> Draft<'a> {
     /// Adds an allocation to the state, or replaces one.
     pub(super) fn put(&mut self, alloc: Alloc) {
         self.state = Builder::from_state(std::mem::take(&mut self.state)).alloc(alloc).without_counting();
+    }
+
+    /// Lets moves take the room that is held for an evaluation.
+    pub(super) fn release_hold(&mut self, blocked: &Eval) {
+        let eval = Eval { hold: None, ..blocked.clone() };
+        self.state = Builder::from_state(std::mem::take(&mut self.state)).eval(eval).without_counting();
     }
 
     pub(super) fn mark(&self) -> Mark {

@@ -14,6 +14,7 @@ const MAX_TRIES: usize = 64;
 
 /// Makes room for as many of the allocations that a blocked evaluation lacks as it can. A gang gets its `min`, or nothing.
 pub(super) fn search(draft: &mut Draft<'_>, job: &Arc<Job>, blocked: &Eval, go_on: &dyn Fn() -> bool) {
+    draft.release_hold(blocked);
     let start = draft.mark();
     let vacated = retire_old_members(draft, job, blocked);
     for (group, task_group) in job.task_groups.iter().enumerate() {
