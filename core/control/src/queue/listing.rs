@@ -52,20 +52,32 @@ pub struct Waiting<'a> {
     pub reason: WaitReason<'a>,
 }
 
+/// Returns the evaluation that says why a blocked one waits. One that a system job has for a single node begins without metrics.
+fn last_try<'a>(state: &'a State, blocked: &'a Eval) -> &'a Eval {
+    if !blocked.failed.is_empty() || blocked.node.is_none() {
+        return blocked;
+    }
+    let tries = state.evals_of_job(&blocked.job).filter(|eval| !eval.failed.is_empty());
+    tries.max_by_key(|eval| eval.snapshot_index).map_or(blocked, AsRef::as_ref)
+}
+
 fn wait_reason<'a>(
-    state: &State,
+    state: &'a State,
     holders: &Holders,
     job: &Job,
     eval: &'a Eval,
     precedence: Precedence,
 ) -> WaitReason<'a> {
-    let Some((group, metric)) = eval.failed_group() else { return WaitReason::Conflict };
+    let Some((group, metric)) = last_try(state, eval).failed_group() else { return WaitReason::Conflict };
     let reason = metric.pass.wait_reason();
 
     // A job is not tried again for room that is held, so its last try may be older than that room.
     let fits =
         |node| job.group(group).is_some_and(|group| scheduler::fits_without_holds(state, job, group, node));
-    if matches!(reason, WaitReason::Capacity(_)) && holders.nodes_ahead(eval, precedence).any(fits) {
+    if matches!(reason, WaitReason::Capacity(_))
+        && !eval.kind.is_system()
+        && holders.nodes_ahead(eval, precedence).any(fits)
+    {
         return WaitReason::Obstacle(Obstacle::Hold);
     }
     if let WaitReason::Limit(LimitKind::Quota, figures) = reason {

@@ -107,3 +107,13 @@ fn explain_measures_a_whole_gang_against_its_quota() {
     let explained = explain(&farm, "ring");
     assert_eq!((explained.best, explained.pass.limit), (None, model::LimitKind::WholeQuota));
 }
+
+#[test]
+fn jobs_for_every_node_say_what_they_wait_for() {
+    for kind in ["system", "sysbatch"] {
+        let mut farm = Farm::new(&[1]);
+        farm.submit(with_cpu(cpu_only("busy", 1), 30_000));
+        farm.submit(with_cpu(Job { job_type: kind.into(), ..testkit::system_job("sweep") }, 20_000));
+        assert_eq!(reasons(&farm), "sweep: capacity");
+    }
+}
