@@ -39,7 +39,7 @@ pub(crate) struct DispatchArgs {
     #[arg(long)]
     json: bool,
 
-    /// Token that prevents duplicates: the job is dispatched only once for each token
+    /// Token that prevents duplicates: the job is dispatched only once for each token, until that copy is garbage collected
     #[arg(long, value_name = "token")]
     idempotency_token: Option<String>,
 
