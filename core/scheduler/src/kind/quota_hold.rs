@@ -5,7 +5,7 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use model::{Alloc, EvalStatus, JobKey, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp};
+use model::{Alloc, ClientStatus, EvalStatus, JobKey, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp};
 use state::State;
 
 use super::hold::wanted;
@@ -105,5 +105,9 @@ fn work_of<'s>(state: &'s State, quota: &'s str) -> impl Iterator<Item = &'s Arc
         let from_first = (Bound::Included(JobKey::new(namespace, "")), Bound::Unbounded);
         state.jobs_in(from_first).take_while(move |job| job.namespace == namespace)
     });
-    jobs.flat_map(|job| state.allocs_of_job(&job.key())).filter(|alloc| !alloc.client_terminal())
+    // One that was stopped on a disconnected node has given its quota back already.
+    jobs.flat_map(|job| state.allocs_of_job(&job.key())).filter(|alloc| {
+        let is_abandoned = alloc.desired.is_terminal() && alloc.client == ClientStatus::Unknown;
+        !alloc.client_terminal() && !is_abandoned
+    })
 }
