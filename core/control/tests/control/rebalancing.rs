@@ -282,6 +282,20 @@ fn the_room_that_is_made_for_a_job_is_kept_from_those_behind_it() {
     }
 }
 
+#[test]
+fn a_move_may_take_what_is_held_for_the_job_that_it_serves() {
+    let mut farm = Farm::new(&[4, 4]);
+    let mut anchor = gpu_job("anchor", 1, 2);
+    anchor.task_groups[0].rebalance = Some(false);
+    farm.start_on(&[1], anchor);
+    farm.start_on(&[2], service("small", 1, 2));
+    farm.submit(gpu_job("large", 1, 4));
+    farm.expect("anchor small", "large(1)");
+
+    farm.carry_out(&farm.plan(RebalanceGoal::Fit(JobKey::new("default", "large"))));
+    farm.expect("anchor large small", "");
+}
+
 /// Returns the fewest nodes of eight cards that hold tasks of these sizes.
 fn fewest_nodes(sizes: &[u64], free: &mut Vec<u64>) -> usize {
     let Some((size, rest)) = sizes.split_first() else { return free.len() };
