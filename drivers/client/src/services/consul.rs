@@ -108,6 +108,10 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         shared.consul.set_served(served);
         if silent {
             publish_results(&shared, HashMap::new());
+            // It may come back without its services, and runs their checks from the start.
+            let mut told = shared.consul.told.lock().await;
+            told.looked = None;
+            told.checked_since.clear();
         }
 
         let messages = match synced {
@@ -138,7 +142,9 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
     let Some(settings) = &shared.config.consul else { return Ok(Vec::new()) };
     let settings = &settings.with_connection(shared.consul.connection.clone());
     let mut told = shared.consul.told.lock().await;
-    if told.looked.is_none_or(|at| at.elapsed() >= LOOK) {
+    // Without checks to poll, a closed connection is the only sign of a restart.
+    let interval = if shared.consul.connection.is_closed() { RETRY } else { LOOK };
+    if told.looked.is_none_or(|at| at.elapsed() >= interval) {
         look(shared, settings, &mut told).await?;
     }
     let wanted: BTreeMap<Name, (AllocId, ConsulService)> = {
@@ -164,7 +170,7 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
             told.checks.remove(&check.id);
         }
         told.services.insert(Name::clone(id), Some(one.clone()));
-        told.registered_at.insert(Name::clone(id), Instant::now());
+        told.checked_since.insert(Name::clone(id), Instant::now());
     }
     let is_starting = told.first_look.is_none_or(|at| at.elapsed() < LOOK);
     let over = told.services.iter().filter(|(id, known)| {
@@ -182,8 +188,8 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
             Err(None) => {}
         }
     }
-    let RegisteredState { refused, services, registered_at, .. } = &mut *told;
-    registered_at.retain(|id, _| services.contains_key(id));
+    let RegisteredState { refused, services, checked_since, .. } = &mut *told;
+    checked_since.retain(|id, _| services.contains_key(id));
     refused.retain(|id, _| wanted.contains_key(id) || services.contains_key(id));
     tell_results(shared, settings, &mut told, &wanted).await?;
     read_results(shared, settings, &mut told).await?;

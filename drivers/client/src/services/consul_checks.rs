@@ -86,7 +86,16 @@ pub(super) async fn read_results(
             continue;
         }
 
-        let age = told.registered_at.get(id).map_or(Duration::ZERO, Instant::elapsed);
+        // A restart between two polls shows only in the outputs that it wipes.
+        let was_reset = probes.iter().any(|check| {
+            result_of(&listed[&*check.id]).output.is_empty()
+                && shared.consul.results.borrow().get(&check.id).is_some_and(|last| !last.output.is_empty())
+        });
+        if was_reset {
+            told.checked_since.remove(id);
+        }
+
+        let age = told.checked_since.entry(Name::clone(id)).or_insert_with(Instant::now).elapsed();
         for check in probes {
             let result = result_of(&listed[&*check.id]);
             if is_conclusive(check, &result, age) {

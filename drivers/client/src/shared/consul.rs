@@ -137,8 +137,8 @@ pub(crate) struct RegisteredState {
     /// By the ids of services; none of what an earlier client registered.
     pub(crate) services: BTreeMap<Name, Option<ConsulService>>,
     pub(crate) refused: HashMap<Name, Refusal>,
-    /// The time of each service's last registration.
-    pub(crate) registered_at: HashMap<Name, Instant>,
+    /// The time at which Consul last began to run each service's checks: at its registration, or after a restart.
+    pub(crate) checked_since: HashMap<Name, Instant>,
     /// The last report to each TTL check.
     pub(crate) checks: HashMap<Name, (Status, Instant)>,
     pub(crate) looked: Option<Instant>,

@@ -16,6 +16,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_allocation_is_healthy_only_once_consul_has_its_service", refused_service),
     ("an_allocation_is_not_healthy_while_consul_is_down", outage),
     ("health_and_restarts_follow_the_checks_that_consul_runs", checks_run_by_consul),
+    ("a_restart_of_consul_restarts_no_task", restarted_consul),
+    ("a_consul_that_has_lost_its_services_soon_gets_them_again", emptied_consul),
     ("only_an_old_consul_goes_without_the_newer_fields_of_checks", newer_fields),
 ];
 
@@ -27,6 +29,8 @@ struct Agent {
     down: bool,
     /// Whether it is older than 1.11.
     old: bool,
+    /// The number of requests for its checks.
+    polls: usize,
     checks: BTreeMap<String, serde_json::Value>,
     services: BTreeMap<String, serde_json::Value>,
     told: Vec<String>,
@@ -40,6 +44,7 @@ impl Agent {
         match (method, path) {
             _ if self.down => return (503, "Unavailable".to_owned()),
             ("GET", path) if path.starts_with("/v1/agent/checks") => {
+                self.polls += 1;
                 return (200, serde_json::to_string(&self.checks).expect("JSON"));
             }
             ("PUT", path) if path.starts_with("/v1/agent/check/deregister/") => {
@@ -355,6 +360,49 @@ fn checks_run_by_consul() {
 
         run_checks("critical");
         eventually(|| host.events(alloc).contains("healthcheck"), || host.events(alloc)).await;
+    });
+}
+
+fn restarted_consul() {
+    block_on(async {
+        let (host, agent) = (Host::new(), Arc::default());
+        let _client = client_of(&host, &agent).await;
+        let alloc = start_web(&host).await;
+        let check = Check {
+            name: "up".to_owned(),
+            check_type: "tcp".into(),
+            interval: Nanos::from_secs(3),
+            timeout: Nanos::from_secs(1),
+            check_restart: Some(CheckRestart { limit: 1, ..CheckRestart::default() }),
+            ..Check::default()
+        };
+        deploy(&host, alloc, 120, |service| service.checks = vec![check]);
+        eventually(|| !agent.lock().checks.is_empty(), || host.events(alloc)).await;
+
+        // The first phase outlasts the time that a new check has for its first run.
+        for (status, output, polls) in [("passing", "open", 7), ("critical", "", 1), ("passing", "open", 2)] {
+            for check in agent.lock().checks.values_mut() {
+                check["Status"] = status.into();
+                check["Output"] = output.into();
+            }
+            agent.lock().polls = 0;
+            eventually(|| agent.lock().polls >= polls, || host.events(alloc)).await;
+        }
+        assert!(!host.events(alloc).contains("healthcheck"), "{}", host.events(alloc));
+    });
+}
+
+fn emptied_consul() {
+    block_on(async {
+        let (host, agent) = (Host::new(), Arc::default());
+        let _client = client_of(&host, &agent).await;
+        let alloc = start_web(&host).await;
+        eventually(|| !agent.lock().services.is_empty(), || host.events(alloc)).await;
+
+        agent.lock().services.clear();
+        let lost = std::time::Instant::now();
+        eventually(|| !agent.lock().services.is_empty(), || host.events(alloc)).await;
+        assert!(lost.elapsed().as_secs() < 25);
     });
 }
 
