@@ -103,6 +103,12 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             format!("services are not registered with Consul now: {}", text::with_causes(error))
         });
         shared.conditions.report(model::ConditionKind::Consul, "services", failure);
+        let has_refusals = !shared.consul.told.lock().await.refused.is_empty();
+        // Whoever may read the node sees this, so it names no service.
+        let refusal =
+            "Consul refuses to register or deregister some services; the client's log has the reasons";
+        shared.conditions.report(model::ConditionKind::Consul, "refusals", has_refusals.then_some(refusal));
+
         let silent = synced.is_err();
         let served = if silent { HashSet::new() } else { shared.consul.told.lock().await.served() };
         shared.consul.set_served(served);
@@ -190,7 +196,10 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
     }
     let RegisteredState { refused, services, checked_since, .. } = &mut *told;
     checked_since.retain(|id, _| services.contains_key(id));
-    refused.retain(|id, _| wanted.contains_key(id) || services.contains_key(id));
+    refused.retain(|id, _| match wanted.get(id) {
+        Some((_, service)) => services.get(id).and_then(Option::as_ref) != Some(service),
+        None => services.contains_key(id),
+    });
     tell_results(shared, settings, &mut told, &wanted).await?;
     read_results(shared, settings, &mut told).await?;
     for id in tokens.services() {

@@ -278,7 +278,7 @@ fn edited_checks() {
 fn refused_service() {
     block_on(async {
         let (host, agent) = (Host::new(), Arc::default());
-        let _client = client_of(&host, &agent).await;
+        let client = client_of(&host, &agent).await;
         let alloc = start_web(&host).await;
         deploy(&host, alloc, 120, |_| {});
         await_health(&host, alloc, true).await;
@@ -287,10 +287,13 @@ fn refused_service() {
         agent.lock().forbidden = Some("web");
         deploy(&host, alloc, 2, |service| service.enable_tag_override = true);
         await_health(&host, alloc, false).await;
+        let conditions = || format!("{:?}", client.conditions().list());
+        eventually(|| conditions().contains("Consul refuses"), conditions).await;
 
         agent.lock().forbidden = None;
         deploy(&host, alloc, 120, |service| service.tags.clear());
         await_health(&host, alloc, true).await;
+        eventually(|| !conditions().contains("Consul refuses"), conditions).await;
 
         // This one never gets as far as Consul.
         deploy(&host, alloc, 2, |service| service.name = "not a label".to_owned());
