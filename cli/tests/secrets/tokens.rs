@@ -35,6 +35,11 @@ pub(crate) fn a_token_lives_as_long_as_its_task() {
     agent.kill_and_restart();
     agent.cli(&["alloc", "restart", &web.alloc]).expect(0);
     assert_eq!((web.await_start(2), bao.leases(LOGINS).len()), (token.clone(), 3));
+
+    bao.api.put("auth/token/revoke", json!({ "token": named.await_start(1) }));
+    agent.cli(&["alloc", "restart", &named.alloc]).expect(0);
+    assert!(bao.token(&named.await_start(2)).is_object());
+
     ["web", "hidden", "named"].into_iter().for_each(|job| agent.stop(job));
     until(|| bao.leases(LOGINS), Vec::is_empty);
     assert!(bao.token(&token).is_null());

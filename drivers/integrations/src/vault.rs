@@ -159,6 +159,14 @@ impl Vault<'_> {
         self.request("POST", "auth/token/renew-self", &json!({ "increment": increment })).await
     }
 
+    /// Whether Vault says that the token is invalid; false during an outage.
+    pub async fn rejects_token(self) -> bool {
+        // Unlike `lookup-self`, this path needs no policy.
+        let vault = self.within(STATUS_TIMEOUT);
+        let response = vault.request("GET", "sys/internal/ui/mounts", &Value::Null).await;
+        response.is_err_and(|error| error.status() == Some(StatusCode::FORBIDDEN))
+    }
+
     /// Exchanges an identity for a token; returns the `auth` object of the response.
     pub async fn login(&self, role: &str, identity: &Secret) -> Result<Value, RemoteError> {
         let settings = self.server.settings();

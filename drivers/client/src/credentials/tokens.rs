@@ -50,7 +50,7 @@ pub(crate) async fn fetch(
         access.update(|tokens| tokens.consul = Some(token));
     }
     if let Some(block) = &task.vault
-        && access.vault_token().is_none_or(|held| held.lease.expires <= clock::now())
+        && needs_login(shared, &access).await
     {
         *access.renewer.lock() = None;
         replace(&access, login.vault(block).await.map_err(failed)?);
@@ -59,6 +59,12 @@ pub(crate) async fn fetch(
     write_files(&login, task, &access, access.vault_token()).await.map_err(failed)?;
     resume(shared, context, notes);
     Ok(())
+}
+
+/// Whether a task has no Vault token to start with. During an outage it keeps one that has not expired.
+async fn needs_login(shared: &Shared, access: &Access) -> bool {
+    let (Some(server), Some(held)) = (&shared.vault, access.vault_token()) else { return true };
+    held.lease.expires <= clock::now() || server.session(&held.namespace, held.token).rejects_token().await
 }
 
 /// Has the task's Vault token kept valid, unless that happens already.
@@ -109,13 +115,27 @@ async fn renew(conditions: &Conditions, server: &VaultServer, access: &Access, n
             sleep_until(*next_check).await;
             access.denied.notified().await;
         };
-        tokio::select! {
-            () = clock::sleep_until(lease.due) => {}
-            () = denied, if lease.increment.is_some() => *next_check = Instant::now() + CHECK_EVERY,
+        let is_due = tokio::select! {
+            () = clock::sleep_until(lease.due) => true,
+            () = denied => false,
+        };
+        if !is_due {
+            *next_check = Instant::now() + CHECK_EVERY;
         }
+
         let now = clock::now();
-        let Some(increment) = lease.renewal(now) else { return };
+        // A task that restarts before the next login must not start with a rejected token.
+        let ended = Lease { due: now, expires: now, increment: None };
         let vault = server.session(&namespace, token).within(TIMEOUT);
+        let Some(increment) = lease.renewal(now) else {
+            if is_due {
+                return;
+            }
+            if vault.rejects_token().await {
+                return reschedule(access, ended);
+            }
+            continue;
+        };
         let lease = match vault.renew_self(increment).await {
             Ok(response) => {
                 backoff.reset();
@@ -126,11 +146,14 @@ async fn renew(conditions: &Conditions, server: &VaultServer, access: &Access, n
                 reporter.failed(format!("the Vault tokens of tasks cannot be renewed: {outage}"));
                 lease.postponed(clock::now(), backoff.failed(&outage))
             }
-            // A task that restarts meanwhile must not start with it.
-            Err(RemoteError::Refused { .. }) => Lease { due: now, expires: now, increment: None },
+            Err(RemoteError::Refused { .. }) => ended,
         };
-        access.update(|tokens| tokens.vault.iter_mut().for_each(|held| held.lease = lease));
+        reschedule(access, lease);
     }
+}
+
+fn reschedule(access: &Access, lease: Lease) {
+    access.update(|tokens| tokens.vault.iter_mut().for_each(|held| held.lease = lease));
 }
 
 /// Switches to a new token. Leases end with the token that they were issued to, so their secrets are read again.
@@ -189,4 +212,31 @@ pub(crate) fn release(
             }
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use connector::fixture::{Mock, Security, response};
+    use integrations::VaultSettings;
+    use model::Secret;
+
+    use super::*;
+    use crate::state_db::StateDb;
+
+    #[tokio::test]
+    async fn a_rejected_token_is_given_up_even_if_it_is_not_renewable() {
+        let mock = Mock::server(Security::Plain, |_| response(403, r#"{"errors":["permission denied"]}"#));
+        let address = format!("http://{}", mock.address);
+        let server = VaultServer::new(VaultSettings { address, ..VaultSettings::default() });
+        let access = Access::load(&StateDb::none(), testkit::alloc_id("web", 1), "web");
+        let lease = Lease::fixed(clock::now(), 3_600, 0.0);
+        let token = VaultToken { token: Secret::default(), namespace: String::new(), lease };
+        access.update(|tokens| tokens.vault = Some(token));
+
+        access.denied.notify_one();
+        let (conditions, mut next_check) = (Conditions::default(), Instant::now());
+        let renewing = renew(&conditions, &server, &access, &mut next_check);
+        tokio::time::timeout(Duration::from_mins(1), renewing).await.unwrap();
+        assert!(access.vault_token().unwrap().lease.expires <= clock::now());
+    }
 }
