@@ -44,11 +44,14 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
 
     bao.start_empty();
     agent.run("late", &[VAULT]).await_failure("cannot log in to Vault");
-    old.await_failure("Template failed: vault.read(secret/a): Vault responded with 403");
+    old.await_event("vault.read(secret/a): the task is waiting for a new Vault token");
+    bao.write("a", "three");
     bao.trust(&agent);
     bao.role("brief", &json!({ "token_period": "10s" }));
     until(|| bao.token(&brief.read("secrets/vault_token")), serde_json::Value::is_object);
     assert_eq!(brief.starts().len(), 1);
+    old.await_file("local/a", "three");
+    old.await_start(2);
 }
 
 pub(crate) fn a_backlog_logs_in_at_a_steady_pace() {

@@ -14,6 +14,7 @@ use tokio::sync::Notify;
 
 use super::watchers::Watchers;
 use crate::background::Background;
+use crate::clock;
 use crate::state_db::StateDb;
 
 /// The access of one task.
@@ -114,6 +115,13 @@ impl Access {
 
     pub(crate) fn vault_token(&self) -> Option<VaultToken> {
         self.get(|tokens| tokens.vault.clone())
+    }
+
+    /// Whether the Vault token has run its course, and logins are being tried to replace it.
+    pub(crate) fn awaits_login(&self) -> bool {
+        let now = clock::now();
+        self.vault_token().is_some_and(|held| held.lease.due <= now && held.lease.renewal(now).is_none())
+            && self.renewer.lock().is_some()
     }
 
     /// Vault with the task's current token.

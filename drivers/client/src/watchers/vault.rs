@@ -94,6 +94,10 @@ pub(crate) async fn read(
         (Some(StatusCode::NOT_FOUND), VaultOperation::Read) => {
             return Err(RemoteError::not_found("no secret exists at this path"));
         }
+        // That says nothing about the secret, so it must not use up its retries.
+        (Some(StatusCode::FORBIDDEN), _) if access.awaits_login() => {
+            return Err(RemoteError::Unavailable("the task is waiting for a new Vault token".to_owned()));
+        }
         (Some(StatusCode::FORBIDDEN), _) => access.denied.notify_one(),
         _ => {}
     }
