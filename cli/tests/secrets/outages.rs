@@ -16,7 +16,9 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
     let reads = template("a", "noop", "{{ (secret `secret/a`).Data.data.value }}");
     let old = agent.run("old", &[VAULT, &reads]);
     let brief = agent.run("brief", &["vault {\n role = \"brief\"\n change_mode = \"noop\"\n}"]);
-    for task in [&old, &brief] {
+    let ending = agent.run("ending", &[VAULT]);
+    let leftover = ending.await_start(1);
+    for task in [&old, &brief, &ending] {
         until(|| task.status(), |status| status == "running");
     }
 
@@ -24,6 +26,8 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
     let stopped = Instant::now();
     old.await_event("Missing: vault.read(secret/a): Vault at 127.0.0.1");
     agent.kill_and_restart();
+    agent.stop("ending");
+    until(|| ending.status(), |status| status == "complete");
     let new = agent.run("new", &[VAULT, &reads]);
     new.await_event("Waiting for a Vault token: Vault at 127.0.0.1");
     brief.await_event("Waiting for a Vault token");
@@ -41,6 +45,7 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
     new.await_file("local/a", "two");
     until(|| bao.token(&brief.read("secrets/vault_token")), serde_json::Value::is_object);
     assert_eq!(old.starts().len(), 1);
+    until(|| bao.token(&leftover), serde_json::Value::is_null);
 
     bao.start_empty();
     agent.run("late", &[VAULT]).await_failure("cannot log in to Vault");

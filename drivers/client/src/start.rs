@@ -185,6 +185,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
         tasks.spawn(usage::run(Arc::clone(shared)).boxed());
         tasks.spawn(consul::run(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(node::vault::run(Arc::clone(shared)).boxed());
+        tasks.spawn(credentials::follow_vault_outages(Arc::clone(shared)).boxed());
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()).boxed());
     }
 }

@@ -16,6 +16,7 @@ mod renew;
 mod secrets;
 mod socket;
 mod tokens;
+mod vault_outages;
 
 pub(crate) use identities::fetch as fetch_identities;
 pub(crate) use plugins::describe as describe_providers;
@@ -23,3 +24,4 @@ pub(crate) use renew::{follow, is_followed};
 pub(crate) use secrets::fetch as fetch_secrets;
 pub(crate) use socket::{bind as bind_socket, serve as serve_socket};
 pub(crate) use tokens::{fetch as fetch_tokens, release as release_tokens, resume as resume_tokens};
+pub(crate) use vault_outages::follow as follow_vault_outages;

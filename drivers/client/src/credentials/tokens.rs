@@ -183,8 +183,8 @@ async fn write_files(
     write_tokens(login.shared, login.context, task, files).await
 }
 
-/// Ends the access of a dead task. Returns the revocation of its Vault token, if it has one: that is tried once, since
-/// the token expires anyway. A Consul token does not, and is queued for its logout.
+/// Ends the access of a dead task. Returns the revocation of its Vault token, if it has one: that is tried once,
+/// and queued if Vault is out. A Consul token is always queued for its logout.
 pub(crate) fn release(
     shared: &Arc<Shared>,
     context: &AllocContext,
@@ -203,15 +203,22 @@ pub(crate) fn release(
     Some(async move {
         let Some(server) = &shared.vault else { return };
         for held in std::iter::once(current).chain(replaced) {
-            let vault = server.session(&held.namespace, held.token).within(TIMEOUT);
-            // It is refused for batch tokens, and for those that are gone already.
-            if let Err(RemoteError::Unavailable(reason)) =
-                vault.request("POST", "auth/token/revoke-self", &Value::Null).await
-            {
-                return tracing::warn!(%alloc, reason, "the Vault token of a dead task stays valid until it expires");
+            if let Err(error) = revoke(server, &held).await {
+                tracing::warn!(%alloc, %error, "the Vault token of a dead task will be revoked later");
+                shared.vault_revocations.update(&shared.db, |queue| queue.push_back(held));
             }
         }
     })
+}
+
+/// Revokes a token. Fails only if another attempt may help.
+pub(super) async fn revoke(server: &VaultServer, held: &VaultToken) -> Result<(), RemoteError> {
+    let vault = server.session(&held.namespace, held.token.clone()).within(TIMEOUT);
+    match vault.request("POST", "auth/token/revoke-self", &Value::Null).await {
+        Err(outage @ RemoteError::Unavailable(_)) => Err(outage),
+        // It is refused for batch tokens, and for those that are gone already.
+        Ok(_) | Err(RemoteError::Refused { .. } | RemoteError::TooLarge(_)) => Ok(()),
+    }
 }
 
 #[cfg(test)]

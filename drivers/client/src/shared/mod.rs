@@ -18,6 +18,7 @@ pub(crate) mod networks;
 pub(crate) mod render_budget;
 mod server_date;
 mod throttles;
+mod vault_revocations;
 pub(crate) mod watchers;
 
 use std::collections::BTreeMap;
@@ -41,6 +42,7 @@ use self::dns::Dns;
 use self::networks::Networks;
 use self::server_date::ServerDate;
 use self::throttles::Throttles;
+use self::vault_revocations::VaultRevocations;
 use crate::alloc_dir::AllocPaths;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
@@ -71,6 +73,7 @@ pub(crate) struct Shared {
     pub(crate) consul: Consul,
     /// Vault, with settings that may be newer than those in `config`.
     pub(crate) vault: Option<VaultServer>,
+    pub(crate) vault_revocations: VaultRevocations,
     pub(crate) csi_plugins: Plugins,
     pub(crate) csi_mounts: Mounts,
     /// Allocations whose directories are to be removed once nothing is mounted in them.
@@ -106,6 +109,7 @@ impl Shared {
         let consul = Consul::new(&parts.db);
         Self {
             vault: parts.config.vault.clone().map(VaultServer::new),
+            vault_revocations: VaultRevocations::load(&parts.db),
             volumes: Volumes::read(&parts.config.volumes, &parts.db),
             config: parts.config,
             node: parts.node,
