@@ -38,6 +38,8 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
         (old.status(), old.read("local/a"), new.status()),
         (json!("running"), "one".to_owned(), json!("pending"))
     );
+    let conditions = || agent.api.get("agent/conditions").to_string();
+    until(conditions, |listed| listed.contains("no tokens or secrets from Vault"));
 
     bao.unseal();
     bao.write("a", "two");
@@ -50,6 +52,8 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
     bao.start_empty();
     agent.run("late", &[VAULT]).await_failure("cannot log in to Vault");
     old.await_event("vault.read(secret/a): the task is waiting for a new Vault token");
+    // This takes a second round of logins.
+    until(conditions, |listed| sized(true, listed.contains("cannot log in to Vault")));
     bao.write("a", "three");
     bao.trust(&agent);
     bao.role("brief", &json!({ "token_period": "10s" }));
@@ -57,6 +61,7 @@ pub(crate) fn tasks_outlive_a_stopped_sealed_and_emptied_server() {
     assert_eq!(brief.starts().len(), 1);
     old.await_file("local/a", "three");
     old.await_start(2);
+    until(conditions, |listed| !listed.contains("Vault"));
 }
 
 pub(crate) fn a_backlog_logs_in_at_a_steady_pace() {

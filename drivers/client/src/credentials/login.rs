@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use conditions::{ConditionKind, Reporter};
 use integrations::{Backoff, ConsulSettings, Lease, Pacer, RemoteError, RetryPolicy, chance};
 use model::{CONSUL_IDENTITY, Secret, VAULT_IDENTITY};
 
@@ -27,10 +28,17 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 pub(super) struct Login<'a> {
     pub(super) shared: &'a Shared,
     pub(super) context: &'a AllocContext,
-    pub(super) notes: &'a Notes,
+    notes: &'a Notes,
+    reporter: Reporter,
 }
 
-impl Login<'_> {
+impl<'a> Login<'a> {
+    pub(super) fn new(shared: &'a Shared, context: &'a AllocContext, notes: &'a Notes) -> Self {
+        let reporter =
+            shared.conditions.reporter(ConditionKind::Credentials, format!("{}/login", context.id));
+        Self { shared, context, notes, reporter }
+    }
+
     pub(super) async fn vault(&self, block: &model::Vault) -> Result<VaultToken, CredentialError> {
         let server = self.shared.vault.as_ref().ok_or(CredentialError::Disabled("Vault"))?;
         let namespaces = [&block.namespace, &self.context.job.vault_namespace];
@@ -93,20 +101,30 @@ impl Login<'_> {
             let signed = sign(self.shared, self.context, self.notes.task(), &[identity]).await?.pop();
             let signed = signed.ok_or_else(|| CredentialError::Refused(format!("{identity} is missing")))?;
             let error = match exchange(signed.signed.token).await {
-                Ok(token) => return Ok(token),
+                Ok(token) => {
+                    self.reporter.succeeded();
+                    return Ok(token);
+                }
                 Err(error) => error,
             };
             let pause = backoff.failed(&error);
+            let report = || {
+                self.reporter
+                    .failed(format!("allocation {} cannot log in to {server}", self.context.id.short()))
+            };
             match error {
                 // An error that only this login gets must not hold up the others.
                 RemoteError::Unavailable(own) => match probe().await {
                     Some(general) => pacer.report_outage(general),
-                    None => waiting(own).await,
+                    None => {
+                        report();
+                        waiting(own).await;
+                    }
                 },
                 RemoteError::Refused { .. } | RemoteError::TooLarge(_) if backoff.is_exhausted() => {
                     return Err(CredentialError::Login(server, error));
                 }
-                RemoteError::Refused { .. } | RemoteError::TooLarge(_) => {}
+                RemoteError::Refused { .. } | RemoteError::TooLarge(_) => report(),
             }
             tokio::time::sleep(pause).await;
         }

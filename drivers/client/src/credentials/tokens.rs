@@ -40,7 +40,7 @@ pub(crate) async fn fetch(
 ) -> Result<(), SetupError> {
     let Some(task) = context.task(notes.task()) else { return Ok(()) };
     let access = context.access(&shared.db, &task.name);
-    let login = Login { shared, context, notes };
+    let login = Login::new(shared, context, notes);
     let failed =
         |error: CredentialError| SetupError::new(&error, !matches!(error, CredentialError::Disabled(_)));
     if let Some(consul) = shared.config.consul.as_ref().filter(|_| task.has_identity(CONSUL_IDENTITY))
@@ -80,7 +80,7 @@ pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &
 async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes, access: Arc<Access>) {
     let Some(task) = context.task(notes.task()) else { return };
     let (Some(server), Some(block)) = (&shared.vault, &task.vault) else { return };
-    let login = Login { shared: &shared, context: &context, notes: &notes };
+    let login = Login::new(&shared, &context, &notes);
     let mut next_check = Instant::now();
     loop {
         next_check = next_check.max(Instant::now() + GRACE);

@@ -1,8 +1,9 @@
-//! Outages of Vault: the revocations that they put off are made up for afterwards.
+//! Outages of Vault: they are a condition while they last, and the revocations that they put off are made up for afterwards.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use conditions::ConditionKind;
 use integrations::VaultServer;
 
 use super::tokens::revoke;
@@ -19,6 +20,10 @@ pub(crate) async fn follow(shared: Arc<Shared>) {
     let Some(server) = &shared.vault else { return };
     loop {
         let outage = server.outage().await;
+        let failure =
+            outage.as_ref().map(|reason| format!("tasks get no tokens or secrets from Vault: {reason}"));
+        shared.conditions.report(ConditionKind::Credentials, "vault", failure);
+
         let is_settled = outage.is_none() && revoke_queued(&shared, server).await;
         tokio::time::sleep(if is_settled { PROBE_EVERY } else { RETRY }).await;
     }
