@@ -108,6 +108,7 @@ pub(crate) fn secret_blocks_read_each_provider() {
             &secret("d", "safe", "drawer", "env { HINT = \"left\" }"),
             "env { ALL = \"${secret.a.value} ${secret.b.value} ${secret.c.value} ${secret.d.value}\" }",
             &template("all", "noop", "{{ env `ALL` }} {{ secrets `kv` }}"),
+            &template("unrelated", "noop", "{{ secrets `kv` }}"),
         ],
     );
     task.await_event("Missing: vault.read(secret/data/late)");
@@ -119,8 +120,14 @@ pub(crate) fn secret_blocks_read_each_provider() {
         task.await_failure(message);
         assert!(!task.events().contains("hunter2"));
     }
+
+    bao.api.must("DELETE", "secret/data/late", b"");
     agent.kill_and_restart();
     bao.api.put("kv/b", json!({ "value": 1 }));
+    task.await_file("local/unrelated", "[a b]");
+    task.await_event("Missing: env(ALL)");
+    assert_eq!(task.read("local/all"), format!("{expected} [a]"));
+    bao.write("late", "two");
     task.await_file("local/all", &format!("{expected} [a b]"));
 }
 

@@ -29,6 +29,8 @@ pub enum Need {
     Consul(ConsulQuery),
     /// Something from Vault.
     Vault(VaultQuery),
+    /// A secret variable of the environment. It is never answered, only missed while its value is unknown.
+    Env(String),
 }
 
 impl Need {
@@ -79,6 +81,7 @@ impl fmt::Display for Need {
             Self::Address(chain) => write!(f, "sockaddr({chain})"),
             Self::Consul(query) => query.fmt(f),
             Self::Vault(query) => query.fmt(f),
+            Self::Env(name) => write!(f, "env({name})"),
         }
     }
 }

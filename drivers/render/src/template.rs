@@ -42,7 +42,7 @@ pub struct Template {
 pub struct Inputs {
     /// The task's environment.
     pub env: Arc<BTreeMap<String, String>>,
-    /// The variables of the environment that hold a token or another secret.
+    /// The variables of the environment that hold a token or another secret. A template waits for one that `env` lacks.
     pub secret_variables: Arc<BTreeSet<String>>,
     /// The data that has been fetched so far.
     pub answers: Arc<BTreeMap<Need, NeedValue>>,
@@ -128,7 +128,12 @@ impl World {
 
     /// Returns a variable of the environment.
     pub(crate) fn variable(&self, name: &str) -> Option<&str> {
-        self.read_secret_variable.fetch_or(self.secret_variables.contains(name), Ordering::Relaxed);
+        if self.secret_variables.contains(name) {
+            self.read_secret_variable.store(true, Ordering::Relaxed);
+            if !self.env.contains_key(name) {
+                self.miss(Need::Env(name.to_owned()));
+            }
+        }
         self.env.get(name).map(String::as_str)
     }
 

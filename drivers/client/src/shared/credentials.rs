@@ -36,7 +36,7 @@ pub(crate) struct TaskCredentials(Arc<Mutex<HashMap<Name, OfTask>>>);
 #[derive(Debug, Default)]
 struct OfTask {
     identities: Vec<IssuedIdentity>,
-    secrets: Arc<BTreeMap<String, String>>,
+    secrets: Option<Arc<BTreeMap<String, String>>>,
     /// The variables of its `env` templates that its configuration uses.
     interpolated: BTreeMap<String, String>,
     /// Its environment at its last start, without tokens and secrets.
@@ -65,12 +65,17 @@ impl TaskCredentials {
 
     /// Remembers the secrets of a task, as `name.key`.
     pub(crate) fn put_secrets(&self, task: &str, secrets: BTreeMap<String, String>) {
-        self.0.lock().entry(Name::from(task)).or_default().secrets = Arc::new(secrets);
+        self.0.lock().entry(Name::from(task)).or_default().secrets = Some(Arc::new(secrets));
     }
 
     /// The secrets of a task, as `name.key`.
     pub(crate) fn secrets(&self, task: &str) -> Arc<BTreeMap<String, String>> {
-        self.0.lock().get(task).map(|credentials| Arc::clone(&credentials.secrets)).unwrap_or_default()
+        self.0.lock().get(task).and_then(|credentials| credentials.secrets.clone()).unwrap_or_default()
+    }
+
+    /// Whether this agent has read the secrets of a task. They are not recorded for the next one.
+    pub(crate) fn has_secrets(&self, task: &str) -> bool {
+        self.0.lock().get(task).is_some_and(|credentials| credentials.secrets.is_some())
     }
 
     /// Remembers the rendered variables that went into a task's configuration.

@@ -356,7 +356,7 @@ fn question(need: &Need) -> Option<Question> {
             path: Name::from(place.name.as_str()),
         }),
         Need::Variables(place) => Some(Question::Variables(named(place, "@"))),
-        Need::File(_) | Need::Address(_) | Need::Consul(_) | Need::Vault(_) => None,
+        Need::File(_) | Need::Address(_) | Need::Consul(_) | Need::Vault(_) | Need::Env(_) => None,
     }
 }
 
@@ -371,9 +371,12 @@ fn known(
         | Need::VariableExists(place)
         | Need::Variables(place)
         | Need::Service(place) => place.clone(),
-        Need::File(_) | Need::Services(_) | Need::Address(_) | Need::Consul(_) | Need::Vault(_) => {
-            NamespacedName::default()
-        }
+        Need::File(_)
+        | Need::Services(_)
+        | Need::Address(_)
+        | Need::Consul(_)
+        | Need::Vault(_)
+        | Need::Env(_) => NamespacedName::default(),
     };
     let namespace = if place.namespace.is_empty() { own_namespace } else { &place.namespace };
     let mut metadata = |path: &str| {

@@ -148,7 +148,7 @@ pub(super) async fn render_known(
     for _ in 0..MAX_ROUNDS {
         let rendered = render_pass(shared, context, plan, known).await?;
         if rendered.iter().all(|one| one.unknown.is_empty()) {
-            let complete = rendered.iter().all(|one| one.missing.is_empty());
+            let complete = !plan.lacks_secrets && rendered.iter().all(|template| template.missing.is_empty());
             watchers::prune(&known.access, &needs_of(&rendered), complete);
             return Ok(rendered);
         }

@@ -33,6 +33,8 @@ pub(super) struct Plan {
     pub(super) paths: AllocPaths,
     pub(super) templates: Vec<Planned>,
     pub(super) task: String,
+    /// Whether the task's `secret` blocks have yet to be read. Variables and paths that refer to them are left out.
+    pub(super) lacks_secrets: bool,
     env: Arc<BTreeMap<String, String>>,
     secret_variables: Arc<BTreeSet<String>>,
     denied: Vec<String>,
@@ -47,6 +49,8 @@ impl Plan {
         task: &str,
     ) -> Result<Option<Self>, TemplateError> {
         let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return Ok(None) };
+        let lacks_secrets =
+            !spec.secrets.is_empty() && !spec.templates.is_empty() && !context.credentials.has_secrets(task);
         let scene = Scene::of(shared, context, task)?;
         let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
         let settings = &shared.config.templates;
@@ -59,17 +63,27 @@ impl Plan {
             };
             Ok(Planned { spec: spec.clone(), destination: place(&spec.destination)?, source })
         };
+        let is_known = |text: &str| !(lacks_secrets && refers_to_secret(text));
+        let templates = spec
+            .templates
+            .iter()
+            .filter(|spec| is_known(&scope.text(&spec.source)) && is_known(&scope.text(&spec.destination)));
+        let mut env = scene.env.clone();
+        env.retain(|_, value| is_known(value.as_str()));
         let is_secret = |(name, value): &(&String, &String)| {
-            name.contains("_TOKEN") || context.credentials.redact(task, (*value).clone()) != **value
+            name.contains("_TOKEN")
+                || !is_known(value.as_str())
+                || context.credentials.redact(task, (*value).clone()) != **value
         };
         Ok(Some(Self {
             secret_variables: Arc::new(
                 scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect(),
             ),
-            templates: spec.templates.iter().map(planned).collect::<Result<_, Outside>>()?,
+            templates: templates.map(planned).collect::<Result<_, Outside>>()?,
             paths: paths.clone(),
             task: task.to_owned(),
-            env: Arc::new(scope.with_node(scene.env.clone())),
+            lacks_secrets,
+            env: Arc::new(scope.with_node(env)),
             denied: settings.denied_functions.clone(),
             open_files: settings.open_files,
         }))
@@ -152,6 +166,10 @@ impl Plan {
         let place = inside(&self.paths, &self.task, path).ok()?;
         Root::open(&self.paths.root).and_then(|root| read(&root, &place, Links::Inside)).ok()
     }
+}
+
+fn refers_to_secret(text: &str) -> bool {
+    text.split("${").skip(1).any(|reference| reference.trim_start().starts_with("secret."))
 }
 
 /// Returns the minimum and maximum time for a change to settle.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use lifecycle::task::Event;
+use model::ConditionKind;
 use render::{Need, Rendered};
 use text::with_causes;
 
@@ -13,6 +14,7 @@ use super::first::{adopt_token, needs_of, render_known, write};
 use super::history::{Comparison, History, Output};
 use super::missing::Missing;
 use super::plan::{Plan, waits};
+use crate::background::Background;
 use crate::credentials::fetch_secrets;
 use crate::notes::{Notes, template_event};
 use crate::shared::Shared;
@@ -21,6 +23,10 @@ use crate::watchers;
 
 /// The delay before a template that no longer renders is tried again.
 const RETRY: Duration = Duration::from_secs(10);
+/// The time that `secret` blocks get before templates go on without them, and an event says so.
+const SECRETS_PATIENCE: Duration = Duration::from_secs(2);
+/// The interval at which templates check whether they have been read.
+const SECRETS_POLL: Duration = Duration::from_millis(250);
 
 /// Renders again whenever something changes, until it is dropped. `started` says that the task has just started, and was
 /// not taken over from an earlier agent.
@@ -29,13 +35,6 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
     if !started {
         watchers::resume(&shared, &known.access).await;
     }
-    // The values of secret blocks are not recorded, and templates may show them by `env`.
-    let has_secrets =
-        context.task(notes.task()).is_some_and(|task| !task.secrets.is_empty() && !task.templates.is_empty());
-    while !started && has_secrets && fetch_secrets(&shared, &context, &notes).await.is_err() {
-        tracing::warn!(alloc = %context.id, task = notes.task(), "templates wait for the task's secret blocks");
-        tokio::time::sleep(RETRY).await;
-    }
     let mut plan = match Plan::new(&shared, &context, notes.task()) {
         Ok(Some(plan)) => Arc::new(plan),
         Ok(None) => return,
@@ -43,6 +42,12 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
             return tracing::warn!(alloc = %context.id, error = with_causes(&error), "cannot follow templates");
         }
     };
+    let reader = plan
+        .lacks_secrets
+        .then(|| Background::spawn(read_secrets(Arc::clone(&shared), Arc::clone(&context), notes.clone())));
+    if reader.is_some() {
+        let _ = tokio::time::timeout(SECRETS_PATIENCE, await_secrets(&context, notes.task())).await;
+    }
     let mut owed = owed(&shared, &context, notes.task(), started).await;
     if started {
         run_first(&shared, &context, &plan, &notes).await;
@@ -69,6 +74,21 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
     }
 }
 
+/// Reads the `secret` blocks of a task that was taken over: templates may show their values by `env`.
+async fn read_secrets(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes) {
+    let reporter = shared.conditions.reporter(ConditionKind::Credentials, format!("{}/secrets", context.id));
+    while fetch_secrets(&shared, &context, &notes).await.is_err() {
+        reporter.failed(format!("a secret block of allocation {} cannot be read again", context.id.short()));
+        tokio::time::sleep(RETRY).await;
+    }
+}
+
+async fn await_secrets(context: &AllocContext, task: &str) {
+    while !context.credentials.has_secrets(task) {
+        tokio::time::sleep(SECRETS_POLL).await;
+    }
+}
+
 /// Carries out the changes that are due, then waits for news or for the next of them. Tells whether there can be another.
 async fn follow(
     shared: &Arc<Shared>,
@@ -79,6 +99,11 @@ async fn follow(
     missing: &mut Missing,
     notes: &Notes,
 ) -> Result<bool, TemplateError> {
+    if plan.lacks_secrets
+        && let Some(new) = Plan::new(shared, context, notes.task())?
+    {
+        *plan = Arc::new(new);
+    }
     let vault = context.task(notes.task()).and_then(|task| task.vault.as_ref());
     let new_token = adopt_token(shared, context, plan, known)?;
     if let Some(vault) = vault.filter(|_| new_token) {
@@ -119,14 +144,17 @@ async fn follow(
     let is_fixed = needs.iter().all(|need| matches!(need, Need::Address(_)))
         || plan.templates.iter().all(|planned| planned.spec.once);
     let time_left = known.debouncer.time_left(Instant::now());
-    if is_fixed && vault.is_none() && time_left.is_none() {
+    if is_fixed && vault.is_none() && time_left.is_none() && !plan.lacks_secrets {
         return Ok(false);
     }
     let followed = plan.templates.iter().zip(rendered).filter(|(planned, _)| !planned.spec.once);
     let followed: Vec<Rendered> = followed.map(|(_, rendered)| rendered).collect();
     missing.report(notes, known, &followed).await?;
     let news = known.learn(shared, context, plan, &needs, true);
-    tokio::time::timeout(time_left.unwrap_or(Duration::MAX), news).await.unwrap_or(Ok(()))?;
+    tokio::select! {
+        learnt = tokio::time::timeout(time_left.unwrap_or(Duration::MAX), news) => learnt.unwrap_or(Ok(()))?,
+        () = await_secrets(context, notes.task()), if plan.lacks_secrets => {}
+    }
     Ok(true)
 }
 
