@@ -63,12 +63,15 @@ pub(crate) fn each_change_mode_follows_a_new_login() {
     let expiring = run("expiring", "periodic", "allow_token_expiration = true");
     let [restart, signal, noop] =
         ["restart", "signal", "noop"].map(|mode| run(mode, "capped", &format!("change_mode = {mode:?}")));
-    let batch = agent.run("batch", &["vault { role = \"batch\" }"]);
+    let once =
+        "template {\n destination = \"local/once\"\n once = true\n data = \"{{ env `VAULT_TOKEN` }}\"\n}";
+    let batch = agent.run("batch", &["vault { role = \"batch\" }", once]);
 
     for task in [&batch, &restart] {
         assert_ne!(task.await_start(2), task.await_start(1));
         task.await_event("new Vault token acquired");
     }
+    batch.await_event("local/once keeps credentials from Vault");
     let signals = until(|| signal.read("local/signals"), |signals| signals.ends_with('\n'));
     let (in_file, in_template) = signals.lines().next().unwrap().split_once(' ').unwrap();
     assert!(in_file == in_template && in_file != signal.await_start(1), "{signals}");

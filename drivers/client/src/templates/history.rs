@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use integrations::Lease;
 use model::AllocId;
 use render::{Need, NeedValue, Rendered};
 use serde::{Deserialize, Serialize};
@@ -20,6 +21,8 @@ pub(super) struct Output {
     pub(super) text: String,
     /// Whether the template reads data that can change.
     pub(super) is_dynamic: bool,
+    /// Whether it shows the Vault token or reads a leased secret.
+    pub(super) expires: bool,
     pub(super) digests: Digests,
 }
 
@@ -60,11 +63,12 @@ impl Output {
             answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect::<BTreeMap<_, _>>();
 
         let pairs = plan.templates.iter().zip(rendered).filter(|(_, rendered)| rendered.missing.is_empty());
-        pairs.map(|(template, rendered)| Self::new(plan, &answers, template, rendered)).collect()
+        pairs.map(|(template, rendered)| Self::new(plan, known, &answers, template, rendered)).collect()
     }
 
     fn new(
         plan: &Plan,
+        known: &TemplateData,
         answers: &BTreeMap<&Need, [u8; 32]>,
         template: &Planned,
         rendered: &Rendered,
@@ -74,12 +78,19 @@ impl Output {
             inputs.update(digest);
         }
 
+        let values = known.answers();
+        let mut expires = rendered.needs.iter().any(|need| {
+            let Some(NeedValue::Json(response)) = values.get(need) else { return false };
+            matches!(need, Need::Vault(_)) && Lease::grant_in(response).is_some()
+        });
+
         // Tokens in the environment expire, so a file that shows one has to follow it.
         let mut is_dynamic = !rendered.needs.is_empty();
         for (name, value) in plan.secret_env() {
             if template.spec.data.contains(name) || rendered.text.contains(value) {
                 inputs.update(value);
                 is_dynamic = true;
+                expires |= name == "VAULT_TOKEN";
             }
         }
 
@@ -87,7 +98,7 @@ impl Output {
             inputs: format!("{:x}", inputs.finalize()),
             text: format!("{:x}", Sha256::digest(&rendered.text)),
         };
-        Self { template: template.clone(), text: rendered.text.clone(), is_dynamic, digests }
+        Self { template: template.clone(), text: rendered.text.clone(), is_dynamic, expires, digests }
     }
 }
 

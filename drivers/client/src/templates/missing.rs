@@ -1,4 +1,4 @@
-//! Events that name what the templates of a task are waiting for.
+//! Events that name what the templates of a task are waiting for, or miss because of `once`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,17 +7,40 @@ use integrations::{RemoteError, strings};
 use render::{ConsulEndpoint, Need, NeedValue, Rendered, VaultOperation};
 
 use super::answers::TemplateData;
+use super::history::{Comparison, History, Output};
 use crate::notes::{Notes, template_event};
 use crate::task::{AllocContext, TemplateError};
 
 /// Needs that one event names.
 const MAX_NAMED: usize = 5;
 
-/// The last event, so that it is not repeated.
+/// The events so far, so that they are not repeated.
 #[derive(Default)]
-pub(super) struct Missing(String);
+pub(super) struct Missing {
+    last: String,
+    /// The destinations that were reported as stale.
+    stale: BTreeSet<String>,
+}
 
 impl Missing {
+    /// Warns of files that `once` keeps from getting new credentials.
+    pub(super) async fn report_stale(&mut self, notes: &Notes, history: &History, outputs: &[Output]) {
+        for output in outputs {
+            let spec = &output.template.spec;
+            if spec.once
+                && output.expires
+                && history.compare(output) == Comparison::Changed
+                && self.stale.insert(spec.destination.clone())
+            {
+                let message = format!(
+                    "{} keeps credentials from Vault that may have ended: remove once, or set restart.render_templates",
+                    spec.destination
+                );
+                notes.note(template_event(message)).await;
+            }
+        }
+    }
+
     /// Names what is missing or failing, unless the last event did. Fails once the retries of a need are used up.
     pub(super) async fn report(
         &mut self,
@@ -49,11 +72,11 @@ impl Missing {
         if !reasons.is_empty() {
             message += &format!(": {}", reasons.into_iter().take(MAX_NAMED).collect::<Vec<_>>().join("; "));
         }
-        if !message.is_empty() && message != self.0 {
+        if !message.is_empty() && message != self.last {
             let text = format!("Missing: {}", without_secrets(&answers, &message));
             notes.note(template_event(text)).await;
         }
-        self.0 = message;
+        self.last = message;
         Ok(())
     }
 }

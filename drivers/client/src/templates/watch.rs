@@ -112,7 +112,9 @@ async fn follow(
     }
     let rendered = render_known(shared, context, plan, known).await?;
     let mut history = History::load(&shared.db, context.id, notes.task());
-    let mut changed = changes(shared, plan, &mut history, Output::complete(plan, known, &rendered)).await?;
+    let outputs = Output::complete(plan, known, &rendered);
+    missing.report_stale(notes, &history, &outputs).await;
+    let mut changed = changes(shared, plan, &mut history, outputs).await?;
     // The old token and its leases are about to end, so nothing waits after a new one.
     if !new_token {
         let (now, wait) = (Instant::now(), |output: &Output| waits(shared, &output.template.spec));
