@@ -16,6 +16,8 @@ pub struct VolumeSettings {
     pub plugin_dir: PathBuf,
     /// Has the servers forget the node's dynamic volumes once they forget the node.
     pub forget_with_node: bool,
+    /// Looks for volumes in `dir` even if their recorded paths still exist: those may belong to the original of a copy.
+    pub follows_dir: bool,
 }
 
 impl VolumeSettings {
@@ -26,6 +28,7 @@ impl VolumeSettings {
             dir: dir.join("host_volumes"),
             plugin_dir: dir.join("host_volume_plugins"),
             forget_with_node: false,
+            follows_dir: false,
         }
     }
 }

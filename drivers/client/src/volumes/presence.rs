@@ -29,7 +29,9 @@ pub(crate) async fn check(volumes: &Volumes, record: &NodeRecord, name: &str) ->
         return Ok(());
     }
     let Some((id, entry)) = volumes.named(name) else { return Ok(()) };
-    if let Some(absence) = entry.absence.filter(|_| request_to_repeat(&entry.volume).is_some()) {
+    let awaits_restore = request_to_repeat(&entry.volume).is_some()
+        || (volumes.settings.follows_dir && matches!(entry.absence, Some(Absence::Unverified)));
+    if let Some(absence) = entry.absence.filter(|_| awaits_restore) {
         return Err(absence);
     }
     let found = verify(&entry.volume).await.map(drop);
@@ -118,11 +120,11 @@ async fn recreate(volumes: &Volumes, id: &str, mut volume: NodeVolume) -> Result
     Ok(volume)
 }
 
-/// Returns the new path of a volume that has been moved along with the directory of all volumes.
+/// Returns the new path of a volume that has been moved or copied along with the directory of all volumes.
 async fn moved_path(volumes: &Volumes, id: &str, recorded: &Path) -> Option<String> {
     let current = volumes.settings.dir.join(id);
     let has_moved = recorded.ends_with(id)
-        && !tokio::fs::try_exists(recorded).await.ok()?
+        && (volumes.settings.follows_dir || !tokio::fs::try_exists(recorded).await.ok()?)
         && tokio::fs::try_exists(&current).await.ok()?;
     has_moved.then(|| current.to_string_lossy().into_owned())
 }

@@ -15,6 +15,7 @@ use crate::volumes::{offered, wanted};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_waits_until_the_plugin_has_restored_its_volume", restored),
     ("a_missing_directory_is_awaited_and_not_replaced_by_an_empty_one", missing),
+    ("a_copy_of_a_dev_client_uses_its_own_volumes", copied),
     ("a_task_may_create_the_path_of_a_configured_volume", configured),
     ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
@@ -75,6 +76,22 @@ fn restored() {
         let alloc = waiting_reader(&host, &path, &format!("no disk at {path}")).await;
         let repair = || fs::remove_file(plugins.join("broken")).expect("file");
         assert_eq!(read_after(&host, &client, alloc, repair).await, r#"{"mode":"0777"}"#);
+    });
+}
+
+fn copied() {
+    block_on(async {
+        let host = Host::new();
+        host.client().await.create_volume(&wanted("v-1", "data")).await.expect("made");
+        let mut config = host.config();
+        config.volumes.dir = host.dir.path().join("copy");
+        config.volumes.follows_dir = true;
+        fs::create_dir_all(config.volumes.dir.join("v-1")).expect("directory");
+
+        let client = host.client_with(config).await;
+        let uses_copy =
+            || client.node().host_volumes.values().any(|volume| volume.path.ends_with("copy/v-1"));
+        eventually(uses_copy, || "it offers the original".to_owned()).await;
     });
 }
 

@@ -265,6 +265,7 @@ impl Stage {
         set_driver_defaults(&mut client.drivers, &config, self.docker_context.clone());
         client.ephemeral = !self.persist;
         client.disks = Some(DiskStore { dir: self.dir.clone(), persists: self.persist });
+        client.volumes.follows_dir = true;
         client.eager_checks = true;
         Ok(Parts { client: Some(client), servers, ..self.parts(actor, &dir, config, http)? })
     }
