@@ -58,6 +58,13 @@ pub enum AgentError {
         /// The directory with the server's data.
         dir: PathBuf,
     },
+    /// A kept dev cluster was copied from this directory, whose tasks it would take over.
+    #[error(
+        "this cluster was copied while its tasks ran, and they belong to the original: for the copy's first start, stop \
+         that with 'nomadctl dev stop -persist {}'",
+        .0.display()
+    )]
+    CopyOfRunning(PathBuf),
     /// The cluster did not get ready in time.
     #[error("the cluster is not ready after {0} s: {1}")]
     NotReady(u64, String),

@@ -3,12 +3,14 @@
 //! A single region can gain servers and clients. It can lose clients once they have stopped their tasks, but never servers,
 //! whose votes it needs. With several regions nothing can change, since agents are numbered across them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{fmt, fs};
 
 use serde::{Deserialize, Serialize};
 
 use super::MAX_AGENTS;
+use super::network::lasting_id;
+use crate::error::AgentError;
 use crate::host::HostError;
 
 const FILE: &str = "shape.json";
@@ -42,6 +44,17 @@ pub(super) struct LastRun {
     pub(super) shape: Shape,
     /// Whether it has stopped its tasks.
     pub(super) stopped: bool,
+    /// Set until it has stopped, except by earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<Origin>,
+}
+
+/// The cluster that running tasks belong to.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Origin {
+    pub(super) dir: PathBuf,
+    /// The number in the names of its networks.
+    pub(super) id: u32,
 }
 
 impl WantedShape {
@@ -49,7 +62,7 @@ impl WantedShape {
     #[must_use]
     pub fn resolve(self, persist: Option<&Path>) -> Shape {
         let last = persist.and_then(|dir| LastRun::read(dir, self.or(DEFAULT).regions));
-        let Some(LastRun { shape: last, stopped }) = last else { return self.or(DEFAULT) };
+        let Some(LastRun { shape: last, stopped, .. }) = last else { return self.or(DEFAULT) };
         if last.regions > 1 {
             return last;
         }
@@ -86,6 +99,20 @@ impl LastRun {
         Self::saved(dir).is_some_and(|run| !run.stopped)
     }
 
+    /// Returns the id for the next run in a directory. A run that takes tasks over needs their networks, also after a move.
+    ///
+    /// # Errors
+    /// The directory is a copy, and the tasks that it records may be running for the original.
+    pub(super) fn next_id(dir: &Path) -> Result<u32, AgentError> {
+        let Some(origin) = Self::saved(dir).and_then(|run| run.origin) else { return Ok(lasting_id(dir)) };
+        let identity = |dir: &Path| dir.metadata().ok().map(|found| os::fs::identity(&found));
+        match Self::saved(&origin.dir).filter(|_| identity(&origin.dir) != identity(dir)) {
+            None => Ok(origin.id),
+            Some(original) if original.stopped => Ok(lasting_id(dir)),
+            Some(_) => Err(AgentError::CopyOfRunning(origin.dir)),
+        }
+    }
+
     fn saved(dir: &Path) -> Option<Self> {
         serde_json::from_slice(&fs::read(dir.join(FILE)).ok()?).ok()
     }
@@ -105,12 +132,34 @@ impl LastRun {
             // Without any, the first start was cut short.
             None => (count("client").filter(|clients| *clients > 0)?, false),
         };
-        Some(Self { shape: Shape { regions, servers, clients }, stopped })
+        Some(Self { shape: Shape { regions, servers, clients }, stopped, origin: None })
     }
 }
 
 impl fmt::Display for Shape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "-regions {} -servers {} -clients {}", self.regions, self.servers, self.clients)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tasks_are_taken_over_after_a_move_but_not_by_a_copy() {
+        let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let (original, copy) = (dirs[0].path(), dirs[1].path());
+        let origin = Some(Origin { dir: original.to_owned(), id: 7 });
+        let run = LastRun { shape: DEFAULT, stopped: false, origin };
+        run.save(original).unwrap();
+        run.save(copy).unwrap();
+        assert_eq!(LastRun::next_id(&original.join(".")).unwrap(), 7);
+        assert!(matches!(LastRun::next_id(copy), Err(AgentError::CopyOfRunning(_))));
+
+        LastRun { shape: DEFAULT, stopped: true, origin: None }.save(original).unwrap();
+        assert_eq!(LastRun::next_id(copy).unwrap(), lasting_id(copy));
+        fs::remove_dir_all(original).unwrap();
+        assert_eq!(LastRun::next_id(copy).unwrap(), 7);
     }
 }

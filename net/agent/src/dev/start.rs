@@ -21,8 +21,8 @@ use super::actor::{self, Actor, Stage, cgroup};
 use super::config::docker_context;
 use super::folder;
 use super::leftovers::{clean, sweep};
-use super::network::{DOCKER_NETWORKS, lasting_id};
-use super::shape::{LastRun, Shape};
+use super::network::DOCKER_NETWORKS;
+use super::shape::{LastRun, Origin, Shape};
 use super::sim_runtime::SimRuntime;
 use super::suspend::suspend;
 use super::tasks::Tasks;
@@ -122,15 +122,13 @@ impl DevCluster {
 
         let name = format!("nomadctl-dev-{pid}");
         let dir = match &options.persist {
-            Some(dir) => std::path::absolute(dir).unwrap_or_else(|_| dir.clone()),
+            Some(dir) => make_kept_dir(dir)?,
             None if temp_dir.join(&name).symlink_metadata().is_ok() => {
                 temp_dir.join(folder::with_random_suffix(&name))
             }
             None => temp_dir.join(name),
         };
-        if options.persist.is_some() {
-            make_kept_dir(&dir)?;
-        } else {
+        if options.persist.is_none() {
             make_temporary_dir(&dir)?;
         }
         let clients = options.clients * options.regions;
@@ -178,7 +176,7 @@ impl DevCluster {
     }
 
     async fn assemble(&mut self, options: &DevOptions, http: TcpListener) -> Result<(), AgentError> {
-        let id = if self.record.persist { lasting_id(&self.record.dir) } else { self.record.pid };
+        let id = if self.record.persist { LastRun::next_id(&self.record.dir)? } else { self.record.pid };
         let stage = self.stage.insert(Stage {
             id,
             docker_networks: DevNetworks::new(id, self.record.dir.join(DOCKER_NETWORKS)),
@@ -226,7 +224,8 @@ impl DevCluster {
         if self.record.persist {
             let shape =
                 Shape { regions: options.regions, servers: options.servers, clients: options.clients };
-            LastRun { shape, stopped: false }.save(&self.record.dir)?;
+            let origin = Some(Origin { dir: self.record.dir.clone(), id });
+            LastRun { shape, stopped: false, origin }.save(&self.record.dir)?;
             self.kept_shape = Some(shape);
         }
         Ok(())
@@ -386,8 +385,9 @@ impl DevCluster {
             // The fleet needs its threads until here.
             drop(self.sim_runtime);
             self.tasks.shutdown().await;
-            if let Some(Err(error)) =
-                self.kept_shape.map(|shape| LastRun { shape, stopped: true }.save(&self.record.dir))
+            if let Some(Err(error)) = self
+                .kept_shape
+                .map(|shape| LastRun { shape, stopped: true, origin: None }.save(&self.record.dir))
             {
                 tracing::warn!(%error, "the next start cannot have fewer clients");
             }
@@ -397,13 +397,17 @@ impl DevCluster {
 }
 
 /// Makes the directory of a persistent cluster. It holds keys, so git is told to ignore it, unless the user has files there too.
-fn make_kept_dir(dir: &Path) -> Result<(), HostError> {
+///
+/// Returns its canonical path, by which its networks and containers are known.
+fn make_kept_dir(dir: &Path) -> Result<PathBuf, HostError> {
+    let failed = |source| HostError::File { path: dir.to_owned(), source };
+    let dir = &std::path::absolute(dir).map_err(failed)?;
     make_passable_dir(dir)?;
     if fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_none()) {
         let path = dir.join(".gitignore");
         fs::write(&path, "*\n").map_err(|source| HostError::File { path, source })?;
     }
-    Ok(())
+    dir.canonicalize().map_err(failed)
 }
 
 fn gossips(actors: &[Actor]) -> impl Iterator<Item = (&Actor, &Gossip)> {
