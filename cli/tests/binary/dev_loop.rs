@@ -206,10 +206,23 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
     assert_eq!(fs::read_to_string(&stops).unwrap(), "api\ndb\n");
 
     dev("-detach db api").expect(0);
-    let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
-    run(Command::new("kill").args(["-KILL", &status["PID"].to_string()])).expect(0);
-    eventually(SETTLE, || dev("status").stderr.contains("was killed").then_some(()));
+    let kill = || {
+        let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
+        run(Command::new("kill").args(["-KILL", &status["PID"].to_string()])).expect(0);
+        eventually(SETTLE, || dev("status").stderr.contains("was killed").then_some(()));
+    };
+    kill();
     dev("stop").expect(0);
     assert_eq!(fs::read_to_string(&stops).unwrap().lines().count(), 4);
     dev("stop").expect(1);
+
+    if os::IS_LINUX {
+        dev("-detach db api").expect(0);
+        kill();
+        fs::remove_dir_all(dir.path().join("state/client-0/client/executors")).unwrap();
+        fs::remove_file(dir.path().join("state/shape.json")).unwrap();
+        // The cluster of another test may sweep it first.
+        drop(dev("stop"));
+        eventually(SETTLE, || (fs::read_to_string(&stops).ok()?.lines().count() == 6).then_some(()));
+    }
 }

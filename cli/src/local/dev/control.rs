@@ -101,7 +101,7 @@ impl Request {
 
 fn report_stop(subject: &str, cluster: &Record, context: &Context<'_>) {
     let mut text = format!("Stopped {subject}");
-    if cluster.persist {
+    if cluster.persist && cluster.dir.exists() {
         text += &format!("; its data is kept in {}", cluster.dir.display());
     }
     context.ui.report(&text, &json!(ClusterStatus::without_jobs(cluster)));

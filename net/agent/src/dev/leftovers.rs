@@ -15,7 +15,7 @@ use super::socket::find_cluster;
 pub enum Abandoned {
     /// It is kept in this directory, and has to resume in order to stop.
     Kept(PathBuf),
-    /// Nothing of it is needed: see [`clean`].
+    /// Nothing of it is needed, or its directory has been deleted: see [`clean`].
     Temporary(Record),
 }
 
@@ -27,14 +27,21 @@ impl Abandoned {
             (LastRun::was_cut_short(dir) && find_cluster(None, Some(dir)).is_err())
                 .then(|| Self::Kept(dir.to_owned()))
         };
-        if let Some(dir) = dir {
-            return kept(dir);
+        if let Some(found) = dir.and_then(kept) {
+            return Some(found);
         }
 
         let orphans = owner::orphans().into_iter();
         orphans
             .filter(|record| http_port.is_none_or(|port| port == record.http_port))
-            .find_map(|record| if record.persist { kept(&record.dir) } else { Some(Self::Temporary(record)) })
+            .filter(|record| dir.is_none_or(|dir| record.is_in(dir)))
+            .find_map(|record| {
+                if record.persist && record.stranded_executors().is_empty() {
+                    kept(&record.dir)
+                } else {
+                    Some(Self::Temporary(record))
+                }
+            })
     }
 }
 
@@ -57,6 +64,7 @@ pub async fn clean(record: &Record) {
         cgroup_parent: Some(cgroup.clone()),
         bridge: Some(bridge(record.pid, number)),
     };
+    record.end_stranded_executors().await;
     let persist = record.persist;
     if !persist {
         for roots in record.clients.iter().zip(&record.cgroups).enumerate().map(roots) {

@@ -6,9 +6,10 @@
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
-use rustix::process::geteuid;
+use rustix::process::{Pid, Signal, geteuid, kill_process};
 use serde::{Deserialize, Serialize};
 
 use super::folder;
@@ -17,6 +18,9 @@ use super::folder;
 const MAX_RECORD: u64 = 64 << 10;
 /// Records looked at in one start.
 const MAX_RECORDS: usize = 256;
+/// The time to wait for stranded executors, each of which kills its task after the `kill_timeout`.
+const STOP_TIMEOUT: Duration = Duration::from_secs(35);
+const STOP_POLL: Duration = Duration::from_millis(50);
 
 /// A record of the resources that one dev cluster owns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,6 +65,12 @@ impl Record {
                 == fs::read_link("/proc/self/ns/net").ok()
     }
 
+    /// Whether this is its directory, which may have been deleted.
+    pub(super) fn is_in(&self, dir: &Path) -> bool {
+        let resolve = |dir: &Path| dir.canonicalize().or_else(|_| std::path::absolute(dir)).ok();
+        resolve(dir) == resolve(&self.dir)
+    }
+
     /// Returns the path of this process's record.
     pub fn path(&self) -> PathBuf {
         self.folder.join(format!("{}.json", self.pid))
@@ -79,6 +89,34 @@ impl Record {
     /// Returns the address of its HTTP API, with the scheme.
     pub fn http_address(&self) -> String {
         format!("http://127.0.0.1:{}", self.http_port)
+    }
+
+    /// Returns its executors whose state has been deleted, so that no client can reach them. Without `/proc` it finds none.
+    pub(super) fn stranded_executors(&self) -> Vec<Pid> {
+        let stranded = |process: fs::DirEntry| {
+            let pid = Pid::from_raw(process.file_name().to_str()?.parse().ok()?)?;
+            let command = fs::read_to_string(process.path().join("cmdline")).ok()?;
+            let state_dir = command.strip_prefix("nomadctl\0executor\0")?.trim_end_matches('\0');
+            self.clients.iter().find(|(client, _)| Path::new(state_dir).starts_with(client))?;
+
+            // It holds the directory open. One that was only moved is taken over in its new place.
+            let deleted = PathBuf::from(format!("{state_dir} (deleted)"));
+            let mut open = fs::read_dir(process.path().join("fd")).ok()?.flatten();
+            open.any(|file| fs::read_link(file.path()).is_ok_and(|target| target == deleted)).then_some(pid)
+        };
+        fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(stranded).collect()
+    }
+
+    /// Has its stranded executors stop their tasks, and waits for that.
+    pub(super) async fn end_stranded_executors(&self) {
+        for executor in self.stranded_executors() {
+            // It may have ended just now.
+            let _ = kill_process(executor, Signal::TERM);
+        }
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        while !self.stranded_executors().is_empty() && Instant::now() < deadline {
+            tokio::time::sleep(STOP_POLL).await;
+        }
     }
 
     /// Writes the record.

@@ -89,8 +89,7 @@ async fn read_line(stream: &mut UnixStream) -> io::Result<String> {
 pub fn find_cluster(http_port: Option<u16>, dir: Option<&Path>) -> Result<Record, ControlError> {
     let mut running = owner::running();
     if let Some(dir) = dir {
-        let dir = dir.canonicalize().map_err(|_| ControlError::NoCluster)?;
-        running.retain(|record| record.dir.canonicalize().is_ok_and(|own| own == dir));
+        running.retain(|record| record.is_in(dir));
     }
     find(&running, http_port, Record::shares_network).cloned()
 }
