@@ -209,7 +209,7 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
     let kill = || {
         let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
         run(Command::new("kill").args(["-KILL", &status["PID"].to_string()])).expect(0);
-        eventually(SETTLE, || dev("status").stderr.contains("was killed").then_some(()));
+        eventually(SETTLE, || dev("status").stderr.contains("'dev stop -persist state'").then_some(()));
     };
     kill();
     dev("stop").expect(0);

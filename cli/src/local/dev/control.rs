@@ -64,7 +64,13 @@ impl Request {
             && let Some(killed) = Abandoned::find(http_port, dir)
         {
             if !matches!(self, Self::Stop) {
-                let hint = "One was killed, and its tasks may still run: 'dev stop' ends them.";
+                // Without it, the command would stop another cluster that runs.
+                let selector = match &killed {
+                    Abandoned::Kept(dir) => format!("-persist {}", dir.display()),
+                    Abandoned::Temporary(record) => format!("-http-port {}", record.http_port),
+                };
+                let hint =
+                    format!("One was killed, and its tasks may still run: 'dev stop {selector}' ends them.");
                 return Err(control_error(ControlError::NoCluster).hint(hint));
             }
             let cluster = abandoned(killed, args, context).await?;
