@@ -35,11 +35,19 @@ fn job(name: &str, settings: &str, script: &str) -> String {
     )
 }
 
+/// Adds a task to a [`job`].
+fn with_task(job: &str, name: &str, settings: &str, script: &str) -> String {
+    let config = format!("config {{\ncommand = \"/bin/sh\"\nargs = [\"-c\", \"{script}\"]\n}}");
+    let task = format!("task \"{name}\" {{\ndriver = \"raw_exec\"\n{settings}\n{config}\n}}");
+    job.replace("task \"t\"", &format!("{task}\ntask \"t\""))
+}
+
 pub(crate) fn follows_edits() {
     let (dir, port) = (WorkDir::new("dev-watch"), free_port().to_string());
     let save = |name: &str, text: &str| fs::rename(dir.write("new", text), dir.path().join(name)).unwrap();
     let script = r#"echo ${var.word} in ${meta.rack}; . ${abspath("code.sh")}; exec sleep 900"#;
     let app = job("app", "", script) + "variable \"word\" {}\n";
+    let app = with_task(&app, "last", "lifecycle { hook = \"poststop\" }", r#"touch ${abspath("ended")}"#);
     save("app.hcl", &app);
     save("values.hcl", "word = \"first\"");
     save("agent.hcl", "client { meta { rack = \"r1\" } }");
@@ -62,8 +70,11 @@ pub(crate) fn follows_edits() {
         save(file, text);
         process.await_line(expected, SETTLE);
     }
+    let ended = dir.path().join("ended");
+    eventually(SETTLE, || fs::remove_file(&ended).ok());
     process.signal("INT");
     assert_eq!(process.wait(SETTLE), 0);
+    assert!(ended.exists(), "poststop tasks run");
 }
 
 pub(crate) fn prints_addresses() {

@@ -5,8 +5,6 @@ use model::link::AllocPush;
 use model::{AllocId, Name};
 use tokio::sync::oneshot;
 
-use crate::config::Config;
-
 /// Something that happened.
 pub(crate) enum Message {
     /// The servers assigned, changed or removed allocations.
@@ -77,10 +75,8 @@ pub(crate) enum Message {
     Leave(oneshot::Sender<()>),
 }
 
-/// Returns the event that ends an allocation when its client leaves.
-pub(crate) const fn leaving_event(config: &Config) -> alloc::Event {
-    if config.ephemeral { alloc::Event::Forget } else { alloc::Event::Stop { no_shutdown_delay: true } }
-}
+/// The event that ends an allocation when its client leaves.
+pub(crate) const LEAVING: alloc::Event = alloc::Event::Stop { no_shutdown_delay: true };
 
 /// An error from a user's request to the client.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]

@@ -7,7 +7,7 @@ use model::{AllocId, Nanos};
 use tokio::sync::oneshot;
 
 use crate::client::{Client, LocalAlloc};
-use crate::message::{Message, leaving_event};
+use crate::message::{LEAVING, Message};
 use crate::server_link::LinkError;
 use crate::services::consul;
 use crate::shared::ShutdownDrain;
@@ -71,7 +71,7 @@ impl Client {
     /// Stops an allocation ahead of the others, before the client leaves.
     pub async fn stop_early(&self, id: AllocId) {
         // A client that has left runs nothing.
-        let _ = self.inbox.send(Message::Alloc { id, event: leaving_event(&self.shared.config) }).await;
+        let _ = self.inbox.send(Message::Alloc { id, event: LEAVING }).await;
     }
 
     /// Waits until a stopped allocation has ended, or has had its time.

@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use super::overdue::Wait;
 use super::runner::Runner;
 use crate::clock;
-use crate::message::{Message, leaving_event};
+use crate::message::{LEAVING, Message};
 use crate::shared::Shared;
 
 /// Messages that may wait; whoever sends more waits.
@@ -144,7 +144,7 @@ impl Engine {
             }
             Message::Leave(reply) => {
                 self.leaving = Some(reply);
-                self.tell_all(&leaving_event(&self.shared.config));
+                self.tell_all(&LEAVING);
                 self.resume_unconfirmed();
             }
         }
