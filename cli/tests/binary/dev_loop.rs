@@ -48,13 +48,14 @@ pub(crate) fn follows_edits() {
     let script = r#"echo ${var.word} in ${meta.rack}; . ${abspath("code.sh")}; exec sleep 900"#;
     let app = job("app", "", script) + "variable \"word\" {}\n";
     let app = with_task(&app, "last", "lifecycle { hook = \"poststop\" }", r#"touch ${abspath("ended")}"#);
+    let app = with_task(&app, "sibling", "", "echo sibling of ${var.word}; exec sleep 900");
     save("app.hcl", &app);
     save("values.hcl", "word = \"first\"");
     save("agent.hcl", "client { meta { rack = \"r1\" } }");
     save("code.sh", "");
 
     let args = format!(
-        "dev -servers 1 -clients 1 -http-port {port} -config agent.hcl -var-file values.hcl -logs -watch-path app=code.sh app.hcl"
+        "dev -servers 1 -clients 1 -http-port {port} -config agent.hcl -var-file values.hcl -logs -watch-path t=code.sh app.hcl"
     );
     let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
     process.await_line("| first in r1", SETTLE);
@@ -75,6 +76,7 @@ pub(crate) fn follows_edits() {
     process.signal("INT");
     assert_eq!(process.wait(SETTLE), 0);
     assert!(ended.exists(), "poststop tasks run");
+    assert_eq!(process.output().matches("| sibling of second").count(), 1);
 }
 
 pub(crate) fn prints_addresses() {

@@ -75,14 +75,14 @@ async fn restart_in(job: &JobHandle, alloc: &AllocStub, tasks: &Tasks) -> Result
     let names = tasks.iter().filter(|(group, _)| *group == alloc.task_group).map(|(_, task)| task);
     let states: Vec<_> = names.filter_map(|name| alloc.task_states.get_key_value(name)).collect();
 
-    // Only a restart of the whole allocation reaches a task that has ended, or waits for its next attempt.
-    if states.iter().any(|(_, task)| task.state == "dead" || (task.state == "pending" && task.restarts > 0)) {
+    // Only a restart of the whole allocation reaches a task that has ended.
+    if states.iter().any(|(_, task)| task.state == "dead") {
         return node.restart(&alloc.id, None, true).await.map(drop);
     }
 
-    for (name, _) in states.iter().filter(|(_, task)| task.state == "running") {
+    for (name, _) in states.iter().filter(|(_, task)| task.state == "running" || task.restarts > 0) {
         if node.restart(&alloc.id, Some(name.as_str()), false).await.is_err() {
-            // It has crashed since it was listed.
+            // It has ended since it was listed.
             return node.restart(&alloc.id, None, true).await.map(drop);
         }
     }

@@ -31,7 +31,11 @@ impl Engine {
             Some(name) => {
                 let unknown = || ControlError::UnknownTask(name.to_string());
                 let machine = runner.machine.task(name).ok_or_else(unknown)?;
-                if !revive && !running(machine) {
+                // In a dev cluster an edit may be the fix, so the pause after a crash can be cut short.
+                let may_hurry = self.shared.config.disks.is_some()
+                    && machine.state().state == RunState::Pending
+                    && machine.state().restarts > 0;
+                if !revive && !running(machine) && !may_hurry {
                     return Err(ControlError::NotRunning);
                 }
             }
