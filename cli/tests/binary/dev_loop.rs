@@ -239,3 +239,30 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
         eventually(SETTLE, || (fs::read_to_string(&stops).ok()?.lines().count() == 6).then_some(()));
     }
 }
+
+pub(crate) fn repeats_failed_and_finished_work() {
+    let (dir, port) = (WorkDir::new("dev-repeat"), free_port().to_string());
+    let update =
+        "update {\nmin_healthy_time = \"1s\"\nhealthy_deadline = \"4s\"\nprogress_deadline = \"5s\"\n}";
+    let db = job("db", update, r#". ${abspath("db.sh")}"#);
+    let batch = "type = \"batch\"\ndepends_on { job = \"db\" }";
+    dir.write("db.hcl", &db);
+    dir.write("seed.hcl", &job("seed", batch, r#". ${abspath("seed.sh")}"#));
+    dir.write("db.sh", "exit 1");
+    dir.write("seed.sh", "");
+
+    let args = format!(
+        "dev -servers 1 -clients 1 -http-port {port} -logs -watch-path db=db.sh -watch-path seed=seed.sh db.hcl seed.hcl"
+    );
+    let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
+    process.await_line("Job \"seed\" has failed", SETTLE);
+    for (file, text, expected) in [
+        ("db.sh", "exec sleep 900", "Job \"seed\" is complete"),
+        ("seed.sh", "echo once more", "| once more"),
+    ] {
+        dir.write(file, text);
+        process.await_line(expected, SETTLE);
+    }
+    process.signal("INT");
+    assert_eq!(process.wait(SETTLE), 0);
+}

@@ -207,6 +207,7 @@ const TESTS: &[Test] = &[
     ("dev_builds_before_it_starts_and_keeps_the_old_version", dev_loop::builds_before_it_starts),
     ("dev_names_a_slow_task_and_a_second_interrupt_kills_it", dev_loop::second_interrupt_kills),
     ("dev_stops_files_in_reverse_and_also_after_a_kill", dev_loop::stops_in_reverse_and_after_a_kill),
+    ("an_edit_repeats_failed_and_finished_work_in_dev", dev_loop::repeats_failed_and_finished_work),
     ("dev_prints_an_address_as_soon_as_its_port_opens", dev_loop::prints_addresses),
     ("a_detached_dev_cluster_resumes_interrupted_work_with_its_data", dev_loop::detaches_and_resumes),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),

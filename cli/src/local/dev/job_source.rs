@@ -15,7 +15,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::job_status::{JobHandle, JobState, JobStatus};
-use super::restart::{Tasks, replace_failed, restart};
+use super::restart::{Tasks, restart_live, retry_failed};
 use super::{DevArgs, privileges};
 
 /// A job file and its job.
@@ -92,6 +92,17 @@ impl JobSource {
             .any(|list| !list.is_empty())
     }
 
+    /// Has failed batch work with dependencies submitted again, so that groups which gave up on them wait anew.
+    pub(super) fn retry_dependencies(&mut self, args: &DevArgs, context: &Context<'_>) {
+        let has_failed = self.status.as_ref().is_some_and(|status| status.state == JobState::Failed);
+        if has_failed && self.outline.job_type.ends_with("batch") && self.unsubmitted.is_none() {
+            self.load(args, context);
+            if !self.has_dependencies() {
+                self.unsubmitted = None;
+            }
+        }
+    }
+
     /// Tells whether the job that is about to be submitted took a variable from the flags.
     pub(super) fn takes_variable(&self, name: &str) -> bool {
         let Some(Ok(JobFile { supplied, .. })) = &self.unsubmitted else { return false };
@@ -114,7 +125,7 @@ impl JobSource {
         if self.registered.is_none()
             && !built.is_empty()
             && !self.outline.job_type.ends_with("batch")
-            && let Err(error) = restart(&job, built).await
+            && let Err(error) = restart_live(&job, built).await
         {
             context.ui.error(&CommandError::request("restarting tasks", &error));
         }
@@ -141,7 +152,7 @@ impl JobSource {
             previous.client.jobs().stop(&previous.id, StopQuery::default()).await.map_err(failed)?;
         }
         if !self.outline.job_type.ends_with("batch") {
-            replace_failed(&job).await.map_err(failed)?;
+            retry_failed(&job).await.map_err(failed)?;
         }
         Ok(())
     }

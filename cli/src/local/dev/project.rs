@@ -281,13 +281,14 @@ impl<'a> Project<'a> {
             let headline = format!("{file:?} changed: restarting {} of job {:?}", names.join(", "), job.id);
             self.output.say(&headline, "Restart", json!({ "File": file, "JobID": job.id, "Tasks": names }));
             source.failures = FailureReporter::new(self.args);
-            if let Err(error) = restart(job, &tasks).await {
+            if let Err(error) = restart(job, &tasks, self.context.ui).await {
                 self.context.ui.error(&CommandError::request("restarting tasks", &error));
             }
         }
     }
 
     async fn report_progress(&mut self) {
+        let mut has_progressed = false;
         for source in &mut self.sources {
             let Some(job) = &source.registered else { continue };
             match JobStatus::read(job).await {
@@ -297,6 +298,8 @@ impl<'a> Project<'a> {
                         self.context.ui.warn(&news.to_string());
                     }
                     self.output.job_changes(source.status.as_ref(), &status);
+                    has_progressed |= matches!(status.state, JobState::Healthy | JobState::Complete)
+                        && source.status.as_ref().is_some_and(|before| before.state != status.state);
                     source.status = Some(status);
                 }
                 // The job was purged.
@@ -305,6 +308,11 @@ impl<'a> Project<'a> {
                 }
                 // An injected fault, which the agents log themselves.
                 Err(_) => {}
+            }
+        }
+        if has_progressed && self.args.watches() {
+            for source in &mut self.sources {
+                source.retry_dependencies(self.args, self.context);
             }
         }
     }

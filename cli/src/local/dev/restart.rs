@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use api::view::{AllocStub, JobView};
-use api::{ApiError, JobQuery};
-use frontend::CommandError;
+use api::{ApiError, JobQuery, Query, RegisterRequest, StopQuery};
+use frontend::{CommandError, Ui};
 
 use super::job_status::{JobHandle, is_live};
 
@@ -51,18 +51,63 @@ pub(super) fn tasks_called(name: Option<&String>, job: &JobView) -> Tasks {
     tasks
 }
 
+/// Makes tasks run their edited code, whether they run, have failed or have finished.
+pub(super) async fn restart(job: &JobHandle, tasks: &Tasks, ui: &Ui) -> Result<(), ApiError> {
+    let jobs = job.client.jobs();
+    let current = jobs.info(&job.id, Query::default()).await?.value;
+    let allocs = jobs.allocations(&job.id, JobQuery::Current).await?.value;
+    let is_edited = |name: &str| tasks.iter().any(|(group, _)| group == name);
+    let has_finished = allocs.iter().any(|alloc| {
+        alloc.client_status == "complete"
+            && alloc.job_version == current.version
+            && is_edited(&alloc.task_group)
+    });
+
+    let outcome = restart_live(job, tasks).await;
+    if has_finished && current.job_type.ends_with("batch") && !current.stop {
+        // Only a new version repeats finished work, and it does so in every group.
+        if current.task_groups.iter().all(|group| is_edited(&group.name)) {
+            jobs.stop(&job.id, StopQuery::default()).await?;
+            return jobs.revert(&job.id, current.version).await.map(drop);
+        }
+        ui.warn(&format!(
+            "Warning: finished work runs again only with its whole job: use -watch-path {}=<path>",
+            job.id
+        ));
+    }
+    outcome.and(retry_failed(job).await)
+}
+
 /// Restarts tasks in place. Those that have crashed start at once, since the edit may be the fix.
-pub(super) async fn restart(job: &JobHandle, tasks: &Tasks) -> Result<(), ApiError> {
+pub(super) async fn restart_live(job: &JobHandle, tasks: &Tasks) -> Result<(), ApiError> {
     let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;
     let mut outcome = Ok(());
     for alloc in allocs.iter().filter(|alloc| alloc.desired_status == "run" && is_live(alloc)) {
         outcome = outcome.and(restart_in(job, alloc, tasks).await);
     }
-    outcome.and(replace_failed(job).await)
+    outcome
 }
 
-/// Replaces failed allocations without their reschedule delay.
-pub(super) async fn replace_failed(job: &JobHandle) -> Result<(), ApiError> {
+/// Deploys the current version again if its deployment has failed, since that verdict is final.
+async fn redeploy_failed(job: &JobHandle) -> Result<(), ApiError> {
+    let jobs = job.client.jobs();
+    let deployment = jobs.latest_deployment(&job.id).await?.value;
+    let Some(failed) = deployment.filter(|deployment| deployment.status == "failed") else { return Ok(()) };
+    let mut current = jobs.info(&job.id, Query::default()).await?;
+    if current.value.version != failed.job_version {
+        return Ok(());
+    }
+
+    // A new version takes a change. Unlike a stop, this one leaves allocations their ports and data.
+    let priority = if current.value.priority > 1 { current.value.priority - 1 } else { 2 };
+    current.raw["Priority"] = priority.into();
+    jobs.register(&RegisterRequest { job: current.raw, ..RegisterRequest::default() }).await?;
+    jobs.revert(&job.id, failed.job_version).await.map(drop)
+}
+
+/// Repeats a failed deployment, and replaces failed allocations without their reschedule delay.
+pub(super) async fn retry_failed(job: &JobHandle) -> Result<(), ApiError> {
+    redeploy_failed(job).await?;
     let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;
     if allocs.iter().any(|alloc| alloc.desired_status == "run" && alloc.client_status == "failed") {
         job.client.jobs().evaluate(&job.id, true).await?;
