@@ -259,10 +259,13 @@ pub(crate) fn repeats_failed_and_finished_work() {
     for (file, text, expected) in [
         ("db.sh", "exec sleep 900", "Job \"seed\" is complete"),
         ("seed.sh", "echo once more", "| once more"),
+        ("seed.hcl", &db, "another file also declares"),
+        ("seed.hcl", &db.replace("\"db\"", "\"copy\""), "Service \"copy\" is healthy"),
     ] {
         dir.write(file, text);
         process.await_line(expected, SETTLE);
     }
+    assert!(!process.output().contains("Job \"db\" is stopped"));
     process.signal("INT");
     assert_eq!(process.wait(SETTLE), 0);
 }

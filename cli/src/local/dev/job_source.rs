@@ -109,11 +109,13 @@ impl JobSource {
         supplied.simple.contains_key(name) || supplied.complex.contains_key(name)
     }
 
-    /// Registers the job. If the file held another job before, that one is stopped. `built` are the tasks that have a build.
+    /// Registers the job. If the file held another job before, that one is stopped, unless it is among the jobs of the
+    /// `others`. `built` are the tasks that have a build.
     pub(super) async fn submit(
         &mut self,
         file: JobFile,
         built: &Tasks,
+        others: &[JobHandle],
         client: &Client,
         context: &Context<'_>,
     ) -> Result<(), CommandError> {
@@ -146,8 +148,14 @@ impl JobSource {
         if let Some(status) = &mut self.status {
             status.state = JobState::Starting;
         }
-        if let Some(previous) =
-            self.registered.replace(job.clone()).filter(|previous| !previous.is_same(&job))
+        let is_shared = |job: &JobHandle| others.iter().any(|other| other.is_same(job));
+        if is_shared(&job) {
+            context.ui.warn(&format!("Warning: another file also declares the job {:?}", job.id));
+        }
+        if let Some(previous) = self
+            .registered
+            .replace(job.clone())
+            .filter(|previous| !previous.is_same(&job) && !is_shared(previous))
         {
             previous.client.jobs().stop(&previous.id, StopQuery::default()).await.map_err(failed)?;
         }

@@ -144,14 +144,18 @@ impl<'a> Project<'a> {
         self.is_sequential &= !self.sources.iter().any(JobSource::has_dependencies);
 
         let mut earlier_have_settled = true;
-        for source in &mut self.sources {
+        for index in 0..self.sources.len() {
+            let others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
+            let others: Vec<_> = others.filter_map(|other| other.registered.clone()).collect();
+            let source = &mut self.sources[index];
             let is_due = earlier_have_settled || !self.is_sequential || source.registered.is_some();
             let is_readable = matches!(source.unsubmitted, Some(Ok(_)));
             source.awaits_build = is_readable && !unbuilt(&self.builds, source).is_empty();
             if let Some(file) = source.unsubmitted.take_if(|_| is_due && !source.awaits_build) {
                 self.output.say(&format!("Running {}", source.path), "Run", json!({ "File": source.path }));
                 let built = self.builds.iter().flat_map(|build| build.tasks(&source.outline)).collect();
-                let outcome = async { source.submit(file?, &built, client, self.context).await }.await;
+                let outcome =
+                    async { source.submit(file?, &built, &others, client, self.context).await }.await;
                 source.is_rejected = outcome.is_err();
                 match outcome {
                     Ok(()) => {}
