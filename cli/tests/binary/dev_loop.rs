@@ -125,13 +125,16 @@ pub(crate) fn detaches_and_resumes() {
     let after = |settings: &str, job: &str| format!("{settings}\ndepends_on {{ job = \"{job}\" }}");
     write_job("api", &after(service, "db"), "exec sleep 900");
     write_job("db", service, "exec sleep 900");
+    let seeds = dir.write("seeds", "");
+    let seed = job("seed", batch, &format!("echo >> {}", seeds.display()));
+    dir.write("seed", &seed.replace("sticky = true", "sticky = false"));
     write_job("prepare", batch, "true");
     write_job("train", &after(batch, "prepare"), "[ $(wc -l < local/n) = 2 ] || exec sleep 900");
     write_job("evaluate", &after(batch, "train"), "true");
 
     for expected in [["api1", "db1", "prepare1", "train1"], ["api2", "db2", "evaluate1", "train2"]] {
         let seen = dir.write("seen", "");
-        let started = dev("-servers 1 -clients 1 -detach -json api db prepare train evaluate").expect(0);
+        let started = dev("-servers 1 -clients 1 -detach -json api db prepare train evaluate seed").expect(0);
         let started: Value = serde_json::from_str(&started).unwrap();
         assert_eq!(started["Jobs"][0]["Services"][0]["Healthy"], true, "{started}");
         assert!(dev("status").expect(0).contains("healthy"));
@@ -139,6 +142,8 @@ pub(crate) fn detaches_and_resumes() {
         eventually(SETTLE, || {
             (fs::read_to_string(&seen).ok()?.lines().count() >= expected.len()).then_some(())
         });
+        run(Command::new(binary()).args(["system", "gc", &format!("-address=http://127.0.0.1:{port}")]))
+            .expect(0);
         dev("stop").expect(0);
         dev("status").expect(1);
 
@@ -146,6 +151,7 @@ pub(crate) fn detaches_and_resumes() {
         let mut starts: Vec<&str> = seen.lines().collect();
         starts.sort_unstable();
         assert_eq!(starts, expected);
+        assert_eq!(fs::read_to_string(&seeds).unwrap(), "\n");
     }
 }
 

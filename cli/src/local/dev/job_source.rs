@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::job_status::{JobHandle, JobState, JobStatus};
 use super::restart::{Tasks, restart_live, retry_failed};
-use super::{DevArgs, privileges};
+use super::{DevArgs, privileges, resume};
 
 /// A job file and its job.
 pub(super) struct JobSource {
@@ -40,6 +40,8 @@ pub(super) struct JobSource {
     pub(super) failures: FailureReporter,
     /// The warnings about the last version, which are not repeated for the next.
     warnings: Vec<String>,
+    /// Whether the cluster is kept.
+    persists: bool,
 }
 
 impl JobSource {
@@ -56,6 +58,7 @@ impl JobSource {
             outdated: Tasks::new(),
             failures: FailureReporter::new(args),
             warnings: Vec::new(),
+            persists: args.persist.is_some(),
         }
     }
 
@@ -161,6 +164,8 @@ impl JobSource {
         }
         if !self.outline.job_type.ends_with("batch") {
             retry_failed(&job).await.map_err(failed)?;
+        } else if self.persists {
+            resume::keep_result(&job).await.map_err(failed)?;
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ mod output;
 mod privileges;
 mod project;
 mod restart;
+mod resume;
 mod serve;
 mod status;
 mod stop;
