@@ -212,11 +212,13 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
             .envs([("NOMAD_NAMESPACE", "elsewhere"), ("NOMAD_REGION", "elsewhere")])
             .current_dir(dir.path()))
     };
-    let stops = dir.write("stops", "");
+    let (starts, stops) = (dir.write("starts", ""), dir.write("stops", ""));
     for (name, delay) in [("db", 0), ("api", 1)] {
         let on_stop = format!("sleep {delay}; echo {name} >> {}; kill $!; exit", stops.display());
         let script = format!("trap '{on_stop}' INT TERM; sleep 900 & wait");
-        dir.write(name, &job(name, "update { min_healthy_time = \"100ms\" }", &script));
+        let service = job(name, "update { min_healthy_time = \"100ms\" }", &script);
+        let prepare = format!("sleep {}; echo {name} >> {}", 1 - delay, starts.display());
+        dir.write(name, &with_task(&service, "first", "lifecycle { hook = \"prestart\" }", &prepare));
     }
 
     dev("-servers 1 -clients 1 -detach db api").expect(0);
@@ -225,6 +227,7 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
     assert_eq!(fs::read_to_string(&stops).unwrap(), "api\ndb\n");
 
     dev("-detach db api").expect(0);
+    assert_eq!(fs::read_to_string(&starts).unwrap(), "db\napi\ndb\napi\n");
     let kill = || {
         let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
         run(Command::new("kill").args(["-KILL", &status["PID"].to_string()])).expect(0);

@@ -168,9 +168,22 @@ fn state_of(job: &JobView, deployment: Option<&DeploymentView>, allocs: &[AllocS
     match deployment {
         Some(deployment) if deployment.status == "failed" => JobState::Failed,
         _ if !all_run && count("failed") > 0 => JobState::Failed,
+        _ if !allocs.iter().filter(|alloc| is_live(alloc)).all(|alloc| has_started(job, alloc)) => {
+            JobState::Starting
+        }
         _ if all_run && deployment.is_none_or(DeploymentView::is_settled) => JobState::Healthy,
         _ => JobState::Starting,
     }
+}
+
+/// An allocation is already `running` while only its prestart tasks run, and no deployment watches one that has resumed.
+fn has_started(job: &JobView, alloc: &AllocStub) -> bool {
+    let groups = job.task_groups.iter().filter(|group| group.name == alloc.task_group);
+    let main = groups.flat_map(|group| &group.tasks).filter(|task| task.lifecycle.is_none());
+    let is_judged_healthy =
+        alloc.deployment_status.as_ref().is_some_and(|status| status.healthy == Some(true));
+    main.filter_map(|task| alloc.task_states.get(&task.name)).all(|task| task.state != "pending")
+        && (is_judged_healthy || uptime(alloc).is_none_or(|uptime| uptime >= MIN_UPTIME))
 }
 
 /// Explains why the newest finished evaluation could not place some groups.
@@ -221,10 +234,15 @@ async fn is_healthy(client: &Client, service: &str, alloc: &AllocStub) -> bool {
         return checks.values().all(|check| check.status == "success");
     }
 
+    uptime(alloc).is_some_and(|uptime| uptime >= MIN_UPTIME)
+}
+
+/// Returns the time since a task last started.
+fn uptime(alloc: &AllocStub) -> Option<Nanos> {
     let events = alloc.task_states.values().flat_map(|task| &task.events);
     let last_start = events.filter(|event| event.kind == "Started").map(|event| event.time).max();
     let now = Timestamp::from(SystemTime::now());
-    last_start.is_some_and(|start| now.since(Timestamp(start)) >= MIN_UPTIME)
+    last_start.map(|start| now.since(Timestamp(start)))
 }
 
 #[cfg(test)]
@@ -232,6 +250,22 @@ mod tests {
     use serde_json::{from_value, json};
 
     use super::*;
+
+    #[test]
+    fn a_job_starts_until_its_main_tasks_have_run_for_a_while() {
+        let job = from_value(json!({ "TaskGroups": [{ "Count": 1, "Tasks": [{ "Name": "t" }] }] })).unwrap();
+        let now = Timestamp::from(SystemTime::now()).0;
+        for (state, start, expected) in [
+            ("running", now, JobState::Starting),
+            ("pending", 1, JobState::Starting),
+            ("running", 1, JobState::Healthy),
+        ] {
+            let task = json!({ "State": state, "Events": [{ "Type": "Started", "Time": start }] });
+            let alloc =
+                from_value(json!({ "ClientStatus": "running", "TaskStates": { "t": task } })).unwrap();
+            assert_eq!(state_of(&job, None, &[alloc]), expected, "{state} {start}");
+        }
+    }
 
     #[test]
     fn the_state_follows_from_allocations_and_the_deployment() {
