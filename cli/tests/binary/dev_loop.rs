@@ -221,7 +221,9 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
         dir.write(name, &with_task(&service, "first", "lifecycle { hook = \"prestart\" }", &prepare));
     }
 
-    dev("-servers 1 -clients 1 -detach db api").expect(0);
+    let api = fs::read_to_string(dir.path().join("api")).unwrap();
+    dir.write("api", &api.replacen('{', "{\nmeta { tag = file(\"tag\") }", 1));
+    dev("-servers 1 -clients 1 -detach -build api=echo>tag db api").expect(0);
     assert_eq!(fs::read_to_string(dir.path().join("state/.gitignore")).unwrap(), "*\n");
     dev("stop").expect(0);
     assert_eq!(fs::read_to_string(&stops).unwrap(), "api\ndb\n");

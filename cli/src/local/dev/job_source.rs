@@ -84,6 +84,11 @@ impl JobSource {
         self.unsubmitted = Some(file);
     }
 
+    /// Tells whether its inputs can be read again, which a pipe cannot.
+    pub(super) fn can_reload(&self) -> bool {
+        self.path != "-" && self.inputs.iter().all(|path| path.is_file() || path.is_dir() || !path.exists())
+    }
+
     /// Tells whether the job that is about to be submitted has a `depends_on` block.
     pub(super) fn has_dependencies(&self) -> bool {
         let Some(Ok(JobFile { job, .. })) = &self.unsubmitted else { return false };

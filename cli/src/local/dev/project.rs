@@ -72,12 +72,20 @@ impl<'a> Project<'a> {
         project.sources.iter_mut().for_each(|source| source.load(args, context));
         project.watch_inputs();
 
-        match project.sources.iter().find_map(|source| source.unsubmitted.as_ref()?.as_ref().err()) {
-            Some(error) if args.detach => return Err(error.clone()),
-            Some(_) => {}
-            None => project.check_targets().and(project.check_variables())?,
+        // A build may write what is missing.
+        let lacks_input = project.sources.iter().flat_map(|source| &source.inputs).any(|path| !path.exists());
+        if project.builds.is_empty() || !lacks_input {
+            project.check()?;
         }
         Ok(project)
+    }
+
+    fn check(&self) -> Result<(), CommandError> {
+        match self.sources.iter().find_map(|source| source.unsubmitted.as_ref()?.as_ref().err()) {
+            Some(error) if self.args.detach => Err(error.clone()),
+            Some(_) => Ok(()),
+            None => self.check_targets().and(self.check_variables()),
+        }
     }
 
     /// Tells whether no job is still starting. Once one has failed, those that wait for a dependency do not count.
@@ -104,11 +112,19 @@ impl<'a> Project<'a> {
         jobs.map(|job| JobKey::new(job.namespace.as_str(), job.id.as_str())).collect()
     }
 
-    /// Runs every build, in the order of the flags.
-    pub(super) async fn build_all(&mut self) {
+    /// Runs every build, in the order of the flags, and then reads the job files again, which may use what was built.
+    pub(super) async fn build_all(&mut self) -> Result<(), CommandError> {
+        if self.builds.is_empty() {
+            return Ok(());
+        }
         for build in &mut self.builds {
             build.run(self.output).await;
         }
+        for source in self.sources.iter_mut().filter(|source| source.can_reload()) {
+            source.load(self.args, self.context);
+        }
+        self.watch_inputs();
+        self.check()
     }
 
     /// Takes steps without end.

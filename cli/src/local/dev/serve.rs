@@ -101,7 +101,7 @@ impl Session<'_> {
         }
 
         let client = self.client_for_jobs().await?;
-        project.build_all().await;
+        project.build_all().await?;
         project.submit_due(&client).await;
         project.hold_later_jobs(&client).await;
         resume_scheduling();
