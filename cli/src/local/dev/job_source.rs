@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::job_status::{JobHandle, JobState, JobStatus};
 use super::restart::{Tasks, restart_live, retry_failed};
-use super::{DevArgs, privileges, resume};
+use super::{DevArgs, ports, privileges, resume};
 
 /// A job file and its job.
 pub(super) struct JobSource {
@@ -152,13 +152,15 @@ impl JobSource {
             context.ui.error(&CommandError::request("restarting tasks", &error));
         }
 
+        let taken_ports = ports::warnings(&file.job, &job.client).await.unwrap_or_default();
         let request = RegisterRequest {
             job: file.job,
             submission: Some(file.submission),
             ..RegisterRequest::default()
         };
         let response = job.client.jobs().register(&request).await.map_err(failed)?.value;
-        let warnings: Vec<String> = file.warnings.into_iter().chain([response.warnings]).collect();
+        let warnings: Vec<String> =
+            file.warnings.into_iter().chain(taken_ports).chain([response.warnings]).collect();
         for warning in warnings.iter().filter(|text| !text.is_empty() && !self.warnings.contains(text)) {
             context.ui.warn(&format!("Warning: {}", warning.trim()));
         }

@@ -10,6 +10,7 @@ mod disks;
 mod job_source;
 mod job_status;
 mod output;
+mod ports;
 mod privileges;
 mod project;
 mod restart;
