@@ -61,8 +61,11 @@ impl FileAccess for LocalFiles {
     }
 
     fn absolute(&self, path: &str) -> Result<String, FileAccessError> {
-        let path = std::path::absolute(path).map_err(|error| failed(path, &error))?;
-        Ok(with_slashes(&path))
+        let path = std::path::absolute(if path.is_empty() { "." } else { path })
+            .map_err(|error| failed(path, &error))?;
+        let path = with_slashes(&path);
+        // Windows has cleaned it already, and the path of a share needs both its slashes.
+        Ok(if path.starts_with("//") { path } else { text::clean_path(&path) })
     }
 
     fn home(&self) -> Result<String, FileAccessError> {
@@ -104,4 +107,17 @@ fn with_slashes(path: &Path) -> String {
 
 fn failed(path: &str, error: &std::io::Error) -> FileAccessError {
     FileAccessError(format!("{path}: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn absolute_paths_are_clean() {
+        let files = LocalFiles { home: None, accessed: RefCell::default() };
+        for path in ["", "./", "src/..", "a/b/../../"] {
+            assert_eq!(files.absolute(path).unwrap(), files.absolute(".").unwrap(), "{path}");
+        }
+    }
 }
