@@ -125,7 +125,15 @@ impl<'a> YamlReader<'a> {
             if event == Event::MappingEnd {
                 break;
             }
-            let key = self.value(event)?;
+            // Job files refer to keys such as `on` and `y` by these names.
+            let key = if let Event::Scalar(text, _, 0, _) = &event
+                && boolean_word(text).is_some()
+            {
+                self.context.room(text.len())?;
+                Value::string(&**text)
+            } else {
+                self.value(event)?
+            };
             let event = self.next()?;
             let value = self.value(event)?;
             match key.to_text() {
@@ -151,6 +159,15 @@ impl<'a> YamlReader<'a> {
     }
 }
 
+/// Reads the words that YAML 1.1 has besides `true` and `false`.
+fn boolean_word(text: &str) -> Option<bool> {
+    match text {
+        "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => Some(true),
+        "n" | "N" | "no" | "No" | "NO" | "off" | "Off" | "OFF" => Some(false),
+        _ => None,
+    }
+}
+
 fn scalar(text: &str, style: ScalarStyle, tag: Option<&str>) -> Value {
     if style != ScalarStyle::Plain || tag == Some("str") {
         return Value::string(text);
@@ -160,6 +177,9 @@ fn scalar(text: &str, style: ScalarStyle, tag: Option<&str>) -> Value {
         "true" | "True" | "TRUE" => return Value::Bool(true),
         "false" | "False" | "FALSE" => return Value::Bool(false),
         _ => {}
+    }
+    if let Some(value) = boolean_word(text) {
+        return Value::Bool(value);
     }
     let radix = |prefix: &str, radix: u32| {
         text.strip_prefix(prefix).and_then(|digits| i64::from_str_radix(digits, radix).ok())
