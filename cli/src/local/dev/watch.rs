@@ -25,7 +25,8 @@ const MAX_DELAY: Duration = Duration::from_secs(5);
 
 /// Names below a watched directory that tools write by themselves. Vim probes a directory with `4913`.
 const IGNORED_NAMES: [&str; 5] = ["node_modules", "target", "__pycache__", "nohup.out", "4913"];
-const IGNORED_SUFFIXES: [&str; 7] = ["~", ".swp", ".tmp", ".log", ".pyc", "___jb_tmp___", "___jb_old___"];
+const IGNORED_SUFFIXES: [&str; 8] =
+    ["~", ".bak", ".swp", ".tmp", ".log", ".pyc", "___jb_tmp___", "___jb_old___"];
 
 /// The changed files below each watched path.
 pub(super) type Changes = BTreeMap<PathBuf, Vec<PathBuf>>;
@@ -259,7 +260,7 @@ mod tests {
     #[test]
     fn files_of_tools_and_of_the_cluster_are_ignored() {
         let mut fixture = Fixture::watching("src");
-        for name in [".git/index", ".app.py.swp", "#app.py#", "__pycache__/app", "state/raft"] {
+        for name in [".git/index", ".app.py.swp", "#app.py#", "app.bak", "__pycache__/app", "state/raft"] {
             fixture.write(&format!("src/{name}"));
         }
         std::os::unix::fs::symlink(".", fixture.dir.path().join("src/loop")).unwrap();
