@@ -1,6 +1,6 @@
 //! Concurrency limit of a parameterized job: how many of its dispatched children run at a time.
 //!
-//! A child holds a slot while it has a live allocation. The others wait as they would for a quota.
+//! A child holds a slot from its first allocation until it ends. The others wait as they would for a quota.
 
 use model::{JobKey, JobStatus, Name, Plan};
 use state::State;
@@ -11,24 +11,32 @@ use std::collections::BTreeSet;
 pub struct DispatchLimit {
     parent: JobKey,
     limit: usize,
-    taken: usize,
+    running: usize,
+    /// The children that have a slot although they do not run.
+    reserved: BTreeSet<JobKey>,
 }
 
 impl DispatchLimit {
-    /// The limit that the current version of a parameterized job sets, if any.
+    /// The limit that the current version of a parameterized job sets, if any. Only running children count.
     #[must_use]
     pub fn of(state: &State, parent: &JobKey) -> Option<Self> {
         let limit = state.job(parent).filter(|job| job.is_parameterized())?.max_concurrent()?;
-        let taken = state.job_summary(parent)?.children.running as usize;
-        Some(Self { parent: parent.clone(), limit, taken })
+        let running = state.job_summary(parent)?.children.running as usize;
+        Some(Self { parent: parent.clone(), limit, running, reserved: BTreeSet::new() })
     }
 
-    /// The limit that a job has to pass before it starts; `None` if it has a slot or needs none.
+    /// The limit that a job has to pass before it starts; `None` if it runs or needs no slot.
     #[must_use]
     pub fn awaited_by(state: &State, child: &JobKey) -> Option<Self> {
         let job =
             state.job(child).filter(|job| job.dispatched && job.status != JobStatus::Running.as_str())?;
-        Self::of(state, &JobKey::new(child.namespace.clone(), job.parent_id.as_str()))
+        let mut limit = Self::of(state, &JobKey::new(child.namespace.clone(), job.parent_id.as_str()))?;
+        let interrupted: BTreeSet<JobKey> = state.interrupted_children(&limit.parent).cloned().collect();
+        // They do not count against each other: under a lowered limit, none of them could go on.
+        if !interrupted.contains(child) {
+            limit.reserved = interrupted;
+        }
+        Some(limit)
     }
 
     /// Also counts the siblings of `child` that uncommitted plans start.
@@ -37,13 +45,13 @@ impl DispatchLimit {
         let is_sibling = |job: &&JobKey| {
             *job != child && Self::awaited_by(state, job).is_some_and(|other| other.parent == self.parent)
         };
-        self.taken += placing.filter(is_sibling).collect::<BTreeSet<_>>().len();
+        self.reserved.extend(placing.filter(is_sibling).cloned());
     }
 
     /// Whether every slot is taken.
     #[must_use]
-    pub const fn is_reached(&self) -> bool {
-        self.taken >= self.limit
+    pub fn is_reached(&self) -> bool {
+        self.running + self.reserved.len() >= self.limit
     }
 
     /// Returns the name that blocked evaluations wait on in place of a quota. No quota can have such a name.

@@ -36,12 +36,18 @@ struct Touched {
     publications: bool,
 }
 
-/// Names the concurrency limit of a job if it has a free slot or was just lifted.
+/// Names the concurrency limit of a job if it may have a free slot or was just lifted.
 fn open_limit(before: &Snapshot, now: &Snapshot, job: &JobKey) -> Option<Name> {
     match DispatchLimit::of(now, job) {
         Some(limit) => (!limit.is_reached()).then(|| limit.name()),
         None => DispatchLimit::of(before, job).map(|limit| limit.name()),
     }
+}
+
+/// A copy that is stopped between two allocations frees its slot before its parent's summary changes.
+fn parents_of_stopped(state: &Snapshot, jobs: &BTreeSet<JobKey>) -> BTreeSet<JobKey> {
+    let stopped = jobs.iter().filter_map(|key| state.job(key)).filter(|job| job.dispatched && job.stop);
+    stopped.map(|job| JobKey::new(job.namespace.as_str(), job.parent_id.as_str())).collect()
 }
 
 impl Leader {
@@ -86,7 +92,8 @@ impl Leader {
             let known = touched.namespaces.iter().filter_map(|name| state.namespace(name));
             touched.opened.limits.extend(known.map(|namespace| Name::from(namespace.quota.as_str())));
         }
-        let jobs = touched.jobs.union(&touched.summaries);
+        let parents = parents_of_stopped(&snapshot, &touched.jobs);
+        let jobs = touched.jobs.union(&touched.summaries).chain(&parents);
         touched.opened.limits.extend(jobs.filter_map(|job| open_limit(&before, &snapshot, job)));
         self.advance_queue(now, &before, &mut touched);
         let open = |state: &Snapshot, id: NodeId| state.node(id).is_some_and(|node| node.is_ready());

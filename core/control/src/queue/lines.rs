@@ -89,8 +89,10 @@ fn hash_request(state: &State, job: &Job, eval: &Eval) -> u64 {
         &eval.class_eligibility,
     )
         .hash(&mut hasher);
-    // A child that its parent's limit holds back says nothing about the room for other jobs.
-    job.dispatched.then_some(&job.parent_id).hash(&mut hasher);
+    // A child that its parent's limit holds back says nothing about the room for other jobs, or for siblings that have started.
+    job.dispatched
+        .then(|| (&job.parent_id, state.allocs_of_job(&eval.job).next().is_some()))
+        .hash(&mut hasher);
     scheduler::longest_stay(state, job).map(|duration| duration.0).hash(&mut hasher);
 
     let missing = job.task_groups.iter().filter(|group| eval.failed.contains_key(group.name.as_str()));

@@ -108,6 +108,45 @@ fn dispatched_jobs_wait_in_order_for_the_slots_of_their_parent() {
     assert_eq!(names(&cluster), "c d e urgent");
 }
 
+/// Copies `a` and `b` have both slots and wait out a reschedule delay; `urgent` is queued.
+fn with_interrupted_copies() -> Farm {
+    let mut farm = Farm::new(&[1]);
+    set_limit(&mut farm.cluster, 2);
+    for (number, job) in (901..).zip([child("a", 50), child("b", 50), child("urgent", 90)]) {
+        let eval = Some(testkit::eval(number, &job));
+        let dispatch = JobRegistration { job, eval, ..registration(number, 1) };
+        farm.cluster.commit(Command::RegisterJob(Box::new(dispatch)));
+    }
+    farm.obey();
+    for id in ["a", "b"] {
+        farm.end(&farm.live(id), ClientStatus::Failed);
+    }
+    farm
+}
+
+#[test]
+fn a_copy_keeps_its_slot_between_allocations_unless_it_is_stopped() {
+    let mut farm = with_interrupted_copies();
+    assert_eq!(farm.running(), "");
+    farm.stop("b");
+    assert_eq!(farm.running(), "urgent");
+    farm.pass(Nanos::from_secs(6));
+    assert_eq!(farm.running(), "a urgent");
+}
+
+#[test]
+fn interrupted_copies_take_turns_under_a_lowered_limit() {
+    let mut farm = with_interrupted_copies();
+    set_limit(&mut farm.cluster, 1);
+    farm.pass(Nanos::from_secs(6));
+    for _ in 0..2 {
+        let running = farm.running();
+        assert!(running == "a" || running == "b", "{running}");
+        farm.finish(&running);
+    }
+    assert_eq!(farm.running(), "urgent");
+}
+
 #[test]
 fn workers_that_plan_at_once_stay_within_a_concurrency_limit() {
     let mut cluster = Cluster::new(10);

@@ -45,6 +45,14 @@ impl State {
         self.job_children.get(key).into_iter().flatten()
     }
 
+    /// The dispatched children of a job that have started and wait for their next allocation.
+    pub fn interrupted_children(&self, parent: &JobKey) -> impl Iterator<Item = &JobKey> {
+        self.orders.pending_again.iter().filter(move |child| {
+            self.job_children.get(parent).is_some_and(|children| children.contains(*child))
+                && self.allocs_of_job(child).next().is_some()
+        })
+    }
+
     /// The text that a version of a job was submitted as.
     #[must_use]
     pub fn submission(&self, key: &JobKey, version: u64) -> Option<&Arc<JobSubmission>> {

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use imbl::OrdSet;
-use model::{AllocId, DeploymentId, EvalId, Job, JobKey, Name};
+use model::{AllocId, DeploymentId, EvalId, Job, JobKey, JobStatus, Name};
 
 use crate::State;
 use crate::sorted_set::SortedSet;
@@ -16,6 +16,8 @@ pub(crate) struct Orders {
     pub(super) deployments: SortedSet<(u64, DeploymentId)>,
     pub(super) acl_tokens: OrdSet<(u64, Name)>,
     pub(super) jobs: OrdSet<(Reverse<u64>, JobKey)>,
+    /// Dispatched jobs that may have run and are pending again. It spares a look at all that are queued.
+    pub(super) pending_again: OrdSet<JobKey>,
 }
 
 impl Orders {
@@ -29,11 +31,18 @@ impl Orders {
             ),
             acl_tokens: state.acl.tokens.iter().map(|(id, token)| (token.create_index, id.clone())).collect(),
             jobs: state.jobs.iter().map(|(key, job)| (Reverse(job.modify_index), key.clone())).collect(),
+            pending_again: state.jobs().filter(|job| is_pending_again(job)).map(|job| job.key()).collect(),
         }
     }
 
     /// Follows a job that is stored, replaced or forgotten.
     pub(super) fn follow_job(&mut self, key: &JobKey, old: Option<&Job>, new: Option<&Job>) {
+        if new.is_some_and(is_pending_again) {
+            self.pending_again.insert(key.clone());
+        } else if old.is_some_and(is_pending_again) {
+            self.pending_again.remove(key);
+        }
+
         let [old, new] = [old, new].map(|job| job.map(|job| (Reverse(job.modify_index), key.clone())));
         if old == new {
             return;
@@ -56,6 +65,14 @@ impl<Id: Ord + Copy> SortedSet<(u64, Id)> {
         }
         self.insert((created, id));
     }
+}
+
+/// A change of status moves only the first of the two indexes.
+fn is_pending_again(job: &Job) -> bool {
+    job.dispatched
+        && !job.stop
+        && job.status == JobStatus::Pending.as_str()
+        && job.modify_index > job.job_modify_index
 }
 
 fn sorted<T: Ord + Copy>(items: impl Iterator<Item = T>) -> SortedSet<T> {
