@@ -32,13 +32,15 @@ pub(crate) fn a_token_lives_as_long_as_its_task() {
     }
     let again = json!({ "Job": agent.api.get("job/web"), "Diff": true });
     assert_eq!(agent.api.put("job/web/plan", again)["Diff"]["Type"], "None");
+    bao.api.put("auth/token/revoke", json!({ "token": named.await_start(1) }));
     agent.kill_and_restart();
+    assert!(bao.token(&named.await_start(2)).is_object());
     agent.cli(&["alloc", "restart", &web.alloc]).expect(0);
     assert_eq!((web.await_start(2), bao.leases(LOGINS).len()), (token.clone(), 3));
 
-    bao.api.put("auth/token/revoke", json!({ "token": named.await_start(1) }));
+    bao.api.put("auth/token/revoke", json!({ "token": named.await_start(2) }));
     agent.cli(&["alloc", "restart", &named.alloc]).expect(0);
-    assert!(bao.token(&named.await_start(2)).is_object());
+    assert!(bao.token(&named.await_start(3)).is_object());
 
     ["web", "hidden", "named"].into_iter().for_each(|job| agent.stop(job));
     until(|| bao.leases(LOGINS), Vec::is_empty);

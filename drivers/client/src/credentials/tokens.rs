@@ -57,7 +57,7 @@ pub(crate) async fn fetch(
     }
     access.take_new_token();
     write_files(&login, task, &access, access.vault_token()).await.map_err(failed)?;
-    resume(shared, context, notes);
+    resume(shared, context, notes, true);
     Ok(())
 }
 
@@ -67,19 +67,35 @@ async fn needs_login(shared: &Shared, access: &Access) -> bool {
     held.lease.expires <= clock::now() || server.session(&held.namespace, held.token).rejects_token().await
 }
 
-/// Has the task's Vault token kept valid, unless that happens already.
-pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &Notes) {
+/// Has the task's Vault token kept valid, unless that happens already. `is_checked` is false for the token of an earlier agent.
+pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &Notes, is_checked: bool) {
     let block = context.task(notes.task()).and_then(|task| task.vault.as_ref());
     if block.is_some_and(|block| !block.allow_token_expiration) {
         let access = context.access(&shared.db, notes.task());
-        let work = keep_valid(Arc::clone(shared), Arc::clone(context), notes.clone(), Arc::clone(&access));
+        let work = keep_valid(
+            Arc::clone(shared),
+            Arc::clone(context),
+            notes.clone(),
+            Arc::clone(&access),
+            is_checked,
+        );
         access.renewer.lock().get_or_insert_with(|| Background::spawn(work));
     }
 }
 
-async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes, access: Arc<Access>) {
+async fn keep_valid(
+    shared: Arc<Shared>,
+    context: Arc<AllocContext>,
+    notes: Notes,
+    access: Arc<Access>,
+    is_checked: bool,
+) {
     let Some(task) = context.task(notes.task()) else { return };
     let (Some(server), Some(block)) = (&shared.vault, &task.vault) else { return };
+    if !is_checked && needs_login(&shared, &access).await {
+        reschedule(&access, ended());
+    }
+
     let login = Login::new(&shared, &context, &notes);
     let mut next_check = Instant::now();
     loop {
@@ -124,15 +140,13 @@ async fn renew(conditions: &Conditions, server: &VaultServer, access: &Access, n
         }
 
         let now = clock::now();
-        // A task that restarts before the next login must not start with a rejected token.
-        let ended = Lease { due: now, expires: now, increment: None };
         let vault = server.session(&namespace, token).within(TIMEOUT);
         let Some(increment) = lease.renewal(now) else {
             if is_due {
                 return;
             }
             if vault.rejects_token().await {
-                return reschedule(access, ended);
+                return reschedule(access, ended());
             }
             continue;
         };
@@ -146,10 +160,16 @@ async fn renew(conditions: &Conditions, server: &VaultServer, access: &Access, n
                 reporter.failed(format!("the Vault tokens of tasks cannot be renewed: {outage}"));
                 lease.postponed(clock::now(), backoff.failed(&outage))
             }
-            Err(RemoteError::Refused { .. }) => ended,
+            Err(RemoteError::Refused { .. }) => ended(),
         };
         reschedule(access, lease);
     }
+}
+
+/// The lease of a rejected token. A task that restarts before the next login must not start with it.
+fn ended() -> Lease {
+    let now = clock::now();
+    Lease { due: now, expires: now, increment: None }
 }
 
 fn reschedule(access: &Access, lease: Lease) {

@@ -101,7 +101,7 @@ impl Engine {
         let notes = Notes::new(self.sender.clone(), id, task);
         let mut followers = Vec::new();
         context.credentials.note_running(task);
-        credentials::resume_tokens(&self.shared, &context, &notes);
+        credentials::resume_tokens(&self.shared, &context, &notes, started);
         if let Some(supervisor) = csi::supervise(&self.shared, &context, runner.created, notes.clone()) {
             followers.push(self.operations.spawn(supervisor.boxed()));
         }
