@@ -161,10 +161,15 @@ impl Vault<'_> {
 
     /// Whether Vault says that the token is invalid; false during an outage.
     pub async fn rejects_token(self) -> bool {
-        // Unlike `lookup-self`, this path needs no policy.
+        // A valid token may be denied either path: the first by a proxy, the second by its policies.
         let vault = self.within(STATUS_TIMEOUT);
-        let response = vault.request("GET", "sys/internal/ui/mounts", &Value::Null).await;
-        response.is_err_and(|error| error.status() == Some(StatusCode::FORBIDDEN))
+        for path in ["sys/internal/ui/mounts", "auth/token/lookup-self"] {
+            let response = vault.request("GET", path, &Value::Null).await;
+            if response.err().and_then(|error| error.status()) != Some(StatusCode::FORBIDDEN) {
+                return false;
+            }
+        }
+        true
     }
 
     /// Exchanges an identity for a token; returns the `auth` object of the response.
