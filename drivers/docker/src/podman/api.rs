@@ -13,6 +13,7 @@ use super::oom;
 use crate::address::Address;
 use crate::answer::{id, text};
 use crate::api::{Api, Call, Error};
+use crate::container::ALLOC_LABEL;
 use crate::daemon::{Connection, Info};
 use crate::exit::{ContainerState, KILLED, nanoseconds};
 use crate::pull::Pull;
@@ -81,8 +82,48 @@ impl Libpod {
 
     /// Kills and removes a container. Podman can only do so together with those that joined its namespaces.
     pub(crate) async fn remove(&self, container: &str) -> Result<(), Error> {
+        // A container that is too damaged to be inspected must still be removed.
+        ignore_refusal(self.finish_stops(container).await)?;
         let path = format!("containers/{container}?force=true&timeout=0&depend=true&v=true&volumes=true");
         self.api.bytes(request("DELETE", &path)).await.map(drop)
+    }
+
+    /// Ends a container that is stopping, and those that joined it and are stopping too. Podman 4.3 would remove them
+    /// without a kill, and leave that to a timer which dies with its service.
+    async fn finish_stops(&self, container: &str) -> Result<(), Error> {
+        let found = self.get(&format!("containers/{container}/json")).await?;
+        if found["State"]["Status"] == "stopping" {
+            self.kill(container).await?;
+        }
+
+        let Some(alloc) = found["Config"]["Labels"][ALLOC_LABEL].as_str() else { return Ok(()) };
+        let filters = percent_encode(&json!({ "label": [format!("{ALLOC_LABEL}={alloc}")] }).to_string());
+        let siblings = self.get(&format!("containers/json?all=true&filters={filters}")).await?;
+        for sibling in siblings.as_array().map_or(&[][..], Vec::as_slice) {
+            if sibling["State"] == "stopping" {
+                let sibling = id(sibling)?;
+                ignore_refusal(self.finish_stop_if_joined(&sibling, &found["Id"]).await)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives a container that has joined `owner` its timeout to end, and then kills it.
+    async fn finish_stop_if_joined(&self, container: &str, owner: &Value) -> Result<(), Error> {
+        let found = self.get(&format!("containers/{container}/json")).await?;
+        if !found["Dependencies"].as_array().is_some_and(|joined| joined.contains(owner)) {
+            return Ok(());
+        }
+        let timeout = Duration::from_secs(found["Config"]["StopTimeout"].as_u64().unwrap_or(0));
+        // Whatever the answer, the kill settles it.
+        let _ = self.api.with_timeout(timeout).bytes(Self::wait_call(container)).await;
+        self.kill(container).await
+    }
+
+    /// Kills a container; one that has ended is fine.
+    async fn kill(&self, container: &str) -> Result<(), Error> {
+        let call = request("POST", &format!("containers/{container}/kill?signal=SIGKILL"));
+        ignore_refusal(self.api.bytes(call).await.map(drop))
     }
 
     /// Returns the id of a local image.
@@ -117,4 +158,8 @@ impl Libpod {
 
 fn request(method: &str, path: &str) -> Call {
     Call::new(method, &format!("/v4.0.0/libpod/{path}"))
+}
+
+fn ignore_refusal(result: Result<(), Error>) -> Result<(), Error> {
+    if matches!(result, Err(Error::Refused { .. })) { Ok(()) } else { result }
 }

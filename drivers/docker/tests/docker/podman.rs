@@ -2,12 +2,13 @@
 
 use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 
 use docker::fixture::IMAGE;
 use docker::podman::fixture::TestPodman;
 use docker::podman::{Podman, PodmanSettings};
 use driver::conformance::{self, Fixture, Script, eventually, run_to_end, stdout};
-use driver::{Driver, Health, RecoverError, TaskConfig, TaskPort};
+use driver::{Driver, Health, RecoverError, StopRequest, TaskConfig, TaskPort};
 use executor::link::Program;
 use sandbox::pidfd::PidFd;
 use serde_json::{Value, json};
@@ -22,6 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("podman_gets_images_from_registries_and_archives", || with_host(images)),
     ("podman_tasks_keep_writing_without_agent_and_service", || with_host(outage)),
     ("podman_tasks_are_lost_after_a_power_loss", || with_host(power_loss)),
+    ("podman_tasks_end_although_the_service_died_during_their_stop", || with_host(broken_stop)),
     ("podman_tasks_choose_their_socket", || with_host(sockets)),
 ];
 
@@ -227,10 +229,7 @@ async fn power_loss(host: &mut Host) {
         .split_whitespace()
     {
         let process = PidFd::open(pid.parse().expect("pid")).expect("process");
-        process
-            .signal(9)
-            .and_then(|()| process.wait_ended(std::time::Duration::from_secs(30)))
-            .expect("kill");
+        process.signal(9).and_then(|()| process.wait_ended(Duration::from_secs(30))).expect("kill");
     }
     // Podman recognizes a reboot by the absence of this file.
     fs::remove_file(host.0.path("tmp/alive")).expect("file");
@@ -238,4 +237,32 @@ async fn power_loss(host: &mut Host) {
     let recovered = host.driver().recover(&handle).await;
     assert!(matches!(recovered, Err(RecoverError::Lost { .. })), "{recovered:?}");
     assert_eq!(host.containers(), [""; 0]);
+}
+
+async fn broken_stop(host: &mut Host) {
+    let script = "trap 'echo term' TERM; echo ready; while :; do sleep 0.05; done";
+    let (driver, owner) = (host.driver(), host.shell(script, json!({})));
+    let mut joined = host.shell(script, json!({ "network_mode": "task:web" }));
+    (joined.id.alloc, joined.id.task) = (owner.id.alloc.clone(), "joined".to_owned());
+    joined.kill_timeout = Duration::from_secs(1);
+    let mut pids = Vec::<i32>::new();
+    for task in [&owner, &joined] {
+        driver.start(task.clone()).await.expect("start");
+        pids.push(
+            host.0.cli(&["inspect", "--latest", "--format={{.State.Pid}}"]).trim().parse().expect("pid"),
+        );
+        eventually(async || stdout(task).find("ready")).await;
+    }
+    for task in [&owner, &joined] {
+        let request = StopRequest { signal: None, timeout: Duration::from_mins(10) };
+        driver.stop(&task.id, request).await.expect("stop");
+        eventually(async || stdout(task).find("term")).await;
+    }
+    host.0.kill();
+    host.0.serve();
+
+    for (task, pid) in [&owner, &joined].into_iter().zip(pids) {
+        driver.destroy(&task.id).await.expect("destroy");
+        eventually(async || PidFd::open(pid).err()).await;
+    }
 }
