@@ -13,7 +13,7 @@ use crate::exit::now_ns;
 use crate::podman::Libpod;
 use crate::record::{LogFiles, Record};
 use crate::tasks::{AGAIN, Tasks, remove, remove_container};
-use crate::{logs, mounts};
+use crate::{logs, monitor, mounts};
 
 /// The request that creates a container.
 pub(crate) enum Blueprint<'a> {
@@ -59,7 +59,7 @@ impl Tasks {
         self.records.put(&record).map_err(on_disk)?;
         let attempts = config.int("container_exists_attempts").unwrap_or(settings.exists_attempts);
         let started = async {
-            self.collect_logs(&record)
+            monitor::collect_logs(record.collector.as_ref(), &self.executor)
                 .map_err(|error| StartError::Recoverable(format!("cannot collect logs: {error}")))?;
             record.container = create(connection, &record, &blueprint, attempts).await?;
             self.records.put(&record).map_err(on_disk)?;
@@ -82,17 +82,6 @@ impl Tasks {
                 Err(error)
             }
         }
-    }
-
-    /// Starts the log collector of a container, unless it has none or it is running.
-    pub(crate) fn collect_logs(&self, record: &Record) -> std::io::Result<()> {
-        if let Some(collector) = &record.collector
-            && let Some(command) = collector.prepare(&self.executor)?
-        {
-            // The runtime reaps it.
-            tokio::process::Command::from(command).spawn()?;
-        }
-        Ok(())
     }
 }
 

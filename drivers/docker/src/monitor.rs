@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use driver::ExitResult;
 use executor::Collector;
+use executor::link::Program;
 use tokio::sync::watch;
 
 use crate::api::Error;
@@ -37,6 +38,8 @@ pub(crate) struct MonitoredContainer {
     pub(crate) signalled: Arc<AtomicBool>,
     /// The collector of its output, if it has one.
     pub(crate) collector: Option<Collector>,
+    /// The program that collects logs.
+    pub(crate) executor: Program,
 }
 
 /// Monitors a container until it ends, and sends the result when all its output is written.
@@ -48,7 +51,7 @@ pub(crate) async fn run(
 ) {
     let (ended, has_ended) = watch::channel(false);
     let wait = async {
-        let exit = wait(&daemon, &monitored).await;
+        let exit = wait_and_keep_collector(&daemon, &monitored).await;
         ended.send_replace(true);
         exit
     };
@@ -62,11 +65,39 @@ pub(crate) async fn run(
     end.send_replace(Some(exit));
 }
 
+/// Starts the log collector of a container, unless it has none or it is running.
+pub(crate) fn collect_logs(collector: Option<&Collector>, executor: &Program) -> std::io::Result<()> {
+    if let Some(collector) = collector
+        && let Some(command) = collector.prepare(executor)?
+    {
+        // The runtime reaps it.
+        tokio::process::Command::from(command).spawn()?;
+    }
+    Ok(())
+}
+
 /// Waits until a collector has written everything and exited.
 pub(crate) async fn finish_logs(collector: Option<Collector>) {
     if let Some(collector) = collector {
         // Fails only when the runtime shuts down.
         let _ = tokio::task::spawn_blocking(move || collector.finish()).await;
+    }
+}
+
+async fn wait_and_keep_collector(daemon: &Daemon, monitored: &MonitoredContainer) -> End {
+    let mut waiting = std::pin::pin!(wait(daemon, monitored));
+    let Some(collector) = &monitored.collector else { return waiting.await };
+    let mut standby = collector.standby();
+    loop {
+        let ended = tokio::time::timeout(AGAIN, &mut waiting).await;
+        match standby.replace_if_dead(|| collect_logs(Some(collector), &monitored.executor)) {
+            Ok(false) => {}
+            Ok(true) => tracing::warn!(container = %monitored.container, "replaced a dead log collector"),
+            Err(error) => tracing::warn!(container = %monitored.container, %error, "cannot collect logs"),
+        }
+        if let Ok(end) = ended {
+            return end;
+        }
     }
 }
 

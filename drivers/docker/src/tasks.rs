@@ -198,7 +198,7 @@ impl Tasks {
                 Err(_) => {}
             }
         }
-        if let Err(error) = self.collect_logs(&record) {
+        if let Err(error) = monitor::collect_logs(record.collector.as_ref(), &self.executor) {
             tracing::warn!(task = %record.task, %error, "cannot collect logs");
         }
         self.images.gc.retain(&record.image, None, &handle.id);
@@ -361,6 +361,7 @@ impl Tasks {
             live_restore: record.live_restore.unwrap_or(true),
             signalled: Arc::clone(&signalled),
             collector: record.collector.clone(),
+            executor: self.executor.clone(),
         };
         let mut monitor = JoinSet::new();
         monitor.spawn(monitor::run(Arc::clone(&self.daemon), monitored, output, end_sender));

@@ -90,14 +90,51 @@ impl Collector {
             {
             }
         }
-        let paths = match &self.pipes {
-            Pipes::Plain(stdout, stderr) => vec![stdout, stderr, &self.control],
-            Pipes::Cri(both) => vec![both, &self.control],
-        };
-        for path in paths {
+        for path in [&self.control].into_iter().chain(self.output_pipes()) {
             // An earlier call may have removed it.
             let _ = fs::remove_file(path);
         }
+    }
+
+    /// Returns the means to replace the collector, should it die.
+    #[must_use]
+    pub fn standby(&self) -> Standby<'_> {
+        let pipes = self.output_pipes().into_iter().filter_map(|path| open_pipe(path, OFlags::RDONLY).ok());
+        Standby { collector: self, pipes: Some(pipes.collect()) }
+    }
+
+    fn output_pipes(&self) -> Vec<&PathBuf> {
+        match &self.pipes {
+            Pipes::Plain(stdout, stderr) => vec![stdout, stderr],
+            Pipes::Cri(both) => vec![both],
+        }
+    }
+}
+
+/// The agent's hold on a collector's pipes, so that output waits in them until a dead collector is replaced.
+#[derive(Debug)]
+pub struct Standby<'a> {
+    collector: &'a Collector,
+    /// Released while no collector can be started, since the task would block on a full pipe.
+    pipes: Option<Vec<File>>,
+}
+
+impl Standby<'_> {
+    /// Calls `start` if the collector has died, and returns whether it was replaced.
+    ///
+    /// # Errors
+    /// Only the first of a series of failures of `start`.
+    pub fn replace_if_dead(&mut self, start: impl FnOnce() -> io::Result<()>) -> io::Result<bool> {
+        // One that was told to finish has no control pipe.
+        let has_no_reader = |error: io::Error| error.raw_os_error() == Some(Errno::NXIO.raw_os_error());
+        if !open_pipe(&self.collector.control, OFlags::WRONLY).is_err_and(has_no_reader) {
+            return Ok(false);
+        }
+        if let Err(error) = start() {
+            return if self.pipes.take().is_some() { Err(error) } else { Ok(false) };
+        }
+        self.pipes = self.collector.standby().pipes;
+        Ok(true)
     }
 }
 

@@ -30,7 +30,7 @@ mod usage;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-pub use collector::{Collector, Pipes};
+pub use collector::{Collector, Pipes, Standby};
 pub use logs::RotatingFiles;
 pub use protocol::{Command, CommandExit, ProtocolError, Request, Response};
 pub use spec::{CgroupPlan, Isolation, LaunchSpec, LogSpec};

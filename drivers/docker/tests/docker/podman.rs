@@ -24,6 +24,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("podman_tasks_keep_writing_without_agent_and_service", || with_host(outage)),
     ("podman_tasks_are_lost_after_a_power_loss", || with_host(power_loss)),
     ("podman_tasks_end_although_the_service_died_during_their_stop", || with_host(broken_stop)),
+    ("podman_tasks_lose_no_output_with_their_collector", || with_host(dead_collector)),
     ("podman_tasks_choose_their_socket", || with_host(sockets)),
 ];
 
@@ -265,4 +266,19 @@ async fn broken_stop(host: &mut Host) {
         driver.destroy(&task.id).await.expect("destroy");
         eventually(async || PidFd::open(pid).err()).await;
     }
+}
+
+async fn dead_collector(host: &mut Host) {
+    let script = "until [ -e /local/go ]; do sleep 0.05; done; seq 50000";
+    let (driver, task) = (host.driver(), host.shell(script, json!({})));
+    driver.start(task.clone()).await.expect("start");
+    driver.stats(&task.id).await.expect("running");
+    // Anything in its control pipe ends the collector.
+    fs::write(host.0.path(&format!("state/default/.{}.control", task.id.plain_name())), "\n").expect("pipe");
+    fs::write(task.dirs.local.join("go"), "").expect("file");
+
+    assert!(driver.wait(&task.id).await.expect("exit").is_success());
+    assert_eq!(stdout(&task).lines().count(), 50_000);
+    driver.destroy(&task.id).await.expect("destroy");
+    assert_eq!(host.leftovers(&task), [""; 0]);
 }

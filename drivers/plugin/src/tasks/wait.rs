@@ -15,6 +15,7 @@ use tokio::time::sleep;
 use super::Record;
 use super::destroy::{destroy_task, recover_task};
 use super::record::Stop;
+use super::start::collect_logs;
 use crate::output::shorten;
 use crate::proto::driver::{
     Exit, InspectResponse, StatsRequest, StatsResponse, StopRequest, TaskStatus, Usage, WaitResponse,
@@ -40,7 +41,7 @@ pub(super) struct State {
 /// Follows a task until it ends, and records its exit.
 pub(super) async fn monitor(plugin: Arc<Plugin>, state: watch::Sender<State>) {
     let record = state.borrow().record.clone();
-    let exit = follow(&plugin, &state, &record).await;
+    let exit = follow_and_keep_collector(&plugin, &state, &record).await;
     record.unblock(Record::finish_logs).await;
     state.send_modify(|state| {
         (state.record.exit, state.session) = (Some(exit), None);
@@ -57,6 +58,27 @@ pub(super) async fn recovered(state: &mut watch::Receiver<State>) {
     if inspected.is_ok_and(|response| response.task.is_some_and(|task| task.state == TaskStatus::EXITED)) {
         // Fails only if the task is destroyed meanwhile.
         let _ = state.wait_for(|state| state.record.exit.is_some()).await;
+    }
+}
+
+async fn follow_and_keep_collector(
+    plugin: &Plugin,
+    state: &watch::Sender<State>,
+    record: &Record,
+) -> ExitResult {
+    let mut waiting = std::pin::pin!(follow(plugin, state, record));
+    let Some(collector) = &record.collector else { return waiting.await };
+    let mut standby = collector.standby();
+    loop {
+        let ended = tokio::time::timeout(AGAIN, &mut waiting).await;
+        match standby.replace_if_dead(|| collect_logs(plugin, record)) {
+            Ok(false) => {}
+            Ok(true) => tracing::warn!(task = %record.task, "replaced a dead log collector"),
+            Err(error) => tracing::warn!(task = %record.task, %error, "cannot collect logs"),
+        }
+        if let Ok(end) = ended {
+            return end;
+        }
     }
 }
 
