@@ -150,7 +150,7 @@ impl Driver for Docker {
         Box::pin(self.tasks.keep_cores(id, shared))
     }
 
-    fn is_reachable(&self) -> BoxFuture<'_, bool> {
+    fn is_reachable(&self, _: Option<&ConfigMap>) -> BoxFuture<'_, bool> {
         Box::pin(events::answers(&self.daemon))
     }
 

@@ -30,7 +30,7 @@ use crate::logs::Copier;
 use crate::monitor::{End, MonitoredContainer};
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
-use crate::{monitor, named_volumes, network, port_target, stats};
+use crate::{events, monitor, named_volumes, network, port_target, stats};
 
 /// The time to wait for a stop request; by then the daemon has received it and enforces the timeout itself.
 const ASKED: Duration = Duration::from_millis(250);
@@ -131,7 +131,10 @@ impl Tasks {
         if self.is_tracked(id) {
             return Err(StartError::Fatal(format!("task {id} is already started")));
         }
-        self.daemon.connect().await.map_err(|error| StartError::Recoverable(error.to_string()))
+        // Only the error of a greeting names the daemon and its address.
+        let is_gone = self.daemon.has_answered() && !events::answers(&self.daemon).await;
+        let connection = if is_gone { self.daemon.greet().await } else { self.daemon.connect().await };
+        connection.map_err(|error| StartError::Recoverable(error.to_string()))
     }
 
     /// Makes and starts a container, and stays with it.

@@ -232,8 +232,8 @@ pub trait Driver: Send + Sync {
         Box::pin(async { Ok(()) })
     }
 
-    /// Whether the daemon behind the driver answers. While it does not, starts wait instead of failing.
-    fn is_reachable(&self) -> BoxFuture<'_, bool> {
+    /// Whether the daemon for a task with this `config` block answers. While it does not, starts wait instead of failing.
+    fn is_reachable(&self, _config: Option<&ConfigMap>) -> BoxFuture<'_, bool> {
         Box::pin(async { true })
     }
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{Driver, ExitResult, StopRequest, TaskError, TaskId};
+use driver::{ConfigMap, Driver, ExitResult, StopRequest, TaskError, TaskId};
 use lifecycle::alloc::{Event, Pause};
 use lifecycle::task::{self, Exit, Step};
-use model::{AllocId, AssignedPort, Name, Nanos, TaskEventKind, TaskGroup};
+use model::{AllocId, AssignedPort, Name, Nanos, Task, TaskEventKind, TaskGroup};
 use text::with_causes;
 use tokio::sync::oneshot;
 
@@ -63,8 +63,9 @@ pub(super) async fn prepare_alloc(
                 return failed(message);
             }
             if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
-                for driver in group.tasks.iter().filter_map(|task| shared.drivers.get(&task.driver)) {
-                    await_daemon(shared, context.id, &*driver).await;
+                for task in &group.tasks {
+                    let Some(driver) = shared.drivers.get(&task.driver) else { continue };
+                    await_daemon(shared, context.id, &*driver, config_block(task)).await;
                 }
             }
             // On the heap, so that allocations which wait for their directories stay small.
@@ -78,10 +79,17 @@ pub(super) async fn prepare_alloc(
     }
 }
 
+/// Returns a task's `config` block as it is written.
+fn config_block(task: &Task) -> Option<&ConfigMap> {
+    task.config.as_ref()?.entries()
+}
+
 /// Waits until a driver's daemon answers, or the allocation is to stop.
-async fn await_daemon(shared: &Shared, alloc: AllocId, driver: &dyn Driver) {
+async fn await_daemon(shared: &Shared, alloc: AllocId, driver: &dyn Driver, block: Option<&ConfigMap>) {
     let answered = async {
-        while shared.allocs.get(alloc).is_some_and(|view| !view.is_stopping) && !driver.is_reachable().await {
+        while shared.allocs.get(alloc).is_some_and(|view| !view.is_stopping)
+            && !driver.is_reachable(block).await
+        {
             tokio::time::sleep(DAEMON_POLL).await;
         }
     };
@@ -129,10 +137,11 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     if network::is_lost(shared, context) {
         return failed("the allocation's network was lost with the client's state".to_owned(), false);
     }
-    if !driver.is_reachable().await {
+    let block = context.task(task).and_then(config_block);
+    if !driver.is_reachable(block).await {
         let message = format!("Waiting for the daemon of driver {wanted}").into();
         notes.note(TaskEventKind::Driver { message }).await;
-        await_daemon(shared, context.id, &*driver).await;
+        await_daemon(shared, context.id, &*driver, block).await;
     }
     if network::has_vanished(shared, context.id) || network::dev::is_gone(shared, context.id).await {
         notes.tell_alloc(Event::Pause(Pause::NetworkLost)).await;

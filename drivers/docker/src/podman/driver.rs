@@ -17,8 +17,8 @@ use futures::future::join_all;
 use super::settings::DEFAULT_SOCKET;
 use super::{NAME, PodmanSettings, config, start};
 use crate::address::Address;
-use crate::config::Config;
 use crate::daemon::{Connection, Daemon};
+use crate::events;
 use crate::leftovers::Reaper;
 use crate::record::{Record, Records};
 use crate::tasks::Tasks;
@@ -61,9 +61,11 @@ impl Podman {
         Self { services: settings.sockets.iter().map(service).collect(), settings }
     }
 
-    fn service_of(&self, config: &Config) -> Result<&Service, StartError> {
-        let socket = config.filled("socket");
-        let name = socket.as_deref().unwrap_or(DEFAULT_SOCKET);
+    fn service_of(&self, config: &ConfigMap) -> Result<&Service, StartError> {
+        let socket = config.get("socket").filter(|name| !name.is_null());
+        // A name may be written as a number.
+        let socket = socket.map(|name| name.as_str().map_or_else(|| name.to_string(), str::to_owned));
+        let name = socket.as_deref().filter(|name| !name.is_empty()).unwrap_or(DEFAULT_SOCKET);
         let found = self.services.iter().find(|service| service.name == name);
         found.or(self.services.first().filter(|_| name == DEFAULT_SOCKET)).ok_or_else(|| {
             let known: Vec<&str> = self.services.iter().map(|service| service.name.as_str()).collect();
@@ -130,7 +132,7 @@ impl Driver for Podman {
     }
 
     fn service_socket(&self, task: &TaskConfig) -> Option<&Path> {
-        let service = self.service_of(&config::decode(&task.config).ok()?).ok()?;
+        let service = self.service_of(&task.config).ok()?;
         service.daemon.endpoint().strip_prefix("unix://").map(Path::new)
     }
 
@@ -159,7 +161,7 @@ impl Driver for Podman {
     ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
         Box::pin(async move {
             let config = config::decode(&task.config)?;
-            let service = self.service_of(&config)?;
+            let service = self.service_of(&task.config)?;
             start::start(&service.tasks, &self.settings, &config, &task, observer).await
         })
     }
@@ -226,6 +228,15 @@ impl Driver for Podman {
         shared: &'a SharedCores,
     ) -> BoxFuture<'a, Result<(), TaskError>> {
         Box::pin(self.tasks_of(id).keep_cores(id, shared))
+    }
+
+    fn is_reachable(&self, config: Option<&ConfigMap>) -> BoxFuture<'_, bool> {
+        let service = config.and_then(|config| self.service_of(config).ok());
+        Box::pin(async move {
+            // The start reports an unknown socket.
+            let Some(service) = service else { return true };
+            events::answers(&service.daemon).await
+        })
     }
 
     fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {

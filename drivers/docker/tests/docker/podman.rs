@@ -192,6 +192,9 @@ async fn outage(host: &mut Host) {
     driver.start(task.clone()).await.expect("start");
     host.0.kill();
     assert_eq!(driver.fingerprint().await.health, Health::Unhealthy);
+    assert!(!driver.is_reachable(Some(&task.config)).await);
+    let error = driver.start(host.shell("true", json!({}))).await.expect_err("no service").to_string();
+    assert!(error.starts_with("cannot reach Podman at unix://"), "{error}");
     drop(driver);
     fs::write(task.dirs.local.join("go"), "").expect("file");
     eventually(async || stdout(&task).find("end")).await;
@@ -213,6 +216,9 @@ async fn sockets(host: &mut Host) {
     for (socket, reason) in [("", "cannot reach Podman"), ("db", "no socket \"db\", only default, app")] {
         let error = driver.start(host.shell("true", json!({ "socket": socket }))).await.expect_err(reason);
         assert!(error.to_string().contains(reason), "{error}");
+    }
+    for (socket, expected) in [("", false), ("app", true)] {
+        assert_eq!(driver.is_reachable(json!({ "socket": socket }).as_object()).await, expected);
     }
     // A restart replaces the container that was kept.
     let task = host.shell("echo run", json!({ "socket": "app" }));
