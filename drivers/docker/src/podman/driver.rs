@@ -14,6 +14,7 @@ use driver::{
 use executor::link::Program;
 use futures::future::join_all;
 
+use super::joins::Joins;
 use super::settings::DEFAULT_SOCKET;
 use super::{NAME, PodmanSettings, config, start};
 use crate::address::Address;
@@ -34,6 +35,7 @@ struct Service {
     name: String,
     daemon: Arc<Daemon>,
     tasks: Tasks,
+    joins: Joins,
     reaper: Reaper,
 }
 
@@ -55,6 +57,7 @@ impl Podman {
                 name: name.clone(),
                 daemon,
                 tasks,
+                joins: Joins::default(),
                 reaper: Reaper::new(settings.containers.dangling.clone()),
             }
         };
@@ -162,7 +165,7 @@ impl Driver for Podman {
         Box::pin(async move {
             let config = config::decode(&task.config)?;
             let service = self.service_of(&task.config)?;
-            start::start(&service.tasks, &self.settings, &config, &task, observer).await
+            start::start(&service.tasks, &service.joins, &self.settings, &config, &task, observer).await
         })
     }
 

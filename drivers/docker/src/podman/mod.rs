@@ -11,6 +11,7 @@ mod driver;
 #[cfg(feature = "fixture")]
 pub mod fixture;
 mod image;
+mod joins;
 mod network;
 mod oom;
 mod settings;

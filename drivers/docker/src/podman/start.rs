@@ -8,6 +8,7 @@ use executor::{Collector, Pipes};
 use serde_json::json;
 
 use super::config::{DIRECT_LOGS, logging};
+use super::joins::Joins;
 use super::{Libpod, PodmanSettings, image, spec};
 use crate::config::Config;
 use crate::container::Parts;
@@ -17,6 +18,7 @@ use crate::tasks::Tasks;
 
 pub(super) async fn start(
     tasks: &Tasks,
+    joins: &Joins,
     podman: &PodmanSettings,
     config: &Config,
     task: &TaskConfig,
@@ -28,7 +30,9 @@ pub(super) async fn start(
         .libpod
         .as_ref()
         .ok_or_else(|| StartError::Fatal("the service is not Podman".to_owned()))?;
+    let pulling = joins.mark_pulling(&task.id);
     let image = &image::acquire(&tasks.images, connection, libpod, settings, config, task, observer).await?;
+    drop(pulling);
     let parts = Parts { settings, config, task, connection, image, agent: &tasks.agent() };
     let mut spec = spec::spec(&parts, podman, libpod)?;
     let user = admit_user(libpod, task).map_err(|error| {
@@ -58,6 +62,7 @@ pub(super) async fn start(
     } else {
         json!({ "driver": "none" })
     };
+    joins.wait(connection, config, &task.id).await?;
     tasks.launch(&parts, Launch { blueprint: Blueprint::Podman(libpod, spec), logs, collector }).await
 }
 

@@ -152,6 +152,15 @@ async fn networks(host: &mut Host) {
     driver.destroy(&server.id).await.expect("destroy");
     assert!(!driver.wait(&sidecar.id).await.expect("exit").is_success());
     driver.destroy(&sidecar.id).await.expect("destroy");
+
+    // A sidecar that comes first waits for the server.
+    let mut early = driver.start(sidecar.clone());
+    assert!(tokio::time::timeout(Duration::from_millis(500), &mut early).await.is_err());
+    driver.start(server.clone()).await.expect("start");
+    early.await.expect("start");
+    for task in [&sidecar, &server] {
+        driver.destroy(&task.id).await.expect("destroy");
+    }
     assert_eq!(host.leftovers(&server), [""; 0]);
 
     let name = host.0.cgroup();
