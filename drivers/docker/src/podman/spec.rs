@@ -116,8 +116,17 @@ fn set_privileges(spec: &mut Value, parts: &Parts<'_>) -> Result<(), StartError>
     }
     spec["privileged"] = config.on("privileged").into();
     spec["cap_add"] = config.list("cap_add").into();
-    spec["cap_drop"] = config.list("cap_drop").into();
+    spec["cap_drop"] = dropped_capabilities(config).into();
     Ok(())
+}
+
+/// Returns `cap_drop` without what `cap_add` names too: Podman refuses a capability that is in both.
+fn dropped_capabilities(config: &Config) -> Option<Vec<String>> {
+    let plain = |name: &str| name.trim().to_ascii_lowercase().trim_start_matches("cap_").to_owned();
+    let added = config.list("cap_add").unwrap_or_default();
+    let mut dropped = config.list("cap_drop")?;
+    dropped.retain(|name| plain(name) == "all" || added.iter().all(|other| plain(other) != plain(name)));
+    Some(dropped)
 }
 
 fn adds_all(config: &Config) -> bool {

@@ -136,3 +136,10 @@ fn a_container_in_the_network_of_its_group_finds_its_name_in_etc_hosts() {
         assert!(text.ends_with(&format!("10.0.0.7 {expected}\n")), "{text}");
     }
 }
+
+#[test]
+fn an_added_capability_is_not_dropped() {
+    let config = json!({ "cap_add": ["chown"], "cap_drop": ["CAP_CHOWN", "kill"] });
+    let spec = spec_of(&PodmanSettings::default(), &Libpod::default(), config).expect("spec");
+    assert_eq!((&spec["cap_add"], &spec["cap_drop"]), (&json!(["chown"]), &json!(["kill"])));
+}
