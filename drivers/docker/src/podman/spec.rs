@@ -45,7 +45,7 @@ pub(super) fn spec(parts: &Parts<'_>, podman: &PodmanSettings, libpod: &Libpod) 
         spec["resource_limits"] = resources(parts, libpod)?;
     }
     set_privileges(&mut spec, parts)?;
-    set_security(&mut spec, config)?;
+    set_security(&mut spec, parts)?;
     if let Some(mode) = config.filled("userns") {
         spec["userns"] = namespace(&mode, &task.id);
         spec["idmappings"] = automatic_ids(&mode)?;
@@ -133,7 +133,8 @@ fn adds_all(config: &Config) -> bool {
     config.list("cap_add").into_iter().flatten().any(|name| name.trim().to_ascii_lowercase().ends_with("all"))
 }
 
-fn set_security(spec: &mut Value, config: &Config) -> Result<(), StartError> {
+fn set_security(spec: &mut Value, parts: &Parts<'_>) -> Result<(), StartError> {
+    let Parts { config, task, .. } = parts;
     spec["read_only_filesystem"] = config.bool("readonly_rootfs").into();
     spec["apparmor_profile"] = config.filled("apparmor_profile").into();
     let mut labels = config.list("selinux_opts").unwrap_or_default();
@@ -145,7 +146,10 @@ fn set_security(spec: &mut Value, config: &Config) -> Result<(), StartError> {
                 spec["no_new_privileges"] = (value != "false").into()
             }
             ("apparmor", profile) => spec["apparmor_profile"] = profile.into(),
-            ("seccomp", path) => spec["seccomp_profile_path"] = path.into(),
+            ("seccomp", name @ ("" | "unconfined")) => spec["seccomp_profile_path"] = name.into(),
+            ("seccomp", path) => {
+                spec["seccomp_profile_path"] = task.dirs.task.join(path).to_string_lossy().into();
+            }
             ("proc-opts", list) => spec["procfs_opts"] = list.split(',').collect(),
             ("label", label) => labels.push(label.to_owned()),
             ("mask", paths) => masked.extend(paths.split(':')),

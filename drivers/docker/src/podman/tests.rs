@@ -143,3 +143,14 @@ fn an_added_capability_is_not_dropped() {
     let spec = spec_of(&PodmanSettings::default(), &Libpod::default(), config).expect("spec");
     assert_eq!((&spec["cap_add"], &spec["cap_drop"]), (&json!(["chown"]), &json!(["kill"])));
 }
+
+#[test]
+fn a_relative_seccomp_profile_is_in_the_directory_of_the_task() {
+    let sent = |profile: &str| {
+        let config = json!({ "security_opt": [format!("seccomp={profile}")] });
+        let spec = spec_of(&PodmanSettings::default(), &Libpod::default(), config).expect("spec");
+        spec["seccomp_profile_path"].as_str().expect("path").to_owned()
+    };
+    assert!(sent("local/profile").ends_with("/web/local/profile"));
+    assert_eq!(["/etc/profile", "unconfined"].map(sent), ["/etc/profile", "unconfined"]);
+}
