@@ -41,11 +41,17 @@ pub(super) fn decode(block: &ConfigMap) -> Result<Config, ConfigErrors> {
 
 /// Returns the bytes of a size with an optional unit `b`, `k`, `m` or `g`. For swap, -1 means unlimited.
 pub(super) fn size(config: &Config, key: &str) -> Option<i64> {
-    let text = config.filled(key)?.to_ascii_lowercase();
+    let text = config.filled(key)?;
     if key == "memory_swap" && text == "-1" {
         // With cgroups v1, Podman refuses -1 as less than the memory limit.
         return Some(1 << 60);
     }
+    bytes(&text)
+}
+
+/// Reads a size with an optional unit.
+pub(super) fn bytes(text: &str) -> Option<i64> {
+    let text = text.to_ascii_lowercase();
     let (digits, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
     let unit = unit.strip_suffix('b').unwrap_or(unit);
     let power = ["", "k", "m", "g"].iter().position(|known| *known == unit)?;

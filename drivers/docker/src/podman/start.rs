@@ -3,17 +3,18 @@
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::Path;
 
-use driver::{PullObserver, StartError, TaskConfig, TaskHandle};
+use driver::{PullObserver, StartError, TaskConfig, TaskHandle, TaskId};
 use executor::{Collector, Pipes};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::config::{DIRECT_LOGS, logging};
+use super::config::{DIRECT_LOGS, bytes, logging};
 use super::joins::Joins;
 use super::{Libpod, PodmanSettings, image, spec};
 use crate::config::Config;
 use crate::container::Parts;
 use crate::launch::{Blueprint, Launch};
 use crate::record::LogFiles;
+use crate::settings::Logging;
 use crate::tasks::Tasks;
 
 pub(super) async fn start(
@@ -43,7 +44,7 @@ pub(super) async fn start(
     let mut logs = LogFiles::of(&task.logs).filter(|_| settings.collect_logs && logging.kind != "none");
     let mut collector = None;
     spec["log_configuration"] = if logging.kind != DIRECT_LOGS {
-        json!({ "driver": logging.kind, "options": logging.config })
+        log_configuration(&logging, &task.id)
     } else if let Some(files) = logs.take() {
         let in_dir = |dir: &Path, suffix| dir.join(format!(".{}.{suffix}", task.id.plain_name()));
         // Root's conmon must not open a path that a task could replace; another user's cannot enter the state directory.
@@ -64,6 +65,19 @@ pub(super) async fn start(
     };
     joins.wait(connection, config, &task.id).await?;
     tasks.launch(&parts, Launch { blueprint: Blueprint::Podman(libpod, spec), logs, collector }).await
+}
+
+/// Returns the settings of one of Podman's log drivers. Its API does not read the size from the options.
+pub(super) fn log_configuration(logging: &Logging, task: &TaskId) -> Value {
+    let size = logging.config.get("max-size").map(String::as_str).map(bytes);
+    if size == Some(None) {
+        tracing::warn!(%task, "podman: the log option max-size is ignored: expected a size such as 10m");
+    }
+    // Root would write where a job says, and a task's logs would repeat whatever other containers left there.
+    if logging.config.contains_key("path") {
+        tracing::warn!(%task, "podman: the log option path has no effect");
+    }
+    json!({ "driver": logging.kind, "options": logging.config, "size": size.flatten() })
 }
 
 /// Lets the user of a rootless service into the task's directory. Returns that user, unless it is the agent's own.

@@ -154,3 +154,13 @@ fn a_relative_seccomp_profile_is_in_the_directory_of_the_task() {
     assert!(sent("local/profile").ends_with("/web/local/profile"));
     assert_eq!(["/etc/profile", "unconfined"].map(sent), ["/etc/profile", "unconfined"]);
 }
+
+#[test]
+fn the_size_of_a_log_has_a_field_of_its_own() {
+    let id = driver::TaskId { alloc: "a1".to_owned(), task: "web".to_owned() };
+    for (given, expected) in [("10k", json!(10_240)), ("1MB", json!(1 << 20)), ("much", Value::Null)] {
+        let config = [("max-size".to_owned(), given.to_owned())].into();
+        let logging = crate::settings::Logging { kind: "k8s-file".to_owned(), config };
+        assert_eq!(super::start::log_configuration(&logging, &id)["size"], expected);
+    }
+}
