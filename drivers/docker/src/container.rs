@@ -47,6 +47,11 @@ pub(crate) fn name(id: &TaskId) -> String {
     format!("{first}{task}-{}", id.alloc)
 }
 
+/// Whether an inspected container is that of a task. Its name does not tell: "a b" and "a/b" get the same.
+pub(crate) fn belongs_to(found: &Value, id: &TaskId) -> bool {
+    found["Config"]["Labels"][TASK_LABEL].as_str() == Some(id.to_string().as_str())
+}
+
 /// Returns what the daemon is to make.
 ///
 /// # Errors

@@ -7,7 +7,7 @@ use serde_json::Value;
 use text::with_causes;
 
 use crate::api::Error;
-use crate::container::{self, Parts, TASK_LABEL};
+use crate::container::{self, Parts};
 use crate::daemon::{Connection, reason, status};
 use crate::exit::now_ns;
 use crate::podman::Libpod;
@@ -113,9 +113,7 @@ async fn create(
             Ok(id) => return Ok(id),
             Err(error) if status(&error) == Some(409) && left > 0 => {
                 if let Ok(found) = connection.inspect(name).await {
-                    if found["Config"]["Labels"][TASK_LABEL].as_str()
-                        != Some(record.task.to_string().as_str())
-                    {
+                    if !container::belongs_to(&found, &record.task) {
                         return Err(StartError::Fatal(format!("another container is called {name}")));
                     }
                     remove_container(connection, name)

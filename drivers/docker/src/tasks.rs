@@ -411,9 +411,20 @@ fn is_over(error: &Error) -> bool {
 
 /// Kills and removes a container with its nameless volumes; one that is gone is fine.
 pub(crate) async fn remove(connection: &Connection, record: &Record) -> Result<(), RemoveError> {
-    remove_container(connection, &record.container).await?;
+    if !is_name_taken(connection, record).await {
+        remove_container(connection, &record.container).await?;
+    }
     monitor::finish_logs(record.collector.clone()).await;
     Ok(())
+}
+
+/// Whether a record has only a name yet, and the container of that name is not its task's.
+async fn is_name_taken(connection: &Connection, record: &Record) -> bool {
+    record.container == container::name(&record.task)
+        && connection
+            .inspect(&record.container)
+            .await
+            .is_ok_and(|found| !container::belongs_to(&found, &record.task))
 }
 
 /// As [`remove`], by id or name.

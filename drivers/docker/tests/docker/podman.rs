@@ -234,6 +234,14 @@ async fn sockets(host: &mut Host) {
     run_to_end(&driver, task.clone()).await;
     assert_eq!(run_to_end(&driver, task).await, "run\nrun\n");
     assert_eq!(host.containers().len(), 1);
+
+    // The container of another task with the same name stays.
+    let mut twin = host.shell("true", json!({ "socket": "app" }));
+    twin.id.task = "a b".to_owned();
+    run_to_end(&driver, twin.clone()).await;
+    twin.id.task = "a_b".to_owned();
+    driver.start(twin).await.expect_err("the name is taken");
+    assert_eq!(host.containers().len(), 2);
 }
 
 async fn power_loss(host: &mut Host) {
