@@ -143,10 +143,12 @@ pub(super) fn args(config: &Config, task: &TaskConfig, image: &Path) -> Result<V
 }
 
 fn forwards(config: &Config, task: &TaskConfig) -> Result<String, StartError> {
+    // In a group's own network, traffic for a port arrives at its `to`.
+    let is_mapped = task.network.as_ref().is_some_and(|network| network.namespace.is_some());
     let forward = |(label, guest): (&String, &u16)| match task.ports.iter().find(|port| port.label == *label)
     {
         Some(port) => {
-            let host = port.value;
+            let host = if is_mapped && port.to != 0 { port.to } else { port.value };
             Ok(format!(",hostfwd=tcp::{host}-:{guest},hostfwd=udp::{host}-:{guest}"))
         }
         None => Err(StartError::Fatal(format!("port_map: the group's network has no port {label:?}"))),

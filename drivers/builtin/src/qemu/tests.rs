@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use driver::{ConfigMap, Resources, TaskPort};
+use driver::{ConfigMap, Resources, TaskNetwork, TaskPort};
 use serde_json::{Value, json};
 
 use super::QemuSettings;
@@ -67,4 +67,18 @@ fn the_version_is_read_from_what_qemu_prints() {
     let text = "QEMU emulator version 7.2.22 (Debian 1:7.2+dfsg-7+deb12u18)\nCopyright";
     assert_eq!(version(text).as_deref(), Some("7.2.22"));
     assert_eq!(version("qemu: not found"), None);
+}
+
+#[test]
+fn a_port_is_forwarded_from_where_its_traffic_arrives() {
+    let config =
+        Config::decode(&block(json!({ "image_path": "x", "port_map": { "ssh": 22 } }))).expect("block");
+    let mut task = crate::raw_exec::tests::task(Path::new("/a"));
+    task.resources.memory_mb = 256;
+    for (namespace, to, expected) in [(Some("/ns"), 80, 80), (Some("/ns"), 0, 2222), (None, 80, 2222)] {
+        task.network = Some(TaskNetwork { namespace: namespace.map(Into::into), ..TaskNetwork::default() });
+        task.ports = vec![TaskPort { label: "ssh".to_owned(), host_ip: String::new(), value: 2222, to }];
+        let line = spec::args(&config, &task, Path::new("x")).expect("arguments").join(" ");
+        assert!(line.contains(&format!("hostfwd=tcp::{expected}-:22")), "{line}");
+    }
 }
