@@ -8,7 +8,6 @@ use driver::config::{ConfigError, ConfigErrors, decode};
 
 /// The interfaces through which a disk can be attached to a machine.
 const INTERFACES: [&str; 8] = ["ide", "scsi", "sd", "mtd", "floppy", "pflash", "virtio", "none"];
-const ACCELERATORS: [&str; 2] = ["tcg", "kvm"];
 
 /// A checked block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,22 +43,16 @@ impl Config {
             wrong("image_path", "must not be empty".to_owned());
         }
         let (accelerator, drive_interface) = (or("accelerator", "tcg"), or("drive_interface", "ide"));
-        for (key, value, known) in [
-            ("accelerator", &accelerator, &ACCELERATORS[..]),
-            ("drive_interface", &drive_interface, &INTERFACES[..]),
-        ] {
-            if !known.contains(&value.as_str()) {
-                wrong(key, format!("expected one of {}, found {value:?}", known.join(", ")));
-            }
+        if !INTERFACES.contains(&drive_interface.as_str()) {
+            wrong(
+                "drive_interface",
+                format!("expected one of {}, found {drive_interface:?}", INTERFACES.join(", ")),
+            );
         }
         let (emulator, machine_type) = (or("emulator", "x86_64"), or("machine_type", "pc"));
         let emulator = emulator.trim_start_matches("qemu-system-").to_owned();
-        let plain =
-            |text: &str| text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'));
-        for (key, value) in [("emulator", &emulator), ("machine_type", &machine_type)] {
-            if !plain(value) {
-                wrong(key, format!("{value:?} is not a valid name"));
-            }
+        if !emulator.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.')) {
+            wrong("emulator", format!("{emulator:?} is not a valid name"));
         }
         let mut port_map = BTreeMap::new();
         for (label, text) in decoded.text_map("port_map").unwrap_or_default() {

@@ -55,7 +55,7 @@ pub(super) fn of(
 }
 
 /// Refuses emulators and options that the agent does not allow.
-fn allow(settings: &QemuSettings, config: &Config) -> Result<(), StartError> {
+pub(super) fn allow(settings: &QemuSettings, config: &Config) -> Result<(), StartError> {
     // QEMU takes one dash or two.
     let plain = |option: &str| option.trim_start_matches('-').to_owned();
     let emulators = &settings.emulators_allowlist;
@@ -64,6 +64,12 @@ fn allow(settings: &QemuSettings, config: &Config) -> Result<(), StartError> {
         return Err(StartError::Fatal(format!("emulator {:?} is not allowed on this node", config.emulator)));
     }
     let options = &settings.args_allowlist;
+    // Properties such as `kernel` name files of the host.
+    let has_properties = config.machine_type.contains(',') || config.accelerator.contains(',');
+    if has_properties && !options.is_empty() && !options.iter().any(|option| plain(option) == "machine") {
+        let text = "properties in machine_type or accelerator need -machine in this node's args_allowlist";
+        return Err(StartError::Fatal(text.to_owned()));
+    }
     let allowed =
         |arg: &&String| !arg.starts_with('-') || options.iter().any(|option| plain(option) == plain(arg));
     match config.args.iter().find(|arg| !options.is_empty() && !allowed(arg)) {

@@ -54,9 +54,9 @@ fn mistakes_are_named_with_their_place() {
     let error = |value| Config::decode(&block(value)).expect_err("a mistake").to_string();
     assert_eq!(error(json!({})), "config: missing required key \"image_path\"");
     assert_eq!(
-        error(json!({ "image_path": "x", "accelerator": "xen", "machine_type": "pc,usb=on" })),
-        "config.accelerator: expected one of tcg, kvm, found \"xen\"; \
-         config.machine_type: \"pc,usb=on\" is not a valid name"
+        error(json!({ "image_path": "x", "drive_interface": "usb", "emulator": "../sh" })),
+        "config.drive_interface: expected one of ide, scsi, sd, mtd, floppy, pflash, virtio, none, found \"usb\"; \
+         config.emulator: \"../sh\" is not a valid name"
     );
     let error = QemuSettings::decode(&block(json!({ "image_path": [] }))).expect_err("a mistake").to_string();
     assert_eq!(error, "config.image_path: unknown key \"image_path\", did you mean \"image_paths\"?");
@@ -80,5 +80,20 @@ fn a_port_is_forwarded_from_where_its_traffic_arrives() {
         task.ports = vec![TaskPort { label: "ssh".to_owned(), host_ip: String::new(), value: 2222, to }];
         let line = spec::args(&config, &task, Path::new("x")).expect("arguments").join(" ");
         assert!(line.contains(&format!("hostfwd=tcp::{expected}-:22")), "{line}");
+    }
+}
+
+#[test]
+fn properties_of_the_machine_count_as_an_option() {
+    let line = args(json!({ "image_path": "x", "machine_type": "q35,smm=off", "accelerator": "kvm:tcg" }));
+    assert!(line.starts_with("-machine type=q35,smm=off,accel=kvm:tcg "), "{line}");
+
+    for key in ["machine_type", "accelerator"] {
+        let config = Config::decode(&block(json!({ "image_path": "x", key: "a,kernel=/b" }))).expect("block");
+        let is_allowed = |option: Option<&str>| {
+            let args_allowlist = option.into_iter().map(str::to_owned).collect();
+            spec::allow(&QemuSettings { args_allowlist, ..QemuSettings::default() }, &config).is_ok()
+        };
+        assert_eq!([None, Some("-machine"), Some("-snapshot")].map(is_allowed), [true, true, false]);
     }
 }

@@ -10,7 +10,7 @@ pub const FIELDS: &[Field] = &[
         .doc("Architecture, as in `qemu-system-NAME`; `x86_64` by default."),
     Field::optional("machine_type", Kind::Text).doc("QEMU's machine type; `pc` by default."),
     Field::optional("accelerator", Kind::Text)
-        .doc("Either `tcg`, the default, which emulates the CPU, or `kvm`."),
+        .doc("QEMU's accelerator, such as `kvm` or `kvm:tcg`; the default, `tcg`, emulates the CPU."),
     Field::optional("drive_interface", Kind::Text).doc(
         "Interface of the disk: `ide`, the default, `scsi`, `sd`, `mtd`, `floppy`, `pflash`, `virtio` or \
          `none`.",
