@@ -79,7 +79,11 @@ pub(super) fn allow(settings: &QemuSettings, config: &Config) -> Result<(), Star
 }
 
 /// Finds the image below the allocation, or below a directory that the agent allows. A relative path starts at the task's.
-fn image(settings: &QemuSettings, config: &Config, task: &TaskConfig) -> Result<PathBuf, StartError> {
+pub(super) fn image(
+    settings: &QemuSettings,
+    config: &Config,
+    task: &TaskConfig,
+) -> Result<PathBuf, StartError> {
     let asked = &config.image_path;
     let mut path = PathBuf::new();
     for component in task.dirs.task.join(asked).components() {
@@ -95,6 +99,9 @@ fn image(settings: &QemuSettings, config: &Config, task: &TaskConfig) -> Result<
         let text = "it is neither in the allocation nor in the image_paths of this node";
         return Err(StartError::Fatal(format!("image {asked:?} cannot be used: {text}")));
     };
+    if !path.starts_with(&task.dirs.alloc) && leads_to_offered_image(settings, &path) {
+        return Ok(path);
+    }
     match Root::open(root).and_then(|root| root.open_file(inner, Links::Inside)) {
         Ok(_) => Ok(path),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
@@ -102,6 +109,12 @@ fn image(settings: &QemuSettings, config: &Config, task: &TaskConfig) -> Result<
         }
         Err(error) => Err(StartError::Fatal(format!("image {asked:?} cannot be used: {error}"))),
     }
+}
+
+/// Whether a path leads to a file below `image_paths`. The links there are the operator's, and may be absolute.
+fn leads_to_offered_image(settings: &QemuSettings, path: &Path) -> bool {
+    let mut roots = settings.image_paths.iter().filter_map(|root| Path::new(root).canonicalize().ok());
+    path.canonicalize().is_ok_and(|target| target.is_file() && roots.any(|root| target.starts_with(root)))
 }
 
 /// Returns the command line.

@@ -97,3 +97,21 @@ fn properties_of_the_machine_count_as_an_option() {
         assert_eq!([None, Some("-machine"), Some("-snapshot")].map(is_allowed), [true, true, false]);
     }
 }
+
+#[test]
+fn an_absolute_link_is_followed_within_image_paths() {
+    let dir = tempfile::tempdir().expect("directory");
+    let images = dir.path().join("images");
+    std::fs::create_dir(&images).expect("directory");
+    let settings =
+        QemuSettings { image_paths: vec![images.display().to_string()], ..QemuSettings::default() };
+    let task = crate::raw_exec::tests::task(Path::new("/a"));
+
+    for (link, target, is_found) in [("inside", "images/disk", true), ("outside", "disk", false)] {
+        let (link, target) = (images.join(link), dir.path().join(target));
+        std::fs::write(&target, "").expect("file");
+        std::os::unix::fs::symlink(&target, &link).expect("link");
+        let config = Config { image_path: link.display().to_string(), ..Config::default() };
+        assert_eq!(spec::image(&settings, &config, &task).is_ok(), is_found);
+    }
+}
