@@ -1,7 +1,7 @@
 //! From the daemon's log into the task's own log files.
 //!
 //! Limits: writing blocks for as long as the disk takes for a message of at most 16 KiB; what the daemon's own log drops
-//! (4 MB are kept unless the job says otherwise) while no agent runs is lost; a daemon whose log cannot be read gives no
+//! (40 MB are kept unless the job says otherwise) before it is copied is lost; a daemon whose log cannot be read gives no
 //! output.
 
 use std::io;

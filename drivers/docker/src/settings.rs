@@ -122,7 +122,9 @@ pub(crate) struct Dangling {
 impl Default for DockerSettings {
     fn default() -> Self {
         let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
-        let config = [("max-file", "2"), ("max-size", "2m")];
+        // The daemon adds about 70 bytes to a line, and skips or repeats files for a reader that is two rotations behind.
+        // Still larger files would delay the end of every task, when they are read once more.
+        let config = [("max-file", "2"), ("max-size", "20m")];
         Self {
             endpoint: None,
             volumes: false,

@@ -132,7 +132,7 @@ fn a_plain_task_is_confined_and_limited() {
     assert_eq!((&host["NetworkMode"], &host["CgroupParent"]), (&json!("bridge"), &json!("/nomad.slice")));
     assert_eq!(
         host["LogConfig"],
-        json!({ "Type": "json-file", "Config": { "max-file": "2", "max-size": "2m" } })
+        json!({ "Type": "json-file", "Config": { "max-file": "2", "max-size": "20m" } })
     );
 }
 
