@@ -4,9 +4,9 @@
 //! host's paths is admitted: the user of a task without isolation, and the owner of a rootless container service.
 
 use std::cell::LazyCell;
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::io;
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use driver::{Driver, FsIsolation, TaskConfig, TaskDirs};
@@ -119,7 +119,7 @@ fn users_working_in(dir: &Path, processes: &[ProcStat]) -> Vec<User> {
 /// Closes the directory of dynamic volumes, unless an administrator has made it: it may then hold other things too.
 fn close_volumes(dir: &Path, users: &[User]) -> io::Result<()> {
     if !dir.exists() {
-        DirBuilder::new().recursive(true).mode(0o711).create(dir)?;
+        os::fs::create_passable_dir(dir)?;
         return acl::restrict(dir, users);
     }
     let is_ours = mode(dir) == 0o711 || (mode(dir) == 0o755 && dir.ends_with("host_volumes"));

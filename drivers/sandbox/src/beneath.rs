@@ -11,7 +11,7 @@ use std::os::unix::net::UnixListener;
 use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, CWD, Dir, FileType, Gid, Mode, OFlags, Stat, Uid, fstat, mkdirat, openat, unlinkat,
+    AtFlags, CWD, Dir, FileType, Gid, Mode, OFlags, Stat, Uid, fchmod, fstat, mkdirat, openat, unlinkat,
 };
 use rustix::io::Errno;
 
@@ -72,7 +72,7 @@ impl Root {
     }
 
     /// Creates a regular file directly below the root, in the place of whatever had its name: what was there keeps its
-    /// text under other names.
+    /// text under other names. The umask can only take rights to write from `mode`.
     ///
     /// # Errors
     /// As [`Root::open_file`]; a name with a slash is refused, and one of a directory.
@@ -82,7 +82,9 @@ impl Root {
             Ok(()) | Err(_) => {}
         }
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL;
-        self.regular(Path::new(name), flags, permissions(mode), Links::Refused)
+        let file = self.regular(Path::new(name), flags, permissions(mode), Links::Refused)?;
+        unmask(&file, mode);
+        Ok(file)
     }
 
     /// Checks that a path leads to something below the root, links included.
@@ -103,6 +105,7 @@ impl Root {
     }
 
     /// Creates the directory `path` and its parents with `mode`; existing ones are kept. Returns it as a root.
+    /// The umask can only take rights to write from `mode`.
     ///
     /// # Errors
     /// As [`Root::open_file`].
@@ -115,11 +118,17 @@ impl Root {
                 _ => return Err(io::Error::from_raw_os_error(libc::EXDEV)),
             };
             let parent = deepest.as_ref().unwrap_or(self);
-            match mkdirat(&parent.dir, name, permissions(mode)) {
-                Ok(()) | Err(Errno::EXIST) => {}
+            let is_new = match mkdirat(&parent.dir, name, permissions(mode)) {
+                Ok(()) => true,
+                Err(Errno::EXIST) => false,
                 Err(error) => return Err(error.into()),
+            };
+            let dir = parent.open_dir(Path::new(name), Links::Refused)?;
+            // A task may have moved another's private directory there meanwhile.
+            if is_new && dir.entries(1)?.is_empty() {
+                unmask(&dir, mode);
             }
-            deepest = Some(parent.open_dir(Path::new(name), Links::Refused)?);
+            deepest = Some(dir);
         }
         match deepest {
             Some(made) => Ok(made),
@@ -200,6 +209,16 @@ impl Root {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "not a regular file"));
         }
         Ok(File::from(fd))
+    }
+}
+
+/// Gives a new file those rights of `mode` to read and execute that the umask took, since tasks run as other users.
+fn unmask(file: &impl AsFd, mode: u32) {
+    let Ok(found) = fstat(file) else { return };
+    let missing = mode & 0o555 & !mode_of(&found);
+    if missing != 0 {
+        // The file system of a volume may have fixed modes.
+        let _ = fchmod(file, permissions((mode_of(&found) & 0o7777) | missing));
     }
 }
 
@@ -313,5 +332,30 @@ mod tests {
         assert_eq!(dir.names(10).expect("names"), ["log"]);
         dir.remove_file("log").expect("remove");
         assert!(dir.names(10).expect("names").is_empty());
+    }
+
+    #[test]
+    fn a_strict_umask_locks_no_task_out_and_what_is_private_stays_so() {
+        // The umask is shared by all threads, so the test runs in a process of its own.
+        if std::env::var_os("STRICT_UMASK").is_none() {
+            let mut again = std::process::Command::new("sh");
+            again.args(["-c", r#"umask 077; STRICT_UMASK=1 "$0" a_strict_umask"#]);
+            let output = again.arg(std::env::current_exe().expect("program")).output().expect("run");
+            assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
+            return;
+        }
+        let outer = tempfile::tempdir().expect("directory");
+        let root = Root::open(outer.path()).expect("root");
+        root.create_dir(Path::new("closed"), 0o700).expect("directory");
+        root.create_dir(Path::new("closed/a/b"), 0o777).expect("directory");
+        os::fs::create_passable_dir(&outer.path().join("closed/c/d")).expect("directory");
+        root.replace_file("hosts", 0o644).expect("file");
+        root.replace_file("token", 0o600).expect("file");
+        root.append_file(Path::new("log"), 0o644).expect("file");
+
+        let mode = |path: &str| os::fs::mode(&outer.path().join(path).metadata().expect(path)) & 0o777;
+        assert_eq!(["closed/a", "closed/a/b", "hosts"].map(mode), [0o755, 0o755, 0o644]);
+        assert_eq!(["closed/c", "closed/c/d"].map(mode), [0o711; 2]);
+        assert_eq!(["closed", "token", "log"].map(mode), [0o700, 0o600, 0o600]);
     }
 }

@@ -16,9 +16,10 @@ mod s3;
 mod sign;
 mod subdir;
 
-use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::time::Duration;
+use std::{fs, io};
 
 use connector::CaLocations;
 use content_encoding::Decoding;
@@ -70,11 +71,17 @@ pub(crate) fn run(request: &Request, source: &Source, cas: &[CertificateDer<'_>]
                 Some(packing) => {
                     unpack(packing, download, Path::new(TREE), (request.mode, name), &request.limits)?;
                 }
-                None => fs::rename(download, Path::new(RESULT).join(name)).map_err(made())?,
+                None => {
+                    make_readable(download).map_err(made())?;
+                    fs::rename(download, Path::new(RESULT).join(name)).map_err(made())?;
+                }
             }
             source.packing.is_none()
         }
-        Brought::Tree if source.checksum.is_empty() => false,
+        Brought::Tree if source.checksum.is_empty() => {
+            make_readable(Path::new(TREE)).map_err(made())?;
+            false
+        }
         Brought::Tree => {
             return Err(FetchError::Unusable("a directory has no checksum: name a file".to_owned()));
         }
@@ -84,6 +91,26 @@ pub(crate) fn run(request: &Request, source: &Source, cas: &[CertificateDer<'_>]
     }
     let wanted = subdir::find(Path::new(TREE), &source.subdir)?;
     fs::rename(wanted, RESULT).map_err(made())
+}
+
+/// Lets the task's user read files that came without modes, whatever our umask. `.git` is left out: it may hold a password.
+fn make_readable(path: &Path) -> io::Result<()> {
+    let mut pending = vec![path.to_owned()];
+    while let Some(path) = pending.pop() {
+        let found = path.symlink_metadata()?;
+        if found.is_symlink() || path.ends_with(".git") {
+            continue;
+        }
+        let mode = found.permissions().mode() & 0o777;
+        let added = if mode & 0o100 == 0 { 0o044 } else { 0o055 };
+        fs::set_permissions(&path, fs::Permissions::from_mode(mode | added))?;
+        if found.is_dir() {
+            for entry in fs::read_dir(&path)? {
+                pending.push(entry?.path());
+            }
+        }
+    }
+    Ok(())
 }
 
 fn bring(request: &Request, source: &Source, http: &Http) -> Result<Brought, FetchError> {
@@ -112,5 +139,27 @@ fn bring(request: &Request, source: &Source, http: &Http) -> Result<Brought, Fet
             Err(FetchError::Unusable("git delivers directories: leave out mode = \"file\"".to_owned()))
         }
         Getter::Git => git::clone(source, Path::new(TREE)).map(|()| Brought::Tree),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_checkout_becomes_readable_without_its_repository() {
+        let dir = tempfile::tempdir().expect("directory");
+        let at = |name: &str| dir.path().join(name);
+        fs::create_dir(at(".git")).expect("directory");
+        fs::create_dir(at("docs")).expect("directory");
+        fs::write(at("docs/page"), "").expect("file");
+        std::os::unix::fs::symlink(".git", at("link")).expect("link");
+        for (name, mode) in [(".git", 0o700), ("docs", 0o700), ("docs/page", 0o600)] {
+            fs::set_permissions(at(name), fs::Permissions::from_mode(mode)).expect("mode");
+        }
+
+        make_readable(dir.path()).expect("modes");
+        let mode = |name: &str| at(name).metadata().expect(name).permissions().mode() & 0o777;
+        assert_eq!([".git", "docs", "docs/page"].map(mode), [0o700, 0o755, 0o644]);
     }
 }

@@ -26,7 +26,7 @@ pub(super) fn unpack(from: impl Read, tree: &mut Tree) -> Result<(), FetchError>
             EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
                 tree.file(&path, mode, &mut entry)?;
             }
-            EntryType::Directory => tree.dir(&path)?,
+            EntryType::Directory => tree.dir(&path, mode)?,
             EntryType::Symlink => tree.link(&path, &target)?,
             EntryType::Link => tree.copy(&path, &target, mode)?,
             EntryType::XGlobalHeader | EntryType::XHeader => {}

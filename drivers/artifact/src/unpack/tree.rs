@@ -4,8 +4,8 @@ use std::io::{self, Read, Write};
 use std::os::fd::AsFd;
 use std::path::{Component, Path, PathBuf};
 
-use rustix::fs::{fchmod, symlinkat};
-use sandbox::beneath::{Links, Root, permissions};
+use rustix::fs::{fchmod, fstat, symlinkat};
+use sandbox::beneath::{Links, Root, mode_of, permissions};
 
 use super::budget::Counted;
 use crate::error::FetchError;
@@ -31,9 +31,14 @@ impl Tree {
         })
     }
 
-    pub(super) fn dir(&mut self, path: &Path) -> Result<(), FetchError> {
+    /// Makes a directory with mode 0755, less the rights that both `mode` and the umask withhold.
+    pub(super) fn dir(&mut self, path: &Path, mode: u32) -> Result<(), FetchError> {
         let path = self.entry(path)?;
-        self.root.create_dir(&path, 0o755).map_err(failed(&path)).map(drop)
+        let dir = self.root.create_dir(&path, 0o755).map_err(failed(&path))?;
+        // The root has the rights that the umask leaves.
+        fstat(&self.root)
+            .and_then(|root| fchmod(&dir, permissions((mode | mode_of(&root)) & 0o755)))
+            .map_err(|error| failed(&path)(error.into()))
     }
 
     /// Writes a file; of its mode only the permissions count.
@@ -113,5 +118,23 @@ fn failed(path: &Path) -> impl FnOnce(io::Error) -> FetchError + use<> {
             FetchError::Forbidden { what: "a path that leads through a link", path }
         }
         _ => FetchError::Io { what: "cannot unpack", source: io::Error::other(format!("{path:?}: {error}")) },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_directory_is_closed_only_if_archive_and_umask_agree() {
+        for (unmasked, packed, expected) in
+            [(0o700, 0o777, 0o755), (0o700, 0o700, 0o700), (0o755, 0o700, 0o755)]
+        {
+            let dir = tempfile::tempdir().expect("directory");
+            let mut tree = Tree::create(dir.path(), &Limits::default()).expect("tree");
+            fchmod(&tree.root, permissions(unmasked)).expect("mode");
+            tree.dir(Path::new("a"), packed).expect("directory");
+            assert_eq!(mode_of(&rustix::fs::stat(dir.path().join("a")).expect("stat")) & 0o777, expected);
+        }
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn unpack(from: impl Read + Seek, tree: &mut Tree) -> Result<(), Fetc
         let mut entry = archive.by_index(index).map_err(damaged)?;
         let path = PathBuf::from(OsString::from_vec(entry.name_raw().to_vec()));
         if entry.is_dir() {
-            tree.dir(&path)?;
+            tree.dir(&path, entry.unix_mode().unwrap_or(0o755))?;
         } else if entry.is_symlink() {
             let mut target = Vec::new();
             let mut read = (&mut entry).take(MAX_TARGET);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
@@ -223,7 +223,9 @@ fn write_files(
     let (dir, settings) = (&shared.networks.dir, &shared.config.network);
     let write = |kind: &str, text: String| {
         let path = dir.join(format!("{alloc}.{kind}"));
-        fs::write(&path, text).map(|()| path)
+        fs::write(&path, text)?;
+        // Tasks of any user read it, whatever our umask.
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).map(|()| path)
     };
     if network.namespace.is_some() || network.hostname.is_some() {
         let address = network.status.as_ref().map_or("127.0.1.1", |status| &*status.address);

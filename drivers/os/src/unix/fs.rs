@@ -1,12 +1,12 @@
 //! Modes, owners and identities of files, and their way to the disk. Errors are the system's.
 
-use std::fs::{File, Metadata};
+use std::fs::{DirBuilder, File, Metadata};
 use std::io;
 pub use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::os::unix::fs::{MetadataExt as _, fchown, lchown};
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{FallocateFlags, fallocate, statvfs};
+use rustix::fs::{FallocateFlags, Mode, OFlags, fallocate, fchmod, fstat, open, statvfs};
 
 pub use super::backend::forget_cached;
 
@@ -29,6 +29,20 @@ pub fn protect_from_cleanup(dir: &Path) -> io::Result<File> {
     let dir = File::open(dir)?;
     dir.try_lock_shared()?;
     Ok(dir)
+}
+
+/// Makes a directory and its missing parents with mode 0711, whatever the umask. Those that exist keep their modes.
+pub fn create_passable_dir(dir: &Path) -> io::Result<()> {
+    let missing: Vec<&Path> =
+        dir.ancestors().take_while(|path| path.file_name().is_some() && !path.exists()).collect();
+    DirBuilder::new().recursive(true).mode(0o711).create(dir)?;
+    for path in missing {
+        let created = open(path, OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+        let rights = Mode::from_raw_mode(fstat(&created)?.st_mode);
+        // Some file systems have fixed modes.
+        let _ = fchmod(&created, rights | Mode::XGRP | Mode::XOTH);
+    }
+    Ok(())
 }
 
 /// Returns the permissions of a file.

@@ -164,9 +164,12 @@ fn place_of<'p>(dev: &OwnedFd, path: &'p str) -> io::Result<&'p str> {
         .strip_prefix("/dev/")
         .filter(|name| !name.split('/').any(|part| matches!(part, "" | "." | "..")));
     let name = name.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "not a path below /dev"))?;
+    let mode = Mode::from_raw_mode(0o755);
     for (end, _) in name.match_indices('/') {
-        match mkdirat(dev, &name[..end], Mode::from_raw_mode(0o755)) {
-            Ok(()) | Err(rustix::io::Errno::EXIST) => {}
+        match mkdirat(dev, &name[..end], mode) {
+            // Whatever our umask.
+            Ok(()) => rustix::fs::chmodat(dev, &name[..end], mode, AtFlags::empty())?,
+            Err(rustix::io::Errno::EXIST) => {}
             Err(error) => return Err(error.into()),
         }
     }

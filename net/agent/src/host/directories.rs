@@ -9,13 +9,14 @@ use crate::host::HostError;
 
 /// Makes a directory that only its owner gets into.
 pub(crate) fn make_dir(dir: &Path) -> Result<(), HostError> {
-    make(dir, 0o700)
+    let made = DirBuilder::new().recursive(true).mode(0o700).create(dir);
+    made.map_err(|source| HostError::File { path: dir.to_owned(), source })
 }
 
 /// Makes a directory above those of tasks: tasks with users of their own pass through it, and see no names in it. What
 /// is not for them has modes of its own. A directory that exists keeps its mode.
 pub(crate) fn make_passable_dir(dir: &Path) -> Result<(), HostError> {
-    make(dir, 0o711)
+    os::fs::create_passable_dir(dir).map_err(|source| HostError::File { path: dir.to_owned(), source })
 }
 
 /// Makes the directory of a development agent. Its name can be guessed, so one that another user has put there is refused.
@@ -25,11 +26,6 @@ pub(crate) fn make_temporary_dir(dir: &Path) -> Result<(), HostError> {
         return Ok(());
     }
     Err(HostError::File { path: dir.to_owned(), source: io::Error::other("it belongs to another user") })
-}
-
-fn make(dir: &Path, mode: u32) -> Result<(), HostError> {
-    let made = DirBuilder::new().recursive(true).mode(mode).create(dir);
-    made.map_err(|source| HostError::File { path: dir.to_owned(), source })
 }
 
 #[cfg(test)]
