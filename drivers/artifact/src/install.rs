@@ -184,6 +184,7 @@ impl Mover<'_> {
             remove_if_present(to, name)?;
             return Err(error);
         }
+        copy.set_modified(file.metadata()?.modified()?)?;
         own(&copy, self.owner, mode)
     }
 

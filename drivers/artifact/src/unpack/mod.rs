@@ -37,7 +37,7 @@ pub(crate) fn unpack(
         ))),
         Packing::One(coding) => {
             let mut tree = Tree::create(to, limits)?;
-            tree.file(Path::new(name), 0o644, &mut decoder::open(coding, read)?)
+            tree.file(Path::new(name), 0o644, &mut decoder::open(coding, read)?).map(drop)
         }
         Packing::Tar(coding) => {
             let mut tree = Tree::create(to, limits)?;

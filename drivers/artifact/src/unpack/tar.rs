@@ -1,7 +1,9 @@
 //! tar archives: files, directories, links; nothing else.
 
+use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 use tar::{Archive, EntryType};
 
@@ -16,6 +18,7 @@ pub(super) fn unpack(from: impl Read, tree: &mut Tree) -> Result<(), FetchError>
         let mut entry = entry.map_err(damaged())?;
         let path = entry.path().map_err(damaged())?.into_owned();
         let mode = entry.header().mode().unwrap_or(0o644);
+        let seconds = entry.header().mtime().unwrap_or(0);
         let kind = entry.header().entry_type();
         if path.components().all(|part| !matches!(part, std::path::Component::Normal(_))) && kind.is_dir() {
             // The directory itself.
@@ -24,16 +27,24 @@ pub(super) fn unpack(from: impl Read, tree: &mut Tree) -> Result<(), FetchError>
         let target = entry.link_name().map_err(damaged())?.unwrap_or_default().into_owned();
         match kind {
             EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
-                tree.file(&path, mode, &mut entry)?;
+                set_modified(&tree.file(&path, mode, &mut entry)?, seconds);
             }
             EntryType::Directory => tree.dir(&path, mode)?,
             EntryType::Symlink => tree.link(&path, &target)?,
-            EntryType::Link => tree.copy(&path, &target, mode)?,
+            EntryType::Link => set_modified(&tree.copy(&path, &target, mode)?, seconds),
             EntryType::XGlobalHeader | EntryType::XHeader => {}
             _ => return Err(forbidden(&path)),
         }
     }
     Ok(())
+}
+
+/// Gives a file the time of its entry. Zero means that there is none.
+fn set_modified(file: &File, seconds: u64) {
+    if let Some(time) = UNIX_EPOCH.checked_add(Duration::from_secs(seconds)).filter(|_| seconds > 0) {
+        // A time that the file system cannot store is no reason to fail a task.
+        let _ = file.set_modified(time);
+    }
 }
 
 fn forbidden(path: &Path) -> FetchError {

@@ -1,5 +1,6 @@
 //! A directory that an archive is unpacked into.
 
+use std::fs::File;
 use std::io::{self, Read, Write};
 use std::os::fd::AsFd;
 use std::path::{Component, Path, PathBuf};
@@ -42,7 +43,7 @@ impl Tree {
     }
 
     /// Writes a file; of its mode only the permissions count.
-    pub(crate) fn file(&mut self, path: &Path, mode: u32, from: &mut dyn Read) -> Result<(), FetchError> {
+    pub(crate) fn file(&mut self, path: &Path, mode: u32, from: &mut dyn Read) -> Result<File, FetchError> {
         let path = self.entry(path)?;
         self.make_parent(&path)?;
         let mut file = self.root.create_file(&path, 0o600).map_err(failed(&path))?;
@@ -51,7 +52,8 @@ impl Tree {
         io::copy(&mut counted, &mut file)
             .and_then(|_| file.flush())
             .and_then(|()| Ok(fchmod(&file, permissions(mode & 0o777))?))
-            .map_err(FetchError::io("cannot unpack a file"))
+            .map_err(FetchError::io("cannot unpack a file"))?;
+        Ok(file)
     }
 
     /// Makes a symbolic link. Whoever takes the tree over checks where it leads.
@@ -66,7 +68,7 @@ impl Tree {
     }
 
     /// A hard link: the file again.
-    pub(super) fn copy(&mut self, path: &Path, of: &Path, mode: u32) -> Result<(), FetchError> {
+    pub(super) fn copy(&mut self, path: &Path, of: &Path, mode: u32) -> Result<File, FetchError> {
         let of = inner(of)?;
         let mut file = self.root.open_file(&of, Links::Refused).map_err(failed(&of))?;
         self.file(path, mode, &mut file)

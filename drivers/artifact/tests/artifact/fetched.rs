@@ -27,6 +27,8 @@ pub(crate) const AS_ROOT: &[(&str, fn())] = &[
 
 pub(crate) const WITH_GIT: &[(&str, fn())] = &[("a_repository_is_cloned_at_its_ref", git)];
 
+const MODIFIED: u32 = 1_600_000_000;
+
 /// An archive of `a` and `dir/b`, which says where it comes from.
 pub(crate) fn tar(text: &str) -> Vec<u8> {
     let mut builder = tar::Builder::new(Vec::new());
@@ -34,6 +36,7 @@ pub(crate) fn tar(text: &str) -> Vec<u8> {
         let mut header = tar::Header::new_gnu();
         header.set_size(text.len() as u64);
         header.set_mode(mode);
+        header.set_mtime(MODIFIED.into());
         builder.append_data(&mut header, path, text.as_bytes()).expect("entry");
     }
     let mut link = tar::Header::new_gnu();
@@ -244,6 +247,7 @@ fn owners() {
     };
     assert_eq!(found("local/a"), (us, 0o755), "no setuid bit");
     assert_eq!(found("local/dir/b"), (us, 0o600));
+    assert_eq!(host.local().join("a").metadata().expect("file").mtime(), i64::from(MODIFIED));
     // Again, over what is there.
     get();
     assert!(tree(&host.local()).starts_with("a=t"));
@@ -274,8 +278,10 @@ fn into_secrets() {
         |path: &str| host.fetch_as(&format!("http://{}/{path}", site.address), Mode::Any, "web/secrets", &[]);
     let errors = ["x.tar", "x.tar", "large"].map(fetch);
     let files = tree(&secrets);
+    let copied = secrets.join("a").metadata();
     sandbox::secrets::remove(&secrets).expect("unmounted");
 
+    assert_eq!(copied.expect("file").mtime(), i64::from(MODIFIED));
     assert_eq!(errors, ["", "", "again: cannot place large"]);
     assert_eq!(files, "a=t dir/b=t dir/hard=t dir/soft -> ../a");
 }
