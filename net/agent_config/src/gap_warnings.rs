@@ -25,6 +25,14 @@ impl AgentConfig {
                 "client.servers: exec= has no effect here; move it to server_join.retry_join".to_owned(),
             );
         }
+        for target in self.client.chroot_env.values() {
+            if let Some(own) =
+                ["/dev", "/proc", "/sys"].iter().find(|own| Path::new("/").join(target).starts_with(own))
+            {
+                warnings
+                    .push(format!("client.chroot_env: {target:?} has no effect: tasks have their own {own}"));
+            }
+        }
         if self.consul.is_none()
             && let Some(sign) = self.sign_of_consul()
         {
@@ -63,4 +71,18 @@ fn is_consul_port_open() -> bool {
         .iter()
         .flat_map(std::fs::read_to_string)
         .any(|table| table.lines().any(is_listener))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_that_the_sandbox_covers_draws_a_warning() {
+        for (target, expected) in [("/dev/shm", true), ("/sys", true), ("/devel", false)] {
+            let mut config = AgentConfig::default();
+            config.client.chroot_env.insert("/srv".to_owned(), target.to_owned());
+            assert_eq!(config.gap_warnings().concat().contains("chroot_env"), expected, "{target}");
+        }
+    }
 }
