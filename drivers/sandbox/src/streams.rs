@@ -50,6 +50,44 @@ impl Streams {
         unlockpt(&own)?;
         let name = ptsname(&own, Vec::new())?;
         let other = open(name.as_c_str(), OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC, Mode::empty())?;
+        Self::of_terminal(own, other, rows, columns)
+    }
+
+    /// As [`Streams::terminal`], but in the `/dev/pts` of a process, so that it has a name there.
+    ///
+    /// # Errors
+    /// When the process has ended, or has no `/dev/pts` that we may use.
+    #[cfg(not(posix))]
+    pub fn terminal_beside(pid: i32, rows: u16, columns: u16) -> io::Result<Self> {
+        use rustix::fs::{FsWord, fstatfs, openat};
+        use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer};
+
+        use crate::beneath::{Links, Root};
+
+        const DEVPTS: FsWord = 0x1cd1;
+        let dev = Root::open(Path::new(&format!("/proc/{pid}/root/dev")))?;
+        let terminals = dev.open_dir(Path::new("pts"), Links::Refused)?;
+        // A task may have changed its root to a directory of its own making.
+        if fstatfs(&terminals)?.f_type != DEVPTS {
+            return Err(io::ErrorKind::NotFound.into());
+        }
+        let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        let own = openat(&terminals, "ptmx", flags, Mode::empty())?;
+        unlockpt(&own)?;
+        let other = ioctl_tiocgptpeer(&own, OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC)?;
+        Self::of_terminal(own, other, rows, columns)
+    }
+
+    /// Makes a terminal of the host, which all processes share.
+    ///
+    /// # Errors
+    /// As [`Streams::terminal`].
+    #[cfg(posix)]
+    pub fn terminal_beside(_pid: i32, rows: u16, columns: u16) -> io::Result<Self> {
+        Self::terminal(rows, columns)
+    }
+
+    fn of_terminal(own: OwnedFd, other: OwnedFd, rows: u16, columns: u16) -> io::Result<Self> {
         tcsetwinsize(&own, Winsize { ws_row: rows, ws_col: columns, ws_xpixel: 0, ws_ypixel: 0 })?;
         Ok(Self {
             of_command: [other.try_clone()?, other.try_clone()?, other],

@@ -21,7 +21,14 @@ pub(super) async fn start(
     candidates: Vec<String>,
 ) -> Result<ExecSession, TaskError> {
     let made = match request.terminal {
-        Some(size) => Streams::terminal(size.rows, size.columns),
+        Some(size) => {
+            let (rows, columns) = (size.rows, size.columns);
+            let open = move |pid| Streams::terminal_beside(pid, rows, columns).ok();
+            let inside =
+                task.ask(move |executor| Ok(executor.task().and_then(|first| open(first.pid)))).await?;
+            // One of the host works too, though an isolated task cannot name it.
+            inside.map_or_else(|| Streams::terminal(rows, columns), Ok)
+        }
         None => Streams::pipes(),
     };
     let Streams { of_command, input, output, errors } = made.map_err(|error| task.failed(&error))?;

@@ -5,7 +5,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::Path;
 
 use builtin::Exec;
-use driver::{Driver as _, Mount, Propagation, TaskNetwork};
+use driver::{Driver as _, ExecRequest, Mount, Propagation, TaskNetwork, TerminalSize};
 
 use crate::exec_fixture::ExecHost;
 use crate::fixture::output_of;
@@ -16,6 +16,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("exec_root_exposes_nothing_private_beside_a_file_of_the_job", private),
     ("exec_root_has_volumes_below_host_directories_and_other_volumes", volumes),
     ("exec_root_has_the_resolvers_of_its_group_and_the_hosts_of_its_node", names),
+    ("exec_root_has_the_terminal_of_a_command", terminal),
 ];
 
 fn write(dir: &Path, files: &[&str], text: &str) {
@@ -109,4 +110,19 @@ fn names() {
     task.network = Some(TaskNetwork { hosts: file.clone(), resolv_conf: file, ..TaskNetwork::default() });
 
     assert_eq!(on_runtime(output_of(&driver_with_etc(&host, &etc), task)), "host\ngroup\n");
+}
+
+fn terminal() {
+    let host = ExecHost::new();
+    let (driver, task) = (host.driver(), host.shell("exec sleep 60"));
+    let command = ["sh", "-c", "test \"$(tty)\" = /dev/pts/0"].map(str::to_owned).to_vec();
+    let request = ExecRequest { command, terminal: Some(TerminalSize { rows: 24, columns: 80 }) };
+
+    on_runtime(async {
+        driver.start(task.clone()).await.expect("start");
+        let session = driver.exec(&task.id, request).await.expect("command");
+        let exit = session.exit.await;
+        driver.destroy(&task.id).await.expect("destroy");
+        assert_eq!(exit.expect("exit").exit_code, 0);
+    });
 }
