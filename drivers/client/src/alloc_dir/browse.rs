@@ -46,11 +46,17 @@ pub(crate) fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>>
     Ok(names.into_iter().filter_map(entry).collect())
 }
 
-/// Describes a file or a directory.
+/// Describes a file or a directory. A link stands for its target, unless that is missing or out of bounds.
 pub(crate) fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
     let path = public(path)?;
-    let parent = Root::open(&paths.root).and_then(|root| resolve(paths, &root, parent_of(&path)));
-    parent.and_then(|_| look(paths, &path)).map_err(|error| explained("stat", paths, &path, error))
+    let explained = |error| explained("stat", paths, &path, error);
+    let root = Root::open(&paths.root).map_err(explained)?;
+    let entry =
+        resolve(paths, &root, parent_of(&path)).and_then(|_| look(paths, &path)).map_err(explained)?;
+    match resolve(paths, &root, &path).and_then(|target| look(paths, &target)) {
+        Ok(target) => Ok(FileEntry { name: entry.name, ..target }),
+        Err(_) => Ok(entry),
+    }
 }
 
 fn look(paths: &AllocPaths, path: &Path) -> io::Result<FileEntry> {
@@ -206,6 +212,7 @@ mod tests {
             assert_eq!(error.expect("refusal").to_string(), "secrets of a task cannot be read");
         }
         assert!(open(&paths, "web/index").is_ok());
+        assert!(stat(&paths, "web/file").expect("link").mode.starts_with('L'));
     }
 
     #[test]
@@ -234,5 +241,19 @@ mod tests {
             assert!(open(&paths, bad).is_err(), "{bad}");
         }
         assert!(list(&paths, "web/secrets").is_err() && list(&paths, "alloc/../..").is_err());
+    }
+
+    #[test]
+    fn a_link_to_a_directory_is_described_as_one() {
+        let dir = tempfile::tempdir().expect("directory");
+        let paths = AllocPaths::new(dir.path(), model::AllocId(1));
+        fs::create_dir_all(paths.root.join("web/v1")).expect("directory");
+        for (target, link, is_dir) in
+            [("v1", "current", true), ("v2", "next", false), ("../..", "out", false)]
+        {
+            symlink(target, paths.root.join("web").join(link)).expect("link");
+            let entry = stat(&paths, &format!("web/{link}")).expect("stat");
+            assert_eq!((entry.name.as_str(), entry.is_dir), (link, is_dir));
+        }
     }
 }
