@@ -148,3 +148,23 @@ fn root_keys_are_listed_and_rotated_as_recorded() {
     let ran = run(&["operator", "gossip", "keyring", "generate"]);
     assert_eq!((ran.code, ran.out.trim().len()), (0, printed("gossip-generate").len()));
 }
+
+#[test]
+fn a_final_slash_is_dropped_unless_a_variable_is_stored_with_it() {
+    let variable = printed("var-put");
+    for (status, path) in [(404, "a/b"), (200, "a/b/")] {
+        let [get, put, delete] = ["GET", "PUT", "DELETE"].map(|method| format!("{method} /v1/var/{path}"));
+        for (command, items) in [("get", &[][..]), ("put", &["x=1"][..]), ("purge", &[][..])] {
+            let agent = Agent::start(&[
+                ("GET /v1/var/a/b/", status, &variable),
+                (&get, 200, &variable),
+                (&put, 200, &variable),
+                (&delete, 204, ""),
+            ]);
+            let ran = run(&[&["var", command, "-address", &agent.address, "a/b/"][..], items].concat());
+            assert_eq!(ran.code, 0, "{command} {path}: {}", ran.err);
+        }
+    }
+    let agent = Agent::start(&[]);
+    assert!(run(&["var", "put", "-address", &agent.address, "a//b", "x=1"]).err.contains("two slashes"));
+}

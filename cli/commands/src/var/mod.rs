@@ -8,6 +8,7 @@ mod lease;
 mod list;
 mod lock;
 mod output;
+mod path;
 mod purge;
 mod put;
 

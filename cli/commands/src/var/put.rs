@@ -1,6 +1,6 @@
 //! `var put`.
 
-use frontend::{CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
 
 use super::conflict;
@@ -54,11 +54,18 @@ impl PutArgs {
         let form = output::choose_form(context.ui, self.out, Form::None, Form::Json)?;
         output::check_template(form == Form::GoTemplate, self.template.as_deref())?;
         let input = Input::read(context, &self.target, &self.items, self.input.as_deref())?;
+        if input.path.trim_start_matches('/').contains("//") {
+            return Err(CommandError::invalid(format!(
+                "Error: the path {:?} has two slashes in a row",
+                input.path
+            )));
+        }
         let client = context.client(&self.global)?.scoped(None, input.namespace.as_deref());
+        let path = super::path::resolve(&client, &input.path).await;
         let index = self.check_index.or(input.modify_index).unwrap_or(0);
-        let variable = json!({ "Path": input.path, "Items": input.items });
+        let variable = json!({ "Path": path, "Items": input.items });
         let check = (!self.force).then_some(index);
-        let asked = client.variables().put(&input.path, variable, check).await;
+        let asked = client.variables().put(path, variable, check).await;
         let variable = asked
             .map_err(|error| conflict::failure(&error, "creating variable", index, context.clock))?
             .value;
