@@ -2,6 +2,7 @@
 
 use agent::{AgentReport, Reload, StopSignal, log, run_agent};
 use frontend::{CommandError, CommandResult, Context, Exit};
+use telemetry::log::{Level, Line};
 
 use super::AgentArgs;
 use crate::local::runtime;
@@ -20,13 +21,15 @@ impl AgentArgs {
                 .map_err(CommandError::caused_by)?;
             return Ok(Exit::OK);
         }
+        let is_json = config.log_json;
+        let shown = |level, text: String| if is_json { json_lines(level, &text) } else { text };
         for note in config.notes.iter().cloned().chain(config.gap_warnings()).chain(args.notes()) {
-            context.ui.warn(&note);
+            context.ui.warn(&shown(Level::Warn, note));
         }
         let reload = Reload::new(move || args.configuration());
         let leave = (config.leave_on_interrupt, config.leave_on_terminate);
         let runtime = runtime::many_threads()?;
-        let started = |report: &AgentReport| context.ui.print(&describe(report));
+        let started = |report: &AgentReport| context.ui.print(&shown(Level::Info, describe(report)));
         let signal =
             runtime.block_on(run_agent(config, reload, &started)).map_err(CommandError::caused_by)?;
         if let Some(dir) = dev_dir {
@@ -39,6 +42,12 @@ impl AgentArgs {
         };
         Ok(if left { Exit::OK } else { Exit::FAILED })
     }
+}
+
+/// Returns a text for the console in the form of the JSON log.
+fn json_lines(level: Level, text: &str) -> String {
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    lines.map(|line| Line::now(level, "agent", line.to_owned()).json(false)).collect::<Vec<_>>().join("\n")
 }
 
 fn describe(report: &AgentReport) -> String {
@@ -64,4 +73,17 @@ fn describe(report: &AgentReport) -> String {
         );
     }
     lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_line_of_a_banner_becomes_an_object() {
+        let message =
+            |line: &str| serde_json::from_str::<serde_json::Value>(line).expect("JSON")["@message"].clone();
+        let messages: Vec<_> = json_lines(Level::Info, "started\n\n  Name a").lines().map(message).collect();
+        assert_eq!(messages, ["started", "Name a"]);
+    }
 }

@@ -39,6 +39,12 @@ impl Line {
         line
     }
 
+    /// A line for the caller to print, whatever the log's level.
+    #[must_use]
+    pub fn now(level: Level, target: &'static str, message: String) -> Self {
+        Self { time: SystemTime::now().into(), level, target, place: None, message, fields: Vec::new() }
+    }
+
     /// A line of the log's own.
     pub(super) fn own(message: String) -> Self {
         let time = Timestamp(0);
