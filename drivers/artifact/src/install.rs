@@ -12,8 +12,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, fchmod, fchown, mkdirat, openat, readlinkat, renameat,
-    statat, symlinkat, unlinkat,
+    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, fchmod, fchown, fstat, mkdirat, openat, readlinkat,
+    renameat, statat, symlinkat, unlinkat,
 };
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root, mode_of, permissions};
@@ -144,13 +144,20 @@ impl Mover<'_> {
     fn place(&self, from: &Root, to: &Root, name: &OsStr) -> io::Result<Option<(Root, Root)>> {
         let (kind, mode) = kind(from, name)?;
         if kind == FileType::Directory {
-            match mkdirat(to, name, Mode::from_raw_mode(0o700)) {
-                Ok(()) | Err(Errno::EXIST) => {}
+            let is_new = match mkdirat(to, name, Mode::from_raw_mode(0o700)) {
+                Ok(()) => true,
+                Err(Errno::EXIST) => false,
                 Err(error) => return Err(error.into()),
-            }
+            };
             let from = from.open_dir(Path::new(name), Links::Refused)?;
             let to = to.open_dir(Path::new(name), Links::Refused)?;
-            own(&to, self.owner, mode)?;
+            // A private directory, such as `secrets`, is neither opened nor taken from its user.
+            let found = fstat(&to)?;
+            if is_new || mode_of(&found) & 0o055 != 0 {
+                own(&to, self.owner, mode)?;
+            } else if found.st_uid == rustix::process::getuid().as_raw() {
+                own(&to, self.owner, 0o700)?;
+            }
             return Ok(Some((from, to)));
         }
 

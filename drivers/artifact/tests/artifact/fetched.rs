@@ -1,7 +1,7 @@
 //! Successful fetches and their results.
 
 use std::io::Write;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::process::Command;
 
 use artifact::{Artifact, Mode, Owner};
@@ -249,7 +249,9 @@ fn owners() {
     assert_eq!(found("local/dir/b"), (us, 0o600));
     assert_eq!(host.local().join("a").metadata().expect("file").mtime(), i64::from(MODIFIED));
     // Again, over what is there.
+    std::fs::set_permissions(host.local().join("dir"), PermissionsExt::from_mode(0o700)).expect("mode");
     get();
+    assert_eq!(found("local/dir"), (us, 0o700), "stays private");
     assert!(tree(&host.local()).starts_with("a=t"));
 }
 
