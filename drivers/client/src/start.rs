@@ -235,8 +235,9 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
 }
 
 fn open(config: &Config) -> Result<Opened, StartError> {
-    make_dir(&config.state_dir, 0o700)?;
-    make_dir(&config.alloc_dir, 0o711)?;
+    make_private_dir(&config.state_dir)?;
+    os::fs::create_passable_dir(&config.alloc_dir)
+        .map_err(|source| StartError::Directory { path: config.alloc_dir.clone(), source })?;
     let lock = DirLock::acquire(&config.state_dir, "lock")?;
     if config.sweep_on_start {
         for left in sweep_leftovers(&Roots::of(config)) {
@@ -250,7 +251,7 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     Ok(Opened { lock: Some(lock), identity, db, rebooted })
 }
 
-fn make_dir(path: &Path, mode: u32) -> Result<(), StartError> {
-    let made = std::fs::DirBuilder::new().recursive(true).mode(mode).create(path);
+fn make_private_dir(path: &Path) -> Result<(), StartError> {
+    let made = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
     made.map_err(|source| StartError::Directory { path: path.to_path_buf(), source })
 }
