@@ -117,19 +117,6 @@ impl JobSource {
         supplied.simple.contains_key(name) || supplied.complex.contains_key(name)
     }
 
-    /// Keeps a kept service from starting before its file's turn. With a new version, batch work would repeat its finished parts.
-    pub(super) async fn hold(&self, client: &Client, context: &Context<'_>) {
-        if let Some(Ok(file)) = &self.unsubmitted
-            && self.persists
-            && !self.awaits_build
-            && !self.outline.job_type.ends_with("batch")
-            && let Err(error) = resume::hold(&job_of(file, client)).await
-            && error.status() != Some(404)
-        {
-            context.ui.error(&CommandError::request("delaying job", &error));
-        }
-    }
-
     /// Registers the job. If the file held another job before, that one is stopped, unless it is among the jobs of the
     /// `others`. `built` are the tasks that have a build.
     pub(super) async fn submit(
@@ -141,7 +128,8 @@ impl JobSource {
         context: &Context<'_>,
     ) -> Result<(), CommandError> {
         let failed = |error| CommandError::request("submitting job", &error);
-        let job = job_of(&file, client);
+        let job =
+            JobHandle { client: file.scope(client), id: file.text("ID").unwrap_or_default().to_owned() };
 
         // What a kept cluster runs already is older than the build.
         if self.registered.is_none()
@@ -188,10 +176,6 @@ impl JobSource {
         }
         Ok(())
     }
-}
-
-fn job_of(file: &JobFile, client: &Client) -> JobHandle {
-    JobHandle { client: file.scope(client), id: file.text("ID").unwrap_or_default().to_owned() }
 }
 
 /// Reports crashes and downloads from its creation on, so that each edit of the code gets reports of its own.

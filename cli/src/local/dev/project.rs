@@ -185,13 +185,6 @@ impl<'a> Project<'a> {
         }
     }
 
-    /// Keeps the jobs of files whose turn has not come from resuming by themselves.
-    pub(super) async fn hold_later_jobs(&self, client: &Client) {
-        for source in &self.sources {
-            source.hold(client, self.context).await;
-        }
-    }
-
     /// Checks that each `-watch-path` and `-build` has an effect.
     fn check_targets(&self) -> Result<(), CommandError> {
         for rule in &self.rules {

@@ -103,7 +103,6 @@ impl Session<'_> {
         let client = self.client_for_jobs().await?;
         project.build_all().await?;
         project.submit_due(&client).await;
-        project.hold_later_jobs(&client).await;
         resume_scheduling();
 
         let deadline = Instant::now() + DETACH_TIMEOUT;
