@@ -258,7 +258,8 @@ pub(crate) fn repeats_failed_and_finished_work() {
     let db = job("db", update, r#". ${abspath("db.sh")}"#);
     let batch = "type = \"batch\"\ndepends_on { job = \"db\" }";
     dir.write("db.hcl", &db);
-    dir.write("seed.hcl", &job("seed", batch, r#". ${abspath("seed.sh")}"#));
+    let seed = job("seed", batch, r#". ${abspath("seed.sh")}"#);
+    dir.write("seed.hcl", &seed);
     dir.write("db.sh", "exit 1");
     dir.write("seed.sh", "");
 
@@ -268,7 +269,9 @@ pub(crate) fn repeats_failed_and_finished_work() {
     let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
     process.await_line("Job \"seed\" has failed", SETTLE);
     for (file, text, expected) in [
-        ("db.sh", "exec sleep 900", "Job \"seed\" is complete"),
+        ("db.sh", "exec sleep 900", "stays failed until you change the job"),
+        ("db.hcl", &db.replace("update {", "meta { attempt = 2 }\nupdate {"), "Job \"db\" is healthy"),
+        ("seed.hcl", &seed, "Job \"seed\" is complete"),
         ("seed.sh", "echo once more", "| once more"),
         ("seed.hcl", &db, "another file also declares"),
         ("seed.hcl", &db.replace("\"db\"", "\"copy\""), "Service \"copy\" is healthy"),

@@ -100,17 +100,6 @@ impl JobSource {
             .any(|list| !list.is_empty())
     }
 
-    /// Has failed batch work with dependencies submitted again, so that groups which gave up on them wait anew.
-    pub(super) fn retry_dependencies(&mut self, args: &DevArgs, context: &Context<'_>) {
-        let has_failed = self.status.as_ref().is_some_and(|status| status.state == JobState::Failed);
-        if has_failed && self.outline.job_type.ends_with("batch") && self.unsubmitted.is_none() {
-            self.load(args, context);
-            if !self.has_dependencies() {
-                self.unsubmitted = None;
-            }
-        }
-    }
-
     /// Tells whether the job that is about to be submitted took a variable from the flags.
     pub(super) fn takes_variable(&self, name: &str) -> bool {
         let Some(Ok(JobFile { supplied, .. })) = &self.unsubmitted else { return false };
@@ -170,7 +159,7 @@ impl JobSource {
             previous.client.jobs().stop(&previous.id, StopQuery::default()).await.map_err(failed)?;
         }
         if !self.outline.job_type.ends_with("batch") {
-            retry_failed(&job).await.map_err(failed)?;
+            retry_failed(&job, context.ui).await.map_err(failed)?;
         } else if self.persists {
             resume::keep_result(&job).await.map_err(failed)?;
         }

@@ -308,7 +308,6 @@ impl<'a> Project<'a> {
     }
 
     async fn report_progress(&mut self) {
-        let mut has_progressed = false;
         for source in &mut self.sources {
             let Some(job) = &source.registered else { continue };
             match JobStatus::read(job).await {
@@ -318,8 +317,6 @@ impl<'a> Project<'a> {
                         self.context.ui.warn(&news.to_string());
                     }
                     self.output.job_changes(source.status.as_ref(), &status);
-                    has_progressed |= matches!(status.state, JobState::Healthy | JobState::Complete)
-                        && source.status.as_ref().is_some_and(|before| before.state != status.state);
                     source.status = Some(status);
                 }
                 // The job was purged.
@@ -328,11 +325,6 @@ impl<'a> Project<'a> {
                 }
                 // An injected fault, which the agents log themselves.
                 Err(_) => {}
-            }
-        }
-        if has_progressed && self.args.watches() {
-            for source in &mut self.sources {
-                source.retry_dependencies(self.args, self.context);
             }
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use api::view::{AllocStub, JobView};
-use api::{ApiError, JobQuery, Query, RegisterRequest, StopQuery};
+use api::{ApiError, JobQuery, Query, StopQuery};
 use frontend::{CommandError, Ui};
 
 use super::job_status::{JobHandle, is_live};
@@ -75,7 +75,7 @@ pub(super) async fn restart(job: &JobHandle, tasks: &Tasks, ui: &Ui) -> Result<(
             job.id
         ));
     }
-    outcome.and(retry_failed(job).await)
+    outcome.and(retry_failed(job, ui).await)
 }
 
 /// Restarts tasks in place. Those that have crashed start at once, since the edit may be the fix.
@@ -88,26 +88,19 @@ pub(super) async fn restart_live(job: &JobHandle, tasks: &Tasks) -> Result<(), A
     outcome
 }
 
-/// Deploys the current version again if its deployment has failed, since that verdict is final.
-async fn redeploy_failed(job: &JobHandle) -> Result<(), ApiError> {
+/// Replaces failed allocations without their reschedule delay. Warns of a failed deployment, which is final for its version.
+pub(super) async fn retry_failed(job: &JobHandle, ui: &Ui) -> Result<(), ApiError> {
     let jobs = job.client.jobs();
-    let deployment = jobs.latest_deployment(&job.id).await?.value;
-    let Some(failed) = deployment.filter(|deployment| deployment.status == "failed") else { return Ok(()) };
-    let mut current = jobs.info(&job.id, Query::default()).await?;
-    if current.value.version != failed.job_version {
-        return Ok(());
+    if let Some(deployment) = jobs.latest_deployment(&job.id).await?.value
+        && deployment.status == "failed"
+        && deployment.job_version == jobs.info(&job.id, Query::default()).await?.value.version
+    {
+        ui.warn(&format!(
+            "Warning: the deployment of job {:?} stays failed until you change the job or restart dev",
+            job.id
+        ));
     }
 
-    // A new version takes a change. Unlike a stop, this one leaves allocations their ports and data.
-    let priority = if current.value.priority > 1 { current.value.priority - 1 } else { 2 };
-    current.raw["Priority"] = priority.into();
-    jobs.register(&RegisterRequest { job: current.raw, ..RegisterRequest::default() }).await?;
-    jobs.revert(&job.id, failed.job_version).await.map(drop)
-}
-
-/// Repeats a failed deployment, and replaces failed allocations without their reschedule delay.
-pub(super) async fn retry_failed(job: &JobHandle) -> Result<(), ApiError> {
-    redeploy_failed(job).await?;
     let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;
     if allocs.iter().any(|alloc| alloc.desired_status == "run" && alloc.client_status == "failed") {
         job.client.jobs().evaluate(&job.id, true).await?;
