@@ -49,6 +49,22 @@ call = socket.create_connection(("10.77.0.1", 8080), 5)
 print(call.recv(99).decode() + listener.accept()[0].recv(99).decode())
 "#;
 
+/// Uses a translated connection after all rules were flushed.
+const ACROSS_A_FLUSH: &str = r#"
+import socket, subprocess
+def nft(command): subprocess.run(["nft", command], check=True)
+nft("add table ip t; add chain ip t c { type nat hook output priority -100; }; add rule ip t c tcp dport 81 dnat to 127.0.0.1:82")
+socket.setdefaulttimeout(5)
+listener = socket.create_server(("127.0.0.1", 82))
+call = socket.create_connection(("127.0.0.1", 81))
+called = listener.accept()[0]
+saved = subprocess.check_output("iptables-save")
+nft("flush ruleset")
+call.sendall(b"x")
+assert called.recv(1) == b"x"
+subprocess.run("iptables-restore", input=saved, check=True)
+"#;
+
 /// Other hosts reach a task and are reached by it; it sees their own address.
 pub(crate) fn others_are_reached_and_seen() {
     let (dir, mut wires) = (WorkDir::new("bridges"), Wires::new());
@@ -84,8 +100,15 @@ plugin "raw_exec" {{ config {{ enabled = true }} }}
     let said = eventually(SETTLE, || Some(call().stdout).filter(|said| !said.is_empty()));
     assert_eq!(said, "10.77.0.2 called back\n");
 
+    // Stopped, so that no repair hides the gap.
+    agent.signal("STOP");
+    let flushed = wires.run("node", Path::new("python3"), &["-c", ACROSS_A_FLUSH], &[]);
+    agent.signal("CONT");
+    flushed.expect(0);
+
     run(&["job", "stop", "-purge", "web"]).expect(0);
     eventually(SETTLE, || (!sh("iptables -S").contains("nomad")).then_some(()));
+    assert!(!sh("iptables-legacy -w -t nat -S").contains("nomad"));
     agent.signal("TERM");
     agent.wait(SETTLE);
 }

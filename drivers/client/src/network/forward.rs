@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::tools;
+use super::{nat_hooks, tools};
 use crate::NetworkSettings;
 
 const FORWARD: &str = "FORWARD";
@@ -26,6 +26,7 @@ const MAX_CHAINS: usize = 64;
 /// Has the host's firewall let packets from and to the bridge pass; what does so already stays as it is. Returns what
 /// only an operator can change, as text, also for the bridges of container engines. Blocks, for milliseconds with most firewalls.
 pub(super) fn open(settings: &NetworkSettings, resolves: bool, engine_bridges: &[&str]) -> Vec<String> {
+    nat_hooks::hold(settings);
     let mut obstacles = Vec::new();
     if resolves {
         obstacles.extend(open_resolver(settings).err().map(|error| error.to_string()));
@@ -58,6 +59,7 @@ pub(super) fn open(settings: &NetworkSettings, resolves: bool, engine_bridges: &
 
 /// Takes the exceptions back. Returns what could not be removed. Blocks, for milliseconds with most firewalls.
 pub(super) fn close(settings: &NetworkSettings) -> io::Result<()> {
+    nat_hooks::release(settings);
     let mut results = vec![close_resolver(settings)];
     for (program, chains) in iptables(settings) {
         for chain in &chains {

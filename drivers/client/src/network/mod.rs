@@ -21,6 +21,7 @@ mod forward;
 mod guard;
 mod ipam;
 mod make;
+mod nat_hooks;
 mod plan;
 mod repair;
 mod repair_files;
