@@ -54,12 +54,13 @@ impl Phase {
 
     /// The place in the stop order: lower stops first. Poststop tasks are never stopped by the end of others.
     #[must_use]
-    pub const fn stop_rank(self, leader: bool) -> u8 {
+    pub const fn stop_rank(self, leader: bool, is_mesh_sidecar: bool) -> u8 {
         match self {
             Self::Main if leader => 0,
             Self::Main | Self::Prestart | Self::Poststart => 1,
+            Self::PrestartSidecar if is_mesh_sidecar => 3,
             Self::PrestartSidecar | Self::PoststartSidecar => 2,
-            Self::Poststop => 3,
+            Self::Poststop => 4,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Stopping of tasks: the reasons, the order, and the shutdown delay of the group.
 //!
 //! ```text
-//!  a cause appears ▶ services are withdrawn ▶ shutdown_delay of the group ▶ leader ▶ main ▶ sidecars ▶ poststop runs
+//!  a cause appears ▶ services are withdrawn ▶ shutdown_delay of the group ▶ leader ▶ main ▶ sidecars ▶ mesh sidecars ▶ poststop runs
 //! ```
 //! Only tasks that run are worth the delay; the others are stopped at once. A hurried stop leaves it out.
 
@@ -32,7 +32,7 @@ impl AllocMachine {
             return;
         };
         let holds = self.holds(now);
-        let last = if self.forgotten { 3 } else { 2 };
+        let last = if self.forgotten { 4 } else { 3 };
         for rank in 0..=last {
             let alive: Vec<Name> = self
                 .tasks
@@ -99,7 +99,7 @@ pub(super) fn stop(cause: StopCause, no_shutdown_delay: bool) -> task::Event {
 }
 
 pub(super) fn rank_of(task: &TaskMachine) -> u8 {
-    task.rules().phase.stop_rank(task.rules().leader)
+    task.rules().phase.stop_rank(task.rules().leader, task.rules().is_mesh_sidecar())
 }
 
 /// Poststop tasks are to run: nothing waits for them.

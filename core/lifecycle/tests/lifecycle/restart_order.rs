@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use expect_test::expect;
 use lifecycle::offer::CheckRestartRules;
-use model::{Job, Name, Nanos};
+use model::{Job, Name, Nanos, Task};
 
 use crate::offers::{offer, up};
 use crate::script::{check_taken_over, hook, steps_after, task, with_tasks};
@@ -71,4 +71,27 @@ fn the_next_agent_keeps_the_order() {
                 report running (Tasks are running) init=dead side=running web=pending
         "]],
     );
+}
+
+#[test]
+fn a_mesh_sidecar_outlasts_other_sidecars() {
+    let proxy = Task {
+        driver: "builtin".into(),
+        kind: "connect-proxy:web".into(),
+        ..hook("proxy", "prestart", true)
+    };
+    let job = with_tasks(testkit::job("web"), vec![proxy, hook("side", "prestart", true), task("web")]);
+    let running = "0s prepared
+        0s proxy prepared
+        0s proxy started
+        0s side prepared
+        0s side started
+        0s web prepared
+        0s web started";
+
+    for cause in ["stop", "restart all", "shutdown"] {
+        let script = format!("20s {cause}\n22s web exit 0\n24s side exit 0");
+        let steps = steps_after(&job, Vec::new(), running, &script);
+        assert!(steps.ends_with("24s proxy: stop by SIGINT within 5s"), "{cause}: {steps}");
+    }
 }
