@@ -48,6 +48,10 @@ impl Balancer {
         Some(Lease { _connection: Arc::clone(&load.connections), address })
     }
 
+    pub(crate) fn is_suspect(&self, address: &Name) -> bool {
+        self.0.lock().get(address).is_some_and(Load::is_suspect)
+    }
+
     pub(crate) fn note_failure(&self, address: &Name) {
         self.0.lock().entry(Name::clone(address)).or_default().failed_at = Some(Instant::now());
     }

@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use crate::balance::Lease;
 use crate::config::{LinkedService, LinkedTls};
 use crate::link::{Link, Peer};
-use crate::outbound::{DialError, HANDSHAKE_TIMEOUT, search};
+use crate::outbound::{DialError, search, tls_timeout};
 use crate::proxy::Proxy;
 use crate::socket::{ReadAhead, Socket};
 
@@ -62,7 +62,8 @@ async fn connect_to(
     let config = proxy.egress.config(&proxy.alloc_dir, &linked.destination.service.name, settings)?;
     let endpoint = Endpoint::Tcp(address.to_string());
     let handshake = config.secure(&endpoint, ReadAhead::new(stream));
-    Ok(Box::new(timeout(HANDSHAKE_TIMEOUT, handshake).await.map_err(io::Error::from)??))
+    let limit = tls_timeout(proxy, &linked.destination, &address);
+    Ok(Box::new(timeout(limit, handshake).await.map_err(io::Error::from)??))
 }
 
 fn load(alloc_dir: &Root, settings: &LinkedTls) -> io::Result<TlsClient> {

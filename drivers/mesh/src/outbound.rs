@@ -112,16 +112,33 @@ pub(crate) async fn call(
     address: Name,
 ) -> Result<MeshStream, DialError> {
     let stream = Link::connect(&address, destination.connect_timeout, Peer::Instance, &proxy.memory).await?;
-    let handshake = handshake(proxy.tls().client(&address).into(), &destination.service, stream);
+    let limit = tls_timeout(proxy, destination, &address);
+    let handshake = handshake(proxy.tls().client(&address).into(), &destination.service, stream, limit);
     timeout(HANDSHAKE_TIMEOUT, handshake).await.map_err(io::Error::from)?
 }
 
+/// Returns the time for TLS with an instance. The kernel accepts connections for a hung process too, so the connect timeout applies.
+/// The last resort gets longer, since it may only be busy.
+pub(crate) fn tls_timeout(proxy: &Proxy, destination: &Destination, address: &Name) -> Duration {
+    let routes = proxy.routes();
+    let has_alternative =
+        routes.addresses(destination).any(|other| other != address && !proxy.balancer.is_suspect(other));
+    if has_alternative { destination.connect_timeout } else { HANDSHAKE_TIMEOUT }
+}
+
+/// The greeting does not count towards `tls_limit`: it waits for the instance's own attempts to connect.
 async fn handshake(
     connector: TlsConnector,
     service: &ServiceKey,
     stream: Link,
+    tls_limit: Duration,
 ) -> Result<MeshStream, DialError> {
-    let mut stream = Box::new(connector.connect(tls::server_name(service)?, ReadAhead::new(stream)).await?);
+    let name = tls::server_name(service)?;
+    let mut stream = Box::new(
+        timeout(tls_limit, connector.connect(name, ReadAhead::new(stream)))
+            .await
+            .map_err(io::Error::from)??,
+    );
 
     let connection = stream.get_ref().1;
     let peer = tls::peer_service(connection)?;

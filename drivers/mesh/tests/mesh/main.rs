@@ -35,6 +35,7 @@ const TESTS: &[Test] = &[
     ("visitors_share_connections_to_the_instances_that_work", gateways::shared_connections),
     ("a_gateway_ignores_reloads_and_finishes_requests_at_its_stop", gateways::draining),
     ("a_half_closed_visitor_is_answered_and_one_who_left_is_forgotten", gateways::departures),
+    ("a_hung_instance_costs_only_the_connect_timeout", relaying::hung_instance),
     ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 

@@ -1,7 +1,7 @@
 //! Bytes through two sidecars.
 
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{Shutdown, TcpStream};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
@@ -130,5 +130,17 @@ pub(crate) fn many_connections() {
             exchange(&open[open.len() - 1].0, number);
         }
         open.iter().for_each(|(stream, number)| exchange(stream, number << 8));
+    }
+}
+
+pub(crate) fn hung_instance() {
+    let (pair, hung) = (Pair::to(echo_server()), TcpListener::bind("127.0.0.1:0").unwrap());
+    let endpoints = vec![endpoint("api", hung.local_addr().unwrap().port()), endpoint("api", pair.mesh_port)];
+    pair.web.directory.write_routes(&Routes { endpoints, intentions: Vec::new() }).unwrap();
+
+    // Each goes to the less busy instance, so one meets the hung one.
+    for stream in &[connect(pair.port), connect(pair.port)] {
+        stream.set_read_timeout(Some(Duration::from_secs(8))).unwrap();
+        assert!(echoes(stream));
     }
 }
