@@ -61,6 +61,12 @@ impl<S> ReadAhead<S> {
     pub(crate) const fn new(inner: S) -> Self {
         Self { inner, buffer: Vec::new(), consumed: 0, is_pouring: false }
     }
+
+    /// Continues a stream of which `buffer` has been read already.
+    pub(crate) fn resume(mut buffer: Vec<u8>, inner: S) -> Self {
+        buffer.shrink_to_fit();
+        Self { inner, buffer, consumed: 0, is_pouring: false }
+    }
 }
 
 impl<S: Socket> Socket for ReadAhead<S> {

@@ -17,16 +17,18 @@ use crate::socket::Socket;
 const QUIET: Duration = Duration::from_secs(5);
 
 /// A visitor's stream, whose end is delayed while it awaits an answer.
-pub(super) struct DelayedEnd<S> {
+pub(super) struct DelayedEnd<S: Socket> {
     inner: S,
     /// Has one strong reference, and one more for each open request.
     requests: Weak<()>,
     timer: Option<Pin<Box<Sleep>>>,
+    /// Whether a request was open at the last flush.
+    owes_answer: bool,
 }
 
 impl<S: Socket> DelayedEnd<S> {
     pub(super) const fn new(inner: S, requests: Weak<()>) -> Self {
-        Self { inner, requests, timer: None }
+        Self { inner, requests, timer: None, owes_answer: false }
     }
 
     fn for_writing(&mut self) -> Pin<&mut S> {
@@ -34,6 +36,21 @@ impl<S: Socket> DelayedEnd<S> {
             timer.as_mut().reset(Instant::now() + QUIET);
         }
         Pin::new(&mut self.inner)
+    }
+}
+
+impl<S: Socket> Drop for DelayedEnd<S> {
+    fn drop(&mut self) {
+        // In HTTP/1.0, a plain close would complete the answer.
+        if self.owes_answer {
+            self.reset();
+        }
+    }
+}
+
+impl<S: Socket> Socket for DelayedEnd<S> {
+    fn reset(&self) {
+        self.inner.reset();
     }
 }
 
@@ -70,7 +87,8 @@ impl<S: Socket> AsyncWrite for DelayedEnd<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        if self.requests.strong_count() <= 1 && self.timer.take().is_some() {
+        self.owes_answer = self.requests.strong_count() > 1;
+        if !self.owes_answer && self.timer.take().is_some() {
             // The answer is complete, so the reader need wait no longer.
             cx.waker().wake_by_ref();
         }

@@ -12,7 +12,7 @@ use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body_util::{Either, Full};
 use hyper::body::{Body as _, Incoming};
 use hyper::service::service_fn;
-use hyper::upgrade::{OnUpgrade, Upgraded};
+use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use parking_lot::Mutex;
@@ -28,7 +28,7 @@ use crate::memory::{Reservation, Use};
 use crate::outbound::DialError;
 use crate::proxy::Proxy;
 use crate::relay::relay;
-use crate::socket::Socket;
+use crate::socket::{ReadAhead, Socket};
 
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time for each later request's head. It is longer than load balancers commonly keep idle connections.
@@ -37,6 +37,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_mins(15);
 const DOWNLOAD_BYTES: u64 = 1 << 20;
 
 type Body = Either<Holding<(InProgress, Reservation, Arc<()>)>, Full<Bytes>>;
+type VisitorStream = DelayedEnd<Box<dyn Socket>>;
 
 /// What the connections of one listener share.
 pub(crate) struct Gateway {
@@ -77,7 +78,7 @@ pub(crate) async fn serve(gateway: Arc<Gateway>, stream: impl Socket, setup: Res
         requests: Arc::default(),
         may_stall: stream.may_stall(),
     });
-    let stream = DelayedEnd::new(stream, Arc::downgrade(&visitor.requests));
+    let stream = VisitorStream::new(Box::new(stream), Arc::downgrade(&visitor.requests));
     let service = service_fn(|request| {
         let (visitor, open) = (Arc::clone(&visitor), Arc::clone(&visitor.requests));
         // Boxed, so that an idle connection does not keep its memory.
@@ -161,13 +162,14 @@ impl Visitor {
 }
 
 async fn tunnel(caller: OnUpgrade, target: OnUpgrade, _in_progress: InProgress) {
-    if let Ok((caller, target)) = tokio::try_join!(caller, target) {
-        relay(&mut TokioIo::new(caller), &mut TokioIo::new(target)).await;
-    }
-}
-
-impl Socket for TokioIo<Upgraded> {
-    fn reset(&self) {}
+    let Ok((caller, target)) = tokio::try_join!(caller, target) else { return };
+    // Only the sockets themselves can be reset.
+    let caller =
+        auto::upgrade::downcast::<TokioIo<VisitorStream>>(caller).expect("the stream that was served");
+    let target = target.downcast::<TokioIo<Box<dyn Socket>>>().expect("the stream that was dialled");
+    let mut caller = ReadAhead::resume(Vec::from(caller.read_buf), caller.io.into_inner());
+    let mut target = ReadAhead::resume(Vec::from(target.read_buf), target.io.into_inner());
+    relay(&mut caller, &mut target).await;
 }
 
 fn overloaded(proxy: &Proxy) -> Response<Body> {

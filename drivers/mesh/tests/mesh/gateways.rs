@@ -220,7 +220,7 @@ pub(crate) fn terminating() {
 }
 
 /// Starts a gateway whose instances of `api` have these ports.
-fn edge(authority: &Authority, hosts: &[&str], instances: &[u16]) -> (RunningProxy, u16) {
+pub(crate) fn edge(authority: &Authority, hosts: &[&str], instances: &[u16]) -> (RunningProxy, u16) {
     let (port, endpoints) = (free_port(), instances.iter().map(|port| endpoint("api", *port)).collect());
     (start("edge", vec![gateway(port, hosts, false)], &authority.issue(&["edge"]), endpoints), port)
 }

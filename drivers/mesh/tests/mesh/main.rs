@@ -3,6 +3,7 @@
 
 mod envoy;
 mod gateways;
+mod mishaps;
 mod refusals;
 mod relaying;
 mod rig;
@@ -36,6 +37,7 @@ const TESTS: &[Test] = &[
     ("a_gateway_ignores_reloads_and_finishes_requests_at_its_stop", gateways::draining),
     ("a_half_closed_visitor_is_answered_and_one_who_left_is_forgotten", gateways::departures),
     ("a_hung_instance_costs_only_the_connect_timeout", relaying::hung_instance),
+    ("a_broken_answer_or_tunnel_resets_the_visitor", mishaps::broken_answers),
     ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 

@@ -1,0 +1,60 @@
+//! HTTP exchanges that end early, break or are malformed.
+
+use std::io::{self, BufReader, ErrorKind, Write as _};
+use std::net::TcpStream;
+
+use mesh::fixture::{Authority, RunningProxy};
+
+use crate::gateways::{edge, read_head, sidecar};
+use crate::rig::{connect, server};
+
+/// A gateway before a service that gets the head of one request on each connection.
+struct Site {
+    port: u16,
+    _proxies: [RunningProxy; 2],
+}
+
+impl Site {
+    fn start(handle: fn(&str, &TcpStream) -> io::Result<()>) -> Self {
+        let authority = Authority::default();
+        let service = server(move |stream| handle(&next_head(&stream), &stream));
+        let (api, instance) = sidecar(&authority, "api", service);
+        let (gateway, port) = edge(&authority, &["api", "*.test"], &[instance]);
+        Self { port, _proxies: [api, gateway] }
+    }
+
+    fn send(&self, request: &str) -> TcpStream {
+        let mut stream = connect(self.port);
+        stream.write_all(request.as_bytes()).unwrap();
+        stream
+    }
+}
+
+/// Reads a head and nothing after it. Returns it in lowercase.
+fn next_head(stream: &TcpStream) -> String {
+    read_head(&mut BufReader::with_capacity(1, stream)).to_lowercase()
+}
+
+#[track_caller]
+fn assert_status(stream: &TcpStream, status: &str) {
+    let head = next_head(stream);
+    assert_eq!(head.split(' ').nth(1), Some(status), "{head}");
+}
+
+pub(crate) fn broken_answers() {
+    let site = Site::start(|head, mut stream| {
+        if !head.contains("upgrade") {
+            return stream.write_all(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\npart\r\n");
+        }
+        stream.write_all(b"HTTP/1.1 101 Go\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")?;
+        // A close with unread bytes is a reset.
+        stream.peek(&mut [0]).map(drop)
+    });
+
+    let tunnel =
+        site.send("GET / HTTP/1.1\r\nHost: api\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\nearly");
+    assert_status(&tunnel, "101");
+    for stream in [tunnel, site.send("GET / HTTP/1.0\r\nHost: api\r\n\r\n")] {
+        assert_eq!(io::read_to_string(stream).unwrap_err().kind(), ErrorKind::ConnectionReset);
+    }
+}
