@@ -3,6 +3,7 @@
 
 mod body;
 mod departure;
+mod last_words;
 mod message;
 mod routing;
 mod serve;

@@ -19,6 +19,7 @@ use parking_lot::Mutex;
 
 use super::body::Holding;
 use super::departure::DelayedEnd;
+use super::last_words::LastWords;
 use super::message::{adapt_request, edit, remove_hop_by_hop};
 use super::routing::find_route;
 use super::target::{InProgress, Target};
@@ -37,7 +38,6 @@ const IDLE_TIMEOUT: Duration = Duration::from_mins(15);
 const DOWNLOAD_BYTES: u64 = 1 << 20;
 
 type Body = Either<Holding<(InProgress, Reservation, Arc<()>)>, Full<Bytes>>;
-type VisitorStream = DelayedEnd<Box<dyn Socket>>;
 
 /// What the connections of one listener share.
 pub(crate) struct Gateway {
@@ -78,7 +78,7 @@ pub(crate) async fn serve(gateway: Arc<Gateway>, stream: impl Socket, setup: Res
         requests: Arc::default(),
         may_stall: stream.may_stall(),
     });
-    let stream = VisitorStream::new(Box::new(stream), Arc::downgrade(&visitor.requests));
+    let stream = DelayedEnd::new(Box::new(stream), Arc::downgrade(&visitor.requests));
     let service = service_fn(|request| {
         let (visitor, open) = (Arc::clone(&visitor), Arc::clone(&visitor.requests));
         // Boxed, so that an idle connection does not keep its memory.
@@ -164,11 +164,10 @@ impl Visitor {
 async fn tunnel(caller: OnUpgrade, target: OnUpgrade, _in_progress: InProgress) {
     let Ok((caller, target)) = tokio::try_join!(caller, target) else { return };
     // Only the sockets themselves can be reset.
-    let caller =
-        auto::upgrade::downcast::<TokioIo<VisitorStream>>(caller).expect("the stream that was served");
-    let target = target.downcast::<TokioIo<Box<dyn Socket>>>().expect("the stream that was dialled");
-    let mut caller = ReadAhead::resume(Vec::from(caller.read_buf), caller.io.into_inner());
-    let mut target = ReadAhead::resume(Vec::from(target.read_buf), target.io.into_inner());
+    let caller = auto::upgrade::downcast::<TokioIo<DelayedEnd>>(caller).expect("the stream that was served");
+    let target = target.downcast::<TokioIo<LastWords>>().expect("the stream that was dialled");
+    let mut caller = ReadAhead::resume(Vec::from(caller.read_buf), caller.io.into_inner().into_tunnel());
+    let mut target = ReadAhead::resume(Vec::from(target.read_buf), target.io.into_inner().into_tunnel());
     relay(&mut caller, &mut target).await;
 }
 

@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use text::with_causes;
 
 use super::body::SharedBody;
+use super::last_words::LastWords;
 use super::{MAX_HEAD_BYTES, STREAM_WINDOW};
 use crate::balance::Lease;
 use crate::config::{HttpRoute, HttpRule};
@@ -158,7 +159,7 @@ struct Dialler {
 }
 
 impl tower::Service<Uri> for Dialler {
-    type Response = TokioIo<Box<dyn Socket>>;
+    type Response = TokioIo<LastWords>;
     type Error = DialError;
     type Future = Pin<Box<dyn Future<Output = Result<Self::Response, DialError>> + Send>>;
 
@@ -176,7 +177,7 @@ impl tower::Service<Uri> for Dialler {
             if dialler.route.http2 && !matches!(stream, Ok(_) | Err(DialError::Denied)) {
                 *dialler.failed_at.lock() = Some(Instant::now());
             }
-            stream.map(TokioIo::new)
+            stream.map(LastWords::new).map(TokioIo::new)
         })
     }
 }
@@ -195,7 +196,7 @@ impl Dialler {
     }
 }
 
-impl Connection for Box<dyn Socket> {
+impl Connection for LastWords {
     fn connected(&self) -> Connected {
         Connected::new()
     }

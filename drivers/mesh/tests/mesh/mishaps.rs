@@ -58,3 +58,16 @@ pub(crate) fn broken_answers() {
         assert_eq!(io::read_to_string(stream).unwrap_err().kind(), ErrorKind::ConnectionReset);
     }
 }
+
+pub(crate) fn early_answer() {
+    let site = Site::start(|_, mut stream| {
+        stream.write_all(b"HTTP/1.1 413 No\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+    });
+    let body = vec![0; 16 << 20];
+    for (host, status) in [("api", "413"), ("other", "404")].repeat(5) {
+        let mut stream =
+            site.send(&format!("PUT / HTTP/1.1\r\nHost: {host}\r\nContent-Length: {}\r\n\r\n", body.len()));
+        stream.write_all(&body).unwrap();
+        assert_status(&stream, status);
+    }
+}
