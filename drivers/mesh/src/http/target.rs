@@ -69,7 +69,7 @@ impl Target {
             HttpRule::Expose { .. } => &self.proxy.service,
             HttpRule::Ingress { destination, .. } => &destination.service,
         };
-        self.send_to_any(&request.map(SharedBody::new))
+        self.send_to_any(&SharedBody::wrap(request))
             .await
             .inspect_err(|error| outbound::report(&self.proxy, called, error))
     }

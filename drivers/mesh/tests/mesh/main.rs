@@ -39,6 +39,7 @@ const TESTS: &[Test] = &[
     ("a_hung_instance_costs_only_the_connect_timeout", relaying::hung_instance),
     ("a_broken_answer_or_tunnel_resets_the_visitor", mishaps::broken_answers),
     ("an_early_answer_reaches_a_visitor_who_uploads", mishaps::early_answer),
+    ("the_service_decides_whether_an_upload_continues", mishaps::expectations),
     ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 

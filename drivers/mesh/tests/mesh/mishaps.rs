@@ -1,6 +1,6 @@
 //! HTTP exchanges that end early, break or are malformed.
 
-use std::io::{self, BufReader, ErrorKind, Write as _};
+use std::io::{self, BufReader, ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
 
 use mesh::fixture::{Authority, RunningProxy};
@@ -69,5 +69,30 @@ pub(crate) fn early_answer() {
             site.send(&format!("PUT / HTTP/1.1\r\nHost: {host}\r\nContent-Length: {}\r\n\r\n", body.len()));
         stream.write_all(&body).unwrap();
         assert_status(&stream, status);
+    }
+}
+
+pub(crate) fn expectations() {
+    let site = Site::start(|head, mut stream| {
+        if head.contains("/refuses") {
+            return stream.write_all(b"HTTP/1.1 401 No\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+        }
+        if head.contains("/invites") {
+            stream.write_all(b"HTTP/1.1 100 Continue\r\n\r\n")?;
+        }
+        stream.read_exact(&mut [0; 4])?;
+        stream.write_all(b"HTTP/1.1 204 Taken\r\nConnection: close\r\n\r\n")
+    });
+    let announce = |path: &str| {
+        site.send(&format!(
+            "PUT {path} HTTP/1.1\r\nHost: api\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n"
+        ))
+    };
+
+    assert_status(&announce("/refuses"), "401");
+    for mut stream in ["/invites", "/ignores"].map(announce) {
+        assert_status(&stream, "100");
+        stream.write_all(b"body").unwrap();
+        assert_status(&stream, "204");
     }
 }
