@@ -35,6 +35,8 @@ pub(crate) enum DialError {
     NoInstance,
     #[error("the service does not accept connections")]
     Unavailable,
+    #[error("the body of the request is broken")]
+    BrokenRequest,
     #[error("the instance is {0}")]
     WrongService(ServiceKey),
     #[error("{}", tls::explain(.0))]
@@ -61,8 +63,11 @@ pub(crate) async fn serve(
     }
 }
 
-/// Counts and logs a call that has failed.
+/// Counts and logs a call that has failed, unless its visitor is to blame.
 pub(crate) fn report(proxy: &Proxy, called: &ServiceKey, error: &DialError) {
+    if matches!(error, DialError::BrokenRequest) {
+        return;
+    }
     if matches!(error, DialError::Denied) {
         proxy.work.counts().denied += 1;
     } else {

@@ -26,12 +26,14 @@ struct Upload {
     body: Incoming,
     /// Delays the first read, at which hyper tells the visitor to continue.
     invitation: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
+    is_broken: bool,
 }
 
 impl SharedBody {
     /// Wraps the body of a request that is ready to be sent.
     pub(super) fn wrap(request: Request<Incoming>) -> Request<Self> {
-        let mut request = request.map(|body| Self(Arc::new(Mutex::new(Upload { body, invitation: None }))));
+        let mut request = request
+            .map(|body| Self(Arc::new(Mutex::new(Upload { body, invitation: None, is_broken: false }))));
         let expects = request
             .headers()
             .get(EXPECT)
@@ -51,6 +53,11 @@ impl SharedBody {
         }
         request
     }
+
+    /// Whether the visitor has abandoned or garbled it.
+    pub(super) fn is_broken(&self) -> bool {
+        self.0.lock().is_broken
+    }
 }
 
 impl Body for SharedBody {
@@ -63,7 +70,9 @@ impl Body for SharedBody {
             ready!(invitation.as_mut().poll(cx));
             upload.invitation = None;
         }
-        Pin::new(&mut upload.body).poll_frame(cx)
+        let frame = Pin::new(&mut upload.body).poll_frame(cx);
+        upload.is_broken |= matches!(frame, Poll::Ready(Some(Err(_))));
+        frame
     }
 
     fn is_end_stream(&self) -> bool {

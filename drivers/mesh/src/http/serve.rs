@@ -124,6 +124,7 @@ impl Visitor {
         let (mut response, in_progress) = match target.send(request).await {
             Ok(sent) => sent,
             Err(DialError::Denied) => return refusal(StatusCode::FORBIDDEN, "denied by an intention"),
+            Err(DialError::BrokenRequest) => return refusal(StatusCode::BAD_REQUEST, "the body is broken"),
             Err(_) => return refusal(StatusCode::SERVICE_UNAVAILABLE, "the service is unavailable"),
         };
 

@@ -93,6 +93,7 @@ impl Target {
             };
             match response {
                 Ok(response) => return Ok((response, InProgress { _pool: pool, _lease: lease })),
+                Err(_) if request.body().is_broken() => return Err(DialError::BrokenRequest),
                 Err(_) if may_repeat && began.elapsed() < RETRY_WITHIN => may_repeat = false,
                 Err(error) => {
                     return Err(io::Error::other(with_causes(error.source().unwrap_or(&error))).into());

@@ -96,3 +96,11 @@ pub(crate) fn expectations() {
         assert_status(&stream, "204");
     }
 }
+
+pub(crate) fn broken_upload() {
+    let site = Site::start(|_, mut stream| io::copy(&mut stream, &mut io::sink()).map(drop));
+    assert_status(
+        &site.send("PUT / HTTP/1.1\r\nHost: api\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"),
+        "400",
+    );
+}
