@@ -90,6 +90,12 @@ fn items<'a>(headers: &'a HeaderMap, name: &HeaderName) -> impl Iterator<Item = 
     lines.flat_map(|line| line.split(',')).map(str::trim)
 }
 
+/// Whether the body has a transfer coding that hyper does not decode, and whose label would be lost.
+pub(super) fn has_unknown_coding(headers: &HeaderMap) -> bool {
+    items(headers, &TRANSFER_ENCODING)
+        .any(|coding| !["chunked", "identity", ""].iter().any(|known| coding.eq_ignore_ascii_case(known)))
+}
+
 /// Removes the headers that are about one connection.
 pub(super) fn remove_hop_by_hop(headers: &mut HeaderMap, keeps_upgrade: bool) {
     let upgrade = headers.remove(UPGRADE).filter(|_| keeps_upgrade);

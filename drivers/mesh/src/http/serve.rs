@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use super::body::Holding;
 use super::departure::DelayedEnd;
 use super::last_words::LastWords;
-use super::message::{adapt_request, edit, remove_hop_by_hop};
+use super::message::{adapt_request, edit, has_unknown_coding, remove_hop_by_hop};
 use super::routing::find_route;
 use super::target::{InProgress, Target};
 use super::{MAX_HEAD_BYTES, STREAM_WINDOW};
@@ -107,6 +107,9 @@ impl Visitor {
         proxy.work.counts().requests += 1;
         let Some(mut reservation) = self.admit().await else { return overloaded(proxy) };
         let is_get = request.method() == Method::GET;
+        if has_unknown_coding(request.headers()) {
+            return refusal(StatusCode::NOT_IMPLEMENTED, "the transfer coding is not supported");
+        }
 
         let position = find_route(targets.iter().map(|target| &target.route.rule), &request);
         let Some(position) = position.filter(|_| request.method() != Method::CONNECT) else {
@@ -127,6 +130,9 @@ impl Visitor {
             Err(DialError::BrokenRequest) => return refusal(StatusCode::BAD_REQUEST, "the body is broken"),
             Err(_) => return refusal(StatusCode::SERVICE_UNAVAILABLE, "the service is unavailable"),
         };
+        if has_unknown_coding(response.headers()) && !response.body().is_end_stream() {
+            return refusal(StatusCode::BAD_GATEWAY, "the service's transfer coding is not supported");
+        }
 
         // Better refused now than cut halfway.
         if is_get && response.body().size_hint().lower() >= DOWNLOAD_BYTES {

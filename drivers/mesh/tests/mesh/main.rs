@@ -41,6 +41,7 @@ const TESTS: &[Test] = &[
     ("an_early_answer_reaches_a_visitor_who_uploads", mishaps::early_answer),
     ("the_service_decides_whether_an_upload_continues", mishaps::expectations),
     ("a_broken_upload_is_not_blamed_on_the_service", mishaps::broken_upload),
+    ("a_coded_body_does_not_pass_without_its_label", mishaps::transfer_codings),
     ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 

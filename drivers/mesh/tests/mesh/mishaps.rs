@@ -104,3 +104,10 @@ pub(crate) fn broken_upload() {
         "400",
     );
 }
+
+pub(crate) fn transfer_codings() {
+    const CODED: &str = "Transfer-Encoding: gzip, chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n";
+    let site = Site::start(|_, mut stream| write!(stream, "HTTP/1.1 200 OK\r\n{CODED}"));
+    assert_status(&site.send(&format!("PUT / HTTP/1.1\r\nHost: api\r\n{CODED}")), "501");
+    assert_status(&site.send("GET / HTTP/1.1\r\nHost: api\r\n\r\n"), "502");
+}
