@@ -46,6 +46,17 @@ pub(super) fn authority<B>(request: &Request<B>) -> Option<Authority> {
     request.uri().authority().cloned().or_else(of_header)
 }
 
+/// Whether another parser could take the request for one to a different host.
+pub(super) fn has_ambiguous_host<B>(request: &Request<B>) -> bool {
+    let is_malformed = |authority: Authority| {
+        let port = split_port(authority.as_str()).1.unwrap_or_default();
+        authority.as_str().contains('@') || !port.bytes().all(|byte| byte.is_ascii_digit())
+    };
+    let headers = request.headers();
+    headers.get_all(HOST).iter().any(|host| Some(host) != headers.get(HOST))
+        || authority(request).is_some_and(is_malformed)
+}
+
 fn split_port(authority: &str) -> (&str, Option<&str>) {
     let split = authority.rsplit_once(':').filter(|(_, port)| !port.ends_with(']'));
     split.map_or((authority, None), |(host, port)| (host, Some(port)))

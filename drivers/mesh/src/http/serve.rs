@@ -21,7 +21,7 @@ use super::body::Holding;
 use super::departure::DelayedEnd;
 use super::last_words::LastWords;
 use super::message::{adapt_request, edit, has_unknown_coding, remove_hop_by_hop};
-use super::routing::find_route;
+use super::routing::{find_route, has_ambiguous_host};
 use super::target::{InProgress, Target};
 use super::{MAX_HEAD_BYTES, STREAM_WINDOW};
 use crate::config::{HttpRoute, HttpRule};
@@ -116,9 +116,12 @@ impl Visitor {
             return refusal(StatusCode::NOT_FOUND, "no route matches this request");
         };
         let (target, route) = (&targets[position], &targets[position].route);
+        let is_ingress = matches!(route.rule, HttpRule::Ingress { .. });
+        if is_ingress && has_ambiguous_host(&request) {
+            return refusal(StatusCode::BAD_REQUEST, "the host is not valid");
+        }
 
         // After an upgrade no request is seen, so an exposed path would open all others.
-        let is_ingress = matches!(route.rule, HttpRule::Ingress { .. });
         let may_upgrade =
             is_ingress && request.headers().get(UPGRADE).is_some_and(|protocol| protocol != "h2c");
         let caller = may_upgrade.then(|| hyper::upgrade::on(&mut request));

@@ -42,6 +42,7 @@ const TESTS: &[Test] = &[
     ("the_service_decides_whether_an_upload_continues", mishaps::expectations),
     ("a_broken_upload_is_not_blamed_on_the_service", mishaps::broken_upload),
     ("a_coded_body_does_not_pass_without_its_label", mishaps::transfer_codings),
+    ("an_ambiguous_host_is_refused", mishaps::ambiguous_hosts),
     ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 

@@ -111,3 +111,10 @@ pub(crate) fn transfer_codings() {
     assert_status(&site.send(&format!("PUT / HTTP/1.1\r\nHost: api\r\n{CODED}")), "501");
     assert_status(&site.send("GET / HTTP/1.1\r\nHost: api\r\n\r\n"), "502");
 }
+
+pub(crate) fn ambiguous_hosts() {
+    let site = Site::start(|_, mut stream| stream.write_all(b"HTTP/1.1 204 Served\r\n\r\n"));
+    for host in ["api\r\nHost: other", "user@x.test", "api:abc", "api:80@other"] {
+        assert_status(&site.send(&format!("GET / HTTP/1.1\r\nHost: {host}\r\n\r\n")), "400");
+    }
+}
