@@ -96,6 +96,12 @@ pub(super) fn has_unknown_coding(headers: &HeaderMap) -> bool {
         .any(|coding| !["chunked", "identity", ""].iter().any(|known| coding.eq_ignore_ascii_case(known)))
 }
 
+/// Whether a request offers an upgrade that may pass. After one to `h2c`, requests would go around the routes.
+pub(super) fn offers_upgrade(headers: &HeaderMap) -> bool {
+    headers.get(UPGRADE).is_some_and(|offer| offer.to_str().is_ok())
+        && !items(headers, &UPGRADE).any(|protocol| protocol.eq_ignore_ascii_case("h2c"))
+}
+
 /// Removes the headers that are about one connection.
 pub(super) fn remove_hop_by_hop(headers: &mut HeaderMap, keeps_upgrade: bool) {
     let upgrade = headers.remove(UPGRADE).filter(|_| keeps_upgrade);

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{CONNECTION, UPGRADE};
+use http::header::CONNECTION;
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body_util::{Either, Full};
 use hyper::body::{Body as _, Incoming};
@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use super::body::Holding;
 use super::departure::DelayedEnd;
 use super::last_words::LastWords;
-use super::message::{adapt_request, edit, has_unknown_coding, remove_hop_by_hop};
+use super::message::{adapt_request, edit, has_unknown_coding, offers_upgrade, remove_hop_by_hop};
 use super::routing::{find_route, has_ambiguous_host};
 use super::target::{InProgress, Target};
 use super::{MAX_HEAD_BYTES, STREAM_WINDOW};
@@ -122,8 +122,7 @@ impl Visitor {
         }
 
         // After an upgrade no request is seen, so an exposed path would open all others.
-        let may_upgrade =
-            is_ingress && request.headers().get(UPGRADE).is_some_and(|protocol| protocol != "h2c");
+        let may_upgrade = is_ingress && offers_upgrade(request.headers());
         let caller = may_upgrade.then(|| hyper::upgrade::on(&mut request));
         adapt_request(&mut request, route, self.address.as_ref().filter(|_| is_ingress), may_upgrade);
 
@@ -145,7 +144,8 @@ impl Visitor {
         }
 
         let is_upgraded = response.status() == StatusCode::SWITCHING_PROTOCOLS;
-        remove_hop_by_hop(response.headers_mut(), is_upgraded);
+        let keeps_upgrade = is_upgraded || response.status() == StatusCode::UPGRADE_REQUIRED;
+        remove_hop_by_hop(response.headers_mut(), keeps_upgrade);
         edit(response.headers_mut(), &route.response_headers);
         *response.version_mut() = http::Version::default();
         if !is_upgraded {

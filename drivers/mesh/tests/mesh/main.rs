@@ -43,6 +43,7 @@ const TESTS: &[Test] = &[
     ("a_broken_upload_is_not_blamed_on_the_service", mishaps::broken_upload),
     ("a_coded_body_does_not_pass_without_its_label", mishaps::transfer_codings),
     ("an_ambiguous_host_is_refused", mishaps::ambiguous_hosts),
+    ("h2c_is_withheld_and_a_required_upgrade_is_named", mishaps::upgrades),
     ("a_session_ends_with_its_certificate", refusals::expired_session),
 ];
 

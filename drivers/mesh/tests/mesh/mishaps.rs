@@ -118,3 +118,14 @@ pub(crate) fn ambiguous_hosts() {
         assert_status(&site.send(&format!("GET / HTTP/1.1\r\nHost: {host}\r\n\r\n")), "400");
     }
 }
+
+pub(crate) fn upgrades() {
+    let site = Site::start(|head, mut stream| {
+        let status = if head.contains("h2c") { 500 } else { 426 };
+        write!(stream, "HTTP/1.1 {status} No\r\nUpgrade: echo\r\nContent-Length: 0\r\n\r\n")
+    });
+    let head = next_head(
+        &site.send("GET / HTTP/1.1\r\nHost: api\r\nConnection: upgrade\r\nUpgrade: H2C, echo\r\n\r\n"),
+    );
+    assert!(head.contains(" 426 ") && head.contains("upgrade: echo"), "{head}");
+}
