@@ -185,7 +185,35 @@ pub(super) fn other_sign_ins() {
     browser.until("$('#token')");
     assert_eq!(browser.open(once), "Sign in");
     browser.see("The sign-in failed");
+    a_tab_that_was_away_is_signed_out(&site, &browser, &provider.url);
+    a_draft_outlasts_a_token_only_for_its_author(&site, &browser);
     browser.assert_clean(&["403 (Forbidden)", "/onetime/exchange", &provider.url]);
+}
+
+fn a_tab_that_was_away_is_signed_out(site: &Site, browser: &Browser, elsewhere: &str) {
+    let next = site.post("/v1/acl/token", json!({ "Name": "next", "Type": "management" }));
+    browser.sign_in(&site.token);
+    browser.visit(elsewhere);
+    let away = browser.another("tab");
+    browser.sign_in(&site.token);
+    browser.click("Sign out");
+    browser.until("$('#token') && !$('#holder')");
+    browser.sign_in(&text(&next["SecretID"]));
+    browser.visit(elsewhere);
+    browser.command("window", away);
+    assert_eq!(browser.open("jobs"), "Sign in");
+}
+
+fn a_draft_outlasts_a_token_only_for_its_author(site: &Site, browser: &Browser) {
+    for (name, has_draft) in [("ann", false), ("ann", true), ("bob", false)] {
+        let token = site.post("/v1/acl/token", json!({ "Name": name, "Type": "management" }));
+        browser.sign_in(&text(&token["SecretID"]));
+        browser.open("jobs/run");
+        assert_eq!(browser.eval("$('#source').value.includes('# mine')"), has_draft, "{name}");
+        browser.fill("#source", "# mine");
+        site.cli(&format!("acl token delete {}", text(&token["AccessorID"])));
+        browser.see("no longer valid");
+    }
 }
 
 /// Notes the markup of the page and the values of its fields after every change.

@@ -4,11 +4,23 @@
 import { PREFIX, address } from "./address.js";
 import { post, request } from "./api.js";
 import { dataOf, find, findOptional } from "./dom.js";
-import { confirmLeaving, removeAllDrafts } from "./draft.js";
+import { confirmLeaving, removeAllDrafts, removeDraftsUnless } from "./draft.js";
 import { navigate } from "./navigation.js";
 import { showPage } from "./page.js";
 import { sleep } from "./time.js";
-import { TOKEN_KEY, forgetToken, storeToken, token } from "./token.js";
+import {
+  LEGACY_HOLDER,
+  TOKEN_KEY,
+  endSession,
+  forgetSignedOutToken,
+  forgetToken,
+  hasSession,
+  holder,
+  isInSession,
+  joinSession,
+  storeToken,
+  token,
+} from "./token.js";
 
 /**
  * What a tab remembers while the reader is at the OIDC provider.
@@ -18,7 +30,6 @@ import { TOKEN_KEY, forgetToken, storeToken, token } from "./token.js";
  * @property {boolean} stay Whether to stay signed in.
  */
 
-const SIGNED_IN_KEY = `nomadctl${PREFIX}-signed-in`;
 const PENDING_LOGIN_KEY = `nomadctl${PREFIX}-login`;
 const SIGN_IN_PATH = "/ui/settings/tokens";
 const TAB_REPLY_TIMEOUT_MS = 100;
@@ -29,10 +40,11 @@ const otherTabs = new BroadcastChannel(TOKEN_KEY);
 export async function shareToken() {
   otherTabs.onmessage = receiveFromTab;
 
-  if (!localStorage.getItem(SIGNED_IN_KEY)) {
-    // A tab that was asleep or on another site has missed the sign-out.
-    forgetToken();
-  } else if (!token()) {
+  // A tab that was asleep or on another site may have missed a sign-out.
+  forgetSignedOutToken();
+  removeDraftsUnless(isInSession);
+
+  if (hasSession() && !token()) {
     otherTabs.postMessage({ ask: true });
     await sleep(TAB_REPLY_TIMEOUT_MS);
   }
@@ -49,9 +61,9 @@ export async function signIn(form) {
     ? await post("/v1/acl/login", { AuthMethodName: jwtMethod, LoginToken: entered })
     : { SecretID: entered };
   // This throws if the token is not valid.
-  await request("/v1/acl/token/self", {}, SecretID);
+  const response = await request("/v1/acl/token/self", {}, SecretID);
 
-  beginSession(SecretID, { stay });
+  beginSession({ ...(await response.json()), SecretID }, { stay });
   form.reset();
   navigate(pageAfterSignIn());
 }
@@ -59,9 +71,8 @@ export async function signIn(form) {
 export function signOut() {
   if (!confirmLeaving()) return;
 
-  forgetToken();
+  endSession();
   removeAllDrafts();
-  localStorage.removeItem(SIGNED_IN_KEY);
   otherTabs.postMessage({ out: true });
   location.assign(address(SIGN_IN_PATH));
 }
@@ -100,28 +111,28 @@ export async function finishLogin() {
   if (ott) {
     /** @type {{ Token: Token }} */
     const exchanged = await post("/v1/acl/token/onetime/exchange", { OneTimeSecretID: ott });
-    beginSession(exchanged.Token.SecretID, { stay: false });
+    beginSession(exchanged.Token, { stay: false });
     return;
   }
 
   if (!pending) throw new Error("it was not started in this tab");
   if (error) throw new Error(error_description ?? error);
   /** @type {Token} */
-  const { SecretID } = await post("/v1/acl/oidc/complete-auth", {
+  const issued = await post("/v1/acl/oidc/complete-auth", {
     ...pending.asked,
     Code: code,
     State: state,
     Iss: iss,
   });
-  beginSession(SecretID, pending);
+  beginSession(issued, pending);
 }
 
-/** @param {MessageEvent<{ ask?: true, out?: true, token?: string }>} event */
+/** @param {MessageEvent<{ ask?: true, out?: true, token?: string, holder?: string }>} event */
 function receiveFromTab({ data: message }) {
   if (message.ask && token()) {
-    otherTabs.postMessage({ token: token() });
+    otherTabs.postMessage({ token: token(), holder: holder() });
   } else if (message.token && !token()) {
-    storeToken(message.token, sessionStorage);
+    storeToken(message.token, message.holder ?? LEGACY_HOLDER, sessionStorage);
     showPage();
   } else if (message.out) {
     forgetToken();
@@ -132,12 +143,12 @@ function receiveFromTab({ data: message }) {
 }
 
 /**
- * @param {string} secret
+ * @param {Token} details
  * @param {{ stay: boolean }} options
  */
-function beginSession(secret, { stay }) {
-  storeToken(secret, stay ? localStorage : sessionStorage);
-  localStorage.setItem(SIGNED_IN_KEY, "1");
+function beginSession(details, { stay }) {
+  storeToken(details.SecretID, joinSession(details), stay ? localStorage : sessionStorage);
+  removeDraftsUnless((author) => author === holder());
 }
 
 function wantsToStay() {

@@ -3,8 +3,10 @@
 
 import { PREFIX } from "./address.js";
 import { closestTarget, findAll } from "./dom.js";
+import { holder } from "./token.js";
 
 const DRAFT_PREFIX = `nomadctl${PREFIX}-draft:`;
+const AUTHOR_KEY = `${DRAFT_PREFIX}author`;
 
 /** @type {Element | null} */
 let editedForm = null;
@@ -37,6 +39,15 @@ export function removeAllDrafts() {
   markSaved();
 }
 
+/**
+ * Drafts outlast a token that expires, but only for their author. Those of an anonymous reader have none.
+ * @param {(author: string) => boolean} mayKeep
+ */
+export function removeDraftsUnless(mayKeep) {
+  const author = sessionStorage.getItem(AUTHOR_KEY);
+  if (author && !mayKeep(author)) removeAllDrafts();
+}
+
 /** The text areas of one editor and the version that they began with, stored under the address of its page. */
 export class Draft {
   #key = DRAFT_PREFIX + location.pathname + location.search;
@@ -51,6 +62,8 @@ export class Draft {
 
   /** Returns whether there was anything to restore. */
   restore() {
+    // The token may have come from a sign-in in another tab.
+    removeDraftsUnless((author) => author === holder());
     const content = sessionStorage.getItem(this.#key) ?? this.#original;
     this.#write(content);
     return content !== this.#original;
@@ -67,6 +80,7 @@ export class Draft {
 
     editedForm = this.#editor;
     try {
+      if (holder()) sessionStorage.setItem(AUTHOR_KEY, holder());
       sessionStorage.setItem(this.#key, content);
     } catch {
       // The storage is full. Leaving still asks first.

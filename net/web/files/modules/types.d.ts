@@ -28,6 +28,9 @@ export interface Page {
 }
 
 export interface Token {
+  Name: string;
+  Policies: string[] | null;
+  Roles: { ID: string; Name: string }[] | null;
   SecretID: string;
 }
 
