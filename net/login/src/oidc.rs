@@ -18,6 +18,7 @@ use text::percent_encode;
 
 use crate::fetch::{Ask, json, json_or_status};
 use crate::keys::discover;
+use crate::verify::audiences;
 use crate::{LoginError, verify_jwt};
 
 /// Logins that may be open at a time.
@@ -138,7 +139,8 @@ impl Pending {
         let tokens = exchange(config, &url, methods, form).await?;
         let missing = || LoginError::Issuer { url, problem: "the answer has no id_token".to_owned() };
         let token = tokens["id_token"].as_str().ok_or_else(missing)?;
-        let mut claims = verify_jwt(&for_us(config), now, token).await?;
+        let mut claims = verify_jwt(&for_us(config, &document), now, token).await?;
+        check_id_token(&config.client_id, &claims)?;
         if claims["nonce"].as_str() != Some(&begun.nonce) {
             return Err(LoginError::Token("the token belongs to another login (nonce)".to_owned()));
         }
@@ -195,13 +197,31 @@ async fn exchange(
 }
 
 /// Tokens of a login are made for this cluster by the issuer that was asked, unless the configuration says more.
-fn for_us(config: &AuthMethodConfig) -> AuthMethodConfig {
+fn for_us(config: &AuthMethodConfig, discovered: &Value) -> AuthMethodConfig {
     let mut config = config.clone();
     if config.bound_audiences.is_empty() {
         config.bound_audiences.push(config.client_id.clone());
     }
+    if config.bound_issuer.is_empty() {
+        config.bound_issuer.push(discovered["issuer"].as_str().unwrap_or_default().to_owned());
+    }
     (config.public_keys, config.jwks_url) = (Vec::new(), String::new());
     config
+}
+
+/// Checks what an ID token needs beyond being a valid JWT: an expiry, and this client as its recipient.
+fn check_id_token(client_id: &str, claims: &Value) -> Result<(), LoginError> {
+    if claims["exp"].is_null() {
+        return Err(LoginError::Token("the ID token has no expiration time (exp)".to_owned()));
+    }
+    let is_ours = match claims["azp"].as_str() {
+        Some(party) => party == client_id,
+        None => audiences(claims).contains(&client_id),
+    };
+    if !is_ours {
+        return Err(LoginError::Token("the ID token was issued to another client (azp, aud)".to_owned()));
+    }
+    Ok(())
 }
 
 /// Adds what the issuer says about a person; it must be the same person.

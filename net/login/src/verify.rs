@@ -107,10 +107,7 @@ fn check_claims(config: &AuthMethodConfig, now: Timestamp, claims: &Value) -> Re
     if !config.bound_issuer.is_empty() && !config.bound_issuer.iter().any(|bound| bound == issuer) {
         return Err("invalid issuer (iss) claim".to_owned());
     }
-    let audiences: Vec<&str> = match &claims["aud"] {
-        Value::Array(many) => many.iter().filter_map(Value::as_str).collect(),
-        one => one.as_str().into_iter().collect(),
-    };
+    let audiences = audiences(claims);
     let bound = &config.bound_audiences;
     // A token that was made for somebody else is refused even if nobody is named here.
     let meant = audiences.iter().any(|audience| bound.iter().any(|bound| bound == audience));
@@ -121,4 +118,11 @@ fn check_claims(config: &AuthMethodConfig, now: Timestamp, claims: &Value) -> Re
         );
     }
     Ok(())
+}
+
+pub(crate) fn audiences(claims: &Value) -> Vec<&str> {
+    match &claims["aud"] {
+        Value::Array(many) => many.iter().filter_map(Value::as_str).collect(),
+        single => single.as_str().into_iter().collect(),
+    }
 }

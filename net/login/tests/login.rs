@@ -217,6 +217,8 @@ async fn a_login_through_a_browser_is_finished_once_by_whoever_began_it() {
 
     let mut told = claims();
     told["nonce"] = "n1".into();
+    told["iss"] = json!(issuer.url);
+    told["azp"] = json!(config.client_id);
     told.as_object_mut().unwrap().remove("team");
     issuer.exchange.lock().1 = told;
     (callback.state, callback.code) = ("s1".to_owned(), "c1".to_owned());
@@ -271,4 +273,33 @@ async fn es512_is_verified_like_the_other_algorithms() {
     assert!(verify_jwt(&config, at(NOW), &token("eve")).await.is_err());
     config.signing_algorithms = vec!["RS256".to_owned()];
     assert!(verify_jwt(&config, at(NOW), &token("ann")).await.is_err());
+}
+
+#[tokio::test]
+async fn an_id_token_must_expire_and_come_from_the_issuer_for_this_client() {
+    let issuer = Issuer::start();
+    let config = AuthMethodConfig {
+        discovery_url: issuer.url.clone(),
+        client_id: "nomad".to_owned(),
+        client_secret: Secret::new("p@ss".to_owned()),
+        bound_audiences: vec!["nomad".to_owned(), "other".to_owned()],
+        redirect_uris: vec![String::new()],
+        ..issuer.config()
+    };
+    let (pending, callback) = (Pending::default(), Callback::default());
+    for (name, value, problem) in [
+        ("iss", json!("other"), "(iss)"),
+        ("azp", json!("other"), "another client"),
+        ("aud", json!("other"), "another client"),
+        ("exp", Value::Null, "(exp)"),
+    ] {
+        let mut told = claims();
+        told["iss"] = json!(issuer.url);
+        told["nonce"] = json!(callback.nonce);
+        told[name] = value;
+        issuer.exchange.lock().1 = told;
+        pending.begin(at(NOW), &config, &callback, [String::new(), String::new()]).await.unwrap();
+        let error = pending.finish(at(NOW), &config, &callback).await.unwrap_err();
+        assert!(error.to_string().contains(problem), "{name}: {error}");
+    }
 }
