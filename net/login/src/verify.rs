@@ -69,7 +69,7 @@ fn signed(config: &AuthMethodConfig, key: &Key, token: &str) -> Option<Value> {
 
 fn check_claims(config: &AuthMethodConfig, now: Timestamp, claims: &Value) -> Result<(), String> {
     let time = |name: &str| {
-        claims[name].as_f64().map(|seconds| {
+        claims[name].as_f64().or_else(|| claims[name].as_str()?.parse().ok()).map(|seconds| {
             #[expect(
                 clippy::cast_possible_truncation,
                 reason = "seconds since the epoch; the cast stops at the bounds"
@@ -78,6 +78,11 @@ fn check_claims(config: &AuthMethodConfig, now: Timestamp, claims: &Value) -> Re
             Timestamp(seconds.saturating_mul(1_000_000_000))
         })
     };
+    for name in ["exp", "nbf"] {
+        if !claims[name].is_null() && time(name).is_none() {
+            return Err(format!("invalid time ({name}) claim: not a number"));
+        }
+    }
     let leeway = |given: Nanos, default: Nanos| match given.0 {
         0 => default,
         1.. => given,
@@ -92,9 +97,11 @@ fn check_claims(config: &AuthMethodConfig, now: Timestamp, claims: &Value) -> Re
         );
     }
     // A token without an end is valid for a while after its beginning, and the other way round.
-    let end = end
-        .unwrap_or_else(|| issued.max(start).unwrap_or_default() + leeway(config.expiration_leeway, LEEWAY));
-    if end + skew + config.expiration_leeway.max(Nanos::ZERO) < now {
+    let end = match end {
+        Some(end) => end + config.expiration_leeway.max(Nanos::ZERO),
+        None => issued.max(start).unwrap_or_default() + leeway(config.expiration_leeway, LEEWAY),
+    };
+    if end + skew < now {
         return Err("invalid expiration time (exp) claim: token is expired".to_owned());
     }
     if start.is_some_and(|start| start - skew - config.not_before_leeway.max(Nanos::ZERO) > now) {

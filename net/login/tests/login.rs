@@ -11,7 +11,7 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use login::{Callback, Pending, claims_of, verify_jwt};
 use model::AuthMethodConfig;
 use parking_lot::Mutex;
-use primitives::{Secret, Timestamp};
+use primitives::{Nanos, Secret, Timestamp};
 use serde_json::{Value, json};
 
 /// Now, in seconds since the epoch.
@@ -177,6 +177,8 @@ async fn tokens_of_others_for_others_and_of_other_times_are_refused() {
         (with("aud", json!("other")), "(aud)"),
         (with("iss", json!("other")), "(iss)"),
         (with("exp", json!(NOW - 3_600)), "(exp)"),
+        (with("exp", json!((NOW - 3_600).to_string())), "token is expired"),
+        (with("exp", json!("yesterday")), "not a number"),
         (with("nbf", json!(NOW + 3_600)), "(nbf)"),
         (with("iat", json!(NOW + 3_600)), "(iat)"),
         ("a.b.c".to_owned(), "illegal base64 data at input byte 0"),
@@ -302,4 +304,17 @@ async fn an_id_token_must_expire_and_come_from_the_issuer_for_this_client() {
         let error = pending.finish(at(NOW), &config, &callback).await.unwrap_err();
         assert!(error.to_string().contains(problem), "{name}: {error}");
     }
+}
+
+#[tokio::test]
+async fn the_leeway_counts_once_for_a_token_without_an_expiry() {
+    let issuer = Issuer::start();
+    let config = AuthMethodConfig {
+        public_keys: vec![issuer.public.clone()],
+        expiration_leeway: Nanos::from_mins(10),
+        ..issuer.config()
+    };
+    let token = sign(&issuer.key, &json!({ "aud": "nomad", "iat": NOW }));
+    verify_jwt(&config, at(NOW + 660), &token).await.unwrap();
+    verify_jwt(&config, at(NOW + 661), &token).await.unwrap_err();
 }
