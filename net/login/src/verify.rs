@@ -19,6 +19,8 @@ const SKEW: Nanos = Nanos::from_secs(60);
 /// # Errors
 /// [`LoginError`]: the token is refused, or the keys cannot be had.
 pub async fn verify_jwt(config: &AuthMethodConfig, now: Timestamp, token: &str) -> Result<Value, LoginError> {
+    // A token that was read from a file often ends in a newline.
+    let token = token.trim();
     let invalid = |problem: String| {
         LoginError::Token(format!(
             "unable to verify signature of JWT token: error verifying token signature: {problem}"

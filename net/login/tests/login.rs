@@ -142,6 +142,7 @@ async fn a_token_is_checked_by_any_source_of_keys() {
         AuthMethodConfig { discovery_url: issuer.url.clone(), ..issuer.config() },
     ];
     for config in sources {
+        verify_jwt(&config, at(NOW), &format!("{token}\n")).await.unwrap();
         let found = claims_of(&config, &verify_jwt(&config, at(NOW), &token).await.unwrap()).unwrap();
         assert_eq!(found.to_json(), json!({ "value": { "team": "core" }, "list": { "groups": ["a", "b"] } }));
     }
