@@ -25,20 +25,39 @@ type DocumentCache = BTreeMap<(String, Vec<String>), (Timestamp, Value)>;
 
 static KNOWN: Mutex<DocumentCache> = Mutex::new(DocumentCache::new());
 
-/// Asks for a document, or returns the last one while the issuer does not answer.
-async fn document(now: Timestamp, url: &str, authorities: &[String]) -> Result<Value, LoginError> {
-    let asked = json(url, authorities, Ask::Get { bearer: None }).await;
+/// Asks for a document, or returns the last one while the issuer does not answer. JSON without the `required` field,
+/// such as a maintenance notice, counts as no answer.
+async fn document(
+    now: Timestamp,
+    url: &str,
+    authorities: &[String],
+    required: &str,
+) -> Result<Value, LoginError> {
+    let answer = match json(url, authorities, Ask::Get { bearer: None }).await {
+        Ok(found) if found.get(required).is_none() => Err(LoginError::Issuer {
+            url: url.to_owned(),
+            problem: format!("the answer has no field {required:?}"),
+        }),
+        answer => answer,
+    };
     let mut known = KNOWN.lock();
     known.retain(|_, (at, _)| now.since(*at) < LONGEST);
     let place = (url.to_owned(), authorities.to_vec());
-    match asked {
+    match answer {
         Ok(found) => {
-            if known.len() < MAX_KNOWN || known.contains_key(&place) {
-                known.insert(place, (now, found.clone()));
+            known.insert(place, (now, found.clone()));
+            if known.len() > MAX_KNOWN {
+                let oldest = known.iter().min_by_key(|(_, (at, _))| *at).map(|(place, _)| place.clone());
+                known.retain(|place, _| Some(place) != oldest.as_ref());
             }
             Ok(found)
         }
-        Err(error) => known.get(&place).map(|(_, last)| last.clone()).ok_or(error),
+        Err(error) => {
+            let Some((at, last)) = known.get(&place) else { return Err(error) };
+            let until = *at + LONGEST;
+            tracing::warn!(%error, %until, "the identity provider is unavailable; using its last answer");
+            Ok(last.clone())
+        }
     }
 }
 
@@ -66,7 +85,7 @@ pub(crate) async fn keys(
         let authority = Some(config.jwks_ca.clone()).filter(|pem| !pem.is_empty());
         (config.jwks_url.clone(), authority.into_iter().collect())
     };
-    let set = document(now, &url, &authorities).await?;
+    let set = document(now, &url, &authorities, "keys").await?;
     let set: JwkSet = serde_json::from_value(set).map_err(|error| LoginError::Issuer {
         url,
         problem: format!("the answer is not a valid key set: {error}"),
@@ -80,7 +99,7 @@ pub(crate) async fn keys(
 pub(crate) async fn discover(config: &AuthMethodConfig, now: Timestamp) -> Result<Value, LoginError> {
     let issuer = config.discovery_url.trim_end_matches('/');
     let url = format!("{issuer}/.well-known/openid-configuration");
-    let document = document(now, &url, &config.discovery_ca).await?;
+    let document = document(now, &url, &config.discovery_ca, "issuer").await?;
     let named = document["issuer"].as_str().unwrap_or_default();
     if named.trim_end_matches('/') == issuer {
         Ok(document)
@@ -96,4 +115,31 @@ fn from_pem(pem: &str) -> Result<Key, LoginError> {
         .or_else(|_| DecodingKey::from_ed_pem(pem))
         .map_err(|error| LoginError::Config(format!("error parsing public key: {error}")))?;
     Ok(Key { family: key.family(), key })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use connector::fixture::{Mock, Security, response};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn keys_outlast_a_maintenance_notice_even_if_the_cache_was_full() {
+        let old =
+            (0..MAX_KNOWN).map(|number| ((number.to_string(), Vec::new()), (Timestamp(1), Value::Null)));
+        KNOWN.lock().extend(old);
+        let has_answered = AtomicBool::new(false);
+        let issuer = Mock::server(Security::Plain, move |_| {
+            let is_down = has_answered.swap(true, Ordering::Relaxed);
+            response(200, if is_down { r#"{"status":"maintenance"}"# } else { r#"{"keys":[]}"# })
+        });
+
+        let url = format!("http://{}", issuer.address);
+        for _ in 0..3 {
+            assert!(document(Timestamp(2), &url, &[], "keys").await.unwrap()["keys"].is_array());
+        }
+        assert_eq!(KNOWN.lock().len(), MAX_KNOWN);
+    }
 }
