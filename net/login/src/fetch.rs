@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use connector::{ConnectError, Connector, Endpoint, Tls, Trust};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Collected, Full, Limited};
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION, USER_AGENT};
 use hyper::{Request, StatusCode};
@@ -17,6 +17,8 @@ use crate::LoginError;
 
 /// Longest answer of an issuer, in bytes.
 pub const MAX_ANSWER: usize = 1 << 20;
+/// Characters that are quoted of each text in a refusal.
+const MAX_REASON: usize = 300;
 const MAX_REDIRECTS: usize = 3;
 /// The timeout of a request, including its redirects.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,12 +41,33 @@ enum FetchError {
     Timeout,
     #[error("more than {MAX_REDIRECTS} redirects")]
     TooManyRedirects,
-    #[error("answered with {0}")]
-    Status(StatusCode),
+    #[error(transparent)]
+    Status(Refusal),
     #[error("cannot read the answer")]
     Body(#[source] Box<dyn std::error::Error + Send + Sync>),
     #[error("the answer is not valid JSON")]
     Json(#[from] serde_json::Error),
+}
+
+/// An answer with an error status.
+#[derive(Debug, thiserror::Error)]
+#[error("answered with {status}{reason}")]
+pub(crate) struct Refusal {
+    pub(crate) status: StatusCode,
+    /// The issuer's error code and description, each after a colon; empty if it gave none.
+    reason: String,
+}
+
+impl Refusal {
+    fn new(status: StatusCode, body: &[u8]) -> Self {
+        let body: Value = serde_json::from_slice(body).unwrap_or_default();
+        let mut reason = String::new();
+        for text in ["error", "error_description"].into_iter().filter_map(|name| body[name].as_str()) {
+            reason.push_str(": ");
+            reason.extend(text.replace(char::is_control, " ").chars().take(MAX_REASON));
+        }
+        Self { status, reason }
+    }
 }
 
 impl FetchError {
@@ -55,7 +78,7 @@ impl FetchError {
 
 /// Asks an issuer for JSON. `authorities` are certificates in PEM; those of the host are used when there are none.
 pub(crate) async fn json(url: &str, authorities: &[String], ask: Ask) -> Result<Value, LoginError> {
-    json_or_status(url, authorities, ask).await?.map_err(|status| FetchError::Status(status).at(url))
+    json_or_status(url, authorities, ask).await?.map_err(|refusal| FetchError::Status(refusal).at(url))
 }
 
 /// Asks an issuer for JSON, and returns the status when it refuses.
@@ -63,13 +86,13 @@ pub(crate) async fn json_or_status(
     url: &str,
     authorities: &[String],
     ask: Ask,
-) -> Result<Result<Value, StatusCode>, LoginError> {
+) -> Result<Result<Value, Refusal>, LoginError> {
     let pem = authorities.join("\n");
     let tls = Tls { trust: if pem.is_empty() { Trust::System } else { Trust::Pem(pem) }, ..Tls::default() };
 
     match tokio::time::timeout(TIMEOUT, fetch(url, &tls, ask)).await.unwrap_or(Err(FetchError::Timeout)) {
         Ok(document) => Ok(Ok(document)),
-        Err(FetchError::Status(status)) => Ok(Err(status)),
+        Err(FetchError::Status(refusal)) => Ok(Err(refusal)),
         Err(error) => Err(error.at(url)),
     }
 }
@@ -94,7 +117,12 @@ async fn fetch(url: &str, tls: &Tls, mut ask: Ask) -> Result<Value, FetchError> 
 
         let location = response.headers().get(LOCATION).filter(|_| status.is_redirection());
         let target = location.and_then(|location| url.join(location.to_str().ok()?).ok());
-        url = target.ok_or(FetchError::Status(status))?;
+        let Some(target) = target else {
+            let body = Limited::new(response.into_body(), MAX_ANSWER).collect().await;
+            let body = body.map(Collected::to_bytes).unwrap_or_default();
+            return Err(FetchError::Status(Refusal::new(status, &body)));
+        };
+        url = target;
         // Tokens and secrets are meant for the first URL only.
         ask = Ask::Get { bearer: None };
     }
@@ -164,6 +192,14 @@ mod tests {
         assert!(error.to_string().ends_with("more than 3 redirects"), "{error}");
         assert_eq!(issuer.request_lines(), ["GET /me", "GET /next", "GET /next", "GET /next"]);
         assert_eq!(issuer.requests().concat().matches("hunter2").count(), 1);
+    }
+
+    #[tokio::test]
+    async fn a_refusal_quotes_the_reason() {
+        let body = r#"{"error":"invalid_client","error_description":"expired"}"#;
+        let issuer = Mock::server(Security::Plain, move |_| response(400, body));
+        let error = get(&format!("http://{}", issuer.address), &[]).await.unwrap_err();
+        assert!(error.to_string().ends_with("400 Bad Request: invalid_client: expired"), "{error}");
     }
 
     #[tokio::test]

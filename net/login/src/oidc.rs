@@ -186,13 +186,13 @@ async fn exchange(
     for way in ways {
         match json_or_status(url, &config.discovery_ca, way).await? {
             Ok(tokens) => return Ok(tokens),
-            Err(status) => refused = refused.or(Some(status)),
+            Err(refusal) => refused = refused.or(Some(refusal)),
         }
-        if !matches!(refused.map(|status| status.as_u16()), Some(400 | 401)) {
+        if !matches!(refused.as_ref().map(|refusal| refusal.status.as_u16()), Some(400 | 401)) {
             break;
         }
     }
-    let problem = refused.map_or_else(String::new, |status| format!("answered with {status}"));
+    let problem = refused.map_or_else(String::new, |refusal| refusal.to_string());
     Err(LoginError::Issuer { url: url.to_owned(), problem })
 }
 
