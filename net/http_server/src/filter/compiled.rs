@@ -29,13 +29,25 @@ pub struct Filter {
     expression: syntax::Expression,
     projection: Projection,
     steps: AtomicUsize,
+    three_valued: bool,
 }
 
 impl Filter {
     /// Parses an expression.
     pub fn parse(text: &str) -> Result<Filter, ParseError> {
         let expression = parse::parse(text)?;
-        Ok(Filter { projection: Projection::of(&expression), expression, steps: AtomicUsize::new(0) })
+        Ok(Filter {
+            projection: Projection::of(&expression),
+            expression,
+            steps: AtomicUsize::new(0),
+            three_valued: false,
+        })
+    }
+
+    /// Treats a test of a missing field as unknown, like `NULL` in SQL: it is an error only if the result depends on it.
+    #[must_use]
+    pub fn three_valued(self) -> Filter {
+        Filter { three_valued: true, ..self }
     }
 
     /// Parses an expression, unless there is none.
@@ -81,8 +93,12 @@ impl Filter {
             return Err(EvaluateError::Steps(MAX_STEPS));
         }
 
-        let mut evaluation =
-            Evaluation { document, bindings: Vec::new(), steps: steps.saturating_sub(STEPS_PER_DOCUMENT) };
+        let mut evaluation = Evaluation {
+            document,
+            bindings: Vec::new(),
+            steps: steps.saturating_sub(STEPS_PER_DOCUMENT),
+            three_valued: self.three_valued,
+        };
         let outcome = evaluation.holds(&self.expression);
         self.steps.store(evaluation.steps, Relaxed);
         outcome

@@ -23,6 +23,8 @@ pub(super) struct Evaluation<'a> {
     pub(super) bindings: Bindings<'a>,
     /// The steps that have been taken.
     pub(super) steps: usize,
+    /// Whether a missing field leaves the decision to the other operands.
+    pub(super) three_valued: bool,
 }
 
 impl<'a> Evaluation<'a> {
@@ -36,6 +38,7 @@ impl<'a> Evaluation<'a> {
             Expression::Match(comparison) => self.compare(comparison),
             Expression::Collection { any, selector, names, inner } => {
                 let outer = self.bindings.len();
+                let mut unknown = None;
                 for entry in self.entries(selector, names)? {
                     self.spend(
                         entry
@@ -44,13 +47,13 @@ impl<'a> Evaluation<'a> {
                             .sum(),
                     )?;
                     self.bindings.extend(entry);
-                    let held = self.holds(inner)?;
+                    let held = self.operand(inner, &mut unknown)?;
                     self.bindings.truncate(outer);
-                    if held == *any {
+                    if held == Some(*any) {
                         return Ok(*any);
                     }
                 }
-                Ok(!any)
+                unknown.map_or(Ok(!any), Err)
             }
         }
     }
@@ -61,12 +64,28 @@ impl<'a> Evaluation<'a> {
     }
 
     fn any_side_is(&mut self, wanted: bool, sides: &'a [Expression]) -> Result<bool, EvaluateError> {
+        let mut unknown = None;
         for side in sides {
-            if self.holds(side)? == wanted {
+            if self.operand(side, &mut unknown)? == Some(wanted) {
                 return Ok(true);
             }
         }
-        Ok(false)
+        unknown.map_or(Ok(false), Err)
+    }
+
+    /// Evaluates one of several operands. Returns `None`, with the cause in `unknown`, if the others must decide.
+    fn operand(
+        &mut self,
+        expression: &'a Expression,
+        unknown: &mut Option<EvaluateError>,
+    ) -> Result<Option<bool>, EvaluateError> {
+        match self.holds(expression) {
+            Err(error @ EvaluateError::Select(_)) if self.three_valued => {
+                *unknown = Some(error);
+                Ok(None)
+            }
+            outcome => outcome.map(Some),
+        }
     }
 
     fn select(&mut self, selector: &Selector) -> Result<Selected<'a>, EvaluateError> {

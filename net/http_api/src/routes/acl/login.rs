@@ -163,14 +163,18 @@ fn fill(text: &str, claims: &Claims, more: &[(&str, &str)]) -> Option<String> {
     Some(filled + rest)
 }
 
+/// A selector whose result depends on a missing claim does not match, so that a lack of claims never grants rights.
+fn selects(selector: &str, claims: &serde_json::Value) -> bool {
+    selector.is_empty()
+        || Filter::parse(selector).is_ok_and(|filter| filter.three_valued().matches(claims).unwrap_or(false))
+}
+
 /// The token that the binding rules of a way to log in give to somebody with these claims.
 fn bind(state: &State, method: &AclAuthMethod, claims: &Claims) -> Option<AclToken> {
     let document = claims.to_json();
     let mut token = AclToken { token_type: "client".to_owned(), ..AclToken::default() };
     for rule in state.acl_binding_rules().filter(|rule| rule.auth_method == method.name) {
-        // A selector that asks for a claim that is not there does not fit.
-        let selector = Filter::parse_optional(&rule.selector).ok()?;
-        if !selector.is_none_or(|selector| selector.matches(&document).unwrap_or(false)) {
+        if !selects(&rule.selector, &document) {
             continue;
         }
         let Some(name) = fill(&rule.bind_name, claims, &[]) else { continue };
@@ -223,4 +227,29 @@ async fn give_token<C: Cluster>(
     let state = call.backend.snapshot();
     let token = state.acl_token(&accessor).ok_or_else(ApiError::permission_denied)?;
     Ok(Json::new(&AclTokenDetails::new(&state, token))?.with_meta(Meta::write(0)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn claims() -> Claims {
+        Claims {
+            values: [("name".to_owned(), "ann".to_owned())].into(),
+            lists: [("groups".to_owned(), vec!["a".to_owned(), "b".to_owned()])].into(),
+        }
+    }
+
+    #[test]
+    fn a_missing_claim_matters_only_if_the_result_depends_on_it() {
+        for (selector, expected) in [
+            (r#"value.team == "a" or value.name == "ann""#, true),
+            (r#"value.name == "ann" or value.team == "a""#, true),
+            (r#"any list.groups as g { value.team == "a" or g == "b" }"#, true),
+            (r#"value.team != "a" and value.name == "ann""#, false),
+            (r#"not (value.team == "a" or value.name == "bob")"#, false),
+        ] {
+            assert_eq!(selects(selector, &claims().to_json()), expected, "{selector}");
+        }
+    }
 }
