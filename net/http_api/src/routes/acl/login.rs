@@ -154,6 +154,7 @@ fn fill(text: &str, claims: &Claims, more: &[(&str, &str)]) -> Option<String> {
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("${") {
         let (name, after) = after.split_once('}')?;
+        let name = name.trim();
         let claim = name.strip_prefix("value.").and_then(|name| claims.values.get(name)).map(String::as_str);
         let other = more.iter().find(|(known, _)| *known == name).map(|(_, value)| *value);
         filled += before;
@@ -238,6 +239,11 @@ mod tests {
             values: [("name".to_owned(), "ann".to_owned())].into(),
             lists: [("groups".to_owned(), vec!["a".to_owned(), "b".to_owned()])].into(),
         }
+    }
+
+    #[test]
+    fn a_placeholder_may_have_spaces() {
+        assert_eq!(fill("team-${ value.name }", &claims(), &[]).as_deref(), Some("team-ann"));
     }
 
     #[test]
