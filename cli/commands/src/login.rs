@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use api::view::{AclAuthMethodView, AclTokenView};
-use api::{Client, Reply};
+use api::{ApiError, Client, Reply};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
@@ -94,8 +94,9 @@ impl LoginArgs {
         let mut reply = client.acl().oidc_url(method, &redirect, &nonce).await;
         // Methods that were made for Nomad allow only this name, and their settings cannot be read before the login.
         if reply.is_err() && self.oidc_callback_addr.is_none() {
-            "http://localhost:4649/oidc/callback".clone_into(&mut redirect);
-            reply = client.acl().oidc_url(method, &redirect, &nonce).await.or(reply);
+            let tried = std::mem::replace(&mut redirect, "http://localhost:4649/oidc/callback".to_owned());
+            let second = client.acl().oidc_url(method, &redirect, &nonce).await;
+            reply = better_reply(&tried, reply, second);
         }
         let url =
             reply.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
@@ -106,6 +107,17 @@ impl LoginArgs {
         let asked = client.acl().finish_oidc(method, &redirect, &nonce, [&state, &code]).await;
         asked.map_err(|error| CommandError::request("performing login", &error))
     }
+}
+
+/// Chooses between the replies for two redirect URIs. An error that names the first URI does not explain why the
+/// second failed.
+fn better_reply<T>(
+    first_uri: &str,
+    first: Result<T, ApiError>,
+    second: Result<T, ApiError>,
+) -> Result<T, ApiError> {
+    let complaint = first.as_ref().err().and_then(ApiError::body);
+    if complaint.is_some_and(|text| text.contains(first_uri)) { second } else { second.or(first) }
 }
 
 /// The parameters with which the identity provider confirms a login.
@@ -177,6 +189,15 @@ mod tests {
                 .unwrap();
         }
         callback(&listener).await
+    }
+
+    #[test]
+    fn an_outage_is_reported_whichever_redirect_uri_is_allowed() {
+        for texts in [["unauthorized: http://a", "down"], ["down", "unauthorized: http://b"]] {
+            let [first, second] =
+                texts.map(|text| Err(ApiError::Status { status: 500, kind: None, text: text.to_owned() }));
+            assert_eq!(better_reply::<()>("http://a", first, second).unwrap_err().body(), Some("down"));
+        }
     }
 
     #[tokio::test]
