@@ -138,7 +138,7 @@ async fn callback(listener: &TcpListener) -> Result<Grant, Refusal> {
         let Ok((mut stream, _)) = listener.accept().await else { continue };
         let found = read_decision(&mut stream).await;
         let (status, text) = match found {
-            Some(Ok(_)) => ("200 OK", "You are logged in. You can close this window."),
+            Some(Ok(_)) => ("200 OK", "You can close this window. The terminal shows the result."),
             Some(Err(_)) => ("403 Forbidden", "The login was refused. The terminal shows the reason."),
             None => ("404 Not Found", "There is nothing here."),
         };
