@@ -12,7 +12,11 @@ const TOKEN_NAME: &str = "${auth_method_type}-${auth_method_name}";
 ///
 /// # Errors
 /// [`AclError`] lists everything that is wrong.
-pub fn admit_auth_method(lifetimes: Lifetimes, mut method: AclAuthMethod) -> Result<AclAuthMethod, AclError> {
+pub fn admit_auth_method(
+    state: &State,
+    lifetimes: Lifetimes,
+    mut method: AclAuthMethod,
+) -> Result<AclAuthMethod, AclError> {
     let mut problems = Problems::default();
     problems.add_if(!is_name(&method.name), || format!("invalid name '{}'", method.name));
     let kind = method.method_type.to_ascii_uppercase();
@@ -36,6 +40,11 @@ pub fn admit_auth_method(lifetimes: Lifetimes, mut method: AclAuthMethod) -> Res
         (Some(_), _) => {}
     }
     problems.finish("auth method")?;
+    if method.default
+        && let Some(other) = state.acl_auth_methods().find(|other| other.default && other.name != method.name)
+    {
+        return Err(AclError(format!("default method already exists: {}", other.name)));
+    }
     if method.token_name_format.is_empty() {
         TOKEN_NAME.clone_into(&mut method.token_name_format);
     }

@@ -86,7 +86,7 @@ async fn upsert<C: Cluster>(
     call: &Call<C>,
     method: AclAuthMethod,
 ) -> Result<Json<AclAuthMethodDetails<'static>>, ApiError> {
-    let mut method = admit_auth_method(lifetimes(call), method).map_err(refused)?;
+    let mut method = admit_auth_method(&call.backend.snapshot(), lifetimes(call), method).map_err(refused)?;
     let known = call.backend.snapshot().acl_auth_method(&method.name).map(Arc::clone);
     if let Some(config) = method.config.as_mut().filter(|config| config.client_secret.reveal() == REDACTED) {
         let secret = known.and_then(|known| known.config.as_ref().map(|config| config.client_secret.clone()));

@@ -238,6 +238,22 @@ async fn tokens_of_another_cluster_keep_their_ids() {
 }
 
 #[tokio::test]
+async fn a_second_default_auth_method_is_refused() {
+    let world = secured();
+    let management = begin(&world).await.here(MANAGEMENT);
+    for (name, default, status) in
+        [("a", true, 200), ("a", true, 200), ("b", true, 400), ("a", false, 200), ("b", true, 200)]
+    {
+        let method = json!({
+            "Name": name, "Type": "JWT", "TokenLocality": "local", "MaxTokenTTL": "1h", "Default": default,
+            "Config": { "JWKSURL": "https://id.invalid/keys" },
+        });
+        let answer = world.ask_as(&management, "PUT", "/v1/acl/auth-method", Some(method.to_string())).await;
+        assert_eq!(answer.status, status, "{name}: {}", answer.text);
+    }
+}
+
+#[tokio::test]
 async fn nothing_asks_for_tokens_while_acls_are_off() {
     let world = World::one_node();
     let mut session = Session::new(&world);
