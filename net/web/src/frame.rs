@@ -65,6 +65,10 @@ fn sections(state: &State, reader: &Reader<'_>, current: Section) -> Markup {
     let link = |section: Section, path: &str, name: &str| {
         html! { a href={ "/ui/" (path) } aria-current=[(section == current).then_some("page")] { (name) } }
     };
+    let has_quotas = reader.may(Right::ReadQuotas)
+        || state
+            .namespaces()
+            .any(|namespace| !namespace.quota.is_empty() && reader.may(Right::SeeNamespace(&namespace.name)));
     let can = |capability| state.namespaces().any(|one| reader.can(capability, &one.name));
     html! {
         div {
@@ -90,7 +94,7 @@ fn sections(state: &State, reader: &Reader<'_>, current: Section) -> Markup {
                 (link(Section::Activity, "activity", "Activity"))
                 (link(Section::Evaluations, "evaluations", "Evaluations"))
             }
-            @if reader.may(Right::ReadQuotas) { (link(Section::Quotas, "quotas", "Quotas")) }
+            @if has_quotas { (link(Section::Quotas, "quotas", "Quotas")) }
             @if reader.may(Right::Manage) { (link(Section::Administration, "administration", "Administration")) }
         }
         div {

@@ -8,13 +8,16 @@ use crate::frame::{Section, page};
 use crate::look::{List, fill, heading};
 use crate::{Page, Question, Reader, Right};
 
-/// The quotas whose namespaces the reader may all see.
+/// The quotas of the reader's namespaces. As in the API, one that no namespace has needs `quota:read`.
 #[must_use]
 pub fn quotas(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
-    let namespaces =
-        |quota: &Quota| state.namespaces_of_quota(&quota.spec.name).collect::<Vec<_>>().join(", ");
+    let namespaces = |quota: &Quota| {
+        let all = state.namespaces_of_quota(&quota.spec.name);
+        all.filter(|name| reader.may(Right::SeeNamespace(name))).collect::<Vec<_>>().join(", ")
+    };
     let is_visible = |quota: &Quota| {
-        state.namespaces_of_quota(&quota.spec.name).all(|name| reader.may(Right::SeeNamespace(name)))
+        let is_unused = state.namespaces_of_quota(&quota.spec.name).next().is_none();
+        if is_unused { reader.may(Right::ReadQuotas) } else { !namespaces(quota).is_empty() }
     };
     let rows: Vec<_> = state
         .quotas()

@@ -100,7 +100,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         page("/v1/ui/servers", NODES, Cluster, &[], Source::Servers),
         page("/v1/ui/topology", NODES, Cluster, FLEET, Source::Map),
         page("/v1/ui/whatif", &[Capability::OperatorRead], Cluster, WORK, Source::WhatIf),
-        page("/v1/ui/quotas", &[Capability::QuotaRead], Cluster, ALL, List(web::quotas)),
+        page("/v1/ui/quotas", ANY, Open, ALL, List(web::quotas)),
         page(
             "/v1/ui/administration",
             &[Capability::Management],

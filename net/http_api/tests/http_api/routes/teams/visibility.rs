@@ -62,7 +62,7 @@ async fn a_team_reads_its_own_quota_without_a_quota_rule() {
     let cluster = Cluster::new().await;
     let token = cluster.add_token("plain", r#"namespace "alpha" { policy = "read" }"#).await;
 
-    for path in ["quotas", "quota-usages", "quota/quota-alpha", "quota/usage/quota-alpha"] {
+    for path in ["quotas", "ui/quotas", "quota-usages", "quota/quota-alpha", "quota/usage/quota-alpha"] {
         let text = cluster.send(&token, &format!("GET /v1/{path}")).await.text;
         assert!(text.contains("quota-alpha"), "{path}: {text}");
         assert!(!text.contains("quota-bravo"), "{path}: {text}");
