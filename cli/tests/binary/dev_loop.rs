@@ -269,8 +269,7 @@ pub(crate) fn repeats_failed_and_finished_work() {
     let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
     process.await_line("Job \"seed\" has failed", SETTLE);
     for (file, text, expected) in [
-        ("db.sh", "exec sleep 900", "stays failed until you change the job"),
-        ("db.hcl", &db.replace("update {", "meta { attempt = 2 }\nupdate {"), "Job \"db\" is healthy"),
+        ("db.sh", "exec sleep 900", "Job \"db\" is healthy"),
         ("seed.hcl", &seed, "Job \"seed\" is complete"),
         ("seed.sh", "echo once more", "| once more"),
         ("seed.hcl", &db, "another file also declares"),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
+use agent::dev::Redeployer;
 use api::view::{AllocStub, JobView};
 use api::{Client, RegisterRequest, StopQuery};
 use frontend::follow::{TaskNews, TaskReporter};
@@ -114,6 +115,7 @@ impl JobSource {
         built: &Tasks,
         others: &[JobHandle],
         client: &Client,
+        redeployer: &Redeployer,
         context: &Context<'_>,
     ) -> Result<(), CommandError> {
         let failed = |error| CommandError::request("submitting job", &error);
@@ -159,7 +161,7 @@ impl JobSource {
             previous.client.jobs().stop(&previous.id, StopQuery::default()).await.map_err(failed)?;
         }
         if !self.outline.job_type.ends_with("batch") {
-            retry_failed(&job, context.ui).await.map_err(failed)?;
+            retry_failed(&job, redeployer, context.ui).await.map_err(failed)?;
         } else if self.persists {
             resume::keep_result(&job).await.map_err(failed)?;
         }

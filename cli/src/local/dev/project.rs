@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use agent::dev::Redeployer;
 use api::Client;
 use frontend::job_file::JobFile;
 use frontend::{CommandError, Context};
@@ -128,14 +129,14 @@ impl<'a> Project<'a> {
     }
 
     /// Takes steps without end.
-    pub(super) async fn follow(&mut self, client: &Client) -> Infallible {
+    pub(super) async fn follow(&mut self, client: &Client, redeployer: &Redeployer) -> Infallible {
         loop {
-            self.step(client).await;
+            self.step(client, redeployer).await;
         }
     }
 
     /// Waits for a moment or for an edit, and then brings the cluster and the output up to date.
-    pub(super) async fn step(&mut self, client: &Client) {
+    pub(super) async fn step(&mut self, client: &Client, redeployer: &Redeployer) {
         if self.sources.is_empty() {
             return std::future::pending().await;
         }
@@ -144,7 +145,7 @@ impl<'a> Project<'a> {
             self.reload_files(&changes);
             let edits = self.edits(&changes);
             self.rebuild(&edits).await;
-            self.restart_tasks(edits).await;
+            self.restart_tasks(edits, redeployer).await;
             self.pause = STARTING_POLL;
         } else {
             let start = Instant::now();
@@ -152,11 +153,11 @@ impl<'a> Project<'a> {
             let interval = if self.is_settled() { SETTLED_POLL } else { STARTING_POLL };
             self.pause = interval.max(start.elapsed() * IDLE_FACTOR);
         }
-        self.submit_due(client).await;
+        self.submit_due(client, redeployer).await;
     }
 
     /// Submits the files that have changed or whose turn has come.
-    pub(super) async fn submit_due(&mut self, client: &Client) {
+    pub(super) async fn submit_due(&mut self, client: &Client, redeployer: &Redeployer) {
         self.is_sequential &= !self.sources.iter().any(JobSource::has_dependencies);
 
         let mut earlier_have_settled = true;
@@ -171,7 +172,8 @@ impl<'a> Project<'a> {
                 self.output.say(&format!("Running {}", source.path), "Run", json!({ "File": source.path }));
                 let built = self.builds.iter().flat_map(|build| build.tasks(&source.outline)).collect();
                 let outcome =
-                    async { source.submit(file?, &built, &others, client, self.context).await }.await;
+                    async { source.submit(file?, &built, &others, client, redeployer, self.context).await }
+                        .await;
                 source.is_rejected = outcome.is_err();
                 match outcome {
                     Ok(()) => {}
@@ -284,7 +286,7 @@ impl<'a> Project<'a> {
     }
 
     /// Restarts edited tasks. Those whose build has failed wait until it passes.
-    async fn restart_tasks(&mut self, edits: Vec<Option<Edit>>) {
+    async fn restart_tasks(&mut self, edits: Vec<Option<Edit>>, redeployer: &Redeployer) {
         let Some(any_file) = edits.iter().flatten().next().map(|edit| edit.file.clone()) else { return };
         for (source, edit) in self.sources.iter_mut().zip(edits) {
             let Some(job) = &source.registered else { continue };
@@ -301,7 +303,7 @@ impl<'a> Project<'a> {
             let headline = format!("{file:?} changed: restarting {} of job {:?}", names.join(", "), job.id);
             self.output.say(&headline, "Restart", json!({ "File": file, "JobID": job.id, "Tasks": names }));
             source.failures = FailureReporter::new(self.args);
-            if let Err(error) = restart(job, &tasks, self.context.ui).await {
+            if let Err(error) = restart(job, &tasks, redeployer, self.context.ui).await {
                 self.context.ui.error(&CommandError::request("restarting tasks", &error));
             }
         }

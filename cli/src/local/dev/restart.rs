@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use agent::dev::Redeployer;
 use api::view::{AllocStub, JobView};
 use api::{ApiError, JobQuery, Query, StopQuery};
 use frontend::{CommandError, Ui};
+use model::JobKey;
 
 use super::job_status::{JobHandle, is_live};
 
@@ -52,7 +54,12 @@ pub(super) fn tasks_called(name: Option<&String>, job: &JobView) -> Tasks {
 }
 
 /// Makes tasks run their edited code, whether they run, have failed or have finished.
-pub(super) async fn restart(job: &JobHandle, tasks: &Tasks, ui: &Ui) -> Result<(), ApiError> {
+pub(super) async fn restart(
+    job: &JobHandle,
+    tasks: &Tasks,
+    redeployer: &Redeployer,
+    ui: &Ui,
+) -> Result<(), ApiError> {
     let jobs = job.client.jobs();
     let current = jobs.info(&job.id, Query::default()).await?.value;
     let allocs = jobs.allocations(&job.id, JobQuery::Current).await?.value;
@@ -75,7 +82,7 @@ pub(super) async fn restart(job: &JobHandle, tasks: &Tasks, ui: &Ui) -> Result<(
             job.id
         ));
     }
-    outcome.and(retry_failed(job, ui).await)
+    outcome.and(retry_failed(job, redeployer, ui).await)
 }
 
 /// Restarts tasks in place. Those that have crashed start at once, since the edit may be the fix.
@@ -88,17 +95,25 @@ pub(super) async fn restart_live(job: &JobHandle, tasks: &Tasks) -> Result<(), A
     outcome
 }
 
-/// Replaces failed allocations without their reschedule delay. Warns of a failed deployment, which is final for its version.
-pub(super) async fn retry_failed(job: &JobHandle, ui: &Ui) -> Result<(), ApiError> {
+/// Returns the job if the deployment of its current version has failed.
+async fn with_failed_deployment(job: &JobHandle) -> Result<Option<JobView>, ApiError> {
     let jobs = job.client.jobs();
-    if let Some(deployment) = jobs.latest_deployment(&job.id).await?.value
-        && deployment.status == "failed"
-        && deployment.job_version == jobs.info(&job.id, Query::default()).await?.value.version
-    {
-        ui.warn(&format!(
-            "Warning: the deployment of job {:?} stays failed until you change the job or restart dev",
-            job.id
-        ));
+    let deployment = jobs.latest_deployment(&job.id).await?.value;
+    let Some(failed) = deployment.filter(|deployment| deployment.status == "failed") else { return Ok(None) };
+    let current = jobs.info(&job.id, Query::default()).await?.value;
+    Ok((current.version == failed.job_version).then_some(current))
+}
+
+/// Repeats a failed deployment, and replaces failed allocations without their reschedule delay.
+pub(super) async fn retry_failed(job: &JobHandle, redeployer: &Redeployer, ui: &Ui) -> Result<(), ApiError> {
+    if let Some(JobView { region, namespace, .. }) = with_failed_deployment(job).await? {
+        redeployer.redeploy_failed(region, JobKey::new(namespace.as_str(), job.id.as_str())).await;
+        if with_failed_deployment(job).await?.is_some() {
+            ui.warn(&format!(
+                "Warning: the deployment of job {:?} stays failed until you change the job",
+                job.id
+            ));
+        }
     }
 
     let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;

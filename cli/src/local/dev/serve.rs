@@ -7,7 +7,7 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use agent::dev::owner::Record;
-use agent::dev::{DevCluster, DevReport};
+use agent::dev::{DevCluster, DevReport, Redeployer};
 use agent::{AgentError, HostError};
 use api::{Client, Query};
 use frontend::logs::{Labels, Prefixes, Selection, follow_tasks};
@@ -42,7 +42,15 @@ pub(super) fn run(args: &DevArgs, context: &Context<'_>) -> CommandResult {
     runtime::many_threads()?.block_on(async {
         let cluster = DevCluster::start(options).await.map_err(start_error)?;
         let (record, report) = (cluster.record().clone(), cluster.report().clone());
-        let session = Session { args, context, output: &output, record, report, detached: Notify::new() };
+        let session = Session {
+            args,
+            context,
+            output: &output,
+            record,
+            report,
+            redeployer: cluster.redeployer(),
+            detached: Notify::new(),
+        };
         Box::pin(session.serve(cluster, project)).await
     })
 }
@@ -64,6 +72,7 @@ struct Session<'a> {
     output: &'a Output<'a>,
     record: Record,
     report: DevReport,
+    redeployer: Redeployer,
     /// Notified once the output goes to the log.
     detached: Notify,
 }
@@ -102,24 +111,24 @@ impl Session<'_> {
 
         let client = self.client_for_jobs().await?;
         project.build_all().await?;
-        project.submit_due(&client).await;
+        project.submit_due(&client, &self.redeployer).await;
         resume_scheduling();
 
         let deadline = Instant::now() + DETACH_TIMEOUT;
         while !project.is_settled() && Instant::now() < deadline {
-            project.step(&client).await;
+            project.step(&client, &self.redeployer).await;
         }
         if self.args.detach {
             let log = self.detach(project)?;
             return Ok(tokio::select! {
-                never = project.follow(&client) => never,
+                never = project.follow(&client, &self.redeployer) => never,
                 never = detach::limit_log(&log) => never,
             });
         }
 
         let watching = if self.args.watches() { "Watching for changes. " } else { "" };
         self.context.ui.print(&format!("{watching}Press Ctrl-C to stop every task and end the cluster."));
-        Ok(project.follow(&client).await)
+        Ok(project.follow(&client, &self.redeployer).await)
     }
 
     /// Connects to the cluster. A region or namespace that it lacks was exported for another cluster, and is ignored.

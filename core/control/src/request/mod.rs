@@ -35,7 +35,7 @@ pub(crate) use node::{has_left, leave};
 pub use plan::{PlanReport, plan_job, planned_state};
 pub use restart::{RestartError, RestartJob, restart_job};
 pub use scale::{ScaleError, ScaleJob, scale_job};
-pub use suspend::{interrupt_batch_work, redeploy_services};
+pub use suspend::{interrupt_batch_work, redeploy_failed, redeploy_services};
 pub use volume::{PlaceVolumeError, find_orphan, place_volume};
 
 pub(crate) use alloc::{may_move, merge_updates};

@@ -3,8 +3,8 @@
 //! Limits: nothing may be scheduled until the clients are back. The evaluations of these commands wait for that.
 
 use model::{
-    AllocStop, ClientStatus, DeploymentStatus, DesiredStatus, EvalId, EvalTrigger, Job, JobSubmission, Plan,
-    StopReason, Timestamp,
+    AllocStop, ClientStatus, Deployment, DeploymentStatus, DesiredStatus, EvalId, EvalTrigger, Job, JobKey,
+    JobSubmission, Plan, StopReason, Timestamp,
 };
 use state::apply::{JobRegistration, PlanCommit, PlanGroup, RegisteredBy};
 use state::{Command, State};
@@ -46,30 +46,54 @@ pub fn redeploy_services(state: &State, now: Timestamp, ids: &mut EvalIds) -> Op
     let services = || state.jobs().filter(|job| !job.kind().is_batch() && !job.stop);
     let has_start_order = services().any(|job| job.has_dependencies());
 
-    let mut registrations = Vec::new();
-    for job in services() {
-        let key = job.key();
-        let unfinished = state
-            .latest_deployment(&key)
-            .filter(|deployment| deployment.job_version == job.version)
-            .filter(|deployment| deployment.status != DeploymentStatus::Successful);
-        // A new version would promote them in effect.
-        let has_canaries = unfinished.is_some_and(|deployment| {
-            deployment.groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
-        });
-        if has_canaries || !(has_start_order || unfinished.is_some()) {
-            continue;
-        }
-
-        let registration = |stop, eval| {
-            let admitted = admit(state, Job { stop, ..Job::clone(job) }, Operation::Redeploy).ok()?;
-            let submission = state.submission(&key, job.version).map(|text| JobSubmission::clone(text));
-            Some(JobRegistration { submission, ..admitted.into_registration(RegisteredBy::default(), eval) })
-        };
-        let eval = eval_of(now, ids.next_id(), job, EvalTrigger::JobRegister);
-        if let (Some(stop), Some(start)) = (registration(true, None), registration(false, Some(eval))) {
-            registrations.extend([stop, start]);
-        }
-    }
+    let registrations: Vec<_> = services()
+        .filter(|job| has_start_order || unfinished_deployment(state, job).is_some())
+        .filter_map(|job| stop_and_start(state, job, now, ids))
+        .flatten()
+        .collect();
     (!registrations.is_empty()).then_some(Command::RegisterJobs(registrations))
+}
+
+/// Stops and starts a job whose deployment has failed, since that verdict is final for its version.
+///
+/// Schedulers may run: they never see the stop, so only groups that wait for `depends_on` again lose their allocations.
+/// The job is left alone if that would cost a sticky disk.
+pub fn redeploy_failed(state: &State, key: &JobKey, now: Timestamp, ids: &mut EvalIds) -> Option<Command> {
+    let job = state.job(key).filter(|job| !job.stop)?;
+    let loses_data =
+        job.task_groups.iter().any(|group| group.sticky_disk().is_some() && job.is_dependent(&group.name));
+    if loses_data || unfinished_deployment(state, job)?.status != DeploymentStatus::Failed {
+        return None;
+    }
+    Some(Command::RegisterJobs(stop_and_start(state, job, now, ids)?.into()))
+}
+
+fn unfinished_deployment<'a>(state: &'a State, job: &Job) -> Option<&'a Deployment> {
+    let deployment: &Deployment = state.latest_deployment(&job.key())?;
+    (deployment.job_version == job.version && deployment.status != DeploymentStatus::Successful)
+        .then_some(deployment)
+}
+
+fn stop_and_start(
+    state: &State,
+    job: &Job,
+    now: Timestamp,
+    ids: &mut EvalIds,
+) -> Option<[JobRegistration; 2]> {
+    // A new version would promote them in effect.
+    let has_canaries = unfinished_deployment(state, job).is_some_and(|deployment| {
+        deployment.groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
+    });
+    if has_canaries {
+        return None;
+    }
+
+    let key = job.key();
+    let registration = |stop, eval| {
+        let admitted = admit(state, Job { stop, ..Job::clone(job) }, Operation::Redeploy).ok()?;
+        let submission = state.submission(&key, job.version).map(|text| JobSubmission::clone(text));
+        Some(JobRegistration { submission, ..admitted.into_registration(RegisteredBy::default(), eval) })
+    };
+    let eval = eval_of(now, ids.next_id(), job, EvalTrigger::JobRegister);
+    Some([registration(true, None)?, registration(false, Some(eval))?])
 }

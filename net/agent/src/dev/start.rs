@@ -22,6 +22,7 @@ use super::config::docker_context;
 use super::folder;
 use super::leftovers::{clean, sweep};
 use super::network::DOCKER_NETWORKS;
+use super::redeploy::{Redeployer, Redeployment};
 use super::shape::{LastRun, Origin, Shape};
 use super::sim_runtime::SimRuntime;
 use super::suspend::suspend;
@@ -85,6 +86,8 @@ pub struct DevCluster {
     kept_shape: Option<Shape>,
     report: DevReport,
     orders: mpsc::Receiver<PendingOrder>,
+    redeployer: Redeployer,
+    redeployments: mpsc::Receiver<Redeployment>,
     tasks: JoinSet<()>,
 }
 
@@ -156,6 +159,7 @@ impl DevCluster {
             swept,
         };
         let (given, orders) = mpsc::channel(ORDERS);
+        let (redeployer, redeployments) = mpsc::channel(1);
         let mut tasks = JoinSet::new();
         let socket = record.socket();
         let opened = crate::dev::socket::open(&socket);
@@ -171,6 +175,8 @@ impl DevCluster {
             kept_shape: None,
             report,
             orders,
+            redeployer: Redeployer(redeployer),
+            redeployments,
             tasks,
         })
     }
@@ -319,6 +325,12 @@ impl DevCluster {
         }
     }
 
+    /// Returns a handle that repeats failed deployments.
+    #[must_use]
+    pub fn redeployer(&self) -> Redeployer {
+        self.redeployer.clone()
+    }
+
     /// Carries out orders from other terminals until the user ends it.
     pub fn stop_requested(&mut self) -> LocalBoxFuture<'_, StopSignal> {
         Box::pin(self.obey_until_stopped())
@@ -335,6 +347,10 @@ impl DevCluster {
             let given = tokio::select! {
                 signal = &mut stop => return signal,
                 given = self.orders.recv() => given,
+                Some(redeployment) = self.redeployments.recv() => {
+                    redeployment.carry_out(&self.actors).await;
+                    continue;
+                }
             };
             let (Some((order, answer)), Some(stage)) = (given, &self.stage) else { return stop.await };
             // Whoever asked may have gone.

@@ -13,8 +13,6 @@ use state::{Command, State};
 const TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
-type Request = fn(&State, Timestamp, &mut EvalIds) -> Option<Command>;
-
 /// Suspends the region of these servers, whose workers must be off.
 pub(super) async fn suspend(servers: &[&Server]) {
     let record = async {
@@ -26,7 +24,11 @@ pub(super) async fn suspend(servers: &[&Server]) {
     }
 }
 
-async fn commit(servers: &[&Server], request: Request) {
+/// Proposes the command of a request, if it has one, until a leader accepts it.
+pub(super) async fn commit(
+    servers: &[&Server],
+    request: impl Fn(&State, Timestamp, &mut EvalIds) -> Option<Command>,
+) {
     let mut ids = EvalIds::new(uuid::Uuid::new_v4().as_u128());
     loop {
         if let Some(leader) = servers.iter().find(|server| server.is_leader()) {
