@@ -158,6 +158,24 @@ fn each_missing_key_gets_one_sentence() {
 }
 
 #[test]
+fn header_edits_that_cannot_work_draw_a_warning() {
+    let service = gateway(
+        r#"ingress { listener { port = 80; protocol = "http"; service { name = "web"; hosts = ["web.test"]
+        request_headers { set = { "X Bad" = "1"; "X-Ip" = "%REQ(x-ip)%"; "X-Url" = "/%C3%A9%20" } }
+        response_headers { add = { "X-Host" = "%HOSTNAME%"; "X-Lines" = "a\nb" } remove = ["Server", "a:"] } } } }"#,
+    );
+    let review = stored("nomad", &service).review_mesh(Some(&mesh_on()));
+    assert!(review.refusals.is_empty(), "{review:?}");
+    expect![[r#"
+        request_headers: "X Bad" is skipped, since its name is invalid
+        request_headers: "X-Ip" is sent literally, since only Envoy replaces a %VARIABLE%
+        response_headers: "X-Host" is sent literally, since only Envoy replaces a %VARIABLE%
+        response_headers: "X-Lines" is skipped, since its value has a control character
+        response_headers: "a:" is skipped, since its name is invalid"#]]
+    .assert_eq(&review.warnings.join("\n").replace("group \"g\" service \"api\": listener 80: ", ""));
+}
+
+#[test]
 fn names_that_need_consul_draw_a_warning_only_without_it() {
     let env = r#"env {
       A = "http://nomad.service.consul:4646"

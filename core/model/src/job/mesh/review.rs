@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use super::{GatewayFile, MESH_DRIVER, MeshProxy, ProxyRole, consul_needs, path_in_alloc_dir};
 use crate::document::Any;
 use crate::{
-    GatewayIngress, GatewayLinkedService, GatewayListener, GatewayProxy, GatewayTls, Integrations, Job,
-    Service, ServiceProvider, SidecarService, SidecarTask, TaskGroup, Upstream,
+    GatewayHeaders, GatewayIngress, GatewayLinkedService, GatewayListener, GatewayProxy, GatewayTls,
+    Integrations, Job, Service, ServiceProvider, SidecarService, SidecarTask, TaskGroup, Upstream,
 };
 
 /// Keys of `config` that replace Envoy's listeners or clusters, and with them whatever checks the job put there.
@@ -334,6 +334,15 @@ impl<'a> Reviewer<'a> {
                 ("max_concurrent_requests", service.max_concurrent_requests.is_some()),
             ];
             self.ignore("listener.service", &limits);
+            for (block, edits) in [
+                ("request_headers", &service.request_headers),
+                ("response_headers", &service.response_headers),
+            ] {
+                let problems = edits.iter().flat_map(header_problems);
+                self.found
+                    .warnings
+                    .extend(problems.map(|problem| format!("listener {port}: {block}: {problem}")));
+            }
         }
     }
 
@@ -359,4 +368,38 @@ impl<'a> Reviewer<'a> {
         let asks_for_tls = !cert_file.is_empty() || !sni.is_empty();
         refuse_if(asks_for_tls && ca_file.is_empty(), "cert_file and sni need a ca_file, which turns TLS on");
     }
+}
+
+/// Describes the edits that will not do what they say. Values are left out, since they may be secrets.
+fn header_problems(edits: &GatewayHeaders) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (name, value) in edits.set.iter().chain(&edits.add) {
+        // Only the client knows the result of an interpolation.
+        if !is_header_name(name) && !name.contains("${") {
+            problems.push(format!("{name:?} is skipped, since its name is invalid"));
+        } else if value.bytes().any(|byte| byte.is_ascii_control() && byte != b'\t') {
+            problems.push(format!("{name:?} is skipped, since its value has a control character"));
+        } else if has_envoy_variable(value) {
+            problems.push(format!("{name:?} is sent literally, since only Envoy replaces a %VARIABLE%"));
+        }
+    }
+    let invalid = edits.remove.iter().filter(|name| !is_header_name(name));
+    problems.extend(invalid.map(|name| format!("{name:?} is skipped, since its name is invalid")));
+    problems
+}
+
+/// Whether it is a token (RFC 9110, section 5.6.2).
+fn is_header_name(name: &str) -> bool {
+    !name.is_empty()
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte))
+}
+
+/// Looks for `%NAME%` and `%NAME(argument)%`. Two hexadecimal digits are taken for percent-encoding.
+fn has_envoy_variable(value: &str) -> bool {
+    let Some((closed, _)) = value.rsplit_once('%') else { return false };
+    closed.split('%').skip(1).any(|text| {
+        let name = text.split_once('(').map_or(text, |(name, _)| name);
+        name.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'))
+            && !name.bytes().take(2).all(|byte| byte.is_ascii_hexdigit())
+    })
 }
