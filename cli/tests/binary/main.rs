@@ -126,7 +126,7 @@ const GROUPS: &[Group] = &[
     ),
     (&[Root], &[("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room)]),
     (
-        &[NETWORKS, PYTHON, Program("iptables")],
+        &[NETWORKS, PYTHON, Program("iptables"), Program("iptables-legacy")],
         &[
             ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
             ("dev_bridges_reach_each_other_and_nobody_else_does", bridges::dev_bridges_are_private),
