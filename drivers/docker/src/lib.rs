@@ -39,6 +39,7 @@ mod named_volumes;
 #[cfg(test)]
 mod names;
 mod network;
+mod overrun;
 mod pause;
 pub mod podman;
 mod port_target;

@@ -3,6 +3,9 @@
 //! Limits: writing blocks for as long as the disk takes for a message of at most 16 KiB; what the daemon's own log drops
 //! (40 MB are kept unless the job says otherwise) before it is copied is lost; a daemon whose log cannot be read gives no
 //! output.
+//!
+//! Attaching to the container would lose nothing, but a reader that stalls there blocks the container and even its killing.
+//! That stream also has no times, and other bytes than the log, so no reading could resume where it broke off.
 
 use std::io;
 use std::sync::Arc;
@@ -14,8 +17,9 @@ use text::with_causes;
 use tokio::sync::watch;
 
 use crate::answer::Cut;
-use crate::api::{Call, Error};
+use crate::api::{Api, Call, Error};
 use crate::daemon::{Daemon, reason, status};
+use crate::overrun::Overrun;
 use crate::position::{Position, Positions, Reader};
 use crate::record::{LogFiles, Record, Records};
 
@@ -23,6 +27,10 @@ use crate::record::{LogFiles, Record, Records};
 const SAVE_EVERY: u64 = 64 << 10;
 /// Pause before a log is read again that ended while its container runs.
 const PAUSE: Duration = Duration::from_millis(500);
+/// Pause between two checks for dropped output, while the copy is behind.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+/// The longest that such a check may hold up the copy.
+const CHECK_TIMEOUT: Duration = Duration::from_millis(500);
 /// Readings of the rest of a log, once the container has ended.
 const LAST_TRIES: usize = 10;
 /// The daemon's messages are at most so long; a longer line comes in several.
@@ -36,6 +44,7 @@ pub(crate) struct Copier {
     stdout: Stream,
     stderr: Stream,
     unsaved: u64,
+    overrun: Overrun,
 }
 
 struct Stream {
@@ -86,6 +95,7 @@ impl Copier {
             stderr: open("stderr", record.positions.stderr)?,
             record: record.clone(),
             unsaved: 0,
+            overrun: Overrun::default(),
         }))
     }
 
@@ -138,10 +148,34 @@ impl Copier {
         let later = |reason| CopyError { reason, is_final: false };
         let connection = self.daemon.connect().await.map_err(|error| later(error.to_string()))?;
         let mut log = connection.api.open(Call::new("GET", &path)).await.map_err(failed)?;
-        while let Some(message) = log.message(Cut::By(message_end)).await.map_err(failed)? {
-            self.add(message.of_errors, &message.bytes);
+        self.overrun.note(positions.newest_ns(), Timestamp::now());
+        if self.overrun.needs_check() {
+            self.warn_of_gap(&connection.api).await;
         }
-        Ok(())
+
+        let mut checks = tokio::time::interval(CHECK_EVERY);
+        loop {
+            tokio::select! {
+                message = log.message(Cut::By(message_end)) => {
+                    let Some(message) = message.map_err(failed)? else { return Ok(()) };
+                    self.add(message.of_errors, &message.bytes);
+                    let copied_ns = self.positions().newest_ns();
+                    self.overrun.note(copied_ns, Timestamp::now());
+                }
+                _ = checks.tick(), if follow && self.overrun.needs_check() => {
+                    self.warn_of_gap(&connection.api).await;
+                    checks.reset();
+                }
+            }
+        }
+    }
+
+    /// Warns if the daemon's log has overrun the copy. A mark in the task's files would upset the positions in them.
+    async fn warn_of_gap(&mut self, api: &Api) {
+        let oldest = tokio::time::timeout(CHECK_TIMEOUT, oldest_time(api, &self.record.container)).await;
+        if let Some(after) = self.overrun.check(oldest.ok().flatten()) {
+            tracing::warn!(task = %self.record.task, %after, "output may be lost or repeated: raise max-size in Docker's logging");
+        }
     }
 
     fn add(&mut self, of_errors: bool, message: &[u8]) {
@@ -171,6 +205,14 @@ impl Copier {
 struct CopyError {
     reason: String,
     is_final: bool,
+}
+
+/// Returns the time of the first message that the daemon still has of a container.
+async fn oldest_time(api: &Api, container: &str) -> Option<u64> {
+    let path = format!("/containers/{container}/logs?stdout=true&stderr=true&timestamps=true&tail=all");
+    let mut log = api.open(Call::new("GET", &path)).await.ok()?;
+    let first = log.message(Cut::By(message_end)).await.ok()??;
+    stamped(&first.bytes).map(|(time_ns, _)| time_ns)
 }
 
 /// Returns where the first message in a terminal's log ends: with its line, or, once it is full, before the time of the next.

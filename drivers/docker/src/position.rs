@@ -50,10 +50,15 @@ impl Position {
 }
 
 impl Positions {
+    /// Returns the time of the newest message taken; zero before the first.
+    pub(crate) fn newest_ns(&self) -> u64 {
+        self.stdout.time_ns.max(self.stderr.time_ns)
+    }
+
     /// Returns the second from which the daemon's log has to be read again. Messages of both streams lie in the log nearly
     /// in the order of their times: two seconds are more than they ever differ.
     pub(crate) fn since(&self) -> i32 {
-        let newest = self.stdout.time_ns.max(self.stderr.time_ns) / 1_000_000_000;
+        let newest = self.newest_ns() / 1_000_000_000;
         i32::try_from(newest.saturating_sub(2)).unwrap_or(i32::MAX)
     }
 }
