@@ -150,21 +150,11 @@ fn root_keys_are_listed_and_rotated_as_recorded() {
 }
 
 #[test]
-fn a_final_slash_is_dropped_unless_a_variable_is_stored_with_it() {
-    let variable = printed("var-put");
-    for (status, path) in [(404, "a/b"), (200, "a/b/")] {
-        let [get, put, delete] = ["GET", "PUT", "DELETE"].map(|method| format!("{method} /v1/var/{path}"));
-        for (command, items) in [("get", &[][..]), ("put", &["x=1"][..]), ("purge", &[][..])] {
-            let agent = Agent::start(&[
-                ("GET /v1/var/a/b/", status, &variable),
-                (&get, 200, &variable),
-                (&put, 200, &variable),
-                (&delete, 204, ""),
-            ]);
-            let ran = run(&[&["var", command, "-address", &agent.address, "a/b/"][..], items].concat());
-            assert_eq!(ran.code, 0, "{command} {path}: {}", ran.err);
-        }
-    }
-    let agent = Agent::start(&[]);
-    assert!(run(&["var", "put", "-address", &agent.address, "a//b", "x=1"]).err.contains("two slashes"));
+fn stray_slashes_in_a_path_are_pointed_out() {
+    let agent = Agent::start(&[("PUT /v1/var/a/b/", 200, &printed("var-put"))]);
+    let put = |path| run(&["var", "put", "-address", &agent.address, path, "x=1"]);
+
+    let ran = put("a/b/");
+    assert!(ran.code == 0 && ran.err.contains("final slash"), "{}", ran.err);
+    assert!(put("a//b").err.contains("two slashes"));
 }

@@ -36,8 +36,7 @@ impl GetArgs {
         let form = output::choose_form(context.ui, self.out, Form::Table, Form::Json)?;
         output::check_template(form == Form::GoTemplate, self.template.as_deref())?;
         let client = context.client(&self.global)?;
-        let path = super::path::resolve(&client, &self.path).await;
-        let variable = match client.variables().get(path, Query::default()).await {
+        let variable = match client.variables().get(&self.path, Query::default()).await {
             Ok(reply) => reply.value,
             Err(error) if error.status() == Some(404) => {
                 return Err(CommandError::not_found("Variable not found"));

@@ -8,7 +8,6 @@ mod lease;
 mod list;
 mod lock;
 mod output;
-mod path;
 mod purge;
 mod put;
 

@@ -25,13 +25,12 @@ pub(crate) struct PurgeArgs {
 impl PurgeArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
-        let path = super::path::resolve(&client, &self.path).await;
         let index = self.check_index.unwrap_or(0);
-        let asked = client.variables().delete(path, self.check_index).await;
+        let asked = client.variables().delete(&self.path, self.check_index).await;
         asked.map_err(|error| conflict::failure(&error, "purging variable", index, context.clock))?;
 
-        let result = json!({ "Path": path, "Deleted": true });
-        context.ui.report(&format!("Successfully purged variable {path:?}!"), &result);
+        let result = json!({ "Path": self.path, "Deleted": true });
+        context.ui.report(&format!("Successfully purged variable {:?}!", self.path), &result);
         Ok(Exit::OK)
     }
 }

@@ -60,12 +60,14 @@ impl PutArgs {
                 input.path
             )));
         }
+        if let Some(trimmed) = input.path.strip_suffix('/') {
+            context.ui.warn(&format!("Warning: the final slash is kept, so {trimmed:?} is another variable"));
+        }
         let client = context.client(&self.global)?.scoped(None, input.namespace.as_deref());
-        let path = super::path::resolve(&client, &input.path).await;
         let index = self.check_index.or(input.modify_index).unwrap_or(0);
-        let variable = json!({ "Path": path, "Items": input.items });
+        let variable = json!({ "Path": input.path, "Items": input.items });
         let check = (!self.force).then_some(index);
-        let asked = client.variables().put(path, variable, check).await;
+        let asked = client.variables().put(&input.path, variable, check).await;
         let variable = asked
             .map_err(|error| conflict::failure(&error, "creating variable", index, context.clock))?
             .value;
