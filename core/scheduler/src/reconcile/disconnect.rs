@@ -42,12 +42,13 @@ pub(super) fn mark_unknown(
     }
 }
 
-/// Returns the longest that a client takes to stop a group: its delay, then the leader, the other tasks and the sidecars in turn.
+/// Returns the longest that a client takes to stop a group: its delay, then the leader, the other tasks, the sidecars and the proxies in turn.
 pub(super) fn time_to_stop(group: &TaskGroup) -> Nanos {
-    let mut turns = [0_i64; 3];
+    let mut turns = [0_i64; 4];
     for task in &group.tasks {
         let turn = match &task.lifecycle {
             None if task.leader => 0,
+            Some(_) if task.is_mesh_proxy() => 3,
             Some(lifecycle) if lifecycle.sidecar => 2,
             None | Some(_) => 1,
         };
