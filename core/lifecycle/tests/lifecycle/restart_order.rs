@@ -83,6 +83,7 @@ fn a_mesh_sidecar_outlasts_other_sidecars() {
     let job = with_tasks(testkit::job("web"), vec![proxy, hook("side", "prestart", true), task("web")]);
     let running = "0s prepared
         0s proxy prepared
+        0s proxy prepared
         0s proxy started
         0s side prepared
         0s side started

@@ -264,7 +264,7 @@ async fn power_loss(host: &mut Host) {
 }
 
 async fn broken_stop(host: &mut Host) {
-    let script = "trap 'echo term' TERM; echo ready; while :; do sleep 0.05; done";
+    let script = "trap 'echo term' INT; echo ready; while :; do sleep 0.05; done";
     let (driver, owner) = (host.driver(), host.shell(script, json!({})));
     let mut joined = host.shell(script, json!({ "network_mode": "task:web" }));
     (joined.id.alloc, joined.id.task) = (owner.id.alloc.clone(), "joined".to_owned());
