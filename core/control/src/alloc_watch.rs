@@ -78,6 +78,15 @@ fn disks_affected_by(state: &State, change: &Change) -> Vec<(NodeId, AllocId)> {
         && state.job_versions(key).any(has_disks)
     {
         state.allocs_of_job(key).filter(|alloc| alloc.is_terminal()).map(place).collect()
+    } else if let Change::Node(id) | Change::NodeRemoved(id) = change {
+        // The disks of a cluster's only node cannot move. If several nodes join it at once, it learns of that when it drains.
+        let nodes: Vec<_> = if state.node_count() <= 2 {
+            state.nodes().collect()
+        } else {
+            state.node(*id).filter(|node| node.drain.is_some()).into_iter().collect()
+        };
+        let allocs = nodes.into_iter().flat_map(|node| state.allocs_on_node(node.id));
+        allocs.filter(|alloc| alloc.sticky_disk().is_some()).map(place).collect()
     } else {
         Vec::new()
     }

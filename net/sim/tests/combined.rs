@@ -97,3 +97,8 @@ fn a_system_job_wakes_when_its_quota_opens() {
 fn the_replacement_of_moved_work_is_seen_through() {
     assert_eq!(run(990_258, Clocks::Right, false).violation, None);
 }
+
+#[test]
+fn a_node_that_is_no_longer_alone_waits_for_its_disks_to_be_fetched() {
+    assert_eq!(run(1_030_163, Clocks::Right, false).violation, None);
+}
