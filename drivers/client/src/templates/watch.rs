@@ -24,7 +24,7 @@ use crate::watchers;
 /// The delay before a template that no longer renders is tried again.
 const RETRY: Duration = Duration::from_secs(10);
 /// The time that `secret` blocks get before templates go on without them, and an event says so.
-const SECRETS_PATIENCE: Duration = Duration::from_secs(2);
+const SECRETS_TIMEOUT: Duration = Duration::from_secs(2);
 /// The interval at which templates check whether they have been read.
 const SECRETS_POLL: Duration = Duration::from_millis(250);
 
@@ -46,7 +46,7 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
         .lacks_secrets
         .then(|| Background::spawn(read_secrets(Arc::clone(&shared), Arc::clone(&context), notes.clone())));
     if reader.is_some() {
-        let _ = tokio::time::timeout(SECRETS_PATIENCE, await_secrets(&context, notes.task())).await;
+        let _ = tokio::time::timeout(SECRETS_TIMEOUT, await_secrets(&context, notes.task())).await;
     }
     let mut owed = owed(&shared, &context, notes.task(), started).await;
     if started {

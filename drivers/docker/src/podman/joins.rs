@@ -1,6 +1,6 @@
 //! The wait for the tasks whose namespaces a task joins with `task:NAME`. The main tasks of a group start side by side.
 //!
-//! Limits: [`PATIENCE`] for each, counted anew once its image is there.
+//! Limits: [`JOIN_TIMEOUT`] for each, counted anew once its image is there.
 
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -13,7 +13,7 @@ use crate::container;
 use crate::daemon::Connection;
 use crate::tasks::AGAIN;
 
-const PATIENCE: Duration = Duration::from_mins(1);
+const JOIN_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The tasks that are worth a longer wait, since they are getting their images.
 #[derive(Default)]
@@ -50,7 +50,7 @@ impl Joins {
             while !connection.state(&container::name(&other)).await.is_ok_and(|state| state.running) {
                 if self.is_pulling(&other) {
                     since = Instant::now();
-                } else if since.elapsed() > PATIENCE {
+                } else if since.elapsed() > JOIN_TIMEOUT {
                     return Err(StartError::Recoverable(format!(
                         "config.{key}: task {task:?} is not running"
                     )));
