@@ -237,7 +237,10 @@ impl Connection<Client> {
             let (sent, lost) = (counted.0.saturating_sub(before.0), counted.1.saturating_sub(before.1));
             let is_lossy = lost >= LEAST_LOSS.max(sent / 3 * 2);
             if std::mem::replace(&mut was_lossy, is_lossy) && is_lossy {
-                self.close("most packets are lost; check the MTU of the path");
+                let reason = "most packets are lost; check the MTU of the path";
+                // On such a path the reason may never reach the peer.
+                tracing::warn!(peer = %self.quic.remote_address(), "closing a connection: {reason}");
+                self.close(reason);
             }
         }
     }

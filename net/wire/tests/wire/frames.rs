@@ -165,7 +165,10 @@ async fn a_server_hangs_up_on_a_path_that_only_lets_pings_through() {
     faults.limit_packets(1_100);
 
     let _answers = frame::call_stream(&client, &Ask::Echo("x".repeat(8_000)), CAP).await.unwrap();
-    tokio::spawn(accepted.close_when_lossy());
-    let reason = tokio::time::timeout(DEADLINE * 2, client.closed()).await.unwrap();
-    assert!(reason.contains("MTU"), "{reason}");
+    tokio::time::timeout(DEADLINE * 2, accepted.clone().close_when_lossy()).await.unwrap();
+    assert_eq!(accepted.closed().await, quinn::ConnectionError::LocallyClosed.to_string());
+
+    // A full congestion window holds the reason back, and the client's next ping then draws a stateless reset.
+    let reason = tokio::time::timeout(DEADLINE, client.closed()).await.unwrap();
+    assert!(reason.contains("MTU") || reason == quinn::ConnectionError::Reset.to_string(), "{reason}");
 }
