@@ -124,7 +124,7 @@ impl JobStatus {
         let unplaced = placement_failures(&evals);
         let is_evaluating =
             evals.iter().any(|eval| eval.status == "pending" && eval.triggered_by == "job-register");
-        let state = match state_of(&job, deployment.as_ref(), &allocs) {
+        let state = match state_of(&job, deployment.as_ref(), &allocs, SystemTime::now().into()) {
             _ if is_evaluating => JobState::Starting,
             _ if unmet.iter().any(|dependency| dependency.failed) => JobState::Failed,
             JobState::Starting | JobState::Running if !unplaced.is_empty() => JobState::Blocked,
@@ -146,7 +146,12 @@ pub(super) fn is_live(alloc: &AllocStub) -> bool {
     matches!(alloc.client_status.as_str(), "pending" | "running")
 }
 
-fn state_of(job: &JobView, deployment: Option<&DeploymentView>, allocs: &[AllocStub]) -> JobState {
+fn state_of(
+    job: &JobView,
+    deployment: Option<&DeploymentView>,
+    allocs: &[AllocStub],
+    now: Timestamp,
+) -> JobState {
     let count = |status: &str| allocs.iter().filter(|alloc| alloc.client_status == status).count();
     let wanted = match job.job_type.as_str() {
         "system" | "sysbatch" => 1,
@@ -168,7 +173,7 @@ fn state_of(job: &JobView, deployment: Option<&DeploymentView>, allocs: &[AllocS
     match deployment {
         Some(deployment) if deployment.status == "failed" => JobState::Failed,
         _ if !all_run && count("failed") > 0 => JobState::Failed,
-        _ if !allocs.iter().filter(|alloc| is_live(alloc)).all(|alloc| has_started(job, alloc)) => {
+        _ if !allocs.iter().filter(|alloc| is_live(alloc)).all(|alloc| has_started(job, alloc, now)) => {
             JobState::Starting
         }
         _ if all_run && deployment.is_none_or(DeploymentView::is_settled) => JobState::Healthy,
@@ -177,13 +182,13 @@ fn state_of(job: &JobView, deployment: Option<&DeploymentView>, allocs: &[AllocS
 }
 
 /// An allocation is already `running` while only its prestart tasks run, and no deployment watches one that has resumed.
-fn has_started(job: &JobView, alloc: &AllocStub) -> bool {
+fn has_started(job: &JobView, alloc: &AllocStub, now: Timestamp) -> bool {
     let groups = job.task_groups.iter().filter(|group| group.name == alloc.task_group);
     let main = groups.flat_map(|group| &group.tasks).filter(|task| task.lifecycle.is_none());
     let is_judged_healthy =
         alloc.deployment_status.as_ref().is_some_and(|status| status.healthy == Some(true));
     main.filter_map(|task| alloc.task_states.get(&task.name)).all(|task| task.state != "pending")
-        && (is_judged_healthy || uptime(alloc).is_none_or(|uptime| uptime >= MIN_UPTIME))
+        && (is_judged_healthy || uptime(alloc, now).is_none_or(|uptime| uptime >= MIN_UPTIME))
 }
 
 /// Explains why the newest finished evaluation could not place some groups.
@@ -234,14 +239,13 @@ async fn is_healthy(client: &Client, service: &str, alloc: &AllocStub) -> bool {
         return checks.values().all(|check| check.status == "success");
     }
 
-    uptime(alloc).is_some_and(|uptime| uptime >= MIN_UPTIME)
+    uptime(alloc, SystemTime::now().into()).is_some_and(|uptime| uptime >= MIN_UPTIME)
 }
 
 /// Returns the time since a task last started.
-fn uptime(alloc: &AllocStub) -> Option<Nanos> {
+fn uptime(alloc: &AllocStub, now: Timestamp) -> Option<Nanos> {
     let events = alloc.task_states.values().flat_map(|task| &task.events);
     let last_start = events.filter(|event| event.kind == "Started").map(|event| event.time).max();
-    let now = Timestamp::from(SystemTime::now());
     last_start.map(|start| now.since(Timestamp(start)))
 }
 
@@ -251,19 +255,20 @@ mod tests {
 
     use super::*;
 
+    const NOW: Timestamp = Timestamp(60_000_000_000);
+
     #[test]
     fn a_job_starts_until_its_main_tasks_have_run_for_a_while() {
         let job = from_value(json!({ "TaskGroups": [{ "Count": 1, "Tasks": [{ "Name": "t" }] }] })).unwrap();
-        let now = Timestamp::from(SystemTime::now()).0;
         for (state, start, expected) in [
-            ("running", now, JobState::Starting),
+            ("running", NOW.0, JobState::Starting),
             ("pending", 1, JobState::Starting),
             ("running", 1, JobState::Healthy),
         ] {
             let task = json!({ "State": state, "Events": [{ "Type": "Started", "Time": start }] });
             let alloc =
                 from_value(json!({ "ClientStatus": "running", "TaskStates": { "t": task } })).unwrap();
-            assert_eq!(state_of(&job, None, &[alloc]), expected, "{state} {start}");
+            assert_eq!(state_of(&job, None, &[alloc], NOW), expected, "{state} {start}");
         }
     }
 
@@ -286,7 +291,7 @@ mod tests {
                 deployment.map(|status| from_value(json!({ "Status": status })).unwrap());
             let allocs: [AllocStub; 2] =
                 statuses.map(|status| from_value(json!({ "ClientStatus": status })).unwrap());
-            assert_eq!(state_of(&job, deployment.as_ref(), &allocs), expected, "{kind} {statuses:?}");
+            assert_eq!(state_of(&job, deployment.as_ref(), &allocs, NOW), expected, "{kind} {statuses:?}");
         }
     }
 }
