@@ -110,7 +110,7 @@ pub(super) async fn retry_failed(job: &JobHandle, redeployer: &Redeployer, ui: &
         redeployer.redeploy_failed(region, JobKey::new(namespace.as_str(), job.id.as_str())).await;
         if with_failed_deployment(job).await?.is_some() {
             ui.warn(&format!(
-                "Warning: the deployment of job {:?} stays failed until you change the job",
+                "Warning: the deployment of job {:?} stays failed until you save its file again",
                 job.id
             ));
         }

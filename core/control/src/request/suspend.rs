@@ -13,6 +13,9 @@ use super::job::eval_of;
 use super::{Operation, admit};
 use crate::EvalIds;
 
+/// The `meta` key that marks the version between a failed deployment and its repetition.
+const RETRY_KEY: &str = "dev_retry_of_version";
+
 /// Marks unfinished batch work as lost; none if there is none. Its clients would report it as complete.
 pub fn interrupt_batch_work(state: &State, now: Timestamp, ids: &mut EvalIds) -> Option<Command> {
     let lost = |id| AllocStop {
@@ -48,24 +51,37 @@ pub fn redeploy_services(state: &State, now: Timestamp, ids: &mut EvalIds) -> Op
 
     let registrations: Vec<_> = services()
         .filter(|job| has_start_order || unfinished_deployment(state, job).is_some())
-        .filter_map(|job| stop_and_start(state, job, now, ids))
+        // A new version would promote them in effect.
+        .filter(|job| groups_with_canaries(state, job).is_empty())
+        .filter_map(|job| new_version(state, job, Job { stop: true, ..Job::clone(job) }, now, ids))
         .flatten()
         .collect();
     (!registrations.is_empty()).then_some(Command::RegisterJobs(registrations))
 }
 
-/// Stops and starts a job whose deployment has failed, since that verdict is final for its version.
+/// Gives a new version to a job whose deployment has failed, since that verdict is final for its version.
 ///
-/// Schedulers may run: they never see the stop, so only groups that wait for `depends_on` again lose their allocations.
-/// The job is left alone if that would cost a sticky disk.
+/// It is an update like any other: what runs keeps its allocations and disks, and new canaries await their promotion.
 pub fn redeploy_failed(state: &State, key: &JobKey, now: Timestamp, ids: &mut EvalIds) -> Option<Command> {
     let job = state.job(key).filter(|job| !job.stop)?;
-    let loses_data =
-        job.task_groups.iter().any(|group| group.sticky_disk().is_some() && job.is_dependent(&group.name));
-    if loses_data || unfinished_deployment(state, job)?.status != DeploymentStatus::Failed {
+    // Until a resumed cluster has placed the older version again, a new one would skip its canaries.
+    let has_older_version = |group: &str| {
+        state.allocs_of_job(key).any(|alloc| {
+            &*alloc.group == group
+                && !alloc.is_canary()
+                && alloc.desired == DesiredStatus::Run
+                && alloc.client != ClientStatus::Complete
+        })
+    };
+    if unfinished_deployment(state, job)?.status != DeploymentStatus::Failed
+        || !groups_with_canaries(state, job).into_iter().all(has_older_version)
+    {
         return None;
     }
-    Some(Command::RegisterJobs(stop_and_start(state, job, now, ids)?.into()))
+
+    let mut marked = Job::clone(job);
+    marked.meta.insert(RETRY_KEY.to_owned(), job.version.to_string());
+    Some(Command::RegisterJobs(new_version(state, job, marked, now, ids)?.into()))
 }
 
 fn unfinished_deployment<'a>(state: &'a State, job: &Job) -> Option<&'a Deployment> {
@@ -74,26 +90,29 @@ fn unfinished_deployment<'a>(state: &'a State, job: &Job) -> Option<&'a Deployme
         .then_some(deployment)
 }
 
-fn stop_and_start(
+/// Returns the groups whose canaries of the current version were not promoted.
+fn groups_with_canaries<'a>(state: &'a State, job: &Job) -> Vec<&'a str> {
+    let groups = unfinished_deployment(state, job).into_iter().flat_map(|deployment| &deployment.groups);
+    groups
+        .filter(|(_, group)| group.desired_canaries > 0 && !group.promoted)
+        .map(|(name, _)| &**name)
+        .collect()
+}
+
+/// Registers `interim` and then the job again, since only a change makes a version. No scheduler sees the former.
+fn new_version(
     state: &State,
     job: &Job,
+    interim: Job,
     now: Timestamp,
     ids: &mut EvalIds,
 ) -> Option<[JobRegistration; 2]> {
-    // A new version would promote them in effect.
-    let has_canaries = unfinished_deployment(state, job).is_some_and(|deployment| {
-        deployment.groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
-    });
-    if has_canaries {
-        return None;
-    }
-
     let key = job.key();
-    let registration = |stop, eval| {
-        let admitted = admit(state, Job { stop, ..Job::clone(job) }, Operation::Redeploy).ok()?;
+    let registration = |version, eval| {
+        let admitted = admit(state, version, Operation::Redeploy).ok()?;
         let submission = state.submission(&key, job.version).map(|text| JobSubmission::clone(text));
         Some(JobRegistration { submission, ..admitted.into_registration(RegisteredBy::default(), eval) })
     };
     let eval = eval_of(now, ids.next_id(), job, EvalTrigger::JobRegister);
-    Some([registration(true, None)?, registration(false, Some(eval))?])
+    Some([registration(interim, None)?, registration(job.clone(), Some(eval))?])
 }

@@ -1,6 +1,8 @@
 //! Services with `depends_on` after their first start: updates, failures, drains and scaling.
 
-use model::{ClientStatus, DeploymentStatus, Job, Nanos, Update};
+use control::EvalIds;
+use control::request::{fail_deployment, redeploy_failed};
+use model::{ClientStatus, DeploymentStatus, EphemeralDisk, Job, Nanos, Update};
 use testkit::{job, node_id, system_job};
 
 use crate::cluster::Cluster;
@@ -178,4 +180,45 @@ fn a_new_node_gets_the_old_version_of_a_waiting_system_job() {
     let deployment = cluster.state.latest_deployment(&key("api")).unwrap();
     assert!(deployment.requires_promotion());
     assert_eq!(deployment.groups["web"].desired_total, 3);
+}
+
+fn fail_and_redeploy(cluster: &mut Cluster, id: &str) {
+    let mut ids = EvalIds::new(0xde5);
+    let deployment = cluster.state.latest_deployment(&key(id)).unwrap().id;
+    cluster.commit(fail_deployment(&cluster.state, cluster.now, deployment, ids.next_id()).unwrap());
+    pass(cluster, 2);
+    cluster.commit(redeploy_failed(&cluster.state, &key(id), cluster.now, &mut ids).unwrap());
+    pass(cluster, 2);
+    assert_eq!(deployment_status(cluster, id), Some(DeploymentStatus::Running));
+}
+
+#[test]
+fn a_repeated_deployment_keeps_the_allocation_with_a_sticky_disk() {
+    let mut api = after("db", "", with_update(job("api"), |_| {}));
+    api.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: false, size_mb: 300 });
+    let mut cluster = two_nodes();
+    start_db(&mut cluster);
+    run(&mut cluster, api);
+    report(&mut cluster, "api", ClientStatus::Running);
+    let before = live(&cluster, "api")[0].id;
+
+    fail_and_redeploy(&mut cluster, "api");
+    assert_eq!(placed(&cluster, "api"), "web@2");
+    assert_eq!(live(&cluster, "api")[0].id, before);
+}
+
+#[test]
+fn a_repeated_deployment_has_new_canaries_beside_the_old_version() {
+    let api = after("db", "", with_update(job("api"), |update| update.canary = 1));
+    let mut cluster = two_nodes();
+    start_db(&mut cluster);
+    run(&mut cluster, api.clone());
+    report_healthy(&mut cluster, "api");
+    run(&mut cluster, released_as("1", api));
+
+    fail_and_redeploy(&mut cluster, "api");
+    let mut versions: Vec<_> =
+        live(&cluster, "api").iter().map(|alloc| (alloc.job.version, alloc.is_canary())).collect();
+    versions.sort_unstable();
+    assert_eq!(versions, [(0, false), (3, true)]);
 }
