@@ -229,7 +229,7 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
     assert_eq!(fs::read_to_string(&stops).unwrap(), "api\ndb\n");
 
     dev("-detach db api").expect(0);
-    assert_eq!(fs::read_to_string(&starts).unwrap().lines().count(), 4, "it waits for prestart tasks");
+    assert_eq!(fs::read_to_string(&starts).unwrap(), "db\napi\ndb\napi\n");
     let kill = || {
         let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
         run(Command::new("kill").args(["-KILL", &status["PID"].to_string()])).expect(0);

@@ -81,7 +81,7 @@ pub use config::driver_table::{DRIVERS, DriverRow, Offered};
 pub use config::{
     AddressFamily, ArtifactSettings, Config, DevNetworks, DeviceSettings, DnsSettings, DriverSettings,
     FINGERPRINTS, NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SharedHost, SimGpus,
-    SimMachine, SimNode, TemplateSettings, VolumeSettings, Withheld, parse_network,
+    SimMachine, SimNode, StartGate, TemplateSettings, VolumeSettings, Withheld, parse_network,
 };
 pub use dataplane::Counts as TrafficCounts;
 pub use disk_store::{DeleteDiskError, DiskLabel, DiskOwner, DiskStore, LockedDisks, StoredDisk};

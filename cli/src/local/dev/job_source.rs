@@ -11,7 +11,7 @@ use frontend::follow::{TaskNews, TaskReporter};
 use frontend::format::Length;
 use frontend::job_file::{JobFile, JobFileArgs};
 use frontend::{CommandError, Context, GlobalArgs};
-use model::Timestamp;
+use model::{JobKey, Timestamp};
 use serde::Deserialize as _;
 use serde_json::Value;
 
@@ -83,6 +83,18 @@ impl JobSource {
             self.outline = JobView::deserialize(&file.job).unwrap_or_default();
         }
         self.unsubmitted = Some(file);
+    }
+
+    /// Returns the key of the job that is registered, or else of the one that is about to be submitted.
+    pub(super) fn key(&self, client: &Client) -> Option<JobKey> {
+        let key = |scoped: &Client, id: &str| {
+            JobKey::new(scoped.config().namespace.as_deref().unwrap_or("default"), id)
+        };
+        if let Some(job) = &self.registered {
+            return Some(key(&job.client, &job.id));
+        }
+        let Some(Ok(file)) = &self.unsubmitted else { return None };
+        Some(key(&file.scope(client), file.text("ID")?))
     }
 
     /// Tells whether its inputs can be read again, which a pipe cannot.

@@ -1,10 +1,11 @@
 //! The loop of `dev`: it submits the job files, reports on their jobs, and reacts to changed files.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use agent::dev::Redeployer;
+use agent::dev::{Redeployer, StartGate};
 use api::Client;
 use frontend::job_file::JobFile;
 use frontend::{CommandError, Context};
@@ -37,6 +38,8 @@ pub(super) struct Project<'a> {
     watcher: Watcher,
     /// Whether each file waits for those before it. With `depends_on` the jobs have an order of their own.
     is_sequential: bool,
+    /// Keeps the jobs that a kept cluster resumes from starting before their file's turn.
+    pub(super) start_gate: StartGate,
     pause: Duration,
 }
 
@@ -65,6 +68,7 @@ impl<'a> Project<'a> {
                 patterns: args.watch_ignores.iter().map(PathBuf::from).collect(),
             }),
             is_sequential: true,
+            start_gate: StartGate::default(),
             pause: STARTING_POLL,
         };
 
@@ -160,6 +164,7 @@ impl<'a> Project<'a> {
     pub(super) async fn submit_due(&mut self, client: &Client, redeployer: &Redeployer) {
         self.is_sequential &= !self.sources.iter().any(JobSource::has_dependencies);
 
+        let (mut due, mut waiting) = (BTreeSet::<JobKey>::new(), BTreeSet::new());
         let mut earlier_have_settled = true;
         for index in 0..self.sources.len() {
             let others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
@@ -184,7 +189,11 @@ impl<'a> Project<'a> {
                 }
             }
             earlier_have_settled &= is_settled(source);
+            let jobs = if is_due { &mut due } else { &mut waiting };
+            jobs.extend(source.key(client));
         }
+        // Two files may declare the same job.
+        self.start_gate.hold_only(&waiting - &due);
     }
 
     /// Checks that each `-watch-path` and `-build` has an effect.

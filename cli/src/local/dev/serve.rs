@@ -79,6 +79,7 @@ struct Session<'a> {
 
 impl Session<'_> {
     async fn serve(&self, mut cluster: DevCluster, mut project: Project<'_>) -> CommandResult {
+        project.start_gate = cluster.start_gate();
         let resume_scheduling = cluster.resume_scheduling();
         let mut logs = pin!(self.follow_logs());
 

@@ -11,6 +11,7 @@ mod node;
 mod resources;
 mod shared_host;
 mod sim;
+mod start_gate;
 mod volumes;
 
 use std::path::PathBuf;
@@ -28,6 +29,7 @@ pub use node::NodeSettings;
 pub use resources::{AddressFamily, DeviceSettings, ResourceSettings, parse_network};
 pub use shared_host::SharedHost;
 pub use sim::{SimGpus, SimMachine, SimNode};
+pub use start_gate::StartGate;
 pub use volumes::VolumeSettings;
 
 use crate::disk_store::DiskStore;
@@ -87,6 +89,8 @@ pub struct Config {
     pub eager_checks: bool,
     /// Set if other clients run in this process.
     pub shared_host: Option<SharedHost>,
+    /// Set in a dev cluster, which starts jobs in the order of their files.
+    pub start_gate: Option<StartGate>,
     /// Set in a dev cluster, whose clients share their sticky disks.
     pub disks: Option<DiskStore>,
     /// Set in a dev cluster. Containers use these networks if the client cannot make a bridge.
@@ -128,6 +132,7 @@ impl Config {
             ephemeral: false,
             eager_checks: false,
             shared_host: None,
+            start_gate: None,
             disks: None,
             dev_networks: None,
             sim: None,

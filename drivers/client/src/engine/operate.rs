@@ -25,6 +25,9 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest wait for a driver's daemon, as during its upgrade or at boot.
 const DAEMON_TIMEOUT: Duration = Duration::from_mins(5);
 const DAEMON_POLL: Duration = Duration::from_millis(500);
+/// The longest wait at the start gate, since an earlier job may need the one that is held.
+const TURN_TIMEOUT: Duration = Duration::from_mins(2);
+const TURN_POLL: Duration = Duration::from_millis(50);
 
 /// Makes the directory of an allocation, with the data of the one that it replaces where its group wants that.
 pub(super) async fn prepare_alloc(
@@ -62,6 +65,7 @@ pub(super) async fn prepare_alloc(
                 tracing::warn!(alloc = %context.id, "{message}");
                 return failed(message);
             }
+            await_turn(shared, &context).await;
             if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
                 for task in &group.tasks {
                     let Some(driver) = shared.drivers.get(&task.driver) else { continue };
@@ -82,6 +86,21 @@ pub(super) async fn prepare_alloc(
 /// Returns a task's `config` block as it is written.
 fn config_block(task: &Task) -> Option<&ConfigMap> {
     task.config.as_ref()?.entries()
+}
+
+/// Waits until the start gate releases an allocation's job, or the allocation is to stop.
+async fn await_turn(shared: &Shared, context: &AllocContext) {
+    let Some(gate) = &shared.config.start_gate else { return };
+    let released = async {
+        while gate.holds(&context.job.key())
+            && shared.allocs.get(context.id).is_some_and(|view| !view.is_stopping)
+        {
+            tokio::time::sleep(TURN_POLL).await;
+        }
+    };
+    if tokio::time::timeout(TURN_TIMEOUT, released).await.is_err() {
+        tracing::warn!(job = %context.job.id, "starting although the jobs of earlier files are not ready");
+    }
 }
 
 /// Waits until a driver's daemon answers, or the allocation is to stop.

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, ConfigError};
-use client::{DevNetworks, DiskStore, SharedHost, ShutdownMode};
+use client::{DevNetworks, DiskStore, SharedHost, ShutdownMode, StartGate};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use model::JobKind;
@@ -127,6 +127,7 @@ pub(super) struct Stage {
     /// The endpoint of the user's Docker context.
     pub(super) docker_context: Option<String>,
     pub(super) host: SharedHost,
+    pub(super) start_gate: StartGate,
     pub(super) persist: bool,
     /// Whether servers start without scheduling. A kept cluster waits for all its clients, or the first one back would get
     /// all the work.
@@ -266,6 +267,7 @@ impl Stage {
         client.ephemeral = !self.persist;
         client.disks = Some(DiskStore { dir: self.dir.clone(), persists: self.persist });
         client.volumes.follows_dir = true;
+        client.start_gate = Some(self.start_gate.clone());
         client.eager_checks = true;
         Ok(Parts { client: Some(client), servers, ..self.parts(actor, &dir, config, http)? })
     }

@@ -25,6 +25,7 @@ mod start;
 mod suspend;
 mod tasks;
 
+pub use client::StartGate;
 pub use config::load_config;
 pub use fleet_file::{FleetFileError, load_fleet};
 pub use options::{DevOptions, MAX_AGENTS, MAX_REGIONS, MAX_SIM_NODES};

@@ -190,6 +190,7 @@ impl DevCluster {
             ca: certificates::new_ca()?,
             dir: self.record.dir.clone(),
             host: client::SharedHost::default(),
+            start_gate: client::StartGate::default(),
             pid: self.record.pid,
             persist: self.record.persist,
             awaits_clients: self.record.clients.iter().any(|(state_dir, _)| state_dir.exists()),
@@ -323,6 +324,12 @@ impl DevCluster {
                 servers.iter().for_each(|server| server.set_workers(workers.clone()));
             }
         }
+    }
+
+    /// Returns the gate at which its clients hold back jobs.
+    #[must_use]
+    pub fn start_gate(&self) -> client::StartGate {
+        self.stage.as_ref().map(|stage| stage.start_gate.clone()).unwrap_or_default()
     }
 
     /// Returns a handle that repeats failed deployments.
