@@ -127,3 +127,20 @@ fn a_result_is_not_promised_to_who_does_not_wait() {
         assert_eq!((ran.code, ran.err.as_str()), (1, "-exit-code and -logs cannot be used with -detach\n"));
     }
 }
+
+#[test]
+fn a_job_that_is_collected_meanwhile_is_judged_only_by_what_was_read() {
+    for (allocs, code) in [(json!([done(6)]), 0), (json!([]), 1)] {
+        let allocs = allocs.to_string();
+        let agent = Agent::start(&[
+            ("PUT /v1/jobs", 200, r#"{"EvalID":"e1"}"#),
+            ("GET /v1/evaluation/e1", 404, "eval not found"),
+            ("GET /v1/job/once/summary", 404, "job not found"),
+            ("GET /v1/job/once/allocations", 200, allocs.as_str()),
+            ("GET /v1/job/once", 200, OVER),
+        ]);
+        let ran =
+            run_with(&["job", "run", "-wait", "-address", &agent.address, "-"], Environment::default(), FILE);
+        assert_eq!((ran.code, ran.err.contains("garbage collected")), (code, code == 1), "{}", ran.err);
+    }
+}

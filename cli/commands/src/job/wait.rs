@@ -72,18 +72,16 @@ impl WaitArgs {
                 reported_at = Instant::now();
             }
         }
-        let summary =
-            patiently(|| async move { client.jobs().summary(id).await }).await.map_err(waiting)?.value;
-        let allocs =
-            patiently(|| async move { client.jobs().allocations(id, JobQuery::Current).await }).await;
-        let mut allocs = allocs.map_err(waiting)?.value;
+        let (mut allocs, summary) = read_results(client, id).await?;
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if !json {
             let failed: Vec<AllocStub> =
                 last.iter().filter(|alloc| alloc.client_status == "failed").copied().cloned().collect();
             report_tasks(client, context, &mut reporter, &failed).await;
-            context.ui.print(&show::summary_table(&summary));
+            if let Some(summary) = &summary {
+                context.ui.print(summary);
+            }
         }
         if self.logs {
             print_logs(client, context, &last, if json { Target::Err } else { Target::Out }).await;
@@ -175,11 +173,27 @@ async fn await_evaluation(client: &Client, context: &Context<'_>, id: &str) -> u
 
 async fn read(client: &Client, id: &str) -> Result<JobView, CommandError> {
     match patiently(|| async move { client.jobs().info(id, Query::default()).await }).await {
-        Err(error) if error.status() == Some(404) => {
-            Err(CommandError::not_found(format!("Job {id:?} was purged: how it ended is not known")))
-        }
+        Err(error) if error.status() == Some(404) => Err(removed(id)),
         job => Ok(job.map_err(waiting)?.value),
     }
+}
+
+/// Returns the allocations of a job that is over, and its summary as a table unless the job has been removed since.
+async fn read_results(client: &Client, id: &str) -> Result<(Vec<AllocStub>, Option<String>), CommandError> {
+    let allocs = patiently(|| async move { client.jobs().allocations(id, JobQuery::Current).await }).await;
+    let allocs = allocs.map_err(waiting)?.value;
+    // Asked last: it tells a job that is gone from one that was never placed.
+    match patiently(|| async move { client.jobs().summary(id).await }).await {
+        Ok(summary) => Ok((allocs, Some(show::summary_table(&summary.value)))),
+        Err(error) if error.status() != Some(404) => Err(waiting(error)),
+        Err(_) if allocs.is_empty() => Err(removed(id)),
+        Err(_) => Ok((allocs, None)),
+    }
+}
+
+fn removed(id: &str) -> CommandError {
+    CommandError::not_found(format!("Job {id:?} was purged or garbage collected: how it ended is not known"))
+        .hint("'nomadctl history' may still show it.")
 }
 
 /// A log that cannot be read is a warning: the exit code belongs to the job.
