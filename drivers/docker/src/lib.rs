@@ -28,6 +28,7 @@ mod fingerprint;
 pub mod fixture;
 mod image;
 mod image_gc;
+mod json_log;
 mod launch;
 mod layers;
 mod leftovers;

@@ -1,7 +1,8 @@
-//! From the daemon's log into the task's own log files.
+//! From the daemon's log into the task's own log files. The log is read directly where that is possible
+//! (`json_log.rs`), and otherwise through the API. Both give the same messages, so either resumes the other.
 //!
 //! Limits: writing blocks for as long as the disk takes for a message of at most 16 KiB; what the daemon's own log drops
-//! (40 MB are kept unless the job says otherwise) before it is copied is lost; a daemon whose log cannot be read gives no
+//! (40 MB are kept unless the job says otherwise) before it is opened is lost; a daemon whose log cannot be read gives no
 //! output.
 //!
 //! Attaching to the container would lose nothing, but a reader that stalls there blocks the container and even its killing.
@@ -19,6 +20,7 @@ use tokio::sync::watch;
 use crate::answer::Cut;
 use crate::api::{Api, Call, Error};
 use crate::daemon::{Daemon, reason, status};
+use crate::json_log::{JsonLog, Progress, SCAN_EVERY};
 use crate::overrun::Overrun;
 use crate::position::{Position, Positions, Reader};
 use crate::record::{LogFiles, Record, Records};
@@ -101,7 +103,18 @@ impl Copier {
 
     /// Copies until the container has ended and everything is written.
     pub(crate) async fn run(mut self, mut ended: watch::Receiver<bool>) {
-        while !*ended.borrow() {
+        loop {
+            if let Some(log) = open_files(&self.daemon, &self.record.container).await {
+                match self.copy_files(log, &mut ended).await {
+                    Ok(()) => return self.save(),
+                    Err(error) => {
+                        tracing::warn!(task = %self.record.task, %error, "cannot read Docker's log files")
+                    }
+                }
+            }
+            if *ended.borrow() {
+                break;
+            }
             tokio::select! {
                 copied = self.copy(true) => {
                     if let Err(reason) = copied && self.give_up(&reason) {
@@ -110,7 +123,7 @@ impl Copier {
                     // A sender that is gone is an ended container, too.
                     let _ = tokio::time::timeout(PAUSE, ended.changed()).await;
                 }
-                _ = ended.changed() => {}
+                _ = ended.changed() => break,
             }
         }
         for _ in 0..LAST_TRIES {
@@ -132,13 +145,52 @@ impl Copier {
         *is_final
     }
 
-    /// Reads the daemon's log from the position on: to its end, or for as long as the container runs.
-    async fn copy(&mut self, follow: bool) -> Result<(), CopyError> {
-        let positions = self.positions();
+    fn begin_reading(&mut self) {
         for stream in [&mut self.stdout, &mut self.stderr] {
             stream.reader = Reader::new(stream.reader.position());
             stream.cursor = stream.reader.position().bytes;
         }
+    }
+
+    /// Copies from the daemon's files until the container has ended and everything is written.
+    async fn copy_files(&mut self, mut log: JsonLog, ended: &mut watch::Receiver<bool>) -> io::Result<()> {
+        let _scanner = log.spawn_scanner();
+        self.begin_reading();
+        let mut resumed_at = Some(self.positions().newest_ns()).filter(|copied_ns| *copied_ns > 0);
+        loop {
+            let has_ended = *ended.borrow();
+            let progress = log.read()?;
+            match progress {
+                Progress::Entries(entries) => {
+                    for entry in entries {
+                        let Some(time_ns) = entry.time_ns() else { continue };
+                        if resumed_at.take().is_some_and(|copied_ns| copied_ns < time_ns) {
+                            self.warn_of_missing_files();
+                        }
+                        self.add(entry.is_stderr(), time_ns, entry.log.as_bytes());
+                    }
+                    tokio::task::yield_now().await;
+                }
+                Progress::Gap => self.warn_of_missing_files(),
+                Progress::CaughtUp if has_ended => return Ok(()),
+                Progress::CaughtUp => {
+                    // Either way there may be more to read.
+                    let _ = tokio::time::timeout(SCAN_EVERY, ended.changed()).await;
+                }
+            }
+        }
+    }
+
+    fn warn_of_missing_files(&self) {
+        self.warn_of_loss(
+            Timestamp::from_nanosecond(i128::from(self.positions().newest_ns())).unwrap_or_default(),
+        );
+    }
+
+    /// Reads the daemon's log from the position on: to its end, or for as long as the container runs.
+    async fn copy(&mut self, follow: bool) -> Result<(), CopyError> {
+        let positions = self.positions();
+        self.begin_reading();
         let path = format!(
             "/containers/{}/logs?follow={follow}&stdout=true&stderr=true&timestamps=true&tail=all&since={}",
             self.record.container,
@@ -158,7 +210,7 @@ impl Copier {
             tokio::select! {
                 message = log.message(Cut::By(message_end)) => {
                     let Some(message) = message.map_err(failed)? else { return Ok(()) };
-                    self.add(message.of_errors, &message.bytes);
+                    if let Some((time_ns, bytes)) = stamped(&message.bytes) { self.add(message.of_errors, time_ns, bytes); }
                     let copied_ns = self.positions().newest_ns();
                     self.overrun.note(copied_ns, Timestamp::now());
                 }
@@ -174,12 +226,15 @@ impl Copier {
     async fn warn_of_gap(&mut self, api: &Api) {
         let oldest = tokio::time::timeout(CHECK_TIMEOUT, oldest_time(api, &self.record.container)).await;
         if let Some(after) = self.overrun.check(oldest.ok().flatten()) {
-            tracing::warn!(task = %self.record.task, %after, "output may be lost or repeated: raise max-size in Docker's logging");
+            self.warn_of_loss(after);
         }
     }
 
-    fn add(&mut self, of_errors: bool, message: &[u8]) {
-        let Some((time_ns, bytes)) = stamped(message) else { return };
+    fn warn_of_loss(&self, after: Timestamp) {
+        tracing::warn!(task = %self.record.task, %after, "output may be lost or repeated: raise max-size in Docker's logging");
+    }
+
+    fn add(&mut self, of_errors: bool, time_ns: u64, bytes: &[u8]) {
         let stream = if of_errors { &mut self.stderr } else { &mut self.stdout };
         let lost = stream.add(time_ns, bytes);
         self.unsaved += bytes.len() as u64;
@@ -205,6 +260,15 @@ impl Copier {
 struct CopyError {
     reason: String,
     is_final: bool,
+}
+
+/// Opens the files of a container's log, if they can be read directly. Podman's `json-file` is another format.
+async fn open_files(daemon: &Daemon, container: &str) -> Option<JsonLog> {
+    let connection = daemon.connect().await.ok()?;
+    if !daemon.is_local() || connection.libpod.is_some() {
+        return None;
+    }
+    JsonLog::open(&connection.inspect(container).await.ok()?)
 }
 
 /// Returns the time of the first message that the daemon still has of a container.
