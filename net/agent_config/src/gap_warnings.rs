@@ -26,9 +26,7 @@ impl AgentConfig {
             );
         }
         for target in self.client.chroot_env.values() {
-            if let Some(own) =
-                ["/dev", "/proc", "/sys"].iter().find(|own| Path::new("/").join(target).starts_with(own))
-            {
+            if let Some(own) = covering_path(&Path::new("/").join(target)) {
                 warnings
                     .push(format!("client.chroot_env: {target:?} has no effect: tasks have their own {own}"));
             }
@@ -73,13 +71,23 @@ fn is_consul_port_open() -> bool {
         .any(|table| table.lines().any(is_listener))
 }
 
+/// Returns the path of a task's own that hides what is mounted at `target`.
+fn covering_path(target: &Path) -> Option<&'static str> {
+    let closed = "/proc /sys /dev/pts /dev/mqueue /dev/fd /dev/stdin /dev/stdout /dev/stderr /dev/ptmx \
+                  /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty";
+    let same = ["/dev", "/dev/shm"].into_iter().find(|own| target == Path::new(own));
+    same.or_else(|| closed.split(' ').find(|own| target.starts_with(own)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn a_path_that_the_sandbox_covers_draws_a_warning() {
-        for (target, expected) in [("/dev/shm", true), ("/sys", true), ("/devel", false)] {
+        for (target, expected) in
+            [("/dev/shm", true), ("/sys", true), ("/devel", false), ("/dev/shm/a", false)]
+        {
             let mut config = AgentConfig::default();
             config.client.chroot_env.insert("/srv".to_owned(), target.to_owned());
             assert_eq!(config.gap_warnings().concat().contains("chroot_env"), expected, "{target}");

@@ -17,6 +17,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("exec_root_has_volumes_below_host_directories_and_other_volumes", volumes),
     ("exec_root_has_the_resolvers_of_its_group_and_the_hosts_of_its_node", names),
     ("exec_root_has_the_terminal_of_a_command", terminal),
+    ("exec_root_has_paths_of_the_host_below_its_own_dev", below_dev),
 ];
 
 fn write(dir: &Path, files: &[&str], text: &str) {
@@ -34,6 +35,26 @@ fn driver_with_etc(host: &ExecHost, etc: &Path) -> Exec {
     options.chroot_env.insert(etc.display().to_string(), "/etc".to_owned());
     options.hidden.push(etc.join("agent"));
     Exec::new(options)
+}
+
+fn below_dev() {
+    let host = ExecHost::new();
+    let mut task =
+        host.shell("echo own >/dev/shm/own; cat /dev/app/data/a /dev/shm/a /dev/null /dev/shm/own");
+    task.user = Some("root".to_owned());
+    let dir = task.dirs.alloc.join("host-files");
+    write(&dir, &["data/a", "file", "null", "shm/b"], "host ");
+    let mut options = host.options();
+    for (source, target) in
+        [("data", "/dev/app/data"), ("file", "/dev/shm/a"), ("null", "/dev/null"), ("shm", "/dev/shm")]
+    {
+        options.chroot_env.insert(dir.join(source).display().to_string(), target.to_owned());
+    }
+    let driver = Exec::new(options);
+
+    on_runtime(async {
+        assert_eq!(output_of(&driver, task).await, "host host own\n");
+    });
 }
 
 fn merged() {

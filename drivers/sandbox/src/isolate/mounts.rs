@@ -2,7 +2,7 @@
 
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rustix::fs::{AtFlags, CWD, FileType, Mode, makedev, mkdirat, mknodat, stat, symlinkat};
 use rustix::mount::{
@@ -129,7 +129,7 @@ pub(super) fn fresh(
 
 /// Makes the `/dev` of a task: six devices and `more` of the host's, links, and places for what is mounted in it.
 /// Read-only from then on.
-pub(super) fn devices(more: &[(&str, &str)]) -> io::Result<OwnedFd> {
+pub(super) fn devices(more: &[(&str, &str)], points: &[MountPoint]) -> io::Result<OwnedFd> {
     let attributes = MountAttrFlags::MOUNT_ATTR_NOSUID | MountAttrFlags::MOUNT_ATTR_NOEXEC;
     let dev = fresh(c"tmpfs", &[(c"mode", c"0755"), (c"size", c"64k")], attributes)?;
     let mode = Mode::from_raw_mode(0o666);
@@ -154,8 +154,50 @@ pub(super) fn devices(more: &[(&str, &str)]) -> io::Result<OwnedFd> {
     for name in ["pts", "shm", "mqueue"] {
         mkdirat(&dev, name, Mode::from_raw_mode(0o755))?;
     }
+    create_mount_points(&dev, "dev", points)?;
     restrict(dev.as_fd(), READ_ONLY, false)?;
     Ok(dev)
+}
+
+/// The place of a bind in a file system that is made for the task.
+pub(super) struct MountPoint {
+    /// Path within the root.
+    pub(super) target: PathBuf,
+    pub(super) is_dir: bool,
+}
+
+/// Whether a path within the root is below `/dev`, and clear of all that [`devices`] puts there.
+pub(super) fn is_free_in_dev(target: &Path, more: &[(&str, &str)]) -> bool {
+    let Ok(name) = target.strip_prefix("dev") else { return false };
+    let usual = DEVICES.iter().map(|device| device.0).chain(LINKS.iter().map(|link| link.0));
+    let overlaps = |own: &str| name.starts_with(own) || Path::new(own).starts_with(name);
+    name != Path::new("shm")
+        && !usual.chain(["pts", "mqueue"]).any(overlaps)
+        && !more.iter().filter_map(|(_, path)| path.strip_prefix("/dev/")).any(overlaps)
+}
+
+/// Creates those mount points that lie in a new file system, which will be at `place` within the root.
+pub(super) fn create_mount_points(tree: &OwnedFd, place: &str, points: &[MountPoint]) -> io::Result<()> {
+    let mode = Mode::from_raw_mode(0o755);
+    for point in points {
+        let Ok(inner) = point.target.strip_prefix(place) else { continue };
+        let mut path = PathBuf::new();
+        for part in inner {
+            path.push(part);
+            let created = if point.is_dir || path != inner {
+                mkdirat(tree, &path, mode)
+            } else {
+                mknodat(tree, &path, FileType::RegularFile, mode, 0)
+            };
+            match created {
+                // Whatever our umask.
+                Ok(()) => rustix::fs::chmodat(tree, &path, mode, AtFlags::empty())?,
+                Err(rustix::io::Errno::EXIST) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Makes the directories of a device file of the host in another `/dev`; returns its name there.

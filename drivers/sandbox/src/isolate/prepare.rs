@@ -9,7 +9,7 @@ use rustix::mount::MountAttrFlags;
 
 use super::filter;
 use super::merge::{HostEntry, Merger};
-use super::mounts::{self, NO_DEVICES, NO_SUID, READ_ONLY};
+use super::mounts::{self, MountPoint, NO_DEVICES, NO_SUID, READ_ONLY};
 use super::plan::{Bind, Plan, PrepareError, Rights, Share};
 use crate::beneath::Root;
 
@@ -88,9 +88,14 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
 
     // All mount points exist by now, and count as files of the root.
     let mut merger = Merger::new(plan, &root);
+    let (mut in_dev, mut points) = (Vec::new(), Vec::new());
     for bind in binds {
         let target = Path::new(relative(&bind.target)?);
-        if bind.merge && merger.merge(Path::new(&bind.source), target).map_err(failed(&bind.source))? {
+        let is_in_dev = mounts::is_free_in_dev(target, &devices);
+        if bind.merge
+            && !is_in_dev
+            && merger.merge(Path::new(&bind.source), target).map_err(failed(&bind.source))?
+        {
             continue;
         }
         let is_device = plan.devices.contains(&bind.source);
@@ -98,11 +103,18 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
             NO_SUID | if is_device { 0 } else { NO_DEVICES } | if bind.read_only { READ_ONLY } else { 0 };
         let tree =
             mounts::copy(Path::new(&bind.source), restrictions, bind.spread).map_err(failed(&bind.source))?;
-        mounts.push(Mount { tree, target: path(relative(&bind.target)?)? });
+        let mount = Mount { tree, target: path(relative(&bind.target)?)? };
+        if is_in_dev {
+            points.push(MountPoint { target: target.to_owned(), is_dir: Path::new(&bind.source).is_dir() });
+            in_dev.push(mount);
+        } else {
+            mounts.push(mount);
+        }
     }
-    for (target, tree) in fresh_mounts(&devices)? {
+    for (target, tree) in fresh_mounts(&devices, &points)? {
         mounts.push(Mount { tree, target: path(target)? });
     }
+    mounts.extend(in_dev);
     let hidden = HIDDEN.into_iter().map(path);
     let hidden = hidden.chain(plan.hidden.iter().map(|hidden| path(relative(hidden)?)));
     Ok(Prepared {
@@ -121,7 +133,10 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
 }
 
 /// File systems that depend on no namespace of the task.
-fn fresh_mounts(devices: &[(&str, &str)]) -> Result<[(&'static str, OwnedFd); 4], PrepareError> {
+fn fresh_mounts(
+    devices: &[(&str, &str)],
+    points: &[MountPoint],
+) -> Result<[(&'static str, OwnedFd); 4], PrepareError> {
     let failed = |what: &'static str| move |source| PrepareError::Mount { what: what.to_owned(), source };
     let quiet = MountAttrFlags::MOUNT_ATTR_NOSUID | MountAttrFlags::MOUNT_ATTR_NOEXEC;
     let closed = quiet | MountAttrFlags::MOUNT_ATTR_NODEV;
@@ -130,7 +145,8 @@ fn fresh_mounts(devices: &[(&str, &str)]) -> Result<[(&'static str, OwnedFd); 4]
         mounts::fresh(c"sysfs", &[], closed | MountAttrFlags::MOUNT_ATTR_RDONLY).map_err(failed("sysfs"))?;
     let pts = mounts::fresh(c"devpts", &terminals, quiet).map_err(failed("devpts"))?;
     let shm = mounts::fresh(c"tmpfs", &[(c"mode", c"1777")], closed).map_err(failed("tmpfs"))?;
-    let dev = mounts::devices(devices).map_err(failed("/dev"))?;
+    mounts::create_mount_points(&shm, "dev/shm", points).map_err(failed("/dev/shm"))?;
+    let dev = mounts::devices(devices, points).map_err(failed("/dev"))?;
     Ok([("dev", dev), ("dev/pts", pts), ("dev/shm", shm), ("sys", sys)])
 }
 
