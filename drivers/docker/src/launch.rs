@@ -56,6 +56,10 @@ impl Tasks {
             mounted_files: mounts::files(config, task),
             positions: positions.map_err(on_disk)?.unwrap_or_default(),
         };
+        // A file that the job names still has the output of earlier runs.
+        if matches!(&blueprint, Blueprint::Podman(_, spec) if spec["log_configuration"]["path"].is_string()) {
+            record.positions.skip_before(now_ns());
+        }
         self.records.put(&record).map_err(on_disk)?;
         let attempts = config.int("container_exists_attempts").unwrap_or(settings.exists_attempts);
         let started = async {

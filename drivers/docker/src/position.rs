@@ -52,7 +52,14 @@ impl Position {
 impl Positions {
     /// Returns the time of the newest message taken; zero before the first.
     pub(crate) fn newest_ns(&self) -> u64 {
-        self.stdout.time_ns.max(self.stderr.time_ns)
+        let begun = [self.stdout, self.stderr].into_iter().filter(|position| position.count > 0);
+        begun.map(|position| position.time_ns).max().unwrap_or(0)
+    }
+
+    /// Has streams that have not begun pass over the messages from before a time.
+    pub(crate) fn skip_before(&mut self, time_ns: u64) {
+        self.stdout.time_ns = time_ns;
+        self.stderr.time_ns = time_ns;
     }
 
     /// Returns the second from which the daemon's log has to be read again. Messages of both streams lie in the log nearly

@@ -13,8 +13,9 @@ use super::{Libpod, PodmanSettings, image, spec};
 use crate::config::Config;
 use crate::container::Parts;
 use crate::launch::{Blueprint, Launch};
+use crate::mounts::plain;
 use crate::record::LogFiles;
-use crate::settings::Logging;
+use crate::settings::{DockerSettings, Logging};
 use crate::tasks::Tasks;
 
 pub(super) async fn start(
@@ -44,7 +45,12 @@ pub(super) async fn start(
     let mut logs = LogFiles::of(&task.logs).filter(|_| settings.collect_logs && logging.kind != "none");
     let mut collector = None;
     spec["log_configuration"] = if logging.kind != DIRECT_LOGS {
-        log_configuration(&logging, &task.id)
+        let mut configuration = log_configuration(&logging, &task.id);
+        match log_path(&logging, settings, &task.dirs.alloc) {
+            Ok(path) => configuration["path"] = path.into(),
+            Err(reason) => tracing::warn!(task = %task.id, %reason, "podman: the log option path is ignored"),
+        }
+        configuration
     } else if let Some(files) = logs.take() {
         let in_dir = |dir: &Path, suffix| dir.join(format!(".{}.{suffix}", task.id.plain_name()));
         // Root's conmon must not open a path that a task could replace; another user's cannot enter the state directory.
@@ -73,11 +79,40 @@ pub(super) fn log_configuration(logging: &Logging, task: &TaskId) -> Value {
     if size == Some(None) {
         tracing::warn!(%task, "podman: the log option max-size is ignored: expected a size such as 10m");
     }
-    // Root would write where a job says, and a task's logs would repeat whatever other containers left there.
-    if logging.config.contains_key("path") {
-        tracing::warn!(%task, "podman: the log option path has no effect");
-    }
     json!({ "driver": logging.kind, "options": logging.config, "size": size.flatten() })
+}
+
+/// A reason to leave a log in its usual place.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum LogPathError {
+    #[error("host paths are not enabled on this node")]
+    Forbidden,
+    #[error("expected an absolute path of a file in an existing directory")]
+    Unusable,
+    #[error("a task could replace a file in an allocation's directory with a link")]
+    Replaceable,
+}
+
+/// Returns the file that the option `path` names. Podman writes to it with its own rights, so it counts as a host path.
+pub(super) fn log_path<'a>(
+    logging: &'a Logging,
+    settings: &DockerSettings,
+    alloc_dir: &Path,
+) -> Result<Option<&'a str>, LogPathError> {
+    let has_file = matches!(logging.kind.as_str(), "k8s-file" | "json-file");
+    let Some(text) = logging.config.get("path").filter(|_| has_file) else { return Ok(None) };
+    if !settings.volumes && settings.logging.config.get("path") != Some(text) {
+        return Err(LogPathError::Forbidden);
+    }
+
+    let path = Path::new(text);
+    if plain(path).starts_with(alloc_dir.parent().unwrap_or(alloc_dir)) {
+        return Err(LogPathError::Replaceable);
+    }
+    if path.is_relative() || !path.parent().is_some_and(Path::is_dir) || (path.exists() && !path.is_file()) {
+        return Err(LogPathError::Unusable);
+    }
+    Ok(Some(text.as_str()))
 }
 
 /// Lets the user of a rootless service into the task's directory. Returns that user, unless it is the agent's own.

@@ -164,3 +164,31 @@ fn the_size_of_a_log_has_a_field_of_its_own() {
         assert_eq!(super::start::log_configuration(&logging, &id)["size"], expected);
     }
 }
+
+#[test]
+fn the_path_of_a_log_is_a_host_path() {
+    use super::start::{LogPathError, log_path};
+
+    let dir = tempfile::tempdir().expect("directory");
+    for (file, volumes, expected) in [
+        ("web.log", true, Ok(true)),
+        ("web.log", false, Err(LogPathError::Forbidden)),
+        ("missing/web.log", true, Err(LogPathError::Unusable)),
+        ("allocs/a2/web.log", true, Err(LogPathError::Replaceable)),
+    ] {
+        let config = [("path".to_owned(), dir.path().join(file).display().to_string())].into();
+        let logging = crate::settings::Logging { kind: "k8s-file".to_owned(), config };
+        let node = crate::DockerSettings { volumes, ..crate::DockerSettings::default() };
+        let found = log_path(&logging, &node, &dir.path().join("allocs/a1"));
+        assert_eq!(found.map(|path| path.is_some()), expected, "{file}");
+    }
+}
+
+#[test]
+fn the_output_of_earlier_runs_is_not_copied_again() {
+    let mut positions = crate::position::Positions::default();
+    positions.skip_before(5);
+    assert_eq!(positions.newest_ns(), 0);
+    let mut reader = crate::position::Reader::new(positions.stdout);
+    assert_eq!([4, 5, 6].map(|time_ns| reader.take(time_ns)), [false, true, true]);
+}
