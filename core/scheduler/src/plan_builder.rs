@@ -16,7 +16,7 @@ use crate::quota::QuotaLedger;
 use crate::reconcile::{Followups, Stop};
 
 /// A plan while it is written.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct PlanBuilder<'a> {
     pub(crate) plan: Plan,
     eval: &'a Eval,

@@ -16,6 +16,8 @@ use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop, next_tra
 
 /// The failures after which a group is given up whose instances have volumes of their own, so that one does not speak for the next.
 const MAX_FAILURES: usize = 256;
+/// Most tries in which updates count on each other to release CSI volumes.
+const MAX_JOINT_TRIES: usize = 3;
 
 /// Writes the outcomes of all groups into the plan.
 pub(super) struct Writer<'w, 'a> {
@@ -46,16 +48,7 @@ impl Writer<'_, '_> {
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
-        // Groups that share a volume could otherwise never change their node or access mode together.
-        for (_, alloc) in outcomes.iter().flat_map(|outcome| &outcome.destructive) {
-            self.placer.unmount(alloc);
-        }
-        for (group, outcome) in outcomes.iter().enumerate() {
-            self.replace(outcome, &unplaced[group].updates);
-            if outcome.place.is_empty() {
-                self.placer.close(self.job, group);
-            }
-        }
+        self.replace_jointly(outcomes, &unplaced);
         for (group, outcome) in outcomes.iter().enumerate() {
             self.place(outcome, &unplaced[group].others);
             if let Some(start) = &outcome.gang {
@@ -151,11 +144,46 @@ impl Writer<'_, '_> {
         true
     }
 
+    /// Replaces allocations as if all had released their CSI volumes, so that those which share one can change their node or access
+    /// mode together. One that is not replaced keeps its volumes and could lock the others out, so the try is then taken back.
+    fn replace_jointly(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) {
+        let mut leaving: Vec<&Alloc> = unplaced
+            .iter()
+            .flat_map(|group| &group.updates)
+            .filter_map(|place| place.previous.as_deref())
+            .filter(|alloc| alloc.task_group().is_some_and(|group| group.csi_volumes().next().is_some()))
+            .collect();
+        for _ in 0..MAX_JOINT_TRIES {
+            let expected = leaving.len();
+            if expected == 0 {
+                break;
+            }
+            let before =
+                (Placer::clone(self.placer), PlanBuilder::clone(self.builder), self.failures.clone());
+            for alloc in &leaving {
+                self.placer.unmount(alloc);
+            }
+            self.replace(outcomes, unplaced);
+            leaving.retain(|alloc| self.placer.cluster().unmounting.contains(&alloc.id));
+            if leaving.len() == expected {
+                return;
+            }
+            (*self.placer, *self.builder, self.failures) = before;
+        }
+        self.replace(outcomes, unplaced);
+    }
+
     /// Replaces allocations one by one.
-    fn replace(&mut self, outcome: &GroupOutcome, updates: &[PendingPlacement]) {
-        self.placer.expect(updates.len() + outcome.place.len());
-        for place in updates {
-            self.update(place, |writer| writer.place_one(outcome, place, &mut Vec::new()));
+    fn replace(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) {
+        for (group, outcome) in outcomes.iter().enumerate() {
+            let updates = &unplaced[group].updates;
+            self.placer.expect(updates.len() + outcome.place.len());
+            for place in updates {
+                self.update(place, |writer| writer.place_one(outcome, place, &mut Vec::new()));
+            }
+            if outcome.place.is_empty() {
+                self.placer.close(self.job, group);
+            }
         }
     }
 

@@ -182,3 +182,19 @@ fn a_second_writer_of_the_same_job_waits_in_the_queue() {
     assert_eq!(occupied(&world).len(), 1);
     assert!(world.0.evals().any(|eval| eval.awaits_csi));
 }
+
+#[test]
+fn no_user_of_a_single_node_volume_moves_while_another_has_to_stay() {
+    for too_large in [0, 1] {
+        let mut world = world(&["single-node-writer"]);
+        let mut job = two_groups(1, true);
+        let first = world.place(job.clone()).unwrap();
+
+        let (ltarget, rtarget) = ("${node.unique.id}".to_owned(), first.to_string());
+        job.constraints.push(model::Constraint { ltarget, rtarget, operand: "!=".into() });
+        job.task_groups[too_large].tasks[0].resources.as_mut().unwrap().cpu = 1_000_000;
+        world.place(job);
+        assert_eq!(occupied(&world), [first; 2]);
+        assert!(world.0.evals().any(|eval| eval.awaits_csi));
+    }
+}
