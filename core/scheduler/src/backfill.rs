@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use model::{
-    Alloc, ClientStatus, DesiredStatus, Job, Nanos, Precedence, TaskGroup, Timestamp, needs_replacement,
+    Alloc, ClientStatus, DesiredStatus, Job, JobKind, Nanos, Precedence, TaskGroup, Timestamp,
+    needs_replacement,
 };
 use state::State;
 
@@ -26,8 +27,10 @@ pub fn longest_stay(state: &State, job: &Job) -> Option<Nanos> {
     let open = job.task_groups.iter().filter(|group| {
         let name = group.name.as_str();
         let waits = held.is_some_and(|held| held.contains(name) && !held.serving.contains_key(name));
-        // Finished members of a job's gang start again with its other groups.
-        let is_done = job.gang.is_none() && (0..group.count).all(|index| finished.contains(&(name, index)));
+        // Finished members of a job's gang start again with its other groups. A sysbatch group may have other nodes left.
+        let is_done = job.kind() == JobKind::Batch
+            && job.gang.is_none()
+            && (0..group.count).all(|index| finished.contains(&(name, index)));
         !waits && !is_done
     });
     let stays: Vec<Nanos> = open.map(TaskGroup::longest_stay).collect::<Option<_>>()?;
@@ -37,7 +40,7 @@ pub fn longest_stay(state: &State, job: &Job) -> Option<Nanos> {
 /// Whether an allocation that backfills would delay the holder with the `max_run_duration` that an update in place to `job` gives it.
 #[must_use]
 pub fn would_outlast_hold(state: &State, alloc: &Alloc, job: &Job) -> bool {
-    let Some(end) = alloc.latest_end().filter(|_| !job.kind().is_system()) else { return false };
+    let Some(end) = alloc.latest_end().filter(|_| job.kind() != JobKind::System) else { return false };
     let Some(limit) = job.group(&alloc.group).map(|group| group.longest_stay()) else { return false };
     let new_end = limit.and_then(|limit| alloc.create_time.0.checked_add(limit.0)).map(Timestamp);
 

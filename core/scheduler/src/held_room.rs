@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, Name, NodeId,
-    Precedence, Share, StopReason, TaskGroup, Timestamp,
+    AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, JobKind, Name,
+    NodeId, Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -38,7 +38,7 @@ impl BindingHolds {
     }
 
     fn ahead_or_behind(state: &State, job: &Job, priority: u8, now: Timestamp, is_ahead: bool) -> Self {
-        if job.kind().is_system() || state.holds().next().is_none() {
+        if job.kind() == JobKind::System || state.holds().next().is_none() {
             return Self::default();
         }
 

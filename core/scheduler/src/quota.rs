@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, Job, JobKey, LimitKind, Name, PlacementRun, Plan, Precedence, Quota, QuotaUse, TaskGroup,
+    Alloc, Job, JobKey, JobKind, LimitKind, Name, PlacementRun, Plan, Precedence, Quota, QuotaUse, TaskGroup,
     Timestamp,
 };
 use state::State;
@@ -173,7 +173,7 @@ impl<'a> QuotaLedger<'a> {
 /// Whether a job takes its turn for its quota. System jobs do not, nor do services that have to stay up.
 pub(crate) fn is_queued_for_quota(state: &State, job: &Job) -> bool {
     let is_up = || state.allocs_of_job(&job.key()).any(|alloc| alloc.reason != model::StopReason::NotNeeded);
-    state.config.queue().holds && !job.kind().is_system() && (job.kind().is_batch() || !is_up())
+    state.config.queue().holds && job.kind() != JobKind::System && (job.kind().is_batch() || !is_up())
 }
 
 /// Returns the holds that other jobs have on a job's quota, and that it may not pass.

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    Eval, EvalStatus, Hold, Job, LimitKind, Obstacle, Precedence, QuotaHold, QuotaUse, Timestamp, WaitReason,
+    Eval, EvalStatus, Hold, Job, JobKind, LimitKind, NodeId, Obstacle, Precedence, QuotaHold, QuotaUse,
+    Timestamp, WaitReason,
 };
 use scheduler::{DependencyChecker, UnmetDependency};
 use state::State;
@@ -74,9 +75,13 @@ fn wait_reason<'a>(
     // A job is not tried again for room that is held, so its last try may be older than that room.
     let fits =
         |node| job.group(group).is_some_and(|group| scheduler::fits_without_holds(state, job, group, node));
+    let is_awaited = |node: &NodeId| match eval.kind {
+        JobKind::Service | JobKind::Batch => true,
+        JobKind::Sysbatch => eval.node == *node || eval.nodes.contains(*node),
+        JobKind::System => false,
+    };
     if matches!(reason, WaitReason::Capacity(_))
-        && !eval.kind.is_system()
-        && holders.nodes_ahead(eval, precedence).any(fits)
+        && holders.nodes_ahead(eval, precedence).filter(is_awaited).any(fits)
     {
         return WaitReason::Obstacle(Obstacle::Hold);
     }

@@ -117,3 +117,17 @@ fn jobs_for_every_node_say_what_they_wait_for() {
         assert_eq!(reasons(&farm), "sweep: capacity");
     }
 }
+
+#[test]
+fn a_sysbatch_job_waits_for_a_hold_until_that_ends() {
+    let mut farm = Farm::new(&[2]);
+    farm.submit(gpu_job("busy", 1, 1));
+    farm.submit(gpu_job("large", 1, 2));
+    let mut sweep = Job { job_type: "sysbatch".into(), priority: 10, ..testkit::system_job("sweep") };
+    sweep.task_groups[0].tasks = gpu_job("sweep", 1, 1).task_groups.remove(0).tasks;
+    farm.submit(sweep);
+    assert_eq!(reasons(&farm), "large: capacity, sweep: hold");
+
+    farm.stop("large");
+    farm.expect("busy sweep", "");
+}

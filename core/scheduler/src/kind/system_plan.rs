@@ -56,6 +56,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     if let Some(plans) = options.in_flight {
         placer.reserve(plans);
     }
+    placer.respect_holds(&job, options.now);
     let mut writer = SystemWriter {
         snapshot,
         job: &job,
