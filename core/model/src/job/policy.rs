@@ -135,8 +135,8 @@ document! {
         /// Time after which the disconnected client stops the allocations itself, which fails unfinished batch work; it
         /// cannot be combined with `lost_after`.
         stop_on_client_after: Option<Nanos> = "StopOnClientAfter" ptr show => key("stop_on_client_after"),
-        /// Whether a service's allocations are replaced during `lost_after`, when and as often as `reschedule` allows; batch work
-        /// waits until it is lost, and a new version of the job replaces allocations either way.
+        /// Whether allocations are replaced during `lost_after`, when and as often as `reschedule` allows; a new version of the job
+        /// replaces them either way.
         replace: Option<bool> = "Replace" ptr show => key("replace").default("true"),
         /// Rule that decides whether the original or its replacement stays when the node returns.
         reconcile: Choice<ReconcileRule> = "Reconcile" ptr show => key("reconcile").default("best_score"),

@@ -57,16 +57,25 @@ pub(super) fn time_to_stop(group: &TaskGroup) -> Nanos {
     Nanos(turns.into_iter().fold(group.shutdown_delay.unwrap_or(Nanos::ZERO).0, i64::saturating_add))
 }
 
-/// Whether something that goes on has taken the place of an allocation, directly or after others that ended.
+/// Whether something that goes on, or has finished its work, has taken the place of an allocation, directly or after others that ended.
 pub(super) fn has_heir(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    heirs(scope, alloc).any(|heir| !heir.is_terminal())
+    heirs(scope, alloc).any(|heir| !heir.is_terminal() || has_finished(scope, heir))
+}
+
+/// Whether batch work was finished by an allocation that came back, and whose replacement was stopped for it.
+pub(super) fn has_finished_itself(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    has_finished(scope, alloc) && heirs(scope, alloc).last().is_none_or(|last| last.desired.is_terminal())
+}
+
+fn has_finished(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    scope.batch && alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Complete
 }
 
 fn heirs<'a>(scope: &'a Scope<'_>, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
     successors(scope.snapshot.alloc(alloc.next), |heir| scope.snapshot.alloc(heir.next)).take(LONGEST_CHAIN)
 }
 
-/// Stops the failed replacements of allocations that came back with a sticky disk and go on or move.
+/// Stops the failed replacements of allocations that came back with batch work or a sticky disk and go on or move.
 /// If they were rescheduled, the instance would run twice, and the one with its data could be the one to go.
 pub(super) fn stop_failed_heirs<'a>(
     scope: &Scope<'_>,
@@ -74,7 +83,9 @@ pub(super) fn stop_failed_heirs<'a>(
     returned: impl Iterator<Item = &'a Arc<Alloc>>,
     others: &mut Vec<Arc<Alloc>>,
 ) {
-    for alloc in returned.filter(|alloc| alloc.sticky_disk().is_some() && !alloc.is_terminal()) {
+    for alloc in
+        returned.filter(|alloc| (scope.batch || alloc.sticky_disk().is_some()) && !alloc.is_terminal())
+    {
         let Some(last) = heirs(scope, alloc).last().filter(|last| last.index == alloc.index) else {
             continue;
         };
@@ -118,7 +129,8 @@ pub(super) fn reconnect(
         let follows = |other: &Alloc| replaces(scope, other, &alloc);
         let runs_before = others.iter().chain(&back).any(|other| replaces(scope, &alloc, other));
         let mut replacements = others.iter().chain(&reconnecting).filter(|other| follows(other));
-        if runs_before || replacements.any(|replacement| keeps_replacement(&alloc, replacement)) {
+        let is_done = heirs(scope, &alloc).any(|heir| has_finished(scope, heir));
+        if is_done || runs_before || replacements.any(|replacement| keeps_replacement(&alloc, replacement)) {
             stop_counted(outcome, Stop::new(alloc, StopReason::NotNeeded));
             continue;
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use model::{Alloc, ClientStatus, DesiredStatus, Nanos, Timestamp};
 
 use super::delay::{ended_at, next_move};
+use super::disconnect::has_finished_itself;
 use super::scope::Scope;
 use super::taint::replaces;
 
@@ -31,7 +32,7 @@ enum First {
 pub(super) fn sort(scope: &Scope<'_>, allocs: Vec<Arc<Alloc>>) -> Sorted {
     let mut sorted = Sorted::default();
     for alloc in allocs {
-        if alloc.is_terminal() && !alloc.next.is_none() {
+        if alloc.is_terminal() && !alloc.next.is_none() && !has_finished_itself(scope, &alloc) {
             continue;
         }
         match if scope.batch { first_of_batch(&alloc) } else { first_of_service(scope, &alloc) } {
@@ -67,7 +68,9 @@ fn first_of_batch(alloc: &Alloc) -> First {
         DesiredStatus::Stop if alloc.ran_successfully() => First::Stay,
         DesiredStatus::Stop if last_attempt_failed(alloc) => First::Candidate,
         DesiredStatus::Stop | DesiredStatus::Evict => First::Ignore,
-        DesiredStatus::Run if alloc.client == ClientStatus::Failed => First::Candidate,
+        DesiredStatus::Run if alloc.client == ClientStatus::Failed || awaits_replacement(alloc) => {
+            First::Candidate
+        }
         DesiredStatus::Run => First::Stay,
     }
 }
@@ -81,7 +84,7 @@ fn first_of_service(scope: &Scope<'_>, alloc: &Alloc) -> First {
     match alloc.client {
         ClientStatus::Complete | ClientStatus::Lost => First::Ignore,
         ClientStatus::Failed => First::Candidate,
-        ClientStatus::Unknown if alloc.next.is_none() && replaces(alloc.task_group()) => First::Candidate,
+        ClientStatus::Unknown if awaits_replacement(alloc) => First::Candidate,
         ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown => {
             // One that runs on though it is unhealthy moves as long as its deployment goes on.
             let unhealthy = alloc.health.is_some_and(|health| health.healthy == Some(false));
@@ -89,6 +92,11 @@ fn first_of_service(scope: &Scope<'_>, alloc: &Alloc) -> First {
             if moves { First::Candidate } else { First::Stay }
         }
     }
+}
+
+/// Whether its client is away, and it has yet to get the replacement that its group asks for.
+fn awaits_replacement(alloc: &Alloc) -> bool {
+    alloc.client == ClientStatus::Unknown && alloc.next.is_none() && replaces(alloc.task_group())
 }
 
 /// Whether the deployment of an allocation goes on.

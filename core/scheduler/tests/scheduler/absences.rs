@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::decisions::check;
+use crate::decisions::{check, decisions};
 
 #[test]
 fn a_pending_one_that_may_run_again_is_awaited() {
@@ -63,4 +63,43 @@ fn sysbatch_work_on_a_node_that_is_down_is_unknown_until_its_job_is_evaluated() 
             stop once/0 as lost "alloc is lost since its node is down"
         "#]],
     );
+}
+
+/// A batch job whose reschedule delay has passed, with node `a` in that `status`.
+fn batch_work(replace: bool, status: &str, allocs: &str) -> String {
+    format!(
+        r#"
+        now 1000
+        node a status={status}
+        node b
+        job sum batch {{"Group": {{"ReschedulePolicy": {{"Unlimited": true, "Delay": 5000000000, "DelayFunction": "constant"}}, "Disconnect": {{"LostAfter": 60000000000, "Replace": {replace}}}}}}}
+        {allocs}
+        eval sum alloc-reschedule id=7
+        "#
+    )
+}
+
+#[test]
+fn batch_work_is_replaced_unless_its_group_forbids_it() {
+    let away = "alloc sum 0 a unknown unknown_at=995 followup=7";
+    check(
+        &batch_work(true, "disconnected", away),
+        &expect![[r#"
+            place g[0] on b after sum/0 moved@1000+5
+        "#]],
+    );
+    check(&batch_work(false, "disconnected", away), &expect![""]);
+}
+
+#[test]
+fn batch_work_that_its_replacement_has_finished_stops_when_it_returns() {
+    let allocs = "alloc sum 0 a running unknown_at=990 next=new\n alloc sum 0 b complete id=new previous=0";
+    let plan = decisions(&batch_work(true, "ready", allocs));
+    assert!(plan.starts_with("stop sum/0 ") && plan.lines().count() == 1, "{plan}");
+}
+
+#[test]
+fn batch_work_that_has_returned_and_finished_does_not_run_again() {
+    let allocs = "alloc sum 0 a complete next=new\n alloc sum 0 b complete desired=stop id=new previous=0";
+    check(&batch_work(true, "ready", allocs), &expect![""]);
 }
