@@ -26,9 +26,9 @@ pub(super) fn last_attempts<'a>(job: &JobView, allocs: &'a [AllocStub]) -> Vec<&
     for alloc in allocs {
         let node = if by_node { alloc.node_id.as_str() } else { "" };
         let known = last.entry((&alloc.name, node)).or_insert(alloc);
-        if known.create_index < alloc.create_index {
-            *known = alloc;
-        }
+        let (older, newer) =
+            if known.create_index < alloc.create_index { (*known, alloc) } else { (alloc, *known) };
+        *known = if has_outlived(older, newer) { older } else { newer };
     }
 
     // An earlier start of a gang may have had more members than the last.
@@ -39,6 +39,15 @@ pub(super) fn last_attempts<'a>(job: &JobView, allocs: &'a [AllocStub]) -> Vec<&
             .is_some_and(|began| alloc.create_index < *began)
     };
     last.into_values().filter(|alloc| !is_left_over(alloc)).collect()
+}
+
+/// Whether an allocation came back with its client and finished, while its replacement was stopped.
+fn has_outlived(original: &AllocStub, replacement: &AllocStub) -> bool {
+    original.desired_status == "run"
+        && original.client_status == "complete"
+        && original.job_version == replacement.job_version
+        && original.modify_index > replacement.create_index
+        && replacement.desired_status != "run"
 }
 
 /// Names the gang of a group, if that may run below its count.
@@ -195,6 +204,20 @@ mod tests {
         assert_eq!(check_group("batch", group(), &[lost, done]), "success");
         assert_eq!(check_group("batch", group(), &[done, lost]), "1 failed of 2 wanted");
         assert_eq!(check_group("batch", group(), &[]), "4 never placed of 4 wanted");
+    }
+
+    #[test]
+    fn work_that_came_back_counts_instead_of_its_stopped_replacement() {
+        let alloc = |create_index, desired: &str| AllocStub {
+            desired_status: desired.to_owned(),
+            client_status: "complete".to_owned(),
+            create_index,
+            modify_index: 9,
+            ..AllocStub::default()
+        };
+        for allocs in [[alloc(1, "run"), alloc(2, "stop")], [alloc(2, "stop"), alloc(1, "run")]] {
+            assert_eq!(last_attempts(&JobView::default(), &allocs)[0].create_index, 1);
+        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use model::{
 };
 use state::State;
 
-use crate::reconcile::{GangRun, will_be_rescheduled};
+use crate::reconcile::{GangRun, is_superseded, will_be_rescheduled};
 
 /// The allocations of a group by the conditions that they meet.
 #[derive(Debug, Clone, Copy, Default)]
@@ -126,7 +126,9 @@ impl GroupProgress {
                     self.healthy += u64::from(is_healthy(kind, alloc));
                 }
             }
-            ClientStatus::Complete if kind.is_batch() => self.add_complete(alloc),
+            ClientStatus::Complete if kind.is_batch() && !is_superseded(state, alloc) => {
+                self.add_complete(alloc)
+            }
             ClientStatus::Failed if alloc.next.is_none() => self.add_failed(state, kind, alloc),
             ClientStatus::Unknown => self.viable += u64::from(kind != JobKind::System),
             ClientStatus::Complete | ClientStatus::Failed | ClientStatus::Lost => {}

@@ -8,6 +8,7 @@ use model::{
     Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, ReconcileRule, RunState, StopReason,
     TaskGroup, Timestamp,
 };
+use state::State;
 
 use super::canary::take;
 use super::followup::Followups;
@@ -59,20 +60,25 @@ pub(super) fn time_to_stop(group: &TaskGroup) -> Nanos {
 
 /// Whether something that goes on, or has finished its work, has taken the place of an allocation, directly or after others that ended.
 pub(super) fn has_heir(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    heirs(scope, alloc).any(|heir| !heir.is_terminal() || has_finished(scope, heir))
+    heirs(scope.snapshot, alloc).any(|heir| !heir.is_terminal() || has_finished(scope, heir))
 }
 
 /// Whether batch work was finished by an allocation that came back, and whose replacement was stopped for it.
 pub(super) fn has_finished_itself(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    has_finished(scope, alloc) && heirs(scope, alloc).last().is_none_or(|last| last.desired.is_terminal())
+    has_finished(scope, alloc) && !is_superseded(scope.snapshot, alloc)
+}
+
+/// Whether the result of a replacement counts instead of an allocation's own.
+pub(crate) fn is_superseded(state: &State, alloc: &Alloc) -> bool {
+    heirs(state, alloc).last().is_some_and(|last| last.desired == DesiredStatus::Run)
 }
 
 fn has_finished(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     scope.batch && alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Complete
 }
 
-fn heirs<'a>(scope: &'a Scope<'_>, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
-    successors(scope.snapshot.alloc(alloc.next), |heir| scope.snapshot.alloc(heir.next)).take(LONGEST_CHAIN)
+fn heirs<'a>(state: &'a State, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
+    successors(state.alloc(alloc.next), |heir| state.alloc(heir.next)).take(LONGEST_CHAIN)
 }
 
 /// Stops the failed replacements of allocations that came back with batch work or a sticky disk and go on or move.
@@ -86,7 +92,7 @@ pub(super) fn stop_failed_heirs<'a>(
     for alloc in
         returned.filter(|alloc| (scope.batch || alloc.sticky_disk().is_some()) && !alloc.is_terminal())
     {
-        let Some(last) = heirs(scope, alloc).last().filter(|last| last.index == alloc.index) else {
+        let Some(last) = heirs(scope.snapshot, alloc).last().filter(|last| last.index == alloc.index) else {
             continue;
         };
         for heir in take(others, |other| other.id == last.id && other.client == ClientStatus::Failed) {
@@ -129,7 +135,7 @@ pub(super) fn reconnect(
         let follows = |other: &Alloc| replaces(scope, other, &alloc);
         let runs_before = others.iter().chain(&back).any(|other| replaces(scope, &alloc, other));
         let mut replacements = others.iter().chain(&reconnecting).filter(|other| follows(other));
-        let is_done = heirs(scope, &alloc).any(|heir| has_finished(scope, heir));
+        let is_done = heirs(scope.snapshot, &alloc).any(|heir| has_finished(scope, heir));
         if is_done || runs_before || replacements.any(|replacement| keeps_replacement(&alloc, replacement)) {
             stop_counted(outcome, Stop::new(alloc, StopReason::NotNeeded));
             continue;
