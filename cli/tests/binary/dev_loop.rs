@@ -142,6 +142,12 @@ pub(crate) fn detaches_and_resumes() {
         eventually(SETTLE, || {
             (fs::read_to_string(&seen).ok()?.lines().count() >= expected.len()).then_some(())
         });
+        // `-detach` does not wait for batch work, and only finished work stays finished.
+        eventually(SETTLE, || {
+            let status: Value = serde_json::from_str(&dev("-json status").expect(0)).unwrap();
+            let seed = status["Jobs"].as_array()?.iter().find(|job| job["ID"] == "seed")?;
+            (seed["State"] == "complete").then_some(())
+        });
         run(Command::new(binary()).args(["system", "gc", &format!("-address=http://127.0.0.1:{port}")]))
             .expect(0);
         dev("stop").expect(0);
