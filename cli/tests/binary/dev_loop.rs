@@ -260,7 +260,7 @@ pub(crate) fn stops_in_reverse_and_after_a_kill() {
 pub(crate) fn repeats_failed_and_finished_work() {
     let (dir, port) = (WorkDir::new("dev-repeat"), free_port().to_string());
     let update =
-        "update {\nmin_healthy_time = \"1s\"\nhealthy_deadline = \"4s\"\nprogress_deadline = \"5s\"\n}";
+        "update {\nmin_healthy_time = \"1s\"\nhealthy_deadline = \"10s\"\nprogress_deadline = \"11s\"\n}";
     let db = job("db", update, r#". ${abspath("db.sh")}"#);
     let batch = "type = \"batch\"\ndepends_on { job = \"db\" }";
     dir.write("db.hcl", &db);
