@@ -6,10 +6,11 @@ use std::path::Path;
 use std::process::Child;
 use std::time::Duration;
 
-use harness::Need::{Cgroups, Host};
+use harness::Need::{Cgroups, Host, Program};
 use harness::{Suite, tests, wait_for};
 use sandbox::cgroup::{DeviceRule, Group, GroupName, Hierarchies, Limits, sweep, v2};
 use sandbox::descendants;
+use sandbox::network::{self, IpVersion};
 use sandbox::pidfd::{Exit, PidFd};
 use sandbox::proc_stat;
 use sandbox::spawn::{Spawn, spawn};
@@ -36,6 +37,10 @@ fn main() {
         (
             &[Cgroups, Host("cgroup v2", || mounted("cgroup2").is_some())],
             tests![the_unified_hierarchy_has_a_program_that_looks_at_devices],
+        ),
+        (
+            &[Program("iptables-legacy"), Host("network namespaces", || network::missing().is_none())],
+            tests![the_idle_nat_rule_is_that_of_iptables_and_replaces_no_other],
         ),
     ]);
     suite.run().exit();
@@ -209,4 +214,29 @@ fn descendants_are_found_below_a_process() {
     assert!(pidfd.wait_ended(DEADLINE).expect("poll"));
     assert!(matches!(pidfd.reap(), Some(Exit::Code(_))));
     assert!(child.wait().is_err(), "it has been collected");
+}
+
+fn the_idle_nat_rule_is_that_of_iptables_and_replaces_no_other() {
+    let in_own_network = std::thread::spawn(|| {
+        network::enter_new().expect("namespace");
+        for (program, version) in [("iptables-legacy", IpVersion::V4), ("ip6tables-legacy", IpVersion::V6)] {
+            let has_rule = || {
+                let check = "-w -t nat -C INPUT -m conntrack --ctstate DNAT -m comment --comment first";
+                std::process::Command::new(program)
+                    .args(check.split(' '))
+                    .output()
+                    .expect("iptables")
+                    .status
+                    .success()
+            };
+            network::add_idle_nat_rule(version, "first").expect("addition");
+            network::add_idle_nat_rule(version, "second").expect("no change");
+            network::remove_idle_nat_rule(version, "second").expect("no change");
+            assert!(has_rule(), "{program}");
+
+            network::remove_idle_nat_rule(version, "first").expect("removal");
+            assert!(!has_rule(), "{program}");
+        }
+    });
+    in_own_network.join().expect("thread");
 }

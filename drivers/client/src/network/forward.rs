@@ -26,8 +26,7 @@ const MAX_CHAINS: usize = 64;
 /// Has the host's firewall let packets from and to the bridge pass; what does so already stays as it is. Returns what
 /// only an operator can change, as text, also for the bridges of container engines. Blocks, for milliseconds with most firewalls.
 pub(super) fn open(settings: &NetworkSettings, resolves: bool, engine_bridges: &[&str]) -> Vec<String> {
-    nat_hooks::hold(settings);
-    let mut obstacles = Vec::new();
+    let mut obstacles = Vec::from_iter(nat_hooks::hold(settings).err().map(|error| error.to_string()));
     if resolves {
         obstacles.extend(open_resolver(settings).err().map(|error| error.to_string()));
     }

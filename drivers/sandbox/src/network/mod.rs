@@ -3,7 +3,7 @@
 //! Links, addresses and routes are set by the kernel's routing socket, without a program. A namespace is kept by a
 //! bind mount of a file of its own, so that it outlives the agent and is found again by its path.
 //!
-//! Limits: nothing but the bridge and the links that the caller names is touched, and the host's switches for forwarding.
+//! Limits: nothing but the bridge and the links that the caller names is touched, the host's switches for forwarding, and an empty legacy `nat` table.
 //! Which addresses and ports are used is the caller's to decide.
 
 mod request;
@@ -14,6 +14,8 @@ mod unavailable;
 mod cover;
 #[cfg(not(posix))]
 mod join;
+#[cfg(not(posix))]
+mod legacy_nat;
 #[cfg(not(posix))]
 mod link;
 #[cfg(not(posix))]
@@ -30,6 +32,7 @@ pub use unavailable::*;
 pub use {
     cover::cover_again,
     join::join,
+    legacy_nat::{add_idle_nat_rule, remove_idle_nat_rule},
     link::{
         add_bridge_address, add_bridge_address6, attach, has_link, is_bridge_intact, make_bridge, ports_of,
         remove_link,
@@ -37,6 +40,15 @@ pub use {
     namespace::{create, enter_new, exists, inside, remove},
     tracked::{forget_queries_to, forget_udp},
 };
+
+/// A version of the Internet Protocol.
+#[derive(Debug, Clone, Copy)]
+pub enum IpVersion {
+    /// IPv4.
+    V4,
+    /// IPv6.
+    V6,
+}
 
 /// Name of the interface within a namespace.
 pub const INNER: &str = "eth0";

@@ -6,7 +6,7 @@ use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 
-use super::{Attachment, Entry};
+use super::{Attachment, Entry, IpVersion};
 
 pub fn has_link(name: &str) -> bool {
     nix::net::if_::if_nametoindex(name).is_ok()
@@ -58,6 +58,14 @@ pub fn enter_new() -> io::Result<()> {
 
 pub fn inside<T: Send>(_namespace: &File, _work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
     unavailable()
+}
+
+pub fn add_idle_nat_rule(_version: IpVersion, _comment: &str) -> io::Result<()> {
+    unavailable()
+}
+
+pub const fn remove_idle_nat_rule(_version: IpVersion, _comment: &str) -> io::Result<()> {
+    Ok(())
 }
 
 pub const fn remove_link(_name: &str) -> io::Result<()> {
