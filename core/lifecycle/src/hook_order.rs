@@ -5,65 +5,7 @@
 //!  stop:  leader ▶ main and what prepares ▶ sidecars ▶ then poststop runs to its end
 //! ```
 
-use model::{LifecycleHook, RunState, Task, TaskState};
-
-/// The phase in which a task runs, relative to the others of its group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Phase {
-    /// Runs to its end before the main tasks.
-    Prestart,
-    /// Runs beside the main tasks, and before them.
-    PrestartSidecar,
-    /// A main task.
-    Main,
-    /// Starts after the main tasks and runs to its end, even if they finish first.
-    Poststart,
-    /// Runs beside the main tasks once they run.
-    PoststartSidecar,
-    /// Runs to its end after the main tasks.
-    Poststop,
-}
-
-impl Phase {
-    /// The phase of a task.
-    #[must_use]
-    pub fn of(task: &Task) -> Self {
-        let Some(lifecycle) = &task.lifecycle else { return Self::Main };
-        match (lifecycle.hook.known(), lifecycle.sidecar) {
-            (Some(LifecycleHook::Prestart), false) => Self::Prestart,
-            (Some(LifecycleHook::Prestart), true) => Self::PrestartSidecar,
-            (Some(LifecycleHook::Poststart), false) => Self::Poststart,
-            (Some(LifecycleHook::Poststart), true) => Self::PoststartSidecar,
-            (Some(LifecycleHook::Poststop), _) => Self::Poststop,
-            // Validation refuses other words.
-            (None, _) => Self::Main,
-        }
-    }
-
-    /// Whether it runs beside the main tasks for as long as they do.
-    #[must_use]
-    pub const fn is_sidecar(self) -> bool {
-        matches!(self, Self::PrestartSidecar | Self::PoststartSidecar)
-    }
-
-    /// Whether it is to run to its end whatever the type of the job.
-    #[must_use]
-    pub const fn runs_to_end(self) -> bool {
-        matches!(self, Self::Prestart | Self::Poststart | Self::Poststop)
-    }
-
-    /// The place in the stop order: lower stops first. Poststop tasks are never stopped by the end of others.
-    #[must_use]
-    pub const fn stop_rank(self, leader: bool, is_mesh_sidecar: bool) -> u8 {
-        match self {
-            Self::Main if leader => 0,
-            Self::Main | Self::Prestart | Self::Poststart => 1,
-            Self::PrestartSidecar if is_mesh_sidecar => 3,
-            Self::PrestartSidecar | Self::PoststartSidecar => 2,
-            Self::Poststop => 4,
-        }
-    }
-}
+use model::{Phase, RunState, TaskState};
 
 /// Whether a task of `phase` may start, given the phases and states of all tasks of its allocation.
 pub fn may_start<'a>(phase: Phase, mut tasks: impl Iterator<Item = (Phase, &'a TaskState)>) -> bool {

@@ -25,5 +25,5 @@ pub mod restart;
 pub mod task;
 
 pub use alloc::AllocMachine;
-pub use hook_order::Phase;
+pub use model::Phase;
 pub use task::TaskMachine;

@@ -1,6 +1,6 @@
 //! Resources that one allocation of a group asks of its node, all tasks taken together.
 
-use crate::{Exclusive, Lifecycle, LifecycleHook, Task, TaskGroup};
+use crate::{Exclusive, Phase, Task, TaskGroup};
 
 /// The ask of one allocation in the dimensions that are plain numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -15,29 +15,6 @@ pub struct GroupAsk {
     pub disk_mb: u64,
     /// Bandwidth in Mbit/s, of the group and of its tasks together.
     pub mbits: u64,
-}
-
-/// The phase in which a task runs, which decides the tasks that it shares room with.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
-    PrestartEphemeral,
-    PrestartSidecar,
-    Main,
-    Poststop,
-}
-
-fn phase(task: &Task) -> Phase {
-    match &task.lifecycle {
-        Some(Lifecycle { hook, sidecar }) if *hook == LifecycleHook::Prestart => {
-            if *sidecar {
-                Phase::PrestartSidecar
-            } else {
-                Phase::PrestartEphemeral
-            }
-        }
-        Some(Lifecycle { hook, .. }) if *hook == LifecycleHook::Poststop => Phase::Poststop,
-        Some(_) | None => Phase::Main,
-    }
 }
 
 fn unsigned(number: i64) -> u64 {
@@ -62,10 +39,10 @@ impl GroupAsk {
             ask.cores += cores;
             let networks = task.resources.iter().flat_map(|resources| &resources.networks);
             ask.mbits += networks.map(|network| unsigned(network.mbits)).sum::<u64>();
-            let counted: &[usize] = match phase(task) {
-                Phase::PrestartEphemeral => &[0],
+            let counted: &[usize] = match Phase::of(task) {
+                Phase::Prestart => &[0],
                 Phase::PrestartSidecar => &[0, 1],
-                Phase::Main => &[1],
+                Phase::Main | Phase::Poststart | Phase::PoststartSidecar => &[1],
                 Phase::Poststop => &[2],
             };
             for &slot in counted {
