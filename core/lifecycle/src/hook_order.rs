@@ -2,12 +2,12 @@
 //!
 //! ```text
 //!  start: prestart (each to its end) and prestart sidecars (running) ▶ main ▶ poststart (once main has started)
-//!  stop:  leader ▶ main and what prepares ▶ sidecars ▶ then poststop runs to its end
+//!  stop:  leader ▶ main and what prepares ▶ sidecars ▶ then poststop runs to its end ▶ mesh sidecars
 //! ```
 
 use model::{Phase, RunState, TaskState};
 
-/// Whether a task of `phase` may start, given the phases and states of all tasks of its allocation.
+/// Whether a task of `phase` may start, given the phases and states of the tasks that it may have to wait for.
 pub fn may_start<'a>(phase: Phase, mut tasks: impl Iterator<Item = (Phase, &'a TaskState)>) -> bool {
     match phase {
         Phase::Prestart | Phase::PrestartSidecar => true,

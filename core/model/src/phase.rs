@@ -56,9 +56,9 @@ impl Phase {
         match self {
             Self::Main if leader => 0,
             Self::Main | Self::Prestart | Self::Poststart => 1,
-            Self::PrestartSidecar if is_mesh_sidecar => 3,
+            Self::PrestartSidecar if is_mesh_sidecar => Self::LAST_STOP_RANK,
             Self::PrestartSidecar | Self::PoststartSidecar => 2,
-            Self::Poststop => 4,
+            Self::Poststop => 3,
         }
     }
 }

@@ -9,7 +9,7 @@ use model::{
 };
 
 use super::rolling::Turn;
-use super::stopping::{Hold, stop};
+use super::stopping::{Hold, is_running_proxy, stop};
 use super::{Action, AllocRules, Event, Pause};
 use crate::Phase;
 use crate::health::{HealthInput, HealthMachine, Unhealthy};
@@ -321,8 +321,8 @@ impl AllocMachine {
             .filter(|task| task.is_waiting() && (!stopping || task.rules().phase == Phase::Poststop))
             .filter(|task| !lacks_proxy || task.rules().is_mesh_sidecar())
             .filter(|task| {
-                let all = self.tasks.iter().map(|task| (task.rules().phase, task.state()));
-                may_start(task.rules().phase, all)
+                let awaited = self.tasks.iter().filter(|task| !is_running_proxy(task));
+                may_start(task.rules().phase, awaited.map(|task| (task.rules().phase, task.state())))
             })
             .map(|task| task.rules().name.clone())
             .collect();

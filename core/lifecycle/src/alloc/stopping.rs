@@ -1,7 +1,7 @@
 //! Stopping of tasks: the reasons, the order, and the shutdown delay of the group.
 //!
 //! ```text
-//!  a cause appears ▶ services are withdrawn ▶ shutdown_delay of the group ▶ leader ▶ main ▶ sidecars ▶ mesh sidecars ▶ poststop runs
+//!  a cause appears ▶ services are withdrawn ▶ shutdown_delay of the group ▶ leader ▶ main ▶ sidecars ▶ poststop runs ▶ mesh sidecars
 //! ```
 //! Only tasks that run are worth the delay; the others are stopped at once. A hurried stop leaves it out.
 
@@ -32,23 +32,31 @@ impl AllocMachine {
             return;
         };
         let holds = self.holds(now);
-        let last = if self.forgotten { 4 } else { 3 };
-        for rank in 0..=last {
+        for rank in 0..=Phase::LAST_STOP_RANK {
             let alive: Vec<Name> = self
                 .tasks
                 .iter()
-                .filter(|task| rank_of(task) == rank && !task.is_dead() && !(holds && is_running(task)))
+                .filter(|task| {
+                    rank_of(task) == rank && self.has_to_stop(task) && !(holds && is_running(task))
+                })
                 .map(|task| task.rules().name.clone())
                 .collect();
             for name in &alive {
                 let hurry = self.stop == Some(true);
                 self.tell_task(now, name, stop(cause.clone(), hurry), actions);
             }
-            let waits = self.tasks.iter().any(|task| rank_of(task) == rank && !task.is_dead());
+            let waits = self.tasks.iter().any(|task| rank_of(task) == rank && self.has_to_stop(task));
             if waits && !holds {
                 return;
             }
         }
+    }
+
+    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten.
+    fn has_to_stop(&self, task: &TaskMachine) -> bool {
+        let is_due = |task: &TaskMachine| task.rules().phase == Phase::Poststop && !task.is_dead();
+        let is_needed = is_due(task) || (is_running_proxy(task) && self.tasks.iter().any(is_due));
+        !task.is_dead() && (self.forgotten || !is_needed)
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.
@@ -105,4 +113,8 @@ pub(super) fn rank_of(task: &TaskMachine) -> u8 {
 /// Poststop tasks are to run: nothing waits for them.
 fn is_running(task: &TaskMachine) -> bool {
     task.state().state == RunState::Running && task.rules().phase != Phase::Poststop
+}
+
+pub(super) fn is_running_proxy(task: &TaskMachine) -> bool {
+    task.rules().is_mesh_sidecar() && is_running(task)
 }

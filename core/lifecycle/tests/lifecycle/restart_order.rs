@@ -96,3 +96,21 @@ fn a_mesh_sidecar_outlasts_other_sidecars() {
         assert!(steps.ends_with("24s proxy: stop by SIGINT within 5s"), "{cause}: {steps}");
     }
 }
+
+#[test]
+fn a_mesh_sidecar_outlasts_poststop_tasks_but_never_holds_them_up() {
+    let proxy = Task {
+        driver: "builtin".into(),
+        kind: "connect-proxy:web".into(),
+        ..hook("proxy", "prestart", true)
+    };
+    let job = with_tasks(testkit::job("web"), vec![proxy, task("web"), hook("clean", "poststop", false)]);
+    let running = "0s prepared\n0s proxy prepared\n0s proxy started\n0s web prepared\n0s web started";
+    let steps = |script| steps_after(&job, Vec::new(), running, script);
+
+    let served = steps("20s stop\n22s web exit 0\n22s clean prepared\n22s clean started\n24s clean exit 0");
+    assert!(served.ends_with("22s clean: prepare\n24s proxy: stop by SIGINT within 5s"), "{served}");
+
+    let crashed = steps("20s stop\n21s proxy exit 1\n22s web exit 0");
+    assert!(crashed.ends_with("22s clean: prepare"), "{crashed}");
+}
