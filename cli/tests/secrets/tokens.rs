@@ -73,6 +73,7 @@ pub(crate) fn each_change_mode_follows_a_new_login() {
         assert_ne!(task.await_start(2), task.await_start(1));
         task.await_event("new Vault token acquired");
     }
+    assert_ne!(batch.read("local/once"), batch.await_start(1));
     batch.await_event("local/once keeps credentials from Vault");
     let signals = until(|| signal.read("local/signals"), |signals| signals.ends_with('\n'));
     let (in_file, in_template) = signals.lines().next().unwrap().split_once(' ').unwrap();

@@ -79,7 +79,8 @@ async fn render_until_complete(
         new.retain(|output| match history.compare(output) {
             Comparison::Unrecorded => true,
             Comparison::Unchanged => false,
-            Comparison::Changed => !output.template.spec.once,
+            // Replaced credentials are no longer renewed, so the task could not work with the old file.
+            Comparison::Changed => output.expires || !output.template.spec.once,
         });
         // Another template may read what was just written.
         let progress = !new.is_empty();

@@ -33,7 +33,7 @@ impl Missing {
                 && self.stale.insert(spec.destination.clone())
             {
                 let message = format!(
-                    "{} keeps credentials from Vault that may have ended: remove once, or set restart.render_templates",
+                    "{} keeps credentials from Vault that may have ended: restart the task, or remove once",
                     spec.destination
                 );
                 notes.note(template_event(message)).await;
