@@ -7,6 +7,7 @@ use std::sync::Arc;
 use integrations::redaction::replace_secrets;
 use model::{AllocId, Identity, Name, Task};
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
 use super::access::Access;
@@ -37,6 +38,7 @@ pub(crate) struct TaskCredentials(Arc<Mutex<HashMap<Name, OfTask>>>);
 struct OfTask {
     identities: Vec<IssuedIdentity>,
     secrets: Option<Arc<BTreeMap<String, String>>>,
+    secrets_read: Arc<Notify>,
     /// The variables of its `env` templates that its configuration uses.
     interpolated: BTreeMap<String, String>,
     /// Its environment at its last start, without tokens and secrets.
@@ -65,7 +67,20 @@ impl TaskCredentials {
 
     /// Remembers the secrets of a task, as `name.key`.
     pub(crate) fn put_secrets(&self, task: &str, secrets: BTreeMap<String, String>) {
-        self.0.lock().entry(Name::from(task)).or_default().secrets = Some(Arc::new(secrets));
+        let mut all = self.0.lock();
+        let held = all.entry(Name::from(task)).or_default();
+        held.secrets = Some(Arc::new(secrets));
+        held.secrets_read.notify_waiters();
+    }
+
+    /// Returns once this agent has read the secrets of a task.
+    pub(crate) async fn await_secrets(&self, task: &str) {
+        let read = Arc::clone(&self.0.lock().entry(Name::from(task)).or_default().secrets_read);
+        // Created before the check, so that no notification is missed.
+        let notified = read.notified();
+        if !self.has_secrets(task) {
+            notified.await;
+        }
     }
 
     /// The secrets of a task, as `name.key`.

@@ -25,8 +25,6 @@ use crate::watchers;
 const RETRY: Duration = Duration::from_secs(10);
 /// The time that `secret` blocks get before templates go on without them, and an event says so.
 const SECRETS_TIMEOUT: Duration = Duration::from_secs(2);
-/// The interval at which templates check whether they have been read.
-const SECRETS_POLL: Duration = Duration::from_millis(250);
 
 /// Renders again whenever something changes, until it is dropped. `started` says that the task has just started, and was
 /// not taken over from an earlier agent.
@@ -46,7 +44,7 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
         .lacks_secrets
         .then(|| Background::spawn(read_secrets(Arc::clone(&shared), Arc::clone(&context), notes.clone())));
     if reader.is_some() {
-        let _ = tokio::time::timeout(SECRETS_TIMEOUT, await_secrets(&context, notes.task())).await;
+        let _ = tokio::time::timeout(SECRETS_TIMEOUT, context.credentials.await_secrets(notes.task())).await;
     }
     let mut owed = owed(&shared, &context, notes.task(), started).await;
     if started {
@@ -80,12 +78,6 @@ async fn read_secrets(shared: Arc<Shared>, context: Arc<AllocContext>, notes: No
     while fetch_secrets(&shared, &context, &notes).await.is_err() {
         reporter.failed(format!("a secret block of allocation {} cannot be read again", context.id.short()));
         tokio::time::sleep(RETRY).await;
-    }
-}
-
-async fn await_secrets(context: &AllocContext, task: &str) {
-    while !context.credentials.has_secrets(task) {
-        tokio::time::sleep(SECRETS_POLL).await;
     }
 }
 
@@ -155,7 +147,7 @@ async fn follow(
     let news = known.learn(shared, context, plan, &needs, true);
     tokio::select! {
         learnt = tokio::time::timeout(time_left.unwrap_or(Duration::MAX), news) => learnt.unwrap_or(Ok(()))?,
-        () = await_secrets(context, notes.task()), if plan.lacks_secrets => {}
+        () = context.credentials.await_secrets(notes.task()), if plan.lacks_secrets => {}
     }
     Ok(true)
 }
