@@ -94,9 +94,15 @@ impl LoginArgs {
         let mut reply = client.acl().oidc_url(method, &redirect, &nonce).await;
         // Methods that were made for Nomad allow only this name, and their settings cannot be read before the login.
         if reply.is_err() && self.oidc_callback_addr.is_none() {
-            let tried = std::mem::replace(&mut redirect, "http://localhost:4649/oidc/callback".to_owned());
+            "http://localhost:4649/oidc/callback".clone_into(&mut redirect);
             let second = client.acl().oidc_url(method, &redirect, &nonce).await;
-            reply = better_reply(&tried, reply, second);
+            // Either may hold the cause, so both are shown.
+            if let (Err(first), Err(second)) = (&reply, &second)
+                && first.status() == second.status()
+            {
+                context.ui.warn(&format!("The attempt with {address} failed: {first}"));
+            }
+            reply = better_reply(reply, second);
         }
         let url =
             reply.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
@@ -109,15 +115,12 @@ impl LoginArgs {
     }
 }
 
-/// Chooses between the replies for two redirect URIs. An error that names the first URI does not explain why the
-/// second failed.
-fn better_reply<T>(
-    first_uri: &str,
-    first: Result<T, ApiError>,
-    second: Result<T, ApiError>,
-) -> Result<T, ApiError> {
-    let complaint = first.as_ref().err().and_then(ApiError::body);
-    if complaint.is_some_and(|text| text.contains(first_uri)) { second } else { second.or(first) }
+/// Chooses between the replies for two redirect URIs. A URI that is not allowed gets status 400, which says less than
+/// any other failure.
+fn better_reply<T>(first: Result<T, ApiError>, second: Result<T, ApiError>) -> Result<T, ApiError> {
+    let is_refused =
+        |reply: &Result<T, ApiError>| reply.as_ref().err().and_then(ApiError::status) == Some(400);
+    if is_refused(&second) && !is_refused(&first) { first } else { second }
 }
 
 /// The parameters with which the identity provider confirms a login.
@@ -193,10 +196,10 @@ mod tests {
 
     #[test]
     fn an_outage_is_reported_whichever_redirect_uri_is_allowed() {
-        for texts in [["unauthorized: http://a", "down"], ["down", "unauthorized: http://b"]] {
-            let [first, second] =
-                texts.map(|text| Err(ApiError::Status { status: 500, kind: None, text: text.to_owned() }));
-            assert_eq!(better_reply::<()>("http://a", first, second).unwrap_err().body(), Some("down"));
+        for replies in [[(400, "unauthorized"), (500, "down")], [(500, "down"), (400, "unauthorized")]] {
+            let [first, second] = replies
+                .map(|(status, text)| Err(ApiError::Status { status, kind: None, text: text.to_owned() }));
+            assert_eq!(better_reply::<()>(first, second).unwrap_err().body(), Some("down"));
         }
     }
 
