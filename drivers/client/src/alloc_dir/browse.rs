@@ -51,11 +51,13 @@ pub(crate) fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
     let path = public(path)?;
     let explained = |error| explained("stat", paths, &path, error);
     let root = Root::open(&paths.root).map_err(explained)?;
-    let entry =
-        resolve(paths, &root, parent_of(&path)).and_then(|_| look(paths, &path)).map_err(explained)?;
     match resolve(paths, &root, &path).and_then(|target| look(paths, &target)) {
-        Ok(target) => Ok(FileEntry { name: entry.name, ..target }),
-        Err(_) => Ok(entry),
+        Ok(target) => {
+            let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+            Ok(FileEntry { name, ..target })
+        }
+        // The link itself may be shown, unless it lies among secrets.
+        Err(_) => resolve(paths, &root, parent_of(&path)).and_then(|_| look(paths, &path)).map_err(explained),
     }
 }
 
