@@ -47,6 +47,21 @@ pub(crate) fn name(id: &TaskId) -> String {
     format!("{first}{task}-{}", id.alloc)
 }
 
+/// Returns the name of a container whose usual one is taken by another task of its allocation.
+pub(crate) fn fallback_name(id: &TaskId) -> String {
+    id.plain_name()
+}
+
+/// Returns the name under which a task's container exists.
+pub(crate) async fn find_name(connection: &Connection, id: &TaskId) -> Option<String> {
+    for candidate in [name(id), fallback_name(id)] {
+        if connection.inspect(&candidate).await.is_ok_and(|found| belongs_to(&found, id)) {
+            return Some(candidate);
+        }
+    }
+    None
+}
+
 /// Whether an inspected container is that of a task. Its name does not tell: "a b" and "a/b" get the same.
 pub(crate) fn belongs_to(found: &Value, id: &TaskId) -> bool {
     found["Config"]["Labels"][TASK_LABEL].as_str() == Some(id.to_string().as_str())

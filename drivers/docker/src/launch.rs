@@ -65,7 +65,13 @@ impl Tasks {
         let started = async {
             monitor::collect_logs(record.collector.as_ref(), &self.executor)
                 .map_err(|error| StartError::Recoverable(format!("cannot collect logs: {error}")))?;
-            record.container = create(connection, &record, &blueprint, attempts).await?;
+            let mut created = create(connection, &record, &blueprint, attempts).await;
+            if created.is_err() && is_name_of_sibling(connection, &record).await {
+                record.container = container::fallback_name(&task.id);
+                self.records.put(&record).map_err(on_disk)?;
+                created = create(connection, &record, &blueprint, attempts).await;
+            }
+            record.container = created?;
             self.records.put(&record).map_err(on_disk)?;
             let started_ns = now_ns();
             connection.start(&record.container).await.map_err(|error| start_error(&error))?;
@@ -100,6 +106,14 @@ fn start_error(error: &Error) -> StartError {
     }
 }
 
+/// Whether another task of the same allocation has a container with the name in a record.
+async fn is_name_of_sibling(connection: &Connection, record: &Record) -> bool {
+    connection.inspect(&record.container).await.is_ok_and(|found| {
+        found["Config"]["Labels"][container::ALLOC_LABEL] == record.task.alloc.as_str()
+            && !container::belongs_to(&found, &record.task)
+    })
+}
+
 /// Makes a container; removes one of the same task that is in the way.
 async fn create(
     connection: &Connection,
@@ -111,7 +125,11 @@ async fn create(
     for left in (0..=attempts).rev() {
         let created = match blueprint {
             Blueprint::Docker(body) => connection.create(name, body).await,
-            Blueprint::Podman(libpod, spec) => libpod.create(spec).await,
+            Blueprint::Podman(libpod, spec) => {
+                let mut named = spec.clone();
+                named["name"] = name.as_str().into();
+                libpod.create(&named).await
+            }
         };
         match created {
             Ok(id) => return Ok(id),

@@ -185,8 +185,8 @@ impl Networks {
     pub async fn is_cut_off(&self, task: &TaskId) -> bool {
         let Ok(connection) = self.daemon.connect().await else { return false };
         let holder = connection.state(&pause::name(&task.alloc)).await;
-        let Ok(own @ ContainerState { running: true, .. }) = connection.state(&container::name(task)).await
-        else {
+        let Some(name) = container::find_name(&connection, task).await else { return false };
+        let Ok(own @ ContainerState { running: true, .. }) = connection.state(&name).await else {
             return false;
         };
         let start = |state: &ContainerState| state.started_at.as_deref().and_then(nanoseconds);
@@ -208,7 +208,11 @@ impl Networks {
     ) -> Result<(), NetworkError> {
         let connection = self.daemon.connect().await?;
         let is_shared = pause::is_known(&self.containers, &task.alloc);
-        let container = if is_shared { pause::name(&task.alloc) } else { container::name(task) };
+        let container = if is_shared {
+            pause::name(&task.alloc)
+        } else {
+            container::find_name(&connection, task).await.unwrap_or_else(|| container::name(task))
+        };
 
         let found = match connection.inspect(&container).await {
             Ok(found) if found["State"]["Running"] == true => found,

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use driver::{StartError, TaskId};
 use parking_lot::Mutex;
+use serde_json::Value;
 
 use crate::config::Config;
 use crate::container;
@@ -35,19 +36,26 @@ impl Joins {
         self.pulling.lock().iter().filter_map(Weak::upgrade).any(|other| *other == *id)
     }
 
-    /// Waits until every task that `id` joins runs.
+    /// Waits until every task that `id` joins runs, and puts the actual names of their containers into `spec`.
     pub(super) async fn wait(
         &self,
         connection: &Connection,
         config: &Config,
         id: &TaskId,
+        spec: &mut Value,
     ) -> Result<(), StartError> {
-        for key in ["network_mode", "ipc_mode", "userns"] {
+        for (key, field) in [("network_mode", "netns"), ("ipc_mode", "ipcns"), ("userns", "userns")] {
             let mode = config.filled(key).unwrap_or_default();
             let Some(task) = mode.strip_prefix("task:") else { continue };
             let other = TaskId { alloc: id.alloc.clone(), task: task.to_owned() };
             let mut since = Instant::now();
-            while !connection.state(&container::name(&other)).await.is_ok_and(|state| state.running) {
+            loop {
+                if let Some(name) = container::find_name(connection, &other).await
+                    && connection.state(&name).await.is_ok_and(|state| state.running)
+                {
+                    spec[field]["value"] = name.into();
+                    break;
+                }
                 if self.is_pulling(&other) {
                     since = Instant::now();
                 } else if since.elapsed() > JOIN_TIMEOUT {

@@ -69,7 +69,7 @@ pub(super) async fn start(
     } else {
         json!({ "driver": "none" })
     };
-    joins.wait(connection, config, &task.id).await?;
+    joins.wait(connection, config, &task.id, &mut spec).await?;
     tasks.launch(&parts, Launch { blueprint: Blueprint::Podman(libpod, spec), logs, collector }).await
 }
 

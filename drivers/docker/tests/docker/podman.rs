@@ -240,8 +240,9 @@ async fn sockets(host: &mut Host) {
     twin.id.task = "a b".to_owned();
     run_to_end(&driver, twin.clone()).await;
     twin.id.task = "a_b".to_owned();
-    driver.start(twin).await.expect_err("the name is taken");
-    assert_eq!(host.containers().len(), 2);
+    run_to_end(&driver, twin.clone()).await;
+    run_to_end(&driver, twin).await;
+    assert_eq!(host.containers().len(), 3);
 }
 
 async fn power_loss(host: &mut Host) {
