@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lifecycle::Phase;
 use lifecycle::alloc::Event;
-use lifecycle::hook_order::Phase;
 use lifecycle::offer::{CheckOutcome, CheckRules, Offer};
 use model::{AllocId, Name};
 use tokio::sync::mpsc;
