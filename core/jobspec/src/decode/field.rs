@@ -10,6 +10,9 @@ use model::Nanos;
 
 use super::reader::Reader;
 
+/// One millisecond. Whoever writes a smaller number means another unit than nanoseconds.
+const SHORTEST_PLAUSIBLE_NANOS: i64 = 1_000_000;
+
 impl Reader<'_> {
     /// Returns the value of an attribute in that type; `None` when absent, null or reported.
     pub(super) fn value(&mut self, name: &'static str, kind: &Kind) -> Option<(Value, Span)> {
@@ -146,7 +149,14 @@ impl Reader<'_> {
                 Err(error) => error.to_string(),
             },
             Value::Number(number) => match number.to_i64() {
-                Some(nanos) => return Some(Nanos(nanos)),
+                Some(nanos) => {
+                    if (1..SHORTEST_PLAUSIBLE_NANOS).contains(&nanos) {
+                        let detail = format!("\"{name}\" is {nanos} ns. For seconds, write \"{nanos}s\".");
+                        let finding = Diagnostic::error(place, "Duration without a unit", detail);
+                        self.decoder.report.add(finding.warning());
+                    }
+                    return Some(Nanos(nanos));
+                }
                 None => "a whole number of nanoseconds is required".to_owned(),
             },
             Value::Bool(_) | Value::Sequence(..) | Value::Mapping(..) => {

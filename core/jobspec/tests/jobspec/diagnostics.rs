@@ -272,3 +272,18 @@ fn settings_that_servers_ignore_draw_a_warning() {
         );
     }
 }
+
+fn warnings_of_group(body: &str) -> String {
+    let text = format!("job \"j\" {{\ngroup \"g\" {{\n{body}\n}}\n}}\n");
+    let source = Source { file_name: "j.hcl".to_owned(), text, format: Format::Hcl };
+    let parsed = parse(source, &Inputs::default(), None, Limits::default()).expect("accepted");
+    parsed.warning_lines().collect()
+}
+
+#[test]
+fn a_small_duration_without_a_unit_gets_a_warning() {
+    assert!(warnings_of_group("shutdown_delay = 30").contains("is 30 ns"));
+    for value in ["0", "5000000000", "\"30ns\""] {
+        assert_eq!(warnings_of_group(&format!("shutdown_delay = {value}")), "");
+    }
+}

@@ -16,7 +16,7 @@ A heading is the path to a block: `job.group.update` is `update` in a `group` of
 | type | written as |
 |---|---|
 | string, number, bool | `driver = "docker"`, `count = 3`, `leader = true` |
-| duration | `delay = "1m30s"`, with the units `ms`, `s`, `m` and `h` |
+| duration | `delay = "1m30s"`, with the units `ms`, `s`, `m` and `h`; a bare number is in nanoseconds |
 | list | `tags = ["web", "v2"]` |
 | map | `env { MODE = "fast" }` as a block, or `env = { MODE = "fast" }` as an attribute |
 | block | `update { canary = 1 }`, at most once; several keys need a line each |
