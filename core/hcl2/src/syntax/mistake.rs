@@ -31,6 +31,7 @@ const ESCAPE: &str =
 /// Returns the mistake at a place, if it is one of those that are known.
 pub(super) fn mistake(place: &ParseFailure<'_>) -> Option<Mistake> {
     character(place)
+        .or_else(|| invisible(place))
         .or_else(|| template(place))
         .or_else(|| name(place))
         .or_else(|| separator(place))
@@ -117,6 +118,19 @@ fn character(place: &ParseFailure<'_>) -> Option<Mistake> {
         ),
         _ => return None,
     };
+    Some(place.mark(next.len_utf8(), "Invalid character", detail, help))
+}
+
+/// Characters that look like a space, a line break or nothing.
+fn invisible(place: &ParseFailure<'_>) -> Option<Mistake> {
+    let next = place.next()?;
+    let help = match next {
+        '\r' if !place.rest().starts_with("\r\n") => "save the file with LF line endings",
+        '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => "delete it, or retype the line",
+        _ if next.is_whitespace() && !next.is_ascii() => "replace it with an ordinary space",
+        _ => return None,
+    };
+    let detail = format!("The invisible character U+{:04X} is not valid here.", u32::from(next));
     Some(place.mark(next.len_utf8(), "Invalid character", detail, help))
 }
 

@@ -287,3 +287,14 @@ fn a_small_duration_without_a_unit_gets_a_warning() {
         assert_eq!(warnings_of_group(&format!("shutdown_delay = {value}")), "");
     }
 }
+
+#[test]
+fn an_invisible_character_is_named() {
+    for (character, name) in [('\u{a0}', "U+00A0"), ('\u{200b}', "U+200B")] {
+        let text = format!("job \"j\" {{\n  {character}priority = 1\n}}\n");
+        let source = Source { file_name: "j.hcl".to_owned(), text, format: Format::Hcl };
+        let refused = parse(source, &Inputs::default(), None, Limits::default()).expect_err("refused");
+        let detail = &refused.items()[0].detail;
+        assert!(detail.contains(name), "{detail}");
+    }
+}
