@@ -17,6 +17,13 @@ smoke_test() {
   done
 }
 
+# The job file may name its own namespace and region, and the commands below have to look there.
+spec=$(nomadctl job run -output "$@")
+namespace=$(jq -r '.Job.Namespace // empty' <<<"$spec")
+region=$(jq -r '.Job.Region // empty' <<<"$spec")
+[ -z "$namespace" ] || export NOMAD_NAMESPACE=$namespace
+[ -z "$region" ] || export NOMAD_REGION=$region
+
 # A plan exits with 1 if allocations would change, and with 255 on an error.
 nomadctl job plan "$@" || [ $? -eq 1 ]
 
