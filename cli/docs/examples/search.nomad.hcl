@@ -28,6 +28,7 @@ job "search" {
       }
 
       # The caller chooses the value, so pass it as an argument, never as part of a shell command.
+      # Variables in it, such as ${NOMAD_DC}, are expanded; only the payload arrives unchanged.
       config {
         command = "grep"
         args    = ["-c", "-e", "${NOMAD_META_pattern}", "${NOMAD_TASK_DIR}/input.txt"]
