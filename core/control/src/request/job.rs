@@ -108,7 +108,9 @@ pub fn deregister_job(
     let DeregisterJob { key, purge, no_shutdown_delay, eval_priority, eval } = request;
     check_priority(eval_priority)?;
     let job = state.job(&key);
-    let eval = if job.is_some_and(|job| job.is_parent()) {
+    // A parent can have allocations from a version that was neither periodic nor parameterized.
+    let is_idle = || state.allocs_of_job(&key).all(|alloc| alloc.is_terminal());
+    let eval = if job.is_some_and(|job| job.is_parent()) && is_idle() {
         None
     } else {
         let priority = eval_priority.or_else(|| job.map(|job| priority_of(job))).unwrap_or(DEFAULT_PRIORITY);

@@ -141,6 +141,26 @@ fn a_registration_checks_the_index_it_is_told() {
 }
 
 #[test]
+fn stopping_a_periodic_job_is_evaluated_if_an_earlier_version_still_runs() {
+    let earlier = Arc::new(testkit::job("web"));
+    let job = Job { periodic: Some(model::Periodic::default()), ..testkit::batch_job("web") };
+    for count in [0, 1] {
+        let allocs = (0..count).map(|number| alloc(&earlier, number + 1, &node(1)));
+        let state = Builder::new().node(node(1)).job(job.clone()).allocs(allocs).build();
+        let stop = request::DeregisterJob {
+            key: job.key(),
+            purge: false,
+            no_shutdown_delay: false,
+            eval_priority: None,
+            eval: eval_id(1),
+        };
+        let command = request::deregister_job(&state, NOW, stop);
+        let Ok(Command::DeregisterJob { eval, .. }) = command else { panic!("{command:?}") };
+        assert_eq!(eval.is_some(), count > 0);
+    }
+}
+
+#[test]
 fn a_periodic_job_is_registered_without_an_evaluation() {
     let mut job = testkit::batch_job("nightly");
     job.periodic = Some(model::Periodic::default());
