@@ -1,4 +1,4 @@
-//! Mistakes in a job that servers accept and that fail a task on its client: unknown driver keys and template functions.
+//! Mistakes in a job that servers accept and that fail a task on its client: unknown driver keys and template functions, and CRLF in scripts.
 //!
 //! Limits: built-in drivers and embedded templates only. Values are not checked, since they are interpolated on the client.
 
@@ -12,7 +12,10 @@ pub(super) fn lint_job(job: &Job) -> Vec<String> {
     let mut warnings = Vec::new();
     for group in &job.task_groups {
         for task in &group.tasks {
-            let problems = lint_config(task).into_iter().chain(task.templates.iter().flat_map(lint_template));
+            let problems = lint_config(task)
+                .into_iter()
+                .chain(task.templates.iter().flat_map(lint_template))
+                .chain(lint_line_endings(task));
             warnings.extend(
                 problems.map(|problem| format!("group {:?} task {:?}: {problem}", group.name, task.name)),
             );
@@ -45,6 +48,17 @@ fn unknown_keys(path: &str, fields: &[Field], config: &ConfigMap) -> Vec<String>
     problems
 }
 
+/// Heredocs keep the line endings of their file, and a shell takes the CR for part of a word.
+fn lint_line_endings(task: &Task) -> Option<String> {
+    let args = task.config.as_ref().and_then(|config| config.entries()?.get("args")?.as_array());
+    let args = args.into_iter().flatten().filter_map(serde_json::Value::as_str);
+    let templates = task.templates.iter().map(|template| template.data.as_str());
+    let mut scripts = args.chain(templates.filter(|text| text.starts_with("#!")));
+    scripts.any(|text| text.ends_with("\r\n")).then(|| {
+        "args or a template have CRLF line endings, which break scripts: save the file with LF".to_owned()
+    })
+}
+
 fn lint_template(template: &Template) -> impl Iterator<Item = String> {
     template.function_names().filter_map(|name| {
         let problem = match FunctionSupport::of(name) {
@@ -57,4 +71,26 @@ fn lint_template(template: &Template) -> impl Iterator<Item = String> {
         };
         Some(format!("the template for {:?} calls {name:?}: {problem}", template.destination))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use model::JobDraft;
+    use serde_json::json;
+
+    use super::lint_job;
+
+    #[test]
+    fn a_script_with_crlf_gets_a_warning() {
+        for (task, warnings) in [
+            (json!({ "Config": { "args": ["-c", "date\r\n"] } }), 1),
+            (json!({ "Config": { "args": ["-c", "date\n"] } }), 0),
+            (json!({ "Templates": [{ "EmbeddedTmpl": "#!/bin/sh\r\n" }] }), 1),
+            (json!({ "Templates": [{ "EmbeddedTmpl": "a,b\r\n" }] }), 0),
+        ] {
+            let job = json!({ "ID": "j", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+            let draft = JobDraft::from_json(&job).unwrap();
+            assert_eq!(lint_job(&draft.into_job("global")).len(), warnings, "{job}");
+        }
+    }
 }
