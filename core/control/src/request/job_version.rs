@@ -39,8 +39,9 @@ pub fn revert_job(
     if *version == current.version {
         return Err(RequestError::RevertToCurrent);
     }
-    let job = admit(state, version_of(state, key, *version)?.clone(), Operation::Revert(submitter))?;
-    register_job(state, now, again(job, state.submission(key, *version), current, *eval))
+    let old = version_of(state, key, *version)?;
+    let job = admit(state, old.clone(), Operation::Revert(submitter))?;
+    register_job(state, now, again(job, state.source_of(old), current, *eval))
 }
 
 /// The command that registers a stopped job again, with its text; none if the job is not stopped.

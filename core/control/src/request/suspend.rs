@@ -107,10 +107,9 @@ fn new_version(
     now: Timestamp,
     ids: &mut EvalIds,
 ) -> Option<[JobRegistration; 2]> {
-    let key = job.key();
     let registration = |version, eval| {
         let admitted = admit(state, version, Operation::Redeploy).ok()?;
-        let submission = state.submission(&key, job.version).map(|text| JobSubmission::clone(text));
+        let submission = state.source_of(job).map(|text| JobSubmission::clone(text));
         Some(JobRegistration { submission, ..admitted.into_registration(RegisteredBy::default(), eval) })
     };
     let eval = eval_of(now, ids.next_id(), job, EvalTrigger::JobRegister);

@@ -55,7 +55,7 @@ impl State {
 
     /// The text that a version of a job was submitted as.
     #[must_use]
-    pub fn submission(&self, key: &JobKey, version: u64) -> Option<&Arc<JobSubmission>> {
+    pub(crate) fn submission(&self, key: &JobKey, version: u64) -> Option<&Arc<JobSubmission>> {
         self.submissions.get(key)?.get(version)
     }
 

@@ -237,7 +237,7 @@ fn a_submission_belongs_to_the_version_it_made() {
     let mut registration = world.registration(job("web"));
     registration.submission = Some(JobSubmission { source: "job {}".to_owned(), ..JobSubmission::default() });
     world.done(Command::RegisterJob(Box::new(registration)));
-    let submission = world.state.submission(&job("web").key(), 0).unwrap();
+    let submission = world.state.source_of(world.state.job_version(&job("web").key(), 0).unwrap()).unwrap();
     assert_eq!((submission.job_id.as_str(), submission.job_modify_index), ("web", 1));
 }
 

@@ -166,8 +166,13 @@ pub(super) async fn submission<C: Cluster>(
         .ok_or_else(|| ApiError::bad_request("Unable to parse job submission version parameter"))?;
     read::derived(&call, &[Table::Jobs], |state| {
         let table = state.indexes.of(Table::Jobs);
-        let submission = found(&call, state.submission(&key, version), table, "job source not found")?;
-        let mut submission = submission.as_ref().clone();
+        let missing = "job source not found";
+        let job = found(&call, state.job_version(&key, version), table, missing)?;
+        let mut submission = found(&call, state.source_of(job), table, missing)?.as_ref().clone();
+        if submission.version != version {
+            submission.version = version;
+            submission.job_modify_index = job.job_modify_index;
+        }
         for value in submission.variable_flags.values_mut() {
             unescape(value);
         }

@@ -73,6 +73,15 @@ async fn an_old_version_comes_back_with_its_text() {
 }
 
 #[tokio::test]
+async fn a_stopped_version_has_the_text_of_the_one_that_ran() {
+    let world = World::populated().await;
+    let ran = world.get("/v1/job/versioned/submission?version=2").await.json();
+    assert_eq!(world.ask("DELETE", "/v1/job/versioned", None).await.status, 200);
+    let stopped = world.get("/v1/job/versioned/submission?version=3").await.json();
+    assert_eq!((&stopped["Source"], &stopped["Version"]), (&ran["Source"], &json!(3)));
+}
+
+#[tokio::test]
 async fn versions_are_named_as_recorded() {
     let world = with_two_versions().await;
     check(&world, &["542-jobw-tag", "544-jobw-tag-404", "545-jobw-tag-badversion", "548-jobw-tag-get"]).await;
