@@ -34,6 +34,17 @@ fn tokens_are_shown_as_recorded() {
 }
 
 #[test]
+fn a_token_that_becomes_a_management_token_drops_its_policies_and_roles() {
+    let id = "da58bab8-2b7e-24fa-0ba5-dd70b4e2db31";
+    let (get, put) = (format!("GET /v1/acl/token/{id}"), format!("PUT /v1/acl/token/{id}"));
+    let agent = Agent::start(&[(&get, 200, TOKEN), (&put, 200, TOKEN)]);
+    let ran = run(&["acl", "token", "update", "-type=management", "-address", &agent.address, id]);
+    assert_eq!(ran.code, 0, "{}", ran.err);
+    let asked = agent.asked();
+    assert!(asked[1].contains(r#""Policies":[]"#) && asked[1].contains(r#""Roles":[]"#), "{asked:?}");
+}
+
+#[test]
 fn policies_and_roles_are_shown_as_recorded() {
     let rules = "namespace \"default\" {\n  policy = \"read\"\n}\nnode {\n  policy = \"read\"\n}\n";
     let policy = serde_json::json!({

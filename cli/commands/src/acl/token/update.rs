@@ -54,6 +54,11 @@ impl UpdateArgs {
         }
         if let Some(kind) = &self.kind {
             token["Type"] = kind.as_str().into();
+            // A management token can have neither.
+            if kind == "management" {
+                token["Policies"] = serde_json::json!([]);
+                token["Roles"] = serde_json::json!([]);
+            }
         }
         if !self.policies.is_empty() {
             token["Policies"] = self.policies.clone().into();
