@@ -93,7 +93,7 @@ fn rules_of_a_job_are_checked() {
         service affinity {  attribute = "${node.class}"  value = "a"  weight = 101 }
         error: Affinity weight must be within the range [-100,100]
         service constraint {  attribute = "${node.zone}"  value = "a" }
-        error: Invalid constraint attribute "${node.zone}": node, attr, meta and device exist
+        error: Invalid constraint attribute "${node.zone}": a node has ${node.unique.id}, ${node.unique.name}, ${node.datacenter}, ${node.class}, ${node.pool}
         service constraint {  attribute = "$attr.kernel.name"  value = "linux" }
         error: Invalid constraint attribute "$attr.kernel.name": write "${attr.kernel.name}", with braces
         service constraint {  attribute = "${attr.v}"  version = "x" }
@@ -448,4 +448,11 @@ fn forbidding_replacements_without_a_time_draws_a_warning() {
         let job = admitted("service", "", &format!("disconnect {{\nreplace = false\n{time}\n}}"), "");
         assert_eq!(verdict(&job).contains("no effect without lost_after"), warns, "{time}");
     }
+}
+
+#[test]
+fn metadata_under_node_is_refused_with_its_right_name() {
+    let rule = "constraint {\n attribute = \"${node.meta.envs}\"\n value = \"a\"\n}";
+    let lines = verdict(&admitted("service", rule, "", ""));
+    assert!(lines.contains("write \"${meta.envs}\""), "{lines}");
 }

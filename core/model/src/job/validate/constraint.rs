@@ -95,16 +95,27 @@ fn target(rule: &str, target: &str, problems: &mut Problems) {
     if let Some(name) = target.strip_prefix('$').filter(|name| !name.starts_with('{')) {
         problems.add(format!("Invalid {rule} attribute {target:?}: write \"${{{name}}}\", with braces"));
     } else if !is_known_target(target) {
-        problems.add(format!("Invalid {rule} attribute {target:?}: node, attr, meta and device exist"));
+        problems.add(format!("Invalid {rule} attribute {target:?}: {}", target_hint(target)));
     }
 }
 
+/// Says what to write instead of an unknown target.
+fn target_hint(target: &str) -> String {
+    match target.strip_prefix("${node.").map(|rest| format!("${{{rest}")) {
+        Some(shorter) if is_known_target(&shorter) => format!("write {shorter:?}"),
+        Some(_) => format!("a node has {}", NODE_TARGETS.join(", ")),
+        None => "node, attr, meta and device exist".to_owned(),
+    }
+}
+
+/// The properties of a node that a rule can name.
+const NODE_TARGETS: [&str; 5] =
+    ["${node.unique.id}", "${node.unique.name}", "${node.datacenter}", "${node.class}", "${node.pool}"];
+
 /// Whether a target is plain text or names something that exists.
 fn is_known_target(target: &str) -> bool {
-    const EXACT: [&str; 5] =
-        ["${node.unique.id}", "${node.unique.name}", "${node.datacenter}", "${node.class}", "${node.pool}"];
     !target.contains("${")
-        || EXACT.contains(&target)
+        || NODE_TARGETS.contains(&target)
         || ["${attr.", "${meta.", "${device."].iter().any(|prefix| target.starts_with(prefix))
 }
 
