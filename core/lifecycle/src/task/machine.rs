@@ -214,7 +214,7 @@ impl TaskMachine {
                 let details = [(Name::from("validation_error"), Name::clone(&message))].into();
                 let kind = Name::from(TaskEventKind::FAILED_VALIDATION);
                 self.record(now, TaskEventKind::Hook { kind, message, details });
-                self.ended(now, Ended::StartFailed)
+                self.ended(now, Ended::Unrecoverable)
             }
             Event::Exited(exit) => self.exited(now, exit),
             Event::Interrupted { reason } => self.interrupted(now, reason),

@@ -111,7 +111,7 @@ fn a_service_that_ends_has_failed_whatever_its_exit_code() {
 }
 
 #[test]
-fn a_wrong_config_fails_validation_and_the_restart_policy_applies() {
+fn a_wrong_config_fails_validation_and_is_not_tried_again() {
     check_events(
         &with_tasks(testkit::job("web"), vec![task("web")]),
         "web",
@@ -120,7 +120,8 @@ fn a_wrong_config_fails_validation_and_the_restart_policy_applies() {
             Received
             Setup
             Failed Validation no such key
-            Restarting Restart within policy"#]],
+            Not Restarting Error was unrecoverable
+            Alloc Unhealthy Unhealthy because of failed task"#]],
     );
 }
 

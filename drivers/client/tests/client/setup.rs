@@ -148,8 +148,8 @@ fn hostile() {
             host.servers.assign(&Arc::new(job), &[alloc]);
             let events = host.reach(alloc, ClientStatus::Failed).await;
             let update = host.servers.update_of(alloc).expect("update");
-            // Only a wrong `config` and an unknown user are tried again.
-            let restarts = u32::from(message == "did you mean" || message.starts_with("user "));
+            // Only an unknown user is tried again.
+            let restarts = u32::from(message.starts_with("user "));
             assert!(update.tasks.values().all(|state| state.restarts == restarts), "{message}: {events}");
             assert_eq!(events.contains("Failed Validation"), message == "did you mean", "{events}");
             assert!(
