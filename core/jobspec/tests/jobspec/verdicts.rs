@@ -456,3 +456,13 @@ fn metadata_under_node_is_refused_with_its_right_name() {
     let lines = verdict(&admitted("service", rule, "", ""));
     assert!(lines.contains("write \"${meta.envs}\""), "{lines}");
 }
+
+#[test]
+fn a_check_of_an_undefined_port_is_warned_of() {
+    for (port, warns) in [("nope", true), ("http", false), ("80", false), ("${meta.port}", false)] {
+        let group = r#"network {; port "http" {}; }; service {; name = "a"; port = "http"
+            check {; type = "tcp"; port = "PORT"; interval = "5s"; timeout = "1s"; }; }"#;
+        let lines = verdict(&admitted("service", "", &group.replace(';', "\n").replace("PORT", port), ""));
+        assert_eq!(lines.contains("no network block defines"), warns, "{lines}");
+    }
+}

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::{Problems, identity, periodic, policy, sources};
-use crate::{Job, JobKind, JobLimits, Nanos, ServiceProvider, Task, TaskGroup, VolumeType};
+use crate::{
+    AddressMode, CheckType, Job, JobKind, JobLimits, Nanos, ServiceProvider, Task, TaskGroup, VolumeType,
+};
 
 /// Everything doubtful about a job, one sentence each.
 pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
@@ -25,6 +27,7 @@ pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
             memory(group, &mut warnings);
         }
         services(group, &mut warnings);
+        unknown_ports(group, &mut warnings);
         sources::doubts(group, &limits.integrations, &mut warnings);
         if limits.integrations.vault || !limits.refuse_vault {
             vault_policies(group, &mut warnings);
@@ -252,5 +255,33 @@ fn services(group: &TaskGroup, warnings: &mut Vec<String>) {
             "group {:?} defines services, but neither the group nor any of its tasks have shutdown_delay set",
             group.name
         ));
+    }
+}
+
+/// Warns of port labels in checks that no network of the group or its tasks defines.
+fn unknown_ports(group: &TaskGroup, warnings: &mut Vec<String>) {
+    let networks = group.networks.iter().chain(group.tasks.iter().filter_map(Task::own_network));
+    let ports = networks.flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports));
+    let defined: BTreeSet<&str> = ports.map(|port| port.label.as_str()).collect();
+    let may_resolve = |label: &str| {
+        // Servers add the ports of proxies, so a job file lacks them.
+        let is_known_later = label.contains("${") || label.starts_with("connect-");
+        label.is_empty() || is_known_later || label.parse::<u16>().is_ok() || defined.contains(label)
+    };
+    for service in group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)) {
+        let unknown: BTreeSet<&str> = service
+            .checks
+            .iter()
+            .filter(|check| check.check_type.known_in_any_case() != Some(CheckType::Script))
+            // A driver may have labels of its own.
+            .filter(|check| check.address_mode != AddressMode::Driver && !may_resolve(&check.port_label))
+            .map(|check| check.port_label.as_str())
+            .collect();
+        for label in unknown {
+            warnings.push(format!(
+                "group {:?} service {:?}: a check uses port {label:?}, which no network block defines",
+                group.name, service.name
+            ));
+        }
     }
 }
