@@ -6,7 +6,7 @@ use crate::{HandleError, TaskId};
 /// Failure to start a task.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The `config` block is wrong. What it refers to may change, so the restart policy applies.
+    /// The `config` block is wrong: no retry helps.
     #[error("invalid driver config")]
     Config(#[from] ConfigErrors),
     /// It will not work on this host with this job.
@@ -21,7 +21,7 @@ impl StartError {
     /// Returns whether the restart policy should try again.
     #[must_use]
     pub fn is_recoverable(&self) -> bool {
-        !matches!(self, Self::Fatal(_))
+        matches!(self, Self::Recoverable(_))
     }
 }
 
