@@ -187,11 +187,23 @@ impl QuotaLimit {
 pub struct Quota {
     /// Its specification for all regions.
     pub spec: QuotaSpec,
-    /// The region.
+    /// The region, as its limit spells it.
     pub region: Name,
 }
 
 impl Quota {
+    /// Binds a specification to a region, whose name it may spell in any case.
+    ///
+    /// The spelling is settled here because `apply` depends on [`Quota::limit`], which must agree on servers of all releases.
+    #[must_use]
+    pub fn in_region(spec: QuotaSpec, region: &str) -> Self {
+        let names = spec.limits.iter().map(|limit| limit.region.as_str());
+        let spelled =
+            names.filter(|name| name.eq_ignore_ascii_case(region)).min_by_key(|name| *name != region);
+        let region = Name::from(spelled.unwrap_or(region));
+        Self { spec, region }
+    }
+
     /// Returns the limit for this region; without one, nothing is limited.
     #[must_use]
     pub fn limit(&self) -> Option<&QuotaLimit> {
@@ -302,5 +314,17 @@ mod tests {
         assert_eq!(quota.exceeded(&used, &ask), expected.map(Name::from));
         let elsewhere = Quota { region: "west".into(), ..quota };
         assert!(elsewhere.exceeded(&used, &ask).is_empty());
+    }
+
+    #[test]
+    fn a_limit_holds_in_any_spelling_of_its_region() {
+        let limit = |limits: serde_json::Value| {
+            Quota::in_region(normalised(&limits).expect("accepted"), "west")
+                .limit()
+                .map(|limit| limit.region.clone())
+        };
+        assert_eq!(limit(json!([{ "Region": "West" }])).as_deref(), Some("West"));
+        assert_eq!(limit(json!([{ "Region": "West" }, { "Region": "west" }])).as_deref(), Some("west"));
+        assert_eq!(limit(json!([{ "Region": "east" }])), None);
     }
 }

@@ -20,7 +20,7 @@ use http::StatusCode;
 use http::response::Parts;
 use http_api::cluster::Cluster as _;
 use http_api::{Backend as _, Destination, Watch as _};
-use model::{ConditionKind, Name};
+use model::{ConditionKind, Quota};
 use serde_json::Value;
 use state::apply::QuotaCommand;
 use state::{ApplyError, Command, State};
@@ -116,7 +116,7 @@ fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture
 
 async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> Result<(), String> {
     if let Command::Quota(QuotaCommand::Upsert(quota)) = &mut command {
-        quota.region = Name::from(backend.region());
+        **quota = Quota::in_region(std::mem::take(&mut quota.spec), backend.region());
     }
     let applied = backend.propose(None, command).await.map_err(|error| error.to_string())?;
     if let Err(missing @ ApplyError::QuotaNotFound(_)) = &applied.reply {

@@ -198,7 +198,7 @@ async fn upsert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if path != "/v1/quota" && call.param("name") != spec.name {
         return Err(ApiError::bad_request("Quota name does not match request path"));
     }
-    let quota = Quota { spec: with_hashes(spec), region: Name::from(call.backend.region()) };
+    let quota = Quota::in_region(with_hashes(spec), call.backend.region());
     commit(&call, QuotaCommand::Upsert(Box::new(quota))).await
 }
 
