@@ -272,7 +272,7 @@ fn help_names_the_files_of_the_configuration_directory() {
           -eval-priority=<priority>
             Priority of the evaluation. Default: the job's priority
           -global
-            Stop the job in all regions
+            No effect: multiregion jobs are not supported
           -no-shutdown-delay
             Skip the shutdown delays
           -purge

@@ -25,7 +25,7 @@ pub(crate) struct StopArgs {
     #[arg(long, value_name = "priority")]
     eval_priority: Option<u32>,
 
-    /// Stop the job in all regions
+    /// No effect: multiregion jobs are not supported
     #[arg(long = "global", id = "all_regions")]
     all_regions: bool,
 
@@ -69,6 +69,9 @@ fn fail(context: &Context<'_>, error: CommandError, exit: &mut Exit) {
 impl StopArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
+        if self.all_regions {
+            context.ui.warn("Warning: -global has no effect. Stop the job in each other region with -region");
+        }
         let mut exit = Exit::OK;
         let mut found: Vec<JobStub> = Vec::new();
         for name in &self.jobs {
