@@ -67,6 +67,7 @@ mod operator;
 mod operator_autopilot;
 mod operator_raft;
 mod operator_snapshot;
+mod other_regions;
 mod pages;
 mod quotas;
 mod reading;

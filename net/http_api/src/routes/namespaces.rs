@@ -8,6 +8,7 @@ use model::{Name, Namespace, errors_occurred};
 use state::{Command, State, Table};
 
 use super::errors::not_applied;
+use super::other_regions::{self, IfForbidden};
 use super::reading::found;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -185,48 +186,8 @@ async fn uses_elsewhere<C: Cluster>(call: &Call<C>, name: &str) -> Result<Vec<St
         ("vars?", "has variables associated with it"),
         ("volumes?type=host&", "has volumes associated with it"),
     ];
-    let mut uses = Vec::new();
-    for region in call.backend.regions().into_iter().filter(|region| region != call.backend.spelled_region())
-    {
-        for (list, what) in lists {
-            let is_used = has_entries(call, &region, &format!("/v1/{list}namespace={name}&per_page=1&stale"))
-                .await
-                .map_err(|error| {
-                    let text = format!(
-                        "cannot tell whether region {region} uses namespace {name:?}: {}",
-                        error.text()
-                    );
-                    ApiError::internal(text).with_kind(ErrorKind::Unavailable)
-                })?;
-            uses.extend(is_used.then(|| format!("namespace {name:?} {what} in regions: [{region}]")));
-        }
-    }
-    Ok(uses)
-}
-
-/// Reads a list of another region, with the caller's token.
-async fn has_entries<C: Cluster>(call: &Call<C>, region: &str, uri: &str) -> Result<bool, ApiError> {
-    const MAX_PAGE: usize = 4 << 20;
-    let failed = |error: &dyn std::fmt::Display| ApiError::internal(error.to_string());
-    let mut request = http::Request::get(uri);
-    for (header, value) in call
-        .parts
-        .headers
-        .iter()
-        .filter(|(header, _)| matches!(header.as_str(), "x-nomad-token" | "authorization"))
-    {
-        request = request.header(header, value);
-    }
-
-    let request = request.body(axum::body::Body::empty()).map_err(|error| failed(&error))?;
-    let (head, body) =
-        call.backend.forward(crate::Destination::Region(region.to_lowercase()), request).await?.into_parts();
-    let body = axum::body::to_bytes(body, MAX_PAGE).await.map_err(|error| failed(&error))?;
-    if head.status == http::StatusCode::FORBIDDEN {
-        return Err(failed(&"that takes a global management token"));
-    }
-    let entries = serde_json::from_slice::<Option<Vec<serde::de::IgnoredAny>>>(&body);
-    Ok(!entries.map_err(|_| failed(&String::from_utf8_lossy(&body)))?.unwrap_or_default().is_empty())
+    let lists = lists.map(|(list, what)| (format!("/v1/{list}namespace={name}&"), what));
+    other_regions::uses(call, &format!("namespace {name:?}"), &lists, IfForbidden::Fail).await
 }
 
 /// Returns the reasons that a namespace cannot be deleted.

@@ -8,6 +8,7 @@ use state::{Command, State, Table};
 use super::errors::not_applied;
 use super::job_list::Jobs;
 use super::node_list::Nodes;
+use super::other_regions::{self, IfForbidden};
 use super::reading::{found, read_durations};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -194,7 +195,25 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let name = Name::from(call.param("name"));
     call.authorized.require(On::NodePool(&name))?;
     own(&name, "deleting").map_err(|text| ApiError::internal(text).with_kind(ErrorKind::Invalid))?;
+    let exists = call.backend.snapshot().node_pool(&name).is_some();
+    if exists {
+        check_unused_elsewhere(&call, &name).await?;
+    }
     commit(&call, Command::DeleteNodePool(name)).await
+}
+
+async fn check_unused_elsewhere<C: Cluster>(call: &Call<C>, name: &str) -> Result<(), ApiError> {
+    let lists = [
+        ("nodes?", "has nodes"),
+        ("jobs?namespace=*&filter=Status%20!%3D%20%22dead%22&", "has non-terminal jobs"),
+    ];
+    let lists = lists.map(|(list, what)| (format!("/v1/node/pool/{name}/{list}"), what));
+    // The right to delete a pool suffices, without that to list its nodes and jobs.
+    let uses = other_regions::uses(call, &format!("node pool {name:?}"), &lists, IfForbidden::Skip).await?;
+    if uses.is_empty() {
+        return Ok(());
+    }
+    Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict))
 }
 
 fn check(pool: &NodePool) -> Result<(), ApiError> {
