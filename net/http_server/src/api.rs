@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use axum::response::Response;
-use futures::StreamExt;
 use futures::future::BoxFuture;
 use http::request::Parts;
 use http::uri::PathAndQuery;
@@ -29,7 +28,7 @@ use crate::fair_pool::Owner;
 use crate::query::Consistency;
 use crate::requests::{Measured, Target};
 use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMatch, clean};
-use crate::streams::{EVENT_STREAM, Streams};
+use crate::streams::{EVENT_STREAM, Streams, until_revoked};
 use crate::{
     ApiError, Backend, Call, Destination, Guard, GuardError, Position, Query, Reply, RouteTable,
     answer::ReplyBody, cors, cut_off, forward, requests,
@@ -306,7 +305,7 @@ impl<B: Backend + ?Sized> Api<B> {
                 let shortage = match account.charge_outcome(&outcome) {
                     Ok(granted) => {
                         *charge = granted;
-                        return Ok(end_with(checked(route, outcome?), revoked));
+                        return Ok(end_with(route.path, checked(route, outcome?), revoked));
                     }
                     Err(shortage) => shortage,
                 };
@@ -458,8 +457,8 @@ fn checked<B: ?Sized>(route: &Route<B>, reply: Reply) -> Reply {
 }
 
 /// Ends a body that goes on when the rights of its reader change.
-fn end_with(reply: Reply, revoked: BoxFuture<'static, ()>) -> Reply {
-    let cut = |body: Body| Body::from_stream(body.into_data_stream().take_until(revoked));
+fn end_with(path: &str, reply: Reply, revoked: BoxFuture<'static, ()>) -> Reply {
+    let cut = |body: Body| until_revoked(path, body, revoked);
     let body = match reply.body {
         ReplyBody::Stream(content_type, body) => ReplyBody::Stream(content_type, cut(body)),
         // Another agent answers; what has a length ends by itself, and a switch to another protocol has no body.

@@ -53,5 +53,5 @@ pub use query::Query;
 pub use requests::{Endpoint as CountedRoute, counted_routes};
 pub use route::{Route, RouteTable};
 pub use search_limits::SearchLimits;
-pub use streams::EVENT_STREAM;
+pub use streams::{EVENT_STREAM, abort_when};
 pub use wire::http::ErrorKind;

@@ -8,12 +8,35 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::response::Response;
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use tokio::sync::watch;
+
+use crate::ApiError;
 
 /// The path of the stream of events.
 pub const EVENT_STREAM: &str = "/v1/event/stream";
 /// The silence after which a stream has sent all that it has. It also pauses while it encodes.
 const QUIET: Duration = Duration::from_millis(100);
+
+/// Breaks a body off once `revoked` completes, so that its reader does not take a part for the whole.
+#[must_use = "the body is sent only through the returned one"]
+pub fn abort_when(body: Body, revoked: BoxFuture<'static, ()>) -> Body {
+    let mut pieces = body.into_data_stream().take_until(revoked);
+    Body::from_stream(futures::stream::poll_fn(move |context| {
+        let piece = std::task::ready!(pieces.poll_next_unpin(context));
+        let denied = || pieces.take_result().map(|()| Err(axum::Error::new(ApiError::permission_denied())));
+        std::task::Poll::Ready(piece.or_else(denied))
+    }))
+}
+
+/// Stops a route's body once `revoked` completes. Events and pages are whole at any point, so they simply end.
+pub(crate) fn until_revoked(path: &str, body: Body, revoked: BoxFuture<'static, ()>) -> Body {
+    if path == EVENT_STREAM || path.starts_with("/v1/ui/") {
+        Body::from_stream(body.into_data_stream().take_until(revoked))
+    } else {
+        abort_when(body, revoked)
+    }
+}
 
 /// The answers that end with the agent.
 #[derive(Debug, Default)]
@@ -84,5 +107,16 @@ mod tests {
         streams.end(Duration::from_millis(300)).await;
         assert_eq!(start.elapsed(), Duration::from_millis(300));
         drop(open);
+    }
+
+    #[tokio::test]
+    async fn a_log_that_is_cut_short_does_not_look_whole() {
+        let read = |path: &str, revoked: BoxFuture<'static, ()>| {
+            axum::body::to_bytes(until_revoked(path, Body::from("line"), revoked), 100)
+        };
+        let logs = "/v1/client/fs/logs/:id";
+        assert_eq!(read(logs, Box::pin(std::future::pending())).await.unwrap(), "line");
+        read(logs, Box::pin(async {})).await.unwrap_err();
+        assert_eq!(read(EVENT_STREAM, Box::pin(async {})).await.unwrap(), "");
     }
 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use api::view;
 use axum::body::Body;
 use bytes::Bytes;
-use futures::StreamExt as _;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS, X_XSS_PROTECTION};
 use model::AllocId;
 
@@ -19,7 +18,7 @@ use crate::cluster::{Cluster, FileInfo, LocalClient};
 use crate::query::parse_int;
 use crate::reader::{FileFrame, Follow, Position, Source, harmless, media_type, stream};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, ErrorKind, Json, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Json, Reply, Route, abort_when};
 
 /// Bytes read at a time.
 const CHUNK: usize = 256 << 10;
@@ -104,7 +103,7 @@ pub(super) fn lasting<C: Cluster>(call: &Call<C>, id: AllocId, mut reply: Reply)
     let (backend, authorized) = (Arc::clone(&call.backend), call.authorized.clone());
     let namespace = namespace_of(call, id);
     let revoked = async move { authorized.revoked(&*backend, &namespace).await };
-    let end = |body: Body| Body::from_stream(body.into_data_stream().take_until(revoked));
+    let end = |body: Body| abort_when(body, Box::pin(revoked));
     reply.body = match reply.body {
         ReplyBody::Stream(kind, body) => ReplyBody::Stream(kind, end(body)),
         ReplyBody::Response(response) if response.status().is_success() => {
