@@ -39,6 +39,9 @@ const WAIT: &str = "60s";
 const WHOLE: usize = 256;
 /// The number of those documents that are read at a time.
 const AT_ONCE: usize = 16;
+/// The reason for not following a region that has lost its state, which would erase the copies here.
+const REBUILT: &str = "that region was bootstrapped again with the secret of acl.replication_token. Restore its snapshot, \
+    or set a new token to replace this region's ACLs, namespaces, node pools and quotas with its present ones";
 
 /// Follows all kinds until the agent stops.
 pub(crate) fn run(backend: Arc<AgentBackend>) -> BoxFuture<'static, ()> {
@@ -94,6 +97,13 @@ fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture
             return Err(
                 "acl.replication_token must be a management token of the authoritative region".to_owned()
             );
+        }
+        let known = replicated_accessor(&backend.snapshot(), backend.config.acl.replication_token.reveal());
+        if let Some(known) = known {
+            let (_, body) = ask(backend, "/v1/acl/token/self").await?;
+            if is_other_token(&known, &body) {
+                return Err(REBUILT.to_owned());
+            }
         }
         let Differences { removed, stored } = differences(kind, &backend.snapshot(), &there);
         // What is gone first: something else may have its name.
@@ -167,6 +177,17 @@ fn sees_everything(status: StatusCode, body: &[u8]) -> bool {
         || serde_json::from_slice::<Value>(body).is_ok_and(|permit| permit["Management"] == true);
     (status == StatusCode::BAD_REQUEST && body.starts_with(b"ACL support disabled"))
         || (status == StatusCode::OK && is_management())
+}
+
+/// Returns the accessor of the token with this secret, if it came here by replication.
+fn replicated_accessor(state: &State, secret: &str) -> Option<String> {
+    let token = state.acl_token_of_secret(secret)?;
+    (token.global && token.create_index != state.acl_bootstrapped()).then(|| token.accessor_id.clone())
+}
+
+/// Tells by the answer to `/v1/acl/token/self` whether a secret now belongs to another token. A restore keeps accessors.
+fn is_other_token(accessor: &str, body: &[u8]) -> bool {
+    serde_json::from_slice::<Value>(body).is_ok_and(|token| token["AccessorID"] != accessor)
 }
 
 /// The changes that make this region's documents equal to those of the other region.
@@ -321,5 +342,17 @@ mod tests {
         let Differences { removed, stored } = differences(tokens, &state, &there);
         let ids: Vec<&str> = stored.iter().filter_map(|one| one["AccessorID"].as_str()).collect();
         assert_eq!((removed, ids), (vec!["gone".to_owned()], vec!["old", "new"]));
+    }
+
+    #[test]
+    fn a_region_that_was_bootstrapped_again_with_the_old_secret_is_recognized() {
+        let mut state = State::new();
+        assert_eq!(replicated_accessor(&state, "secret"), None);
+        let token =
+            json!({ "AccessorID": "old", "SecretID": "secret", "Type": "management", "Global": true });
+        apply(&mut state, (kind::ACLS[2].store)(&[token]).remove(0));
+        let known = replicated_accessor(&state, "secret").unwrap();
+        assert!(is_other_token(&known, br#"{"AccessorID":"new"}"#));
+        assert!(!is_other_token(&known, br#"{"AccessorID":"old"}"#));
     }
 }
