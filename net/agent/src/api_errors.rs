@@ -17,6 +17,7 @@ pub(crate) fn unavailable(text: impl Into<String>) -> ApiError {
 pub(crate) fn restore_error(error: RestoreError) -> ApiError {
     let kind = match error {
         RestoreError::Archive(..)
+        | RestoreError::OtherRegion(..)
         | RestoreError::WrongKey { .. }
         | RestoreError::KeyNeeded { .. }
         | RestoreError::KeysDamaged => ErrorKind::Invalid,

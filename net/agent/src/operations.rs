@@ -80,7 +80,9 @@ impl Operations for AgentBackend {
 
     fn restore_state(&self, archive: Bytes, key: KeySource) -> BoxFuture<'_, Result<usize, ApiError>> {
         async move {
-            let restored = self.server()?.restore_state(archive, key).await.map_err(restore_error)?;
+            let mut others = self.known_regions();
+            others.retain(|region| !region.eq_ignore_ascii_case(&self.config.region));
+            let restored = self.server()?.restore_state(archive, key, others).await.map_err(restore_error)?;
             Ok(restored.unreadable)
         }
         .boxed()

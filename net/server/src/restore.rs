@@ -46,6 +46,11 @@ pub enum RestoreError {
     /// The state is larger than what can be restored; nothing was changed.
     #[error("failed to restore from snapshot: {0}")]
     Cut(#[from] state::snapshot_format::WriteError),
+    /// It was saved in another region of the federation; nothing was changed.
+    #[error(
+        "failed to restore from snapshot: it belongs to another region: restore it with -region={0}; nothing was changed"
+    )]
+    OtherRegion(String),
     /// Another restore is under way; nothing was changed.
     #[error("failed to restore from snapshot: another restore is under way")]
     Busy,
@@ -145,6 +150,7 @@ impl Server {
     }
 
     /// Has every server replace its state by the one in an archive, once they have its root keys; only on the leader.
+    /// An archive of one of `other_regions` is refused, since it was sent to the wrong place.
     ///
     /// # Errors
     /// [`RestoreError`] says whether anything was changed.
@@ -152,10 +158,14 @@ impl Server {
         &self,
         bytes: impl AsRef<[u8]> + Send + 'static,
         key: KeySource,
+        other_regions: Vec<String>,
     ) -> Result<Restored, RestoreError> {
         let _one = self.inner.restoring.try_lock().map_err(|_| RestoreError::Busy)?;
         let reading = tokio::task::spawn_blocking(move || -> Result<Prepared, RestoreError> {
             let Saved { meta, state } = archive::read(bytes.as_ref())?;
+            if other_regions.iter().any(|region| region.eq_ignore_ascii_case(&meta.region)) {
+                return Err(RestoreError::OtherRegion(meta.region));
+            }
             tracing::info!(id = meta.id, index = meta.index, "restoring a snapshot");
             let commands = state.restore_commands(random())?;
             Ok(Prepared { commands, root_keys: meta.root_keys, needed: needed(&state) })
