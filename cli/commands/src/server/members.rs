@@ -35,7 +35,9 @@ impl MembersArgs {
         if self.output.is_machine() {
             return self.output.print_data(context.ui, members);
         }
-        let tags = reply.value.members.iter().filter_map(|member| member.tags.get("region"));
+        // A region whose servers have all left has no leader to ask for.
+        let present = reply.value.members.iter().filter(|member| member.status != "left");
+        let tags = present.filter_map(|member| member.tags.get("region"));
         let regions: BTreeSet<&String> = tags.collect();
         let mut leaders = BTreeMap::new();
         let mut failures = Vec::new();
