@@ -91,21 +91,22 @@ impl AgentArgs {
         warned: &mut bool,
     ) -> Result<(), CommandError> {
         // Twenty digits sort as numbers do.
-        let file = self.dir.join(format!("{PREFIX}{:020}{SUFFIX}", context.clock.now_ns()));
+        let name = format!("{PREFIX}{:020}{SUFFIX}", context.clock.now_ns());
+        let file = self.dir.join(&name);
         let inspected = fetch(client, self.stale, keys, &file).await?;
         context.ui.print(&format!("State at index {} written to {}", inspected.meta.index, file.display()));
         context.ui.event(&json!({ "File": file.to_string_lossy(), "Meta": inspected.meta }));
         if !std::mem::replace(warned, true) {
             warn_without_keys(context, &inspected);
         }
-        self.remove_old(context);
+        self.remove_old(context, &name);
         Ok(())
     }
 
-    fn remove_old(&self, context: &Context<'_>) {
+    fn remove_old(&self, context: &Context<'_>, written: &str) {
         let Ok(entries) = fs::read_dir(&self.dir) else { return };
         let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
-        for name in expired(names, self.retain) {
+        for name in expired(names, written, self.retain) {
             let path = self.dir.join(name);
             if let Err(error) = fs::remove_file(&path) {
                 context.ui.warn(&format!("Error removing {}: {error}", path.display()));
@@ -115,7 +116,9 @@ impl AgentArgs {
 }
 
 /// Returns the snapshots beyond the newest `retain`, and the interrupted downloads of their time.
-fn expired(names: impl Iterator<Item = String>, retain: usize) -> Vec<String> {
+fn expired(names: impl Iterator<Item = String>, written: &str, retain: usize) -> Vec<String> {
+    // Files that a wrong clock has dated later must not push out the new one.
+    let names = names.filter(|name| name.as_str() <= written);
     let (mut snapshots, others): (Vec<_>, Vec<_>) = names.partition(|name| is_snapshot(name));
     snapshots.sort_unstable();
     let kept = snapshots.split_off(snapshots.len().saturating_sub(retain));
@@ -142,6 +145,13 @@ mod tests {
         let partial = |time| whole(time) + files::PARTIAL_SUFFIX;
         let names = [whole(3), whole(1), partial(2), partial(4), "another.partial".to_owned()];
 
-        assert_eq!(expired(names.into_iter(), 1), [whole(1), partial(2)]);
+        assert_eq!(expired(names.into_iter(), &whole(3), 1), [whole(1), partial(2)]);
+    }
+
+    #[test]
+    fn files_from_the_future_push_out_nothing() {
+        let whole = |time: u64| format!("{PREFIX}{time:020}{SUFFIX}");
+
+        assert_eq!(expired([1, 2, 8, 9].map(whole).into_iter(), &whole(2), 1), [whole(1)]);
     }
 }
