@@ -10,6 +10,7 @@ use api::{Client, SnapshotKeys};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
 use serde_json::json;
 
+use super::coverage::Coverage;
 use super::fetch::fetch;
 use super::keys::{KeyArgs, warn_without_keys};
 
@@ -106,9 +107,20 @@ impl AgentArgs {
     fn remove_old(&self, context: &Context<'_>, written: &str) {
         let Ok(entries) = fs::read_dir(&self.dir) else { return };
         let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
+        let newest = match Coverage::read(&self.dir.join(written)) {
+            Ok(newest) => newest,
+            Err(reason) => {
+                context.ui.warn(&format!("Warning: keeping all older snapshots: {reason}"));
+                return;
+            }
+        };
         for name in expired(names, written, self.retain) {
-            let path = self.dir.join(name);
-            if let Err(error) = fs::remove_file(&path) {
+            let path = self.dir.join(&name);
+            if is_snapshot(&name)
+                && let Err(reason) = Coverage::read(&path).and_then(|old| newest.supersede(&old))
+            {
+                context.ui.warn(&format!("Warning: keeping {}: {reason}", path.display()));
+            } else if let Err(error) = fs::remove_file(&path) {
                 context.ui.warn(&format!("Error removing {}: {error}", path.display()));
             }
         }

@@ -2,6 +2,7 @@
 
 mod agent;
 mod contents;
+mod coverage;
 mod fetch;
 mod inspect;
 mod key;
