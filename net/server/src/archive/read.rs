@@ -32,6 +32,14 @@ pub struct Inspected {
 }
 
 impl Inspected {
+    /// Returns the number of root keys that were lost when the others were saved; 0 if it was saved without keys.
+    #[must_use]
+    pub fn lost_root_keys(&self) -> u64 {
+        let known: u64 =
+            self.census.iter().filter(|count| count.kind == "RootKeyMeta").map(|count| count.rows).sum();
+        self.meta.root_keys.as_ref().map_or(0, |keys| known.saturating_sub(keys.count as u64))
+    }
+
     /// Returns the number of variables.
     #[must_use]
     pub fn variables(&self) -> u64 {

@@ -97,7 +97,7 @@ impl AgentArgs {
         let inspected = fetch(client, self.stale, keys, &file).await?;
         context.ui.print(&format!("State at index {} written to {}", inspected.meta.index, file.display()));
         context.ui.event(&json!({ "File": file.to_string_lossy(), "Meta": inspected.meta }));
-        if !std::mem::replace(warned, true) {
+        if !std::mem::replace(warned, true) || inspected.lost_root_keys() > 0 {
             warn_without_keys(context, &inspected);
         }
         self.remove_old(context, &name);

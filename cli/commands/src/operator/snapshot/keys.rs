@@ -38,6 +38,13 @@ impl KeyArgs {
 
 /// Says what cannot be read after a restore, when root keys are not in a snapshot.
 pub(super) fn warn_without_keys(context: &Context<'_>, inspected: &Inspected) {
+    let lost = inspected.lost_root_keys();
+    if lost > 0 {
+        context.ui.warn(&format!(
+            "Warning: this snapshot lacks root keys ({lost}) that no server has any more. Variables that they encrypt \
+             cannot be read, so keep your older snapshots"
+));
+    }
     let variables = inspected.variables();
     if inspected.meta.root_keys.is_none() && variables > 0 {
         context.ui.warn(&format!(
