@@ -96,6 +96,8 @@ pub(crate) fn new_servers_find_everything() {
         world.nomadctl(0, "", &["operator", "snapshot", "key", file]).expect(0);
     }
     let key_file = format!("-key-file={key}");
+    let refused = world.nomadctl(0, OLD_ROOT, &["operator", "snapshot", "save", &key_file, &key]);
+    assert!(refused.stderr.contains("would overwrite its key"), "{refused:?}");
     let saved = world.nomadctl(0, OLD_ROOT, &["operator", "snapshot", "save", &key_file, &whole]);
     assert_eq!((saved.code, saved.stderr.as_str()), (0, ""));
 

@@ -1,6 +1,6 @@
 //! Root keys in saved states: the flag that names their key, and the warning when they are left out.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use api::SnapshotKeys;
 use base64::Engine as _;
@@ -19,6 +19,12 @@ pub(super) struct KeyArgs {
 }
 
 impl KeyArgs {
+    /// Whether a path leads to the key's file.
+    pub(super) fn is_at(&self, path: &Path) -> bool {
+        let key = self.key_file.as_ref().and_then(|file| file.canonicalize().ok());
+        key.is_some() && key == path.canonicalize().ok()
+    }
+
     /// Reads the key; `left_out` says that there are to be no root keys at all.
     pub(super) fn read(&self, left_out: bool) -> Result<SnapshotKeys, CommandError> {
         match &self.key_file {

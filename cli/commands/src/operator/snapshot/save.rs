@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use frontend::format::go_time;
-use frontend::{CommandResult, Context, Exit, GlobalArgs};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
 
 use super::fetch::fetch;
@@ -47,6 +47,9 @@ impl SaveArgs {
             PathBuf::from(format!("nomad-state-{day}-{}.snap", now / 1_000_000_000))
         };
         let file = self.file.clone().unwrap_or_else(named);
+        if self.key.is_at(&file) {
+            return Err(CommandError::usage("the snapshot would overwrite its key: name another file"));
+        }
         let inspected = fetch(&client, self.stale, &keys, &file).await?;
 
         let result = json!({ "File": file.to_string_lossy(), "Meta": inspected.meta });
