@@ -423,6 +423,7 @@ pub(crate) fn clients_know_a_restored_cluster() {
     let (key, saved) = (format!("-key-file={}", path("key")), path("saved.snap"));
     open.nomadctl("s1", &["operator", "snapshot", "key", &path("key")]).expect(0);
     open.nomadctl("s1", &["operator", "snapshot", "save", &key, &saved]).expect(0);
+    let original = open.authorities("c1");
     open.stop("s1");
     std::fs::remove_dir_all(open.dir.path().join("s1")).unwrap();
     open.start("s1", server);
@@ -432,6 +433,8 @@ pub(crate) fn clients_know_a_restored_cluster() {
     open.await_ready("s1", 1);
     assert_eq!(task_pids(&alloc), pids, "the task goes on");
     open.nomadctl("s1", &["tls", "ca", "rotate"]).expect(0);
+    eventually(SETTLE, || (open.authorities("c1").len() == 1).then_some(()));
+    assert_ne!(open.authorities("c1"), original, "the restored CA is retired");
     eventually(SETTLE, || (open.authorities("s1") == open.authorities("c1")).then_some(()));
     open.nomadctl("s1", &["job", "stop", "-purge", "-detach", "sleep"]).expect(0);
     eventually(SETTLE, || task_pids(&alloc).is_empty().then_some(()));

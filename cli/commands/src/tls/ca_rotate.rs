@@ -64,10 +64,13 @@ impl CaRotateArgs {
             let way = Move { context, client: &client, dir, wait: wait.to_duration(), force: self.force };
             return if self.finish { way.finish().await } else { way.begin(&seen).await };
         }
+        // A move that is found at its last step may be that of a restore, back to the very CA that is to be retired.
+        let mut is_replaced = false;
         loop {
             let (step, told) = match stage(&seen) {
                 "settled" => ("begin", "The servers make a new CA, and all agents come to trust it."),
                 "introduced" => ("renew", "All agents trust it. Now all get new certificates."),
+                _ if !is_replaced => ("finish", "An earlier move to the present CA is complete."),
                 _ => ("finish", "All have new certificates. Nobody trusts the old CA any more."),
             };
             let deadline = Instant::now() + wait.to_duration();
@@ -91,7 +94,9 @@ impl CaRotateArgs {
                 })?
                 .value;
             context.ui.print(&format!("==> {told}"));
-            if step == "finish" {
+            is_replaced |= step == "renew";
+            if step == "finish" && is_replaced {
+                context.ui.print("    Save a new snapshot: older ones bring the old CA back on new servers.");
                 context.ui.report(&format!("    The region has the CA {}.", text(&seen, "Authority")), &seen);
                 return Ok(Exit::OK);
             }
