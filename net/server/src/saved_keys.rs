@@ -92,10 +92,10 @@ impl Server {
         let data = STANDARD.decode(&sealed.data).map_err(|_| RestoreError::KeysDamaged)?;
         let roots = SavedRoots::open(&key, &Blob::from(data)).map_err(|_| RestoreError::KeysDamaged)?;
         self.inner.calls.local.keyring.restore(&roots)?;
+        self.spread(&roots.ids().collect::<Vec<_>>()).await?;
         if let Some(authority) = roots.authority() {
             self.inner.calls.local.authority.restored(authority);
         }
-        self.spread(&roots.ids().collect::<Vec<_>>()).await?;
         Ok(self.unreadable(needed).await)
     }
 
