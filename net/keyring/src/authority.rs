@@ -18,7 +18,8 @@ impl Keyring {
     /// Its file cannot be read or is damaged.
     pub fn authority(&self) -> Result<Option<Zeroizing<Vec<u8>>>, KeyringError> {
         let sealed = self.files.read(AUTHORITY).map_err(|source| self.unusable(AUTHORITY, source))?;
-        sealed.map(|sealed| self.sealing_key.open(AUTHORITY.as_bytes(), &sealed)).transpose()
+        let opened = sealed.map(|sealed| self.sealing_key.open(AUTHORITY.as_bytes(), &sealed)).transpose();
+        opened.map_err(|_| KeyringError::DamagedAuthority(self.files.path(AUTHORITY)))
     }
 
     /// Keeps an authority in the place of the one before.

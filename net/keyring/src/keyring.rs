@@ -30,6 +30,9 @@ pub enum KeyringError {
         /// The underlying I/O error.
         source: io::Error,
     },
+    /// The file of the region's authority cannot be decrypted.
+    #[error("{} is damaged: restore it from a backup of this host, or remove it if another server has the CA", .0.display())]
+    DamagedAuthority(PathBuf),
     /// This server does not hold the key.
     #[error("root key {0} is not in this server's keyring")]
     Missing(RootKeyId),

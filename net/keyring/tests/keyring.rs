@@ -83,3 +83,11 @@ fn root_keys_leave_the_cluster_sealed_and_only_their_own_key_brings_them_back() 
         assert!(text.contains("is not a valid key: it needs 32 to 65536 random bytes"), "{text}");
     }
 }
+
+#[test]
+fn a_damaged_authority_is_named() {
+    let dir = tempfile::tempdir().unwrap();
+    let keyring = Keyring::open(dir.path()).unwrap();
+    std::fs::write(dir.path().join("authority.key"), "truncated!").unwrap();
+    assert!(keyring.authority().unwrap_err().to_string().contains("authority.key is damaged"));
+}
