@@ -10,6 +10,14 @@ pub enum CertificateError {
     /// Certificates cannot be used.
     #[error("cannot use the certificates: {0}")]
     Unusable(String),
+    /// The membership record cannot be parsed.
+    #[error("{} is damaged (remove it to have this agent join its region like a new host)", path.display())]
+    DamagedMembership {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        source: serde_json::Error,
+    },
     /// A file cannot be read or written.
     #[error("cannot use {}", path.display())]
     File {

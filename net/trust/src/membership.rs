@@ -61,11 +61,12 @@ impl Membership {
     /// Reads what is kept; none if the agent has never belonged to a region.
     fn load(data_dir: &Path) -> Result<Option<Self>, CertificateError> {
         let path = data_dir.join(FILE);
-        let failed = |source| CertificateError::File { path: path.clone(), source };
         match fs::read(&path) {
-            Ok(text) => serde_json::from_slice(&text).map(Some).map_err(|error| failed(error.into())),
+            Ok(text) => serde_json::from_slice(&text)
+                .map(Some)
+                .map_err(|source| CertificateError::DamagedMembership { path, source }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(failed(error)),
+            Err(source) => Err(CertificateError::File { path, source }),
         }
     }
 
@@ -125,5 +126,17 @@ impl Start {
             is_bound(wanted(was.role), wanted(role), was.region == *region)
         });
         is_bound.then(|| kept.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_record_is_reported_as_damaged() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(record(dir.path()), "").unwrap();
+        assert!(matches!(Membership::load(dir.path()), Err(CertificateError::DamagedMembership { .. })));
     }
 }
