@@ -6,7 +6,7 @@
 use control::levels::LevelError;
 use keyring::{KeySource, KeyringError, SnapshotKeyError};
 use model::RootKeyId;
-use state::{ApplyError, Command};
+use state::{ApplyError, State};
 
 use crate::archive;
 use crate::archive::{Origin, Saved, SealedKeys};
@@ -118,13 +118,13 @@ impl RestoreError {
 pub struct Restored {
     /// The index from which the state is there.
     pub index: u64,
-    /// Variables that nobody can read, since no server has their root key.
+    /// Saved variables that nobody can read, since no server has their root key.
     pub unreadable: usize,
 }
 
 /// A saved state, ready to be restored.
 struct Prepared {
-    commands: Vec<Command>,
+    state: Box<State>,
     root_keys: Option<SealedKeys>,
     needed: Needed,
 }
@@ -167,12 +167,18 @@ impl Server {
                 return Err(RestoreError::OtherRegion(meta.region));
             }
             tracing::info!(id = meta.id, index = meta.index, "restoring a snapshot");
-            let commands = state.restore_commands(random())?;
-            Ok(Prepared { commands, root_keys: meta.root_keys, needed: needed(&state) })
+            let needed = needed(&state);
+            Ok(Prepared { state: Box::new(state), root_keys: meta.root_keys, needed })
         });
-        let Prepared { commands, root_keys, needed } =
+        let Prepared { mut state, root_keys, needed } =
             reading.await.map_err(|_| RestoreError::Interrupted)??;
         let unreadable = self.bring_keys(root_keys, &needed, key).await?;
+        let (present, keyring) = (self.snapshot(), self.keyring());
+        let cutting = tokio::task::spawn_blocking(move || {
+            state.inherit(&present, |id| keyring.holds(id));
+            state.restore_commands(random())
+        });
+        let commands = cutting.await.map_err(|_| RestoreError::Interrupted)??;
         let mut index = 0;
         for command in commands {
             let applied = self.inner.calls.local.propose(command).await.map_err(|error| match error {

@@ -14,6 +14,7 @@ mod deregister_job;
 mod entry;
 mod evals;
 mod gc;
+mod inherit;
 mod intentions;
 mod job_status;
 mod job_tags;

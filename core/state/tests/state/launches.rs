@@ -207,3 +207,14 @@ fn launches_tokens_and_scaling_survive_a_snapshot() {
     assert!(restored.dispatched_with(&resize, "once").is_some());
     assert_eq!(restored.hash(), world.state.hash());
 }
+
+#[test]
+fn a_restore_does_not_bring_back_a_slot_that_is_over() {
+    let mut world = World::new();
+    let parent = nightly(&mut world);
+    let mut saved = restored(&world.state);
+    world.done(Command::SkipLaunch { key: parent.clone(), slot: SLOT });
+
+    saved.inherit(&world.state, |_| true);
+    assert_eq!(restored(&saved).last_launch(&parent), SLOT);
+}

@@ -150,3 +150,36 @@ fn variables_and_keys_are_in_a_saved_state_and_keep_their_namespace() {
     assert_eq!(gone.changes, [Change::Variable(theirs)]);
     world.done(delete());
 }
+
+#[test]
+fn a_restore_keeps_newer_keys_and_values_that_would_be_unreadable() {
+    let mut world = World::new();
+    keyring(&mut world, add(1, None, false)).unwrap();
+    change(&mut world, write("old", None, None)).unwrap();
+    let mut saved = State::clone(&world.state);
+    keyring(&mut world, add(2, None, false)).unwrap();
+    let newer = VariableCommand::Write { key: key("a"), items: sealed(2, "new"), cas: None, lock: None };
+    change(&mut world, newer).unwrap();
+
+    saved.inherit(&world.state, |_| true);
+    assert_eq!(states(&saved), [(1, RootKeyState::Active), (2, RootKeyState::Inactive)]);
+    assert_eq!(saved.variable(&key("a")).unwrap().items, sealed(1, "old"));
+
+    saved.inherit(&world.state, |id| id == RootKeyId(2));
+    assert_eq!(saved.variable(&key("a")).unwrap().items, sealed(2, "new"));
+}
+
+#[test]
+fn a_restore_leaves_a_lock_to_its_holder() {
+    let mut world = World::new();
+    keyring(&mut world, add(1, None, false)).unwrap();
+    let without = State::clone(&world.state);
+    change(&mut world, write("old", None, None)).unwrap();
+    let unlocked = State::clone(&world.state);
+    change(&mut world, acquire(ONE)).unwrap();
+
+    for mut saved in [without, unlocked] {
+        saved.inherit(&world.state, |_| true);
+        assert_eq!(saved.variable(&key("a")).unwrap().lock.as_ref().unwrap().id, ONE);
+    }
+}

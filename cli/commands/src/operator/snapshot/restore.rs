@@ -51,7 +51,8 @@ impl RestoreArgs {
             Some(0) => {}
             Some(unreadable) => context.ui.warn(&format!(
                 "Warning: variables that cannot be read: {unreadable}. No server has their root keys. Write them anew with \
-                 `{}`, or restore a snapshot that was saved with -key-file",
+                 `{}`, or restore a snapshot that was saved with -key-file. Those that this cluster could read before \
+                 keep their newer values",
                 context.hints.command("var put")
             )),
             None if inspected.variables() > 0 => context.ui.warn(&format!(
