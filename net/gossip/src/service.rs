@@ -55,6 +55,8 @@ pub struct KeyReport {
     pub keys: BTreeMap<String, usize>,
     /// The errors that servers reported, by server name.
     pub complaints: BTreeMap<String, String>,
+    /// Names of the failed servers, which were not asked.
+    pub skipped: Vec<String>,
     /// Servers that were asked.
     pub servers: usize,
 }
@@ -182,11 +184,16 @@ impl Gossip {
     /// Has every server that answers carry out an order about its keys.
     pub async fn keys(&self, order: KeyOrder) -> KeyReport {
         let mut asking = JoinSet::new();
-        for member in self.members().iter().filter(|member| member.status == Status::Alive) {
+        let mut report = KeyReport::default();
+        for member in self.members().iter().filter(|member| member.status != Status::Left) {
+            let name = format!("{}.{}", member.profile.name, member.profile.region);
+            if member.status == Status::Failed {
+                report.skipped.push(name);
+                continue;
+            }
             let (profile, order) = (member.profile.clone(), order.clone());
             let (endpoint, keys, own) = (self.endpoint.clone(), self.keyring.clone(), self.own);
             asking.spawn(async move {
-                let name = format!("{}.{}", profile.name, profile.region);
                 if profile.id == own {
                     return (name, keys.obey(&order));
                 }
@@ -201,7 +208,6 @@ impl Gossip {
                 (name, done.await)
             });
         }
-        let mut report = KeyReport::default();
         while let Some(Ok((name, answer))) = asking.join_next().await {
             report.servers += 1;
             match answer {

@@ -177,7 +177,7 @@ async fn keyring<C: Cluster>(mut call: Call<C>) -> Result<Json<GossipKeys>, ApiE
         _ => return Err(ApiError::resource_not_found()),
     };
     let lists = matches!(order, KeyOrder::List);
-    let KeyReport { keys, complaints, servers } = call.backend.gossip_keys(order).await?;
+    let KeyReport { keys, complaints, skipped, servers } = call.backend.gossip_keys(order).await?;
     if !complaints.is_empty() {
         for (server, complaint) in &complaints {
             tracing::warn!("server {server} did not carry out a change of the gossip keys: {complaint}");
@@ -185,6 +185,9 @@ async fn keyring<C: Cluster>(mut call: Call<C>) -> Result<Json<GossipKeys>, ApiE
         return Err(ApiError::internal(format!("{}/{servers} nodes reported failure", complaints.len())));
     }
     let mut answer = GossipKeys { num_nodes: servers as u64, ..GossipKeys::default() };
+    answer
+        .messages
+        .extend(skipped.into_iter().map(|server| (server, "it is down and was skipped".to_owned())));
     if lists {
         answer.keys = keys.into_iter().map(|(key, count)| (key, count as u64)).collect();
     }

@@ -102,6 +102,11 @@ async fn change(
     let client = context.client(global)?;
     context.ui.print(words);
     let reply = client.agent().gossip_keys(order, key).await.map_err(|error| failed(&error))?;
+    for (server, message) in &reply.value.messages {
+        context.ui.warn(&format!(
+            "Warning: server {server}: {message}. Set its server.encrypt to the active key before it returns"
+        ));
+    }
     context.ui.document(&reply.raw);
     Ok(Exit::OK)
 }
