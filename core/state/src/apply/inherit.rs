@@ -41,12 +41,7 @@ impl State {
                 Some(saved) if live.lock.is_some() => {
                     Variable { lock: live.lock.clone(), ..Variable::clone(saved) }
                 }
-                None if is_readable
-                    && live.lock.is_some()
-                    && self.namespace(&live.key.namespace).is_some() =>
-                {
-                    Variable::clone(live)
-                }
+                None if is_readable && live.lock.is_some() => Variable::clone(live),
                 Some(_) | None => continue,
             };
             self.put_variable(Arc::new(kept));
