@@ -1,7 +1,7 @@
 // Changes to the cluster. A form describes the API call that it makes; `look/action.rs` renders it.
 
 import { address, fill } from "./address.js";
-import { messageOf, send } from "./api.js";
+import { get, messageOf, send } from "./api.js";
 import { dataOf, find, findAll, findOptional } from "./dom.js";
 import { markSaved } from "./draft.js";
 import { toBase64 } from "./encoding.js";
@@ -62,6 +62,7 @@ export function changeAtOnce(button) {
 export async function submitChange(form) {
   const body = bodyOf(form);
   const rows = remainingRows(form);
+  if (form.dataset.precondition && !(await checkPrecondition(form))) return;
 
   let response;
   if (rows) {
@@ -95,6 +96,18 @@ function sendChange(form, body, row) {
   if (!procedure) return send(dataOf(form, "method"), path, body);
 
   return PROCEDURES[procedure]({ path, body, selection: selections.get(form) ?? [] });
+}
+
+/**
+ * Returns whether to go on. A dialog is refused if its subject has changed.
+ * @param {HTMLFormElement} form
+ */
+async function checkPrecondition(form) {
+  const { path, field, index } = JSON.parse(dataOf(form, "precondition"));
+  const current = await get(path);
+  if (current?.[field] === index) return true;
+
+  throw new Error("It has changed since this dialog opened. Cancel to see its current state.");
 }
 
 /**

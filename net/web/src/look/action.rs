@@ -4,7 +4,7 @@
 //! list, or, in the page that is opened afterwards, from the response.
 
 use maud::{Markup, Render, html};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// A change that the reader can ask for. Renders as a button, with a dialog if it needs confirmation.
 #[derive(Debug, Default)]
@@ -14,6 +14,7 @@ pub(crate) struct Action {
     path: String,
     body: Option<String>,
     confirm: Option<String>,
+    precondition: Option<String>,
     fields: Markup,
     preview: Option<String>,
     then: Option<String>,
@@ -43,6 +44,13 @@ impl Action {
     /// Asks before the call is made.
     pub(crate) fn confirm(self, question: impl Into<String>) -> Self {
         Self { confirm: Some(question.into()), ..self }
+    }
+
+    /// Reads `path` just before the call, to see that the object's `field` is still `index`.
+    /// For routes that cannot check an index themselves.
+    pub(crate) fn if_unchanged(self, path: &str, field: &str, index: u64) -> Self {
+        let precondition = json!({ "path": path, "field": field, "index": index });
+        Self { precondition: Some(precondition.to_string()), ..self }
     }
 
     pub(crate) fn fields(self, fields: Markup) -> Self {
@@ -90,7 +98,8 @@ impl Action {
     fn form(&self, question: Option<&str>) -> Markup {
         html! {
             form .fields data-submit="change" data-method=(self.method) data-path=(self.path) data-body=[&self.body]
-                data-then=[&self.then] data-procedure=[self.procedure] data-command=[self.command] {
+                data-then=[&self.then] data-procedure=[self.procedure] data-command=[self.command]
+                data-precondition=[&self.precondition] {
                 @if let Some(question) = question { h2 { (self.label) } p { (question) } }
                 (self.fields)
                 @if self.command.is_some() { pre .source.command tabindex="0" {} }

@@ -64,6 +64,7 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
             }
             @if reader.may_change("purge-job", namespace) {
                 (Action::delete("Purge", job_api(&key, "") + "&purge=true")
+                    .if_unchanged(&job_api(&key, ""), "JobModifyIndex", job.job_modify_index)
                     .confirm(format!("Purge {name}? Its versions and allocations are deleted for good."))
                     .then("/ui/jobs"))
             }
