@@ -18,3 +18,21 @@ pub(super) fn purge_spares_a_job_that_runs_again() {
     assert_eq!(site.get("/v1/job/web")["Stop"], false);
     browser.assert_clean(&[]);
 }
+
+pub(super) fn scale_and_revert_spare_a_newer_version() {
+    let site = Site::small();
+    let deploy = |version: u64| site.run(&job("web", &format!("sleep {version}"), "count = 0", ""));
+    deploy(0);
+    deploy(1);
+
+    let browser = Browser::start(site.address());
+    for (version, view, button) in [(2, "/versions", "Go back to version 0"), (3, "", "Scale")] {
+        browser.open(&format!("jobs/web@default{view}"));
+        browser.click(button);
+        deploy(version);
+        browser.click(button);
+        browser.until("$('dialog[open] form > .error').textContent !== ''");
+        assert_eq!(site.get("/v1/job/web")["Version"], version);
+    }
+    browser.assert_clean(&["/revert", "/scale"]);
+}

@@ -168,7 +168,9 @@ fn way_back(state: &State, reader: &Reader<'_>, one: &Deployment) -> Markup {
     let wanted =
         one.status != DeploymentStatus::Successful && reader.may_change("revert-job", &one.job.namespace);
     html! {
-        @if let Some(job) = before.max_by_key(|job| job.version).filter(|_| wanted) { (job_actions::revert(&one.job, job.version)) }
+        @if let Some((job, current)) = before.max_by_key(|job| job.version).filter(|_| wanted).zip(state.job(&one.job)) {
+            (job_actions::revert(&one.job, job.version, current.version))
+        }
     }
 }
 

@@ -121,18 +121,22 @@ pub(super) fn scale(reader: &Reader<'_>, job: &Job, group: &TaskGroup) -> Option
     let key = job.key();
     let query = format!("ask=scale&job={}&group={}&count={{Count}}", job_name(&key), encode(&group.name));
     let action = Action::post("Scale", job_api(&key, "/scale"))
-        .body(json!({ "Target": { "Job": job.id, "Group": group.name }, "Message": "scaled in the web interface" }))
+        .body(json!({
+            "Target": { "Job": job.id, "Group": group.name },
+            "Message": "scaled in the web interface",
+            "JobModifyIndex": job.job_modify_index,
+        }))
         .confirm(format!("Group {:?} of job {:?} has a count of {}.", group.name, job.id, group.count))
         .fields(field::count("New count", "Count", group.count))
         .preview(reader.may(Right::Simulate), &query);
     (reader.may_change("scale-job", &job.namespace) && !job.stop && !job.kind().is_system()).then_some(action)
 }
 
-/// Runs an earlier version again, after showing what that changes.
-pub(super) fn revert(key: &JobKey, version: u64) -> Action {
+/// Runs an earlier version again, after showing what that changes, unless `current` has been replaced by then.
+pub(super) fn revert(key: &JobKey, version: u64, current: u64) -> Action {
     let (id, namespace) = (encode(&key.id), encode(&key.namespace));
     Action::post(&format!("Go back to version {version}"), job_api(key, "/revert"))
-        .body(json!({ "JobID": &*key.id, "JobVersion": version }))
+        .body(json!({ "JobID": &*key.id, "JobVersion": version, "EnforcePriorVersion": current }))
         .confirm(format!("Run version {version} of job {:?} again?", key.id))
         .excerpt(format!("/v1/ui/job/{id}?namespace={namespace}&view=versions&back={version}"))
 }

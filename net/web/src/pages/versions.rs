@@ -93,7 +93,7 @@ fn actions(reader: &Reader<'_>, job: &Job, newest: u64) -> Markup {
         @if reader.can("submit-job", &job.namespace) {
             a .button href={ "/ui/jobs/run?from=" (job_name(&key)) "&version=" (job.version) } { "Clone and edit" }
         }
-        @if job.version != newest && !job.stop && reader.may_change("revert-job", &job.namespace) { (revert(&key, job.version)) }
+        @if job.version != newest && !job.stop && reader.may_change("revert-job", &job.namespace) { (revert(&key, job.version, newest)) }
     }
 }
 
