@@ -1,5 +1,7 @@
 //! Dialogs and forms whose subject is changed by somebody else while they are open.
 
+use serde_json::json;
+
 use super::browser::Browser;
 use super::site::{Site, TICKING, job};
 
@@ -35,4 +37,27 @@ pub(super) fn scale_and_revert_spare_a_newer_version() {
         assert_eq!(site.get("/v1/job/web")["Version"], version);
     }
     browser.assert_clean(&["/revert", "/scale"]);
+}
+
+pub(super) fn policy_editor_asks_before_undoing_a_change() {
+    let site = Site::with_acls();
+    let (path, revoked) = ("/v1/acl/policy/readers", r#"node { policy = "deny" }"#);
+    let typed = r#"node { policy = "read" }"#;
+    let browser = Browser::start(site.address());
+    browser.sign_in(&site.token);
+    browser.open("administration/policies/readers");
+    browser.fill("[name=Rules]", typed);
+    site.post(path, json!({ "Name": "readers", "Rules": revoked }));
+    browser.see("everything is denied");
+
+    browser.eval("void (window.confirm = () => { window.wasAsked = true; return false; })");
+    browser.click("Save");
+    browser.until("window.wasAsked");
+    assert_eq!(site.get(path)["Rules"], revoked);
+
+    browser.eval("void (window.confirm = () => true)");
+    browser.click("Save");
+    browser.until("$('h1').textContent === 'Administration'");
+    assert_eq!(site.get(path)["Rules"], typed);
+    browser.assert_clean(&[]);
 }

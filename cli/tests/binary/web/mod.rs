@@ -57,6 +57,10 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_editor_colours_indents_and_opens_files", editor::helps_with_the_text),
     ("web_purge_spares_a_job_that_runs_again", concurrent::purge_spares_a_job_that_runs_again),
     ("web_scale_and_revert_spare_a_newer_version", concurrent::scale_and_revert_spare_a_newer_version),
+    (
+        "web_policy_editor_asks_before_undoing_a_change",
+        concurrent::policy_editor_asks_before_undoing_a_change,
+    ),
     ("web_history_answers_after_garbage_collection", morning::history_answers),
     ("web_restart_goes_on_without_the_page", morning::restart_goes_on_without_the_page),
     ("web_access_is_administered", access::administration),

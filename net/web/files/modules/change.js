@@ -3,7 +3,7 @@
 import { address, fill } from "./address.js";
 import { get, messageOf, send } from "./api.js";
 import { dataOf, find, findAll, findOptional } from "./dom.js";
-import { markSaved } from "./draft.js";
+import { markSaved, preconditionOf } from "./draft.js";
 import { toBase64 } from "./encoding.js";
 import { fetchExcerpt } from "./markup.js";
 import { navigate } from "./navigation.js";
@@ -62,7 +62,8 @@ export function changeAtOnce(button) {
 export async function submitChange(form) {
   const body = bodyOf(form);
   const rows = remainingRows(form);
-  if (form.dataset.precondition && !(await checkPrecondition(form))) return;
+  const precondition = preconditionOf(form);
+  if (precondition && !(await checkPrecondition(form, precondition))) return;
 
   let response;
   if (rows) {
@@ -99,14 +100,19 @@ function sendChange(form, body, row) {
 }
 
 /**
- * Returns whether to go on. A dialog is refused if its subject has changed.
+ * Returns whether to go on. If the subject has changed, an editor asks and a dialog is refused.
  * @param {HTMLFormElement} form
+ * @param {string} precondition
  */
-async function checkPrecondition(form) {
-  const { path, field, index } = JSON.parse(dataOf(form, "precondition"));
-  const current = await get(path);
+async function checkPrecondition(form, precondition) {
+  const { path, field, index } = JSON.parse(precondition);
+  // The response is the object, or a list of it alone.
+  const [current] = [await get(path)].flat();
   if (current?.[field] === index) return true;
 
+  if (form.closest(".editor")) {
+    return confirm("It has changed since you began to edit it. Saving may undo that change. Save it anyway?");
+  }
   throw new Error("It has changed since this dialog opened. Cancel to see its current state.");
 }
 

@@ -10,14 +10,26 @@ const AUTHOR_KEY = `${DRAFT_PREFIX}author`;
 
 /** @type {Element | null} */
 let editedForm = null;
+/** @type {WeakMap<HTMLFormElement, string | undefined>} */
+const preconditions = new WeakMap();
 
 export function guardUnsavedWork() {
   addEventListener("input", (event) => {
     editedForm = closestTarget(event, ".editor") ?? editedForm;
+    const form = closestTarget(event, "form");
+    if (form) preconditions.set(form, preconditionOf(form));
   });
   addEventListener("beforeunload", (event) => {
     if (unsavedForm()) event.preventDefault();
   });
+}
+
+/**
+ * Returns a form's precondition as of its first edit: an edited field no longer follows the page.
+ * @param {HTMLFormElement} form
+ */
+export function preconditionOf(form) {
+  return preconditions.get(form) ?? form.dataset.precondition;
 }
 
 export function unsavedForm() {

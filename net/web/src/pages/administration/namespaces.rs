@@ -32,10 +32,15 @@ fn editor(state: &State, name: Option<&str>) -> Option<Editor> {
         (field::code("Metadata, as JSON", "Meta", "json", &format!("{:#}", serde_json::json!(namespace.meta))))
     };
     let save = Action::post("Save", "/v1/namespace/{Name}").body(namespace.to_json()).fields(fields);
+    let api_path = format!("/v1/namespace/{}", encode(&namespace.name));
     Some(Editor {
         name: namespace.name.clone(),
-        api_path: format!("/v1/namespace/{}", encode(&namespace.name)),
-        save: if name.is_none() { save.procedure("create") } else { save },
+        save: if name.is_none() {
+            save.procedure("create")
+        } else {
+            save.if_unchanged(&api_path, "ModifyIndex", namespace.modify_index)
+        },
+        api_path,
         details: html! { p { a href={ "/ui/jobs?namespace=" (encode(&namespace.name)) } { "Show its jobs" } } },
     })
 }

@@ -34,10 +34,15 @@ fn editor(state: &State, name: Option<&str>) -> Option<Editor> {
         (field::code("Rules", "Rules", "text", &policy.rules))
     };
     let save = Action::post("Save", "/v1/acl/policy/{Name}").body(policy.to_json()).fields(fields);
+    let api_path = format!("/v1/acl/policy/{}", encode(&policy.name));
     Some(Editor {
         name: policy.name.clone(),
-        api_path: format!("/v1/acl/policy/{}", encode(&policy.name)),
-        save: if name.is_none() { save.procedure("create") } else { save },
+        save: if name.is_none() {
+            save.procedure("create")
+        } else {
+            save.if_unchanged(&api_path, "ModifyIndex", policy.modify_index)
+        },
+        api_path,
         details: html! { @if let Some(stored) = stored { h2 { "What it allows" } (in_words(&stored.rules)) } },
     })
 }

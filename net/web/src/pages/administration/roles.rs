@@ -35,11 +35,15 @@ fn editor(state: &State, id: Option<&str>) -> Option<Editor> {
         (field::optional("Description", "Description", &role.description))
         (names_field("Policies", "Policies", "links", &policy_names(role)))
     };
+    let save =
+        Action::post("Save", api_path.trim_end_matches('/')).body(json!({ "ID": role.id })).fields(fields);
     Some(Editor {
         name: role.name.clone(),
-        save: Action::post("Save", api_path.trim_end_matches('/'))
-            .body(json!({ "ID": role.id }))
-            .fields(fields),
+        save: if id.is_none() {
+            save
+        } else {
+            save.if_unchanged(&api_path, "ModifyIndex", role.modify_index)
+        },
         api_path,
         details: policies::all_in_words(state, role.policies.iter().map(|policy| &policy.name)),
     })

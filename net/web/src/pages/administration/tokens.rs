@@ -64,10 +64,13 @@ fn editor(state: &State, accessor: Option<&str>) -> Option<Editor> {
     };
     let save = match accessor {
         None => Action::post("Create", "/v1/acl/token").procedure("createToken"),
-        Some(accessor) => Action::post("Save", &api_path).body(json!({
-            "AccessorID": accessor, "Global": token.global, "ExpirationTTL": token.expiration_ttl.0,
-            "ExpirationTime": token.expiration_time.map(|time| time.to_string()),
-        })),
+        // The index is read from the list, which has no secrets.
+        Some(accessor) => Action::post("Save", &api_path)
+            .if_unchanged(&format!("/v1/acl/tokens?prefix={accessor}"), "ModifyIndex", token.modify_index)
+            .body(json!({
+                "AccessorID": accessor, "Global": token.global, "ExpirationTTL": token.expiration_ttl.0,
+                "ExpirationTime": token.expiration_time.map(|time| time.to_string()),
+            })),
     };
     Some(Editor {
         name: name(token).to_owned(),
