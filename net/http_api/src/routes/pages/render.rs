@@ -173,13 +173,23 @@ async fn simulate<C: Cluster>(call: &Call<C>, question: &Question) -> Result<Dra
 }
 
 fn server(cluster: &impl Cluster, server: ServerInfo) -> web::Server {
-    let ServerInfo { name, address, http_address, leader, voter, alive, .. } = server;
+    let ServerInfo { name, number, address, http_address, leader, voter, alive, .. } = server;
     let members = cluster.members();
     let found =
         members.iter().find(|one| *one.profile.name == *name && *one.profile.region == *cluster.region());
     let tags = found.map(|member| member_view(member, cluster.agent().version).tags).unwrap_or_default();
+    let answers = cluster
+        .health()
+        .and_then(|health| health.servers.iter().find(|one| one.report.id == number).map(|one| one.answers));
+    let status = members.iter().find(|one| one.profile.id == number).map(|one| one.status);
+    let alive = alive && is_reachable(answers, status);
     // A leader is alive, however busy it is.
     web::Server { name, tags, address, http_address, leader, voter, alive: alive || leader }
+}
+
+/// Whether a server answers: by autopilot's check, which only the leader has, or else by gossip.
+fn is_reachable(answers: Option<bool>, status: Option<gossip::Status>) -> bool {
+    answers.unwrap_or(status == Some(gossip::Status::Alive))
 }
 
 /// A reader may do what the same token may do in the rest of the API.
@@ -201,4 +211,18 @@ fn allows(authorized: &Authorized, right: Right<'_>) -> bool {
         Right::Manage => (Capability::Management, On::Cluster),
     };
     authorized.allows(capability, on)
+}
+
+#[cfg(test)]
+mod tests {
+    use gossip::Status::{Alive, Failed};
+
+    use super::is_reachable;
+
+    #[test]
+    fn a_server_is_reachable_only_with_a_sign_of_life() {
+        assert!(is_reachable(Some(true), None) && is_reachable(None, Some(Alive)));
+        assert!(!is_reachable(Some(false), Some(Alive)));
+        assert!(!is_reachable(None, Some(Failed)) && !is_reachable(None, None));
+    }
 }
