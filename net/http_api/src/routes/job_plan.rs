@@ -47,6 +47,9 @@ pub(super) struct PlanAnswer<'a> {
     /// The source of the stored job, if the caller may read it, and the one that came with the request.
     #[serde(skip)]
     pub(super) sources: Option<(Arc<JobSubmission>, String)>,
+    /// Whether the planned job has `Stop` set.
+    #[serde(skip)]
+    pub(super) is_stopped: bool,
 }
 
 /// `PUT /v1/job/*id/plan`
@@ -108,6 +111,7 @@ pub(super) async fn plan_with<C: Cluster>(
             explained,
             dependencies: report.dependencies.iter().map(views::describe_dependency).collect(),
             sources,
+            is_stopped: job.stop,
         })
     };
     let reply = if with_diff { call.account.compute_in_turn(answer).await? } else { answer()? };

@@ -54,8 +54,7 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
     let tried = job.and_then(|job| suggestion::apply(job, question));
     let wants_json = question.text("format") == "json";
     let written = job.and_then(|job| state.source_of(job)).filter(|_| tried.is_none() && !wants_json);
-    let json =
-        || tried.as_ref().or(job).map_or_else(|| EXAMPLE.to_owned(), |job| format!("{:#}", job.to_json()));
+    let json = || tried.as_ref().or(job).map_or_else(|| EXAMPLE.to_owned(), runnable_json);
     let text = written.map_or_else(json, |written| written.source.clone());
     let values = written.map(|written| versions::variable_values(written)).unwrap_or_default();
     let (template, namespace) = split_namespace(question.text("template"));
@@ -100,6 +99,11 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
         }
     };
     Ok(page(state, reader, Section::Jobs, &title, &main))
+}
+
+/// The job as JSON that starts it if it is stopped, as its file would.
+fn runnable_json(job: &Job) -> String {
+    format!("{:#}", Job { stop: false, ..job.clone() }.to_json())
 }
 
 /// Whether a job file may call a function that only the command line has.
@@ -176,10 +180,12 @@ fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup 
 
 /// Renders a plan: the failed placements with their reasons, and every difference, also between the old and new source.
 #[must_use]
-pub fn plan(plan: &PlanResponse, sources: Option<(&str, &str)>) -> String {
+pub fn plan(plan: &PlanResponse, sources: Option<(&str, &str)>, is_stopped: bool) -> String {
     let html = html! {
         @for dependency in &plan.dependencies { p .card.wait { (shape(Mark::Wait)) (dependency.description) "." } }
-        @if plan.failed_tg_allocs.is_empty() && plan.dependencies.is_empty() {
+        @if is_stopped {
+            p .card.wait { (shape(Mark::Wait)) "Nothing would run, because the job has " code { "\"Stop\": true" } "." }
+        } @else if plan.failed_tg_allocs.is_empty() && plan.dependencies.is_empty() {
             p .card.ok { (shape(Mark::Ok)) "All allocations would be placed." }
         } @else if !plan.failed_tg_allocs.is_empty() {
             section .card.wait {

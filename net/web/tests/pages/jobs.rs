@@ -53,8 +53,9 @@ fn differences_show_durations_with_their_units_and_counts_without() {
     let objects = [object("Update", "MinHealthyTime"), object("Scaling", "Max")];
     let group = json!({ "Type": "Edited", "Name": "web", "Objects": objects });
     let plan = json!({ "Diff": { "Type": "Edited", "ID": "web", "TaskGroups": [group] } });
-    let html =
-        web::plan(&serde_json::from_value(plan).unwrap(), None).replace("&quot;", "").replace("&gt;", ">");
+    let html = web::plan(&serde_json::from_value(plan).unwrap(), None, false)
+        .replace("&quot;", "")
+        .replace("&gt;", ">");
     assert!(html.contains("MinHealthyTime: 5s => 1m30s"), "{html}");
     assert!(html.contains("Max: 5000000000 => 90000000000"), "{html}");
 }
@@ -139,4 +140,14 @@ fn only_healthy_canaries_await_promotion() {
     assert!(page(0, 0).contains("healthy, canaries are starting"), "{}", page(0, 0));
     assert!(page(0, 2).contains("healthy, canaries are unhealthy"));
     assert!(page(1, 2).contains("healthy, canaries await promotion"));
+}
+
+#[test]
+fn the_editor_starts_a_stopped_job_or_says_that_it_does_not() {
+    let state = Builder::new().job(Job { stop: true, ..testkit::job("web") }).build();
+    let page = read(&|_| true, |reader| web::run(&state, reader, &ask(&[("from", "web@default")])).unwrap());
+    assert!(text(&page).contains("\"Stop\": false"), "{}", text(&page));
+
+    let html = web::plan(&serde_json::from_value(json!({})).unwrap(), None, true);
+    assert!(html.contains("Nothing would run") && !html.contains("would be placed"), "{html}");
 }

@@ -127,7 +127,11 @@ async fn plan<C: Cluster>(call: Call<C>) -> Result<Json<WebPlan>, ApiError> {
         let plan: web::PlanResponse = serde_json::to_vec(&answer)
             .and_then(|json| serde_json::from_slice(&json))
             .map_err(|error| ApiError::internal(error.to_string()))?;
-        Json::new(&WebPlan { html: web::plan(&plan, sources), index: plan.job_modify_index }).map(Reply::from)
+        Json::new(&WebPlan {
+            html: web::plan(&plan, sources, answer.is_stopped),
+            index: plan.job_modify_index,
+        })
+        .map(Reply::from)
     })
     .await
     .map(Json::assume)
