@@ -70,9 +70,11 @@ impl Records<'_> {
         let previous = version.checked_sub(1).and_then(|version| self.state.job_version(key, version));
         let changes = || previous.map(|previous| job_changes::between(previous, job)).unwrap_or_default();
         let reverts_to = self.entry.origin.as_ref().and_then(|origin| origin.reverts_to);
+        let was_stopped = previous.is_some_and(|previous| previous.stop);
 
         match (self.command(), reverts_to) {
-            _ if job.stop => (Action::JobStopped, "stopped".to_owned()),
+            (Command::DeregisterJob { .. }, _) => (Action::JobStopped, "stopped".to_owned()),
+            _ if job.stop && !was_stopped => (Action::JobStopped, format!("stopped{}", changes())),
             (_, Some(earlier)) => (
                 Action::JobReverted,
                 format!("reverted to version {earlier}, as version {version}{}", changes()),
@@ -89,7 +91,7 @@ impl Records<'_> {
             _ if version == 0 && job.dispatched => (Action::JobLaunched, "dispatched".to_owned()),
             _ if version == 0 && !job.parent_id.is_empty() => (Action::JobLaunched, "launched".to_owned()),
             _ if version == 0 => (Action::JobRun, "created".to_owned()),
-            _ if previous.is_some_and(|previous| previous.stop) => {
+            _ if was_stopped && !job.stop => {
                 (Action::JobStarted, format!("started, as version {version}{}", changes()))
             }
             _ => (Action::JobRun, format!("updated to version {version}{}", changes())),

@@ -8,6 +8,7 @@ use model::{
     ServiceHealth, StopReason, TaskEventKind,
 };
 use state::Command;
+use state::apply::{JobRegistration, RegisteredBy};
 
 use crate::cluster::Cluster;
 
@@ -151,4 +152,23 @@ fn an_outage_that_ends_by_itself_is_a_problem_and_a_slow_start_is_none() {
     "#]]
     .assert_eq(&lines(&cluster.records));
     assert_eq!(problems(&cluster), lines(&cluster.records[..1]));
+}
+
+#[test]
+fn a_change_to_a_stopped_job_is_an_update() {
+    let mut cluster = Cluster::new();
+    for (stop, priority) in [(false, 50), (true, 50), (true, 60)] {
+        let job = model::Job { stop, priority, ..testkit::job("web") };
+        let registration = JobRegistration {
+            job,
+            submission: None,
+            enforce_index: None,
+            eval: None,
+            by: RegisteredBy::Caller,
+        };
+        cluster.apply(Command::RegisterJob(Box::new(registration)));
+    }
+    let text = lines(&cluster.records);
+    assert_eq!(text.matches("stopped").count(), 1, "{text}");
+    assert!(text.contains("updated to version 2: job priority"), "{text}");
 }
