@@ -44,25 +44,27 @@ const FILE_FUNCTIONS: [&str; 6] = ["abspath", "file", "filebase64", "fileexists"
 /// The editor: empty but for an example, or with the job (`from`, `version`, `try`, `format`) or `template` that the address names.
 ///
 /// # Errors
-/// There is no such job that the reader may see.
+/// The reader may not see the jobs of that namespace.
 pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Page, Missing> {
-    let job = if question.text("from").is_empty() {
-        None
-    } else {
-        Some(named_job(state, reader, question).ok_or(Missing("job"))?)
-    };
+    let key = named_key(reader, question)?;
+    let current = key.as_ref().and_then(|key| state.job(key));
+    let job = key.as_ref().and_then(|key| named_version(state, key, question));
+    // The editor outlasts its job, since the reader may have a draft.
+    let is_gone = key.is_some() && job.is_none();
+    let blank = if is_gone { "" } else { EXAMPLE };
     let tried = job.and_then(|job| suggestion::apply(job, question));
     let wants_json = question.text("format") == "json";
     let written = job.and_then(|job| state.source_of(job)).filter(|_| tried.is_none() && !wants_json);
-    let json = || tried.as_ref().or(job).map_or_else(|| EXAMPLE.to_owned(), runnable_json);
+    let json = || tried.as_ref().or(job).map_or_else(|| blank.to_owned(), runnable_json);
     let text = written.map_or_else(json, |written| written.source.clone());
     let values = written.map(|written| versions::variable_values(written)).unwrap_or_default();
     let (template, namespace) = split_namespace(question.text("template"));
     let template =
         (!template.is_empty()).then(|| variables::api_path(&VariableKey::new(namespace, template)));
     let title = job.map_or_else(|| "Run a job".to_owned(), |job| format!("Edit {}", job.id));
-    let namespace =
-        job.map_or_else(|| reader.home(state, |name| reader.can("submit-job", name)), |job| &job.namespace);
+    let namespace = key
+        .as_ref()
+        .map_or_else(|| reader.home(state, |name| reader.can("submit-job", name)), |key| &*key.namespace);
     let counts = job.filter(|job| written.is_some() && !job.kind().is_system()).map(group_counts);
     let main = html! {
         @if let Some(job) = job { (breadcrumb(&job_path(&job.key()), &job.id)) } @else { (breadcrumb("/ui/jobs", "Jobs")) }
@@ -73,13 +75,14 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
             @else if wants_json { "This is the job as the servers have it. Make the same change in your job file." }
             @else { "A job file in HCL or JSON. Nothing changes until you have seen the plan and run it." }
         }
+        @if is_gone { p #gone .card.wait { "There is no such job or version. It may have been purged or garbage collected." } }
         @if written.is_some_and(|written| reads_files(&written.source)) {
             p #local-files .card.wait {
                 "This job file seems to use files of the machine that submitted it, which the editor cannot read. "
                 a href=(question.with("format", "json")) { "Edit the job as JSON" }
             }
         }
-        div #job-editor data-job=[job.map(|job| &job.id)] data-widget="editor" data-namespace=(namespace) data-counts=[counts]
+        div #job-editor data-job=[key.as_ref().map(|key| &*key.id)] data-widget="editor" data-namespace=(namespace) data-counts=[counts]
             data-template=[template] data-plan[tried.is_some()] data-address=(question.with("", "")) {
             (toolbar())
             p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
@@ -95,7 +98,7 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
                 }
             }
             // Not a parameter of the widget, which would start over with each version.
-            input #base-index type="hidden" value=[job.and_then(|job| state.job(&job.key())).map(|job| job.job_modify_index)];
+            input #base-index type="hidden" value=[current.map(|job| job.job_modify_index)];
         }
     };
     Ok(page(state, reader, Section::Jobs, &title, &main))
@@ -146,14 +149,22 @@ fn fields(text: &str, values: &str) -> Markup {
     }
 }
 
-fn named_job<'a>(state: &'a State, reader: &Reader<'_>, question: &Question) -> Option<&'a Job> {
+fn named_key(reader: &Reader<'_>, question: &Question) -> Result<Option<JobKey>, Missing> {
+    if question.text("from").is_empty() {
+        return Ok(None);
+    }
     let (id, namespace) = split_namespace(question.text("from"));
-    let key = JobKey::new(namespace, id);
-    let job = question
-        .text("version")
-        .parse()
-        .map_or(state.job(&key), |version| state.job_version(&key, version))?;
-    reader.may(Right::ReadJob(namespace)).then_some(job)
+    if reader.may(Right::ReadJob(namespace)) {
+        Ok(Some(JobKey::new(namespace, id)))
+    } else {
+        Err(Missing("job"))
+    }
+}
+
+fn named_version<'a>(state: &'a State, key: &JobKey, question: &Question) -> Option<&'a Job> {
+    let version = question.text("version").parse();
+    let job: &Job = version.map_or(state.job(key), |version| state.job_version(key, version))?;
+    Some(job)
 }
 
 fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup {

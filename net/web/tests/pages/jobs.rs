@@ -151,3 +151,11 @@ fn the_editor_starts_a_stopped_job_or_says_that_it_does_not() {
     let html = web::plan(&serde_json::from_value(json!({})).unwrap(), None, true);
     assert!(html.contains("Nothing would run") && !html.contains("would be placed"), "{html}");
 }
+
+#[test]
+fn the_editor_outlasts_its_job_and_keeps_the_namespace() {
+    let state = Builder::new().build();
+    let page = read(&|_| true, |reader| web::run(&state, reader, &ask(&[("from", "web@team")])).unwrap());
+    assert!(page.html.contains("data-widget=\"editor\" data-namespace=\"team\""), "{}", page.html);
+    assert!(text(&page).contains("There is no such job") && !page.html.contains("nginx"));
+}
