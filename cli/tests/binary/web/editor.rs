@@ -95,6 +95,10 @@ pub(super) fn survives_scaling_and_overrides() {
     browser.screenshots("source-diff");
     browser.click("Run");
     assert_eq!(site.await_value("/v1/job/web", "/TaskGroups/0/Meta/tag", "v3")["TaskGroups"][0]["Count"], 2);
+
+    browser.until("$('h1').textContent === 'web'");
+    browser.open("jobs/run?from=web@default&version=0");
+    browser.see("Group \"app\" was scaled to 2; the file says 1.");
     browser.assert_clean(&[]);
 }
 

@@ -65,7 +65,8 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
     let namespace = key
         .as_ref()
         .map_or_else(|| reader.home(state, |name| reader.can("submit-job", name)), |key| &*key.namespace);
-    let counts = job.filter(|job| written.is_some() && !job.kind().is_system()).map(group_counts);
+    let counts =
+        current.filter(|job| written.is_some() && !job.kind().is_system()).map(|job| group_counts(job));
     let main = html! {
         @if let Some(job) = job { (breadcrumb(&job_path(&job.key()), &job.id)) } @else { (breadcrumb("/ui/jobs", "Jobs")) }
         div #title .title { h1 { (title) } div .actions { (templates(state, reader, question)) } }
