@@ -53,9 +53,12 @@ export function confirmChange(button) {
 /**
  * Makes a button's change without opening its dialog.
  * @param {HTMLElement} button
+ * @param {Event} event
  */
-export function changeAtOnce(button) {
-  return submitChange(find("form", dialogOf(button)));
+export async function changeAtOnce(button, event) {
+  // The first click of a double click may have been answered before the second comes.
+  if (event instanceof MouseEvent && event.detail > 1) return;
+  await submitChange(find("form", dialogOf(button)));
 }
 
 /** @param {HTMLFormElement} form */
