@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, StopReason};
+use state::availability::Condition;
 
 use super::canary::take;
 use super::doubles;
@@ -75,11 +76,55 @@ impl Excess<'_> {
             stop(taken);
         }
         let highest = names.highest(left);
-        let taken = take_some(self.untainted, left, |alloc| may_go(alloc) && highest.contains(&alloc.index));
+        let mut taken =
+            take_some(self.untainted, left, |alloc| may_go(alloc) && highest.contains(&alloc.index));
         left -= taken.len();
+        taken.extend(take_some(self.untainted, left, may_go));
+        if !self.is_stateful && !scope.batch {
+            let staying = self.untainted.iter_mut().filter(|alloc| counted(alloc)).collect();
+            keep_one_working(scope, staying, &mut taken, names);
+        }
         stop(taken);
-        stop(take_some(self.untainted, left, may_go));
         doubles
+    }
+}
+
+/// Swaps a faulty instance for a working one if only faulty ones would stay. Nothing less is worth a gap in the numbers, by which
+/// tasks may divide their work.
+fn keep_one_working(
+    scope: &Scope<'_>,
+    staying: Vec<&mut Arc<Alloc>>,
+    stopping: &mut [Arc<Alloc>],
+    names: &mut Names,
+) {
+    if !staying.iter().all(|alloc| is_faulty(scope, alloc)) {
+        return;
+    }
+    let works = |alloc: &Alloc| {
+        Condition::of(scope.snapshot, scope.now, alloc).is_serving() && !is_faulty(scope, alloc)
+    };
+    let working = stopping.iter_mut().filter(|alloc| works(alloc)).min_by_key(|alloc| alloc.index);
+    let faulty = staying.into_iter().max_by_key(|alloc| alloc.index);
+    if let Some((working, faulty)) = working.zip(faulty) {
+        names.release(faulty.index);
+        names.take(working.index);
+        std::mem::swap(working, faulty);
+    }
+}
+
+/// Whether an instance has failed and not recovered. One in a crash loop is often just starting again.
+fn is_faulty(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    match Condition::of(scope.snapshot, scope.now, alloc) {
+        Condition::Crashed | Condition::FailingChecks | Condition::Unhealthy => true,
+        Condition::Starting | Condition::Unproven => {
+            alloc.health.is_some_and(|health| health.healthy == Some(false))
+                || alloc.tasks.values().any(|task| task.restarts > 0)
+                || scope
+                    .snapshot
+                    .alloc(alloc.previous)
+                    .is_some_and(|previous| previous.client == ClientStatus::Failed)
+        }
+        Condition::Unreachable | Condition::Restarting | Condition::Leaving | Condition::Available => false,
     }
 }
 

@@ -122,3 +122,34 @@ fn an_instance_that_never_became_healthy_does_not_return() {
         [""; 0]
     );
 }
+
+/// Returns the allocations that a decision stops, in order.
+fn stopped(decided: &str) -> Vec<&str> {
+    let mut names: Vec<_> =
+        decided.lines().filter_map(|line| line.strip_prefix("stop ")?.split(' ').next()).collect();
+    names.sort_unstable();
+    names
+}
+
+#[test]
+fn a_lower_count_keeps_the_last_working_instance_unless_numbers_own_data() {
+    for (first, sticky, count, expected) in [
+        ("running unhealthy", false, 1, "web/0 web/2"),
+        ("running unhealthy", true, 1, "web/1 web/2"),
+        ("running unhealthy", false, 2, "web/2"),
+        ("pending", false, 1, "web/1 web/2"),
+    ] {
+        let decided = decisions(&format!(
+            r#"
+            node a
+            job web service count=3 {{"Group": {{"EphemeralDisk": {{"Sticky": {sticky}}}}}}}
+            version web count={count} {{"Group": {{"EphemeralDisk": {{"Sticky": {sticky}}}}}}}
+            alloc web 0 a {first} v=0
+            alloc web 1 a running healthy v=0
+            alloc web 2 a running healthy v=0
+            eval web job-scaling
+            "#
+        ));
+        assert_eq!(stopped(&decided).join(" "), expected, "{decided}");
+    }
+}
