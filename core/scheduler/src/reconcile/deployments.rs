@@ -17,6 +17,8 @@ pub(crate) struct Deployments {
     pub(crate) current: Option<Arc<Deployment>>,
     pub(crate) old: Option<Arc<Deployment>>,
     pub(crate) updates: Vec<DeploymentUpdate>,
+    /// The current one has failed for an earlier version with higher counts.
+    is_inherited: bool,
 }
 
 impl Deployments {
@@ -30,7 +32,10 @@ impl Deployments {
             }
             return found;
         };
-        if latest.job_create_index != job.create_index || latest.job_version != job.version {
+        if snapshot.inherits_failure(job, latest) {
+            found.current = Some(Arc::clone(latest));
+            found.is_inherited = true;
+        } else if latest.job_create_index != job.create_index || latest.job_version != job.version {
             if latest.status.is_active() {
                 found.cancel(latest, "Cancelled due to newer version of job");
             }
@@ -47,7 +52,8 @@ impl Deployments {
     /// needs its result, even if the job is unchanged and there is nothing to schedule.
     pub(crate) fn of_submission(&self, eval: &Eval) -> Option<DeploymentId> {
         let current = self.current.as_ref()?;
-        let is_submission = matches!(eval.trigger, EvalTrigger::JobRegister | EvalTrigger::JobScaling);
+        let is_submission = eval.trigger == EvalTrigger::JobRegister
+            || (eval.trigger == EvalTrigger::JobScaling && !self.is_inherited);
         let decides = current.status.is_active() || current.status == DeploymentStatus::Failed;
         (is_submission && decides).then_some(current.id)
     }

@@ -71,7 +71,8 @@ pub(super) fn sort_updates(
         let same = alloc.job.job_modify_index == scope.job.job_modify_index
             && alloc.job.create_index == scope.job.create_index
             && alloc.job.version == scope.job.version;
-        let done = same || scope.held || (scope.batch && alloc.ran_successfully());
+        let done =
+            same || scope.held || scope.inherits_failure() || (scope.batch && alloc.ran_successfully());
         if !done && (differs(&alloc.job) || !can_stay(alloc, group)) {
             updates.needs_canaries |=
                 (!alloc.client_terminal() || differs(&alloc.job)) && !is_rolled_back(alloc);

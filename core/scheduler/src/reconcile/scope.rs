@@ -15,7 +15,7 @@ pub(crate) struct Scope<'a> {
     pub(crate) batch: bool,
     /// A newer version waits for dependencies, so every allocation keeps the version that it has.
     pub(crate) held: bool,
-    /// Deployment of the job's current version.
+    /// Deployment of the job's current version, or the failed one that it inherits.
     pub(crate) deployment: Option<Arc<Deployment>>,
     /// Deployment of an earlier version, or one that is over.
     pub(crate) old_deployment: Option<Arc<Deployment>>,
@@ -45,6 +45,11 @@ impl Scope<'_> {
                 DeploymentStatus::Paused | DeploymentStatus::Pending | DeploymentStatus::Initializing
             )
         })
+    }
+
+    /// Whether the job has only been scaled in since its deployment failed. Every allocation then keeps its version.
+    pub(crate) fn inherits_failure(&self) -> bool {
+        self.deployment.as_ref().is_some_and(|deployment| deployment.job_version < self.job.version)
     }
 
     /// Whether the deployment gave up.

@@ -17,7 +17,8 @@ pub(super) fn serving_count<'a>(
 ) -> Option<usize> {
     let has_canaries =
         group.update.as_ref().is_some_and(|update| update.max_parallel > 0 && update.canary > 0);
-    if scope.batch || !has_canaries || state.promoted {
+    let is_scaled_in = scope.inherits_failure() && group.count < i64::from(state.desired_total);
+    if scope.batch || !has_canaries || state.promoted || is_scaled_in {
         return None;
     }
 

@@ -153,3 +153,39 @@ fn a_lower_count_keeps_the_last_working_instance_unless_numbers_own_data() {
         assert_eq!(stopped(&decided).join(" "), expected, "{decided}");
     }
 }
+
+/// Decides on the version that follows a failed one with three instances and `cpu=600`.
+fn after_failure(canary: u32, unhealthy: u32, change: &str) -> String {
+    let group = format!(r#""Group": {{"Update": {{"MaxParallel": 1, "Canary": {canary}}}}}"#);
+    let first = if canary == 0 { "unhealthy v=1 deployment=1" } else { "healthy v=0" };
+    decisions(&format!(
+        r#"
+        node a
+        job web service count=3 {{"Stable": true, {group}}}
+        version web count=3 cpu=600 {{{group}}}
+        version web {change} {{{group}}}
+        alloc web 0 a running {first}
+        alloc web 1 a running healthy v=0
+        alloc web 2 a running healthy v=0
+        deployment web 1 v=1 {{"Status": "failed", "DesiredTotal": 3, "DesiredCanaries": {canary}, "Unhealthy": {unhealthy}}}
+        eval web job-scaling
+        "#
+    ))
+}
+
+#[test]
+fn a_lower_count_takes_effect_without_trying_a_failed_version_again() {
+    for (canary, expected) in [(0, ["web/0", "web/2"]), (1, ["web/1", "web/2"])] {
+        let decided = after_failure(canary, 1, "count=1 cpu=600");
+        assert_eq!(stopped(&decided), expected, "{decided}");
+        assert!(!decided.contains("place g") && !decided.contains("deployment of"), "{decided}");
+    }
+}
+
+#[test]
+fn other_changes_and_other_failures_get_a_new_deployment() {
+    for (unhealthy, change) in [(1, "count=1 cpu=700"), (1, "count=4 cpu=600"), (0, "count=1 cpu=600")] {
+        let decided = after_failure(1, unhealthy, change);
+        assert!(decided.contains("deployment of g"), "{change}: {decided}");
+    }
+}

@@ -5,6 +5,7 @@
 
 mod condition;
 mod count;
+mod failed_rollout;
 mod wait;
 
 pub use condition::Condition;

@@ -168,9 +168,9 @@ impl World {
         self.promote(&state);
 
         for job in state.jobs().filter(|job| !job.stop) {
-            let deployment = state
-                .latest_deployment(&job.key())
-                .filter(|deployment| deployment.job_version == job.version);
+            let deployment = state.latest_deployment(&job.key()).filter(|deployment| {
+                deployment.job_version == job.version || state.inherits_failure(job, deployment)
+            });
             if !job_file::crashes(job)
                 && deployment.is_none_or(|deployment| deployment.status != DeploymentStatus::Failed)
             {
