@@ -48,6 +48,11 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Json<Vec<ScalingPolicyStub<'s
     read::page(&call, Policies).await
 }
 
+/// Whether the API shows a policy of this job. A launched job has copies of its parent's, with the same IDs.
+pub(super) fn is_shown(job: &Job, policy: &Scaling) -> bool {
+    !job.stop && (job.parent_id.is_empty() || policy.target.get("Job") == Some(&job.id))
+}
+
 struct Policies;
 
 /// The place of a policy in its job.
@@ -88,9 +93,10 @@ impl List for Policies {
         let (job_id, kind) = (seek.query.raw.text("job"), seek.query.raw.text("type"));
         let mut handles: Vec<_> = state
             .jobs()
-            .filter(|job| !job.stop && seek.has_namespace(&job.namespace))
+            .filter(|job| seek.has_namespace(&job.namespace))
             .filter(|job| job_id.is_empty() || job.id == job_id)
             .flat_map(PolicyHandle::all_of)
+            .filter(|handle| is_shown(&handle.job, handle.policy()))
             .filter(|handle| kind.is_empty() || handle.policy().scaling_type == kind)
             .collect();
         handles.sort_by(|left, right| left.policy().id.cmp(&right.policy().id));
@@ -149,9 +155,7 @@ async fn find<C: Cluster>(
     let previous = owner.as_ref().and_then(|key| state.job(key));
     for job in previous.into_iter().chain(state.jobs()) {
         pace.step().await?;
-        if !job.stop
-            && let Some(policy) = job.scaling_policies().find(|policy| policy.id == id)
-        {
+        if let Some(policy) = job.scaling_policies().find(|policy| policy.id == id && is_shown(job, policy)) {
             call.authorized.require(On::Namespace(&job.namespace))?;
             *owner = Some(job.key());
             return at_index(policy.modify_index.max(1), &ScalingPolicy::from(policy));

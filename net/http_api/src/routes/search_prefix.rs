@@ -137,8 +137,10 @@ impl<'a, C: Cluster> Searcher<'a, C> {
         let (mut hits, mut pace) = (Vec::new(), self.call.account.pace());
         for job in self.state.jobs() {
             pace.step().await?;
-            if !job.stop && self.may_see("jobs", &job.namespace, &job.id) {
-                let policies = job.scaling_policies().filter(|policy| policy.id.starts_with(prefix));
+            if self.may_see("jobs", &job.namespace, &job.id) {
+                let policies = job
+                    .scaling_policies()
+                    .filter(|policy| policy.id.starts_with(prefix) && super::scaling::is_shown(job, policy));
                 hits.extend(policies.map(|policy| hit(&job.namespace, &policy.id)));
             }
             if hits.len() >= limit {

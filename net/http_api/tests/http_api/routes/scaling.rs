@@ -41,3 +41,15 @@ async fn a_policy_keeps_its_id_and_says_when_it_changed() {
     world.put("/v1/jobs", &json!({ "Job": job })).await;
     assert_eq!(world.get("/v1/scaling/policies").await.json(), json!([]));
 }
+
+#[tokio::test]
+async fn a_dispatched_job_does_not_repeat_the_policy_of_its_parent() {
+    let world = World::populated().await;
+    let group = json!({ "Name": "g", "Scaling": { "Min": 1, "Max": 3 }, "Tasks": [{ "Name": "t", "Driver": "exec" }] });
+    let job = json!({ "ID": "parent", "Type": "batch", "ParameterizedJob": { "Payload": "optional" }, "TaskGroups": [group] });
+    assert_eq!(world.put("/v1/jobs", &json!({ "Job": job })).await.status, 200);
+    let before = world.get("/v1/scaling/policies").await.json();
+
+    assert_eq!(world.put("/v1/job/parent/dispatch", &json!({})).await.status, 200);
+    assert_eq!(world.get("/v1/scaling/policies").await.json(), before);
+}
