@@ -97,7 +97,7 @@ impl List for Policies {
             .filter(|job| job_id.is_empty() || job.id == job_id)
             .flat_map(PolicyHandle::all_of)
             .filter(|handle| is_shown(&handle.job, handle.policy()))
-            .filter(|handle| kind.is_empty() || handle.policy().scaling_type == kind)
+            .filter(|handle| handle.policy().scaling_type.as_str().starts_with(kind))
             .collect();
         handles.sort_by(|left, right| left.policy().id.cmp(&right.policy().id));
         Ok(seek.ordered(handles.into_iter()))

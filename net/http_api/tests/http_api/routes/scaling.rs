@@ -35,6 +35,7 @@ async fn a_policy_keeps_its_id_and_says_when_it_changed() {
     assert_eq!((&after["ID"], &after["CreateIndex"]), (&before["ID"], &before["CreateIndex"]));
     assert!(after["ModifyIndex"].as_u64() > before["ModifyIndex"].as_u64(), "{after}");
     assert_eq!(world.get("/v1/scaling/policies?type=vertical_cpu").await.json(), json!([]));
+    assert_eq!(world.get("/v1/scaling/policies?job=web&type=hor").await.json()[0], after);
     assert_eq!(world.get("/v1/scaling/policies?job=nope").await.json(), json!([]));
 
     job["Stop"] = Value::Bool(true);
