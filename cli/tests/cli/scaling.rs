@@ -53,3 +53,20 @@ fn null_is_an_empty_list_target_or_policy() {
     let ran = run(&["scaling", "policy", "info", "-address", &agent.address, ID]);
     assert!(ran.out.trim().ends_with("Policy:\n<empty>"), "{}{}", ran.out, ran.err);
 }
+
+#[test]
+fn a_token_that_may_only_scale_is_enough() {
+    let agent = Agent::start(&[
+        ("GET /v1/jobs", 403, "Permission denied"),
+        ("GET /v1/job/web/scale", 200, r#"{"TaskGroups":{"front":{}}}"#),
+        ("GET /v1/job/web", 403, "Permission denied"),
+        ("PUT /v1/job/web/scale", 200, r#"{"EvalID":"3ff06259"}"#),
+    ]);
+    let ran = run(&["job", "scale", "-address", &agent.address, "web", "3"]);
+    assert_eq!(
+        (ran.out.trim(), ran.code),
+        ("Job scale successful\nEvaluation ID: 3ff06259", 0),
+        "{}",
+        ran.err
+    );
+}

@@ -1,7 +1,6 @@
 //! `job scale`.
 
-use api::Query;
-use api::view::JobView;
+use api::{ApiError, Client, Query};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::follow::follow_and_report;
@@ -11,6 +10,8 @@ use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 use crate::show;
+
+const FORBIDDEN: u16 = 403;
 
 /// Change the count of a task group
 ///
@@ -71,22 +72,27 @@ impl ScaleArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let (group, count) = self.target.parse()?;
         let client = context.client(&self.global)?;
-        let job = find_job(&client, context, &self.job).await?;
-        let client = in_namespace(&client, &job);
+        let (client, id) = match find_job(&client, context, &self.job).await {
+            Ok(job) => (in_namespace(&client, &job), job.id),
+            // Only a prefix needs the right to list jobs.
+            Err(error) if error.status == Some(FORBIDDEN) => (client, self.job.clone()),
+            Err(error) => return Err(error),
+        };
+        let namespace = client.config().namespace.as_deref().unwrap_or("default");
         let failed = |error| CommandError::request("scaling job", &error);
-        let found = client.jobs().info(&job.id, Query::default()).await.map_err(failed)?.value;
-        let group = group_of(&found, group)?;
-        let answer = client.jobs().scale(&job.id, &group, count, self.check_index).await;
+        let (groups, may_follow) = read_groups(&client, &id).await.map_err(failed)?;
+        let group = group_of(&groups, group)?;
+        let answer = client.jobs().scale(&id, &group, count, self.check_index).await;
         let answer = answer.map_err(failed)?.value;
         if let Some(warnings) = show::warnings_block(&answer.warnings) {
             context.ui.print(&format!("{warnings}\n"));
         }
 
         let result = json!({
-            "JobID": job.id, "Namespace": job.namespace, "TaskGroup": group, "Count": count,
+            "JobID": id, "Namespace": namespace, "TaskGroup": group, "Count": count,
             "EvalID": answer.eval_id, "Warnings": answer.warnings,
         });
-        if self.detach || answer.eval_id.is_empty() {
+        if self.detach || !may_follow || answer.eval_id.is_empty() {
             context.ui.print("Job scale successful");
             if !answer.eval_id.is_empty() {
                 context.ui.print(&format!("Evaluation ID: {}", answer.eval_id));
@@ -98,14 +104,26 @@ impl ScaleArgs {
     }
 }
 
+/// Returns the names of a job's groups, and whether the token may read the job, as following its evaluation requires.
+async fn read_groups(client: &Client, id: &str) -> Result<(Vec<String>, bool), ApiError> {
+    match client.jobs().info(id, Query::default()).await {
+        Ok(reply) => Ok((reply.value.task_groups.into_iter().map(|group| group.name).collect(), true)),
+        Err(error) if error.status() == Some(FORBIDDEN) => {
+            let status = client.jobs().scale_status(id).await?.value;
+            Ok((status.task_groups.into_keys().collect(), false))
+        }
+        Err(error) => Err(error),
+    }
+}
+
 /// Returns the group that is meant.
-fn group_of(job: &JobView, named: Option<&str>) -> Result<String, CommandError> {
-    let mut names = job.task_groups.iter().map(|group| group.name.as_str());
+fn group_of(groups: &[String], named: Option<&str>) -> Result<String, CommandError> {
+    let mut names = groups.iter().map(String::as_str);
     match named {
         Some(named) if names.any(|name| name == named) => Ok(named.to_owned()),
         Some(named) => Err(CommandError::not_found(format!("Group {named} not found within job"))),
-        None => match job.task_groups.as_slice() {
-            [only] => Ok(only.name.clone()),
+        None => match groups {
+            [only] => Ok(only.clone()),
             _ => {
                 let names: Vec<&str> = names.collect();
                 Err(CommandError::usage(format!(
