@@ -87,6 +87,11 @@ impl GroupFilter {
         self
     }
 
+    /// The same filters for an allocation that already has its devices.
+    pub(crate) fn without_devices(self) -> Self {
+        Self { devices: DeviceCheck::default(), ..self }
+    }
+
     /// The same filters after the plan has placed these instances of the group.
     pub(crate) fn beside(mut self, placed: &[(u32, NodeId)]) -> Self {
         placed.iter().for_each(|(index, node)| self.volumes.assign(*index, *node));

@@ -12,7 +12,7 @@ use super::constraint::Operand;
 use super::typed;
 
 /// The devices that the tasks of a group ask for.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct DeviceCheck(Vec<DeviceRequest>);
 
 /// One request.

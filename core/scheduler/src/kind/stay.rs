@@ -54,8 +54,11 @@ impl<'a> Stay<'a> {
         if !in_scope(self.job, node) || self.is_stale(alloc) {
             return false;
         }
-        let filter =
-            self.filters.entry(group.name.clone()).or_insert_with(|| GroupFilter::new(self.job, group));
+        // Asking for other devices or cores replaces it anyway. It keeps those that it holds, even if the node no longer offers them.
+        let filter = self
+            .filters
+            .entry(group.name.clone())
+            .or_insert_with(|| GroupFilter::new(self.job, group).without_devices());
         if filter.reason_alone(node, alloc.index).is_some() {
             if filter.rules_class_out(node, alloc.index) {
                 self.ruled_out.entry(group.name.clone()).or_default().insert(node.computed_class);
@@ -72,6 +75,7 @@ impl<'a> Stay<'a> {
         }
         let (ask, assigned) = (GroupAsk::of(group), &alloc.assigned);
         used.add(&Claim { id: alloc.id, ask, group: Some(group), assigned, index: alloc.index });
+        used.cores.clear();
         if fits(node, used).is_ok() {
             return true;
         }

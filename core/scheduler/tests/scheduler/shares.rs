@@ -160,3 +160,18 @@ fn mig_parts_go_only_to_drivers_that_can_open_them() {
         assert!(plan.contains("H200-0"), "{driver}: {plan}");
     }
 }
+
+#[test]
+fn an_update_in_place_keeps_a_card_or_core_that_the_node_no_longer_offers() {
+    for (ask, held) in [(gpu(1.0), "device=nvidia/gpu/T4:T4-0"), ("cores=1".to_owned(), "cores=7")] {
+        let plan = decisions(&format!(
+            "node a cores=4
+             node b cores=4 device.nvidia/gpu/T4=1
+             job train batch {ask}
+             version train prio=60 {ask}
+             alloc train 0 a running v=0 {held}
+             eval train job-register"
+        ));
+        assert!(plan.contains("to version 1") && placed(&plan) == 0, "{plan}");
+    }
+}
