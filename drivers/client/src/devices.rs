@@ -176,8 +176,10 @@ pub(crate) fn plugin_stats(drivers: &Drivers, assigned: &Assigned, task: &str) -
 
 /// Whether devices belong to a group of GPUs that the client found by itself.
 fn is_gpu(known: &[Gpu], device: &AssignedDevice) -> bool {
+    // A new driver may give the same card another model name.
+    let is_same = |gpu: &Gpu| gpu.model == *device.name || device.ids.iter().any(|id| gpu.id == **id);
     &*device.device_type == "gpu"
-        && known.iter().any(|gpu| gpu.vendor.name() == &*device.vendor && gpu.model == *device.name)
+        && known.iter().any(|gpu| gpu.vendor.name() == &*device.vendor && is_same(gpu))
 }
 
 /// The variable by which CUDA selects cards.
@@ -320,5 +322,14 @@ mod tests {
             files("GPU-1", FsIsolation::Chroot),
             "device GPU-1 is unhealthy or not on this node any more"
         );
+    }
+
+    #[test]
+    fn a_renamed_card_is_known_by_its_id() {
+        let known = [Gpu { model: "H200 NVL".to_owned(), ..gpu("GPU-1", &[]) }];
+        for (id, expected) in [("GPU-1", true), ("GPU-2", false)] {
+            let held = assigned("t", "nvidia", &[id]);
+            assert_eq!(of_task(&held, "t").any(|device| is_gpu(&known, device)), expected);
+        }
     }
 }

@@ -133,9 +133,15 @@ impl Plugins {
         };
         match self.plugins.iter().find(|plugin| plugin.status.borrow().devices.iter().any(same)) {
             Some(plugin) => devices::reserve(plugin, wanted).await,
-            None => Err(StartError::Recoverable(format!(
-                "device {vendor}/{device_type}/{name} is not on this node any more"
-            ))),
+            None => {
+                let message = format!("device {vendor}/{device_type}/{name} is not on this node any more");
+                // Only a plugin that is starting or failing may still announce it.
+                let may_return = self.plugins.iter().any(|plugin| {
+                    let status = plugin.status.borrow();
+                    !status.settled || status.failure.is_some()
+                });
+                Err(if may_return { StartError::Recoverable(message) } else { StartError::Fatal(message) })
+            }
         }
     }
 

@@ -107,6 +107,8 @@ pub(crate) async fn devices_come_and_go_and_are_reserved(node: &Node) {
             .await
             .is_err_and(|error| error.to_string().starts_with("cannot reserve b: "))
     );
+    wanted.name = "gone".into();
+    assert!(matches!(plugins.reserve(&wanted).await, Err(driver::StartError::Fatal(_))));
 
     // The plugin panics without its directory.
     let away = bus.with_extension("away");
