@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use driver::{Device, FsIsolation, StartError, TaskConfig};
 use fingerprint::Sources;
-use fingerprint::gpu::{Gpu, GpuSettings, GpuUsage, Gpus, groups};
+use fingerprint::gpu::{Gpu, GpuSettings, GpuUsage, Gpus, Vendor, groups};
 use model::{Assigned, AssignedDevice, Name, Node, NodeDevice};
 use parking_lot::Mutex;
 use plugin::{DeviceStats, Plugins};
@@ -232,6 +232,15 @@ fn of_task<'a>(assigned: &'a Assigned, task: &str) -> impl Iterator<Item = &'a A
 
 /// Returns what was found, and what was known before and is gone.
 fn merged(known: Vec<Gpu>, mut found: Vec<Gpu>) -> Vec<Gpu> {
+    // An AMD card goes by its address while its id cannot be read. Under a second name it would be given away twice.
+    let lacks_id = |gpu: &Gpu| gpu.vendor == Vendor::Amd && gpu.id == gpu.pci_bus;
+    for gpu in &mut found {
+        let same = known.iter().find(|old| old.pci_bus == gpu.pci_bus && (lacks_id(old) || lacks_id(gpu)));
+        if let Some(same) = same {
+            gpu.id.clone_from(&same.id);
+        }
+    }
+
     let gone = known.into_iter().filter(|gpu| !found.iter().any(|one| one.id == gpu.id));
     let gone: Vec<Gpu> =
         gone.map(|gpu| Gpu { trouble: "its driver does not show it any more".to_owned(), ..gpu }).collect();
@@ -241,7 +250,6 @@ fn merged(known: Vec<Gpu>, mut found: Vec<Gpu>) -> Vec<Gpu> {
 
 #[cfg(test)]
 mod tests {
-    use fingerprint::gpu::Vendor;
     use model::{AssignedTask, Exclusive};
 
     use super::*;
@@ -331,5 +339,14 @@ mod tests {
             let held = assigned("t", "nvidia", &[id]);
             assert_eq!(of_task(&held, "t").any(|device| is_gpu(&known, device)), expected);
         }
+    }
+
+    #[test]
+    fn a_card_keeps_its_name_whether_or_not_its_id_can_be_read() {
+        let bus = "0000:0c:00.0";
+        let card = |id: &str| vec![Gpu { vendor: Vendor::Amd, pci_bus: bus.to_owned(), ..gpu(id, &[]) }];
+        assert_eq!(merged(card("GPU-1"), card(bus)), card("GPU-1"));
+        assert_eq!(merged(card(bus), card("GPU-1")), card(bus));
+        assert_eq!(merged(card("GPU-1"), card("GPU-2")).len(), 2);
     }
 }
