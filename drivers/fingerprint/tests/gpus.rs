@@ -196,3 +196,13 @@ fn the_parts_of_an_ignored_card_are_ignored() {
     let nvidia = GpuSettings { ignored: vec!["GPU-".to_owned()], ..GpuSettings::default() };
     assert_eq!(Gpus::new(nvidia, GpuSettings::default(), host.sources()).find(), []);
 }
+
+#[test]
+fn a_model_has_the_memory_of_its_smallest_card() {
+    let host = Host::new();
+    host.add_amd(0, "0000:0c:00.0", "a");
+    host.add_amd(1, "0000:26:00.0", "b");
+    host.write("bus/pci/devices/0000:26:00.0/mem_info_vram_total", "8589934592");
+    let found = Gpus::new(GpuSettings::default(), GpuSettings::default(), host.sources()).find();
+    assert_eq!(groups(&found)[0].attributes["memory"], TypedValue::Int(8192, "MiB".into()));
+}

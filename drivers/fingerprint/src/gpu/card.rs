@@ -46,8 +46,8 @@ impl Vendor {
     }
 }
 
-/// Returns alike GPUs together, as nodes have them. A group has the attributes of its first GPU; which memory node they
-/// are near is only said where all agree.
+/// Returns alike GPUs together, as nodes have them. A group has the attributes of its first GPU, but the least memory, power
+/// and so on of any, since a task may get any. Which memory node they are near is only said where all agree.
 #[must_use]
 pub fn groups(gpus: &[Gpu]) -> Vec<NodeDevice> {
     let mut groups: BTreeMap<(Vendor, &str), NodeDevice> = BTreeMap::new();
@@ -61,6 +61,13 @@ pub fn groups(gpus: &[Gpu]) -> Vec<NodeDevice> {
         });
         if group.attributes.get(NUMA_NODE) != gpu.attributes.get(NUMA_NODE) {
             group.attributes.remove(NUMA_NODE);
+        }
+        for (name, value) in &mut group.attributes {
+            if let (TypedValue::Int(least, _), Some(TypedValue::Int(own, _))) =
+                (value, gpu.attributes.get(name))
+            {
+                *least = (*least).min(*own);
+            }
         }
         group.instances.push(DeviceInstance {
             id: Name::from(gpu.id.as_str()),
