@@ -62,6 +62,9 @@ pub struct DeviceInstance {
     pub health_description: Name,
     /// PCI bus id.
     pub pci_bus: Name,
+    /// The NUMA node that it is near, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub numa_node: Option<u8>,
 }
 
 /// An attribute with its type and unit.

@@ -1,8 +1,8 @@
 //! Picking cores and devices on one node for one task.
 //!
 //! Cores are taken lowest first, devices from the group that the task likes best. A task with an affinity to NUMA
-//! nodes gets its cores from one of them, and the devices that it names there from the same: a device group tells
-//! its node by the attribute `numa_node`; one that does not is near every node. Where that is only preferred and not
+//! nodes gets its cores from one of them, and the devices that it names there from the same: a device tells its node,
+//! or else its group does by the attribute `numa_node`; without either it is near every node. Where that is only preferred and not
 //! possible, its cores are of as few NUMA nodes as can be.
 
 use std::cmp::Reverse;
@@ -138,14 +138,15 @@ impl<'p> Picking<'p> {
         worth: &mut DeviceAffinity,
     ) -> Option<AssignedDevice> {
         let mut best: Option<(f64, DeviceAffinity, &NodeDevice, Vec<Name>, u64)> = None;
-        for (device, ids) in usable(self.node, self.used, self.before, same_task, ask, self.driver) {
-            if numa.is_some_and(|numa| !is_near(device, numa)) || (ids.len() as u64) < ask.count {
+        for (device, mut ids) in usable(self.node, self.used, self.before, same_task, ask, self.driver) {
+            let free = ids.len() as u64;
+            ids.retain(|id| numa.is_none_or(|numa| is_near(device, id, numa)));
+            if (ids.len() as u64) < ask.count {
                 continue;
             }
             let affinity = DeviceAffinity::of(ask, device);
             let score = affinity.score().unwrap_or(0.0);
             if best.as_ref().is_none_or(|best| score > best.0) {
-                let free = ids.len() as u64;
                 let ids = ids.into_iter().take(usize::try_from(ask.count).ok()?).collect();
                 best = Some((score, affinity, device, ids, free));
             }
@@ -223,8 +224,12 @@ fn together<'c>(free: &[&'c Core], wanted: usize) -> Vec<&'c Core> {
     chosen
 }
 
-/// Whether a device group is on a NUMA node, or does not tell.
-fn is_near(device: &NodeDevice, numa: u8) -> bool {
+/// Whether an instance of a device group is on a NUMA node, or does not tell.
+fn is_near(device: &NodeDevice, id: &Name, numa: u8) -> bool {
+    let instance = device.instances.iter().find(|instance| instance.id == *id);
+    if let Some(own) = instance.and_then(|instance| instance.numa_node) {
+        return own == numa;
+    }
     match device.attributes.get("numa_node") {
         Some(TypedValue::Int(number, _)) => *number == i64::from(numa),
         Some(TypedValue::Bool(_) | TypedValue::Text(_) | TypedValue::Float(..)) | None => true,

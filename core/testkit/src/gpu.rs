@@ -12,6 +12,7 @@ pub fn with_gpus(mut node: Node, count: u32) -> Node {
         healthy: true,
         health_description: Name::from(""),
         pci_bus: Name::from(""),
+        numa_node: None,
     };
     node.resources.devices.push(NodeDevice {
         vendor: Name::from("nvidia"),

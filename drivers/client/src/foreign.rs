@@ -88,6 +88,7 @@ mod tests {
             healthy: true,
             health_description: "".into(),
             pci_bus: "".into(),
+            numa_node: None,
         };
         let before = node.clone();
         describe(&mut node, &[]);

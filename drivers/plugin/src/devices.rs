@@ -96,6 +96,7 @@ fn group(group: Group) -> NodeDevice {
         healthy: instance.healthy,
         health_description: instance.description.into(),
         pci_bus: instance.pci_bus.unwrap_or_default().into(),
+        numa_node: None,
     });
     NodeDevice {
         vendor: group.vendor.into(),

@@ -36,6 +36,7 @@ const CASES: [Case; 4] = [
                 healthy: works,
                 health_description: Name::from(""),
                 pci_bus: Name::from(""),
+                numa_node: None,
             };
             node.resources.devices = vec![NodeDevice {
                 vendor: Name::from("nvidia"),

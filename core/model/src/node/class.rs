@@ -123,6 +123,9 @@ pub fn offer_class(node: &Node) -> u64 {
     for instance in node.resources.devices.iter().flat_map(|device| &device.instances) {
         hash.text(&instance.id);
         hash.number(u64::from(instance.healthy));
+        if let Some(numa) = instance.numa_node {
+            hash.number(u64::from(numa));
+        }
     }
     hash.0
 }

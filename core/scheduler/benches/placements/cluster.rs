@@ -58,6 +58,7 @@ pub(crate) fn gpus(i: u32, model: &str, count: u32) -> NodeDevice {
         healthy: true,
         health_description: Name::from(""),
         pci_bus: Name::from(""),
+        numa_node: None,
     };
     NodeDevice {
         vendor: "nvidia".into(),

@@ -118,7 +118,7 @@ impl GroupFeasibility {
         let columns = cluster.snapshot().columns();
         let (summary, held) = (&columns.chunks()[chunk].held, || columns.held(cluster.id(row)));
 
-        if let Some(devices) = summary.free_devices(place).filter(|_| self.picker.mentions_ids()) {
+        if let Some(devices) = summary.free_devices(place).filter(|_| self.picker.tells_instances_apart()) {
             hardware.hash ^= self.picker.hash_instances(devices, held());
         }
         if let Some(ports) = &self.static_ports

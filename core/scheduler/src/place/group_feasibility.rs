@@ -205,9 +205,9 @@ impl GroupFeasibility {
         feasible
     }
 
-    /// Whether the group tells nodes apart that are alike for others: by its static ports, or by the ids of devices.
+    /// Whether the group tells nodes apart that are alike for others: by its static ports, or by single devices.
     pub(super) const fn splits_cohorts(&self) -> bool {
-        self.static_ports.is_some() || self.picker.mentions_ids()
+        self.static_ports.is_some() || self.picker.tells_instances_apart()
     }
 
     /// Returns one of the groups that it is for.

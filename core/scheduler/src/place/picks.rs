@@ -27,6 +27,8 @@ pub(crate) struct DevicePicker {
     largest_share: u64,
     /// The constraints and affinities that mention ids.
     id_rules: Vec<DeviceRule>,
+    /// Whether a task wants devices of one NUMA node.
+    wants_near: bool,
     /// Whether the picks are made on a [`Sample`].
     pub(super) needs_sample: bool,
 }
@@ -59,22 +61,25 @@ impl DevicePicker {
         let whole = for_whole.map(|request| request.count).max().unwrap_or(0);
         let largest_share =
             requests.iter().map(|request| request.per_instance.millionths()).max().unwrap_or(0);
-        Self { requests, whole, largest_share, id_rules, needs_sample }
+        let wants_near = tasks()
+            .filter_map(|(_, resources)| resources.numa.as_ref())
+            .any(|numa| numa.is_wanted() && !numa.devices.is_empty());
+        Self { requests, whole, largest_share, id_rules, wants_near, needs_sample }
     }
 
-    /// Whether a rule mentions the ids of devices.
-    pub(super) const fn mentions_ids(&self) -> bool {
-        !self.id_rules.is_empty()
+    /// Whether it matters which instances are free: for their ids or their NUMA nodes.
+    pub(super) const fn tells_instances_apart(&self) -> bool {
+        self.wants_near || !self.id_rules.is_empty()
     }
 
-    /// Hashes all that the rules about ids can see of a node: which instances they accept, and what is in use of each.
+    /// Hashes all that the rules about ids and NUMA can see of a node: which instances they accept, and what is in use of each.
     pub(super) fn hash_instances(&self, devices: &FreeDevices, held: Option<&ExclusiveResources>) -> u64 {
         let mut hasher = DefaultHasher::new();
         for device in devices.inventory() {
             self.id_rules.iter().for_each(|rule| rule.matches(device).hash(&mut hasher));
             for instance in &device.instances {
                 let used = held.map_or(Share::ZERO, |held| held.device_used(&instance.id));
-                (instance.healthy, used).hash(&mut hasher);
+                (instance.healthy, instance.numa_node, used).hash(&mut hasher);
                 self.id_rules.iter().for_each(|rule| rule.allows_instance(&instance.id).hash(&mut hasher));
             }
         }

@@ -91,6 +91,7 @@ fn gpus(number: u64, dice: &mut Dice) -> model::NodeDevice {
         healthy: true,
         health_description: Name::from(""),
         pci_bus: Name::from(""),
+        numa_node: None,
     };
     let memory = model::TypedValue::Int(dice.pick(&[16, 96]), "GiB".into());
     model::NodeDevice {

@@ -119,6 +119,7 @@ fn device(json: &Value) -> NodeDevice {
         healthy: flag(&instance["Healthy"]),
         health_description: Name::from(""),
         pci_bus: Name::from(""),
+        numa_node: None,
     });
     NodeDevice {
         vendor: name(&json["Vendor"]),

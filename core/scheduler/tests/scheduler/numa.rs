@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::decisions::check;
+use crate::decisions::{check, decisions};
 
 #[test]
 fn cores_of_one_numa_node_are_required() {
@@ -132,4 +132,22 @@ fn too_few_cores_beside_the_device_are_not_enough_where_that_is_required() {
             eval blocked queued-allocs
         "#]],
     );
+}
+
+#[test]
+fn cards_of_one_model_are_told_apart_by_their_numa_nodes() {
+    let plan = |count: u32| {
+        let job = serde_json::json!({"Task": {"Resources": {
+            "Cores": 1,
+            "Devices": [{"Name": "gpu", "Count": count}],
+            "NUMA": {"Affinity": "require", "Devices": ["gpu"]},
+        }}});
+        decisions(&format!(
+            "node a cores=4 numa=2 device.x/gpu/A=4,sockets:2
+             job sums batch {job}
+             eval sums job-register"
+        ))
+    };
+    assert!(plan(2).contains(r#"["A-0", "A-2"]"#), "{}", plan(2));
+    assert!(plan(3).contains("failed g 1"), "{}", plan(3));
 }

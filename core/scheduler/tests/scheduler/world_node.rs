@@ -98,18 +98,20 @@ fn network(mode: &str, alias: &str, ip: &str) -> NodeNetwork {
     }
 }
 
-/// `device.nvidia/gpu/H200=2,memory:80GiB`: so many instances, then attributes with units.
+/// `device.nvidia/gpu/H200=2,memory:80GiB`: so many instances, then attributes with units. A final `sockets:2` deals them out to NUMA nodes.
 fn device(id: &str, value: &str) -> NodeDevice {
     let mut parts = id.split('/').map(Name::from);
     let mut next = || parts.next().unwrap();
     let (vendor, device_type, name) = (next(), next(), next());
     let mut words = value.split(',');
     let count: u32 = words.next().unwrap().parse().unwrap();
+    let sockets: Option<u8> = value.split_once(",sockets:").map(|(_, number)| number.parse().unwrap());
     let instances = (0..count).map(|number| DeviceInstance {
         id: format!("{name}-{number}").into(),
         healthy: true,
         health_description: Name::from(""),
         pci_bus: Name::from(""),
+        numa_node: sockets.map(|sockets| u8::try_from(number).unwrap() % sockets),
     });
     let attributes = words.map(|word| {
         let (key, value) = word.split_once(':').unwrap();

@@ -125,6 +125,7 @@ fn gpus(sim: &SimNode, cards: &SimGpus) -> NodeDevice {
         healthy: true,
         health_description: Name::from(""),
         pci_bus: Name::from(format!("0000:{:02x}:00.0", number + 1)),
+        numa_node: None,
     };
     NodeDevice {
         vendor: Name::from("nvidia"),

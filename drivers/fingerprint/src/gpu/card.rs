@@ -74,6 +74,11 @@ pub fn groups(gpus: &[Gpu]) -> Vec<NodeDevice> {
             healthy: gpu.trouble.is_empty(),
             health_description: Name::from(gpu.trouble.as_str()),
             pci_bus: Name::from(gpu.pci_bus.as_str()),
+            numa_node: if let Some(TypedValue::Int(number, _)) = gpu.attributes.get(NUMA_NODE) {
+                u8::try_from(*number).ok()
+            } else {
+                None
+            },
         });
     }
     groups.into_values().collect()
