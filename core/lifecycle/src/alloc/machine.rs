@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    AllocId, AllocUpdate, ClientStatus, Job, Name, NetworkStatus, Now, RunState, TaskEvent, TaskEventKind,
-    TaskState, TaskStates, Uptime,
+    AllocId, AllocUpdate, ClientStatus, Job, Name, Nanos, NetworkStatus, Now, RunState, TaskEvent,
+    TaskEventKind, TaskState, TaskStates, Uptime,
 };
 
 use super::rolling::Turn;
@@ -93,6 +93,9 @@ impl AllocMachine {
         let has_all = !recorded.rebooted || tasks.iter().all(TaskMachine::is_dead);
         let stage = if started && has_all { Stage::Running } else { Stage::Preparing };
         let mut machine = Self::with_tasks(rules, stage, tasks, health);
+        if started {
+            machine.rules.run_delay.get_or_insert(Nanos::ZERO);
+        }
         machine.failure = failed_preparation(&machine.tasks);
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
@@ -147,6 +150,12 @@ impl AllocMachine {
         self.tasks.iter().find(|task| &*task.rules().name == name)
     }
 
+    /// Returns [`AllocRules::run_delay`], for the next agent.
+    #[must_use]
+    pub const fn run_delay(&self) -> Option<Nanos> {
+        self.rules.run_delay
+    }
+
     /// Returns the last report.
     #[must_use]
     pub const fn reported(&self) -> Option<&AllocUpdate> {
@@ -172,6 +181,7 @@ impl AllocMachine {
                 if self.stage == Stage::Preparing {
                     self.stage = Stage::Running;
                     self.network = network;
+                    self.rules.run_delay.get_or_insert(now.uptime.since(self.rules.received));
                     self.health.iter_mut().for_each(|health| health.begin(now.uptime));
                 }
             }

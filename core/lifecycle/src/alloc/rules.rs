@@ -23,6 +23,9 @@ pub struct AllocRules {
     pub offers: Vec<Offer>,
     /// The time at which this client received it.
     pub received: Uptime,
+    /// The time from then until its `max_run_duration` begins. None puts that off until it is prepared, as for one that waits for
+    /// the work that it has evicted.
+    pub run_delay: Option<Nanos>,
     /// Longest kill timeout that the client allows.
     pub max_kill_timeout: Nanos,
 }
@@ -34,7 +37,7 @@ impl AllocRules {
 
     /// Until when it may run.
     pub(super) fn runs_until(&self) -> Option<Uptime> {
-        Some(self.received + self.task_group()?.max_run_duration?)
+        Some(self.received + self.run_delay? + self.task_group()?.max_run_duration?)
     }
 
     pub(super) fn tasks(&self) -> Vec<TaskRules> {

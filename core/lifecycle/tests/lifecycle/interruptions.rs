@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use expect_test::expect;
-use model::{Job, Nanos};
+use lifecycle::alloc::{Action, AllocMachine, AllocRules, Event};
+use model::{Job, Nanos, Now, Timestamp};
 
-use crate::script::{check_alone, check_taken_over, hook, task, with_tasks};
+use crate::script::{check_alone, check_taken_over, hook, rules_with, task, with_tasks};
 
 const RUNNING: &str = "0s prepared\n0s work prepared\n0s work started\n";
 const WITH_SIDECAR: &str =
@@ -228,4 +229,19 @@ fn a_lost_network_does_not_wait_for_a_task_that_is_being_prepared() {
             work: prepare
     "#]],
     );
+}
+
+#[test]
+fn the_wait_for_evicted_work_does_not_count_as_run_time() {
+    let at = |seconds| Now::steady(Timestamp(1) + Nanos::from_secs(seconds));
+    let mut job = batch();
+    job.task_groups[0].max_run_duration = Some(Nanos::from_secs(6));
+    let rules = rules_with(&with_tasks(job, vec![task("work")]), Vec::new());
+    let rules = AllocRules { received: at(0).uptime, run_delay: None, in_deployment: false, ..rules };
+
+    let (mut machine, _) = AllocMachine::new(at(0), rules);
+    let _ = machine.handle(at(7), Event::Tick);
+    let actions = machine.handle(at(10), Event::Prepared { network: None });
+    assert!(actions.iter().any(|action| matches!(action, Action::WakeAt(end) if *end == at(16).uptime)));
+    assert_eq!(machine.run_delay(), Some(Nanos::from_secs(10)));
 }

@@ -47,6 +47,7 @@ pub(crate) fn rules_with(job: &Arc<Job>, offers: Vec<Offer>) -> AllocRules {
         group: Name::from(job.task_groups[0].name.as_str()),
         in_deployment: true,
         received: BEGIN.uptime,
+        run_delay: Some(Nanos::ZERO),
         max_kill_timeout: Nanos::from_secs(30),
     }
 }

@@ -97,6 +97,10 @@ impl Engine {
                     self.renew_offers(id);
                 }
                 self.tell(id, event);
+                let preemptor = self.runners.get(&id).filter(|runner| !runner.victims.is_empty());
+                if let Some(delay) = preemptor.and_then(|runner| runner.machine.run_delay()) {
+                    self.shared.db.put_run_delay(id, delay);
+                }
             }
             Message::Task { id, task, event } => {
                 if event == lifecycle::task::Event::Started {

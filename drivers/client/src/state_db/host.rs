@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use model::{AllocId, Now};
+use model::{AllocId, Nanos, Now};
 
 use super::write::{StateDb, encode};
 
@@ -29,5 +29,13 @@ impl StateDb {
 
     pub(crate) fn arrival(&self, alloc: AllocId) -> Option<Now> {
         self.get(&format!("arrival/{alloc}"))
+    }
+
+    pub(crate) fn put_run_delay(&self, alloc: AllocId, delay: Nanos) {
+        self.put(format!("run_delay/{alloc}"), encode(&delay.0));
+    }
+
+    pub(crate) fn run_delay(&self, alloc: AllocId) -> Option<Nanos> {
+        self.get(&format!("run_delay/{alloc}")).map(Nanos)
     }
 }

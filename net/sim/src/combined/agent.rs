@@ -362,6 +362,7 @@ fn rules(received: Uptime, assignment: &Assignment, job: &Arc<Job>) -> AllocRule
         in_deployment: assignment.deployment.is_some(),
         offers: vec![Offer { task: Some(MAIN.into()), instance: Some(instance), checks: vec![check] }],
         received,
+        run_delay: Some(Nanos::ZERO),
         max_kill_timeout: Nanos::from_secs(30),
     }
 }

@@ -399,6 +399,7 @@ fn rules(assignment: &Assignment, job: &Arc<Job>) -> AllocRules {
         in_deployment: assignment.deployment.is_some(),
         offers: Vec::new(),
         received: Now::steady(assignment.created).uptime,
+        run_delay: Some(Nanos::ZERO),
         max_kill_timeout: MAX_KILL_TIMEOUT,
     }
 }
