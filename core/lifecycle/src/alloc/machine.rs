@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    AllocId, AllocUpdate, ClientStatus, Job, Name, Nanos, NetworkStatus, Now, RunState, TaskEvent,
-    TaskEventKind, TaskState, TaskStates, Uptime,
+    AllocId, AllocUpdate, ClientStatus, Job, Name, Nanos, NetworkStatus, Now, RunState, TaskEventKind,
+    TaskState, TaskStates, Uptime,
 };
 
 use super::rolling::Turn;
@@ -312,8 +312,7 @@ impl AllocMachine {
 
     /// Whether it was stopped because its group had run for as long as it may, by this agent or an earlier one.
     fn was_expired(&self) -> bool {
-        let ended = |event: &TaskEvent| matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *EXPIRED);
-        self.tasks.iter().any(|task| task.state().events.iter().any(ended))
+        self.tasks.iter().any(|task| task.state().has_expired())
     }
 
     fn start_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {

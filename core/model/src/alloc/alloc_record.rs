@@ -216,6 +216,14 @@ impl Alloc {
         self.health.is_some_and(|health| health.canary)
     }
 
+    /// Whether it was evicted while already stopping for its `max_run_duration`, and so is not to run again. A gang decides that as a whole.
+    #[must_use]
+    pub fn expired_before_eviction(&self) -> bool {
+        self.desired == DesiredStatus::Evict
+            && self.gang().is_none()
+            && self.tasks.values().any(crate::TaskState::has_expired)
+    }
+
     /// Whether all its tasks ended without failing.
     #[must_use]
     pub fn ran_successfully(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::TaskEvent;
+use super::{TaskEvent, TaskEventKind};
 use crate::Timestamp;
 use crate::word::words;
 
@@ -61,6 +61,14 @@ impl TaskState {
             self.events.remove(0);
         }
         self.events.push(event);
+    }
+
+    /// Whether it was told to stop because of its group's `max_run_duration`.
+    #[must_use]
+    pub fn has_expired(&self) -> bool {
+        self.events.iter().any(|event| {
+            matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *TaskEventKind::EXPIRED)
+        })
     }
 
     /// Whether it ended without failing.

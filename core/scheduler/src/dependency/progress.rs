@@ -113,6 +113,8 @@ impl GroupProgress {
                 && alloc.gang().is_none()
             {
                 self.failure = Some(AllocFailure::Interrupted(alloc.id));
+            } else if kind == JobKind::Batch && alloc.next.is_none() && alloc.expired_before_eviction() {
+                self.failure = Some(AllocFailure::TimedOut(alloc.id));
             }
             return;
         }

@@ -58,7 +58,7 @@ pub(super) fn sort_disconnecting(scope: &Scope<'_>, allocs: Vec<Arc<Alloc>>) -> 
 
 fn first_of_batch(alloc: &Alloc) -> First {
     let transition = alloc.transition();
-    if transition.migrate_disable_placement == Some(true) {
+    if transition.migrate_disable_placement == Some(true) || alloc.expired_before_eviction() {
         return First::Stay;
     }
     if transition.should_reschedule() {

@@ -79,7 +79,10 @@ pub(super) fn classify(snapshot: &State, alloc: &Alloc, now: Timestamp) -> Class
     if reconnects && wanted && alloc.client == ClientStatus::Failed {
         return Class::Reconnecting;
     }
-    if !wanted && !reconnects && transition.migrate_disable_placement == Some(true) {
+    if !wanted
+        && !reconnects
+        && (transition.migrate_disable_placement == Some(true) || alloc.expired_before_eviction())
+    {
         return Class::Untainted;
     }
     if alloc.is_terminal() && !reconnects {

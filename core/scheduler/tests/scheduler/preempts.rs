@@ -209,3 +209,18 @@ fn where_every_node_is_full_somebody_makes_room_in_each_dimension() {
         }
     }
 }
+
+#[test]
+fn work_that_is_evicted_after_its_time_limit_does_not_run_again() {
+    for (state, runs_again) in
+        [("running expired=900", false), ("complete expired=900", false), ("complete", true)]
+    {
+        let plan = crate::decisions::decisions(&format!(
+            "node a
+             job train batch
+             alloc train 0 a {state} desired=evict
+             eval train job-register"
+        ));
+        assert_eq!(plan.contains("place g[0]"), runs_again, "{state}: {plan}");
+    }
+}

@@ -189,7 +189,7 @@ impl World {
             alloc_modify_index: 200,
             job,
         };
-        alloc.tasks = Arc::new(tasks(&alloc, time("started"), time("ended")));
+        alloc.tasks = Arc::new(tasks(&alloc, time("started"), time("ended"), time("expired")));
         health(&mut alloc, words);
         rare(&mut alloc, words);
         alloc
@@ -350,7 +350,12 @@ fn assigned(words: &Words<'_>) -> Assigned {
 }
 
 /// Task states as a client in that state reports them.
-fn tasks(alloc: &Alloc, started: Option<Timestamp>, ended: Option<Timestamp>) -> model::TaskStates {
+fn tasks(
+    alloc: &Alloc,
+    started: Option<Timestamp>,
+    ended: Option<Timestamp>,
+    expired: Option<Timestamp>,
+) -> model::TaskStates {
     let state = match alloc.client {
         ClientStatus::Pending | ClientStatus::Lost | ClientStatus::Unknown if started.is_none() => {
             return model::TaskStates::default();
@@ -360,7 +365,12 @@ fn tasks(alloc: &Alloc, started: Option<Timestamp>, ended: Option<Timestamp>) ->
         }
         ClientStatus::Complete | ClientStatus::Failed => RunState::Dead,
     };
+    let kind = model::TaskEventKind::Killing {
+        kill_timeout: Nanos::ZERO,
+        reason: model::TaskEventKind::EXPIRED.into(),
+    };
     let task = TaskState {
+        events: expired.map(|time| model::TaskEvent { time, kind }).into_iter().collect(),
         state,
         failed: alloc.client == ClientStatus::Failed,
         started_at: started.unwrap_or(seconds("100")),
