@@ -215,7 +215,7 @@ fn work_that_is_evicted_after_its_time_limit_does_not_run_again() {
     for (state, runs_again) in
         [("running expired=900", false), ("complete expired=900", false), ("complete", true)]
     {
-        let plan = crate::decisions::decisions(&format!(
+        let plan = decisions(&format!(
             "node a
              job train batch
              alloc train 0 a {state} desired=evict
