@@ -125,6 +125,10 @@ fn who_changed_a_job_last_decides_unless_that_was_here() {
         (&[60, 50], &[50], "Jobs: 1 to change"),
         (&[50], &[60, 50], "Jobs: 1 left alone"),
         (&[50, 60, 50], &[60, 50], "Jobs: 1 to change"),
+        (&[70, 50], &[60, 50], "Jobs: 1 left alone"),
+        (&[70, 60, 50], &[50, 60, 50], "Jobs: 1 left alone"),
+        (&[70, 60, 50], &[60, 50], "Jobs: 1 to change"),
+        (&[70], &[50, 50], "Jobs: 1 to change"),
     ] {
         let agent = |priorities: &[u64]| {
             Agent::start(&[

@@ -103,15 +103,41 @@ async fn compare(
         return Ok(with_tag(item, pair, &own_versions));
     }
     if let Some(known) = &known
-        && let Some(taken) = version_of(&wanted, &own_versions)
-        // Else the other cluster has gone back to an older version. A later one is a release that was finished here.
-        && version_of(known, &versions(&survey.there, &item).await?)
-            .is_none_or(|version| Some(version) > there["Version"].as_u64())
+        && let Some(reason) = local_change(
+            (known, &own_versions),
+            (&wanted, &versions(&survey.there, &item).await?),
+            there["Version"].as_u64(),
+        )
     {
-        item.step = Step::Keep(format!("version {taken} is the other cluster's, and was changed here since"));
+        item.step = Step::Keep(reason);
         return Ok(item);
     }
     register(survey, places, pair, (&wanted, item)).await.map(|item| with_tag(item, pair, &own_versions))
+}
+
+/// Describes the change made here that an import would undo, if any. Each job comes with its cluster's versions, newest first.
+fn local_change(
+    (known, own_versions): (&Job, &[Value]),
+    (wanted, source_versions): (&Job, &[Value]),
+    wanted_version: Option<u64>,
+) -> Option<String> {
+    let base = version_of(known, source_versions);
+    if let Some(taken) = version_of(wanted, own_versions) {
+        // With an earlier base the other cluster has reverted. A later one is a release that was finished here.
+        return (base.is_none() || base > wanted_version)
+            .then(|| format!("version {taken} is the other cluster's, and was changed here since"));
+    }
+
+    let mut own = own_versions.iter().filter_map(|version| specification(version).ok());
+    let is_unchanged = if base.is_some() {
+        // A revert here is a change too.
+        own.all(|job| version_of(&job, source_versions) <= base)
+    } else {
+        // The other cluster may have forgotten the version that was imported.
+        own_versions.iter().any(|version| version["Version"] == 0) && own.all(|job| job == *known)
+    };
+    (!is_unchanged)
+        .then(|| "has new versions in both clusters: use 'job run' to set the one you want".to_owned())
 }
 
 /// Adds the request that registers the job here, if this cluster takes it.
