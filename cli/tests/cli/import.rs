@@ -274,3 +274,25 @@ fn a_variable_that_only_held_a_lock_is_not_reported() {
 
     assert_eq!(ran.code, 0, "{}", ran.out);
 }
+
+fn cluster_with(job: &Value) -> Agent {
+    Agent::start(&[
+        ("GET /v1/jobs", 200, &format!("[{job}]")),
+        ("GET /v1/job/web", 200, &job.to_string()),
+        ("PUT /v1/job/web/versions/imported/tag", 200, "{}"),
+    ])
+}
+
+#[test]
+fn a_repeated_import_adds_the_missing_tag_of_a_waiting_job() {
+    let mut job = release(0, "good", "stable");
+    let old = cluster_with(&job);
+    job["Stop"] = true.into();
+
+    for (tag, requests) in [(Value::Null, 1), (json!({ "Name": "imported" }), 0)] {
+        job["VersionTag"] = tag;
+        let new = cluster_with(&job);
+        let ran = import(&old, &new, &["-jobs-stopped", "-only-new", "-yes"], "");
+        assert_eq!((ran.code, written(&new).len()), (0, requests), "{}{}", ran.out, ran.err);
+    }
+}

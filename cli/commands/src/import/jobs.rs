@@ -59,7 +59,32 @@ async fn item(survey: &Survey<'_>, places: &Places, mut pair: Pair) -> Result<It
         let history = versions(&survey.there, &item).await?;
         item.notes.extend(choose_version(&mut pair, &history));
     }
-    compare(survey, places, &pair, item).await
+    let mut item = compare(survey, places, &pair, item).await?;
+    if let Ok(job) = specification(&pair.there)
+        && !item.is_left_out()
+    {
+        let arrival = arrival(&pair.there, &job, survey.options);
+        if arrival == Arrival::Waits {
+            protect_from_gc(&mut item, &pair);
+        }
+    }
+    Ok(item)
+}
+
+/// Tags a waiting job. That takes a request of its own, which an interrupted import may not have sent.
+fn protect_from_gc(item: &mut Item, Pair { there, here }: &Pair) {
+    let lacks_tag = |job: &Value| job["Stop"] == true && job["Version"] == 0 && job["VersionTag"].is_null();
+    if !there["VersionTag"].is_null() || here.as_ref().is_some_and(|job| !lacks_tag(job)) {
+        return;
+    }
+
+    if item.step == Step::Equal {
+        // Not a change, which -only-new would skip.
+        item.step = Step::Create;
+        item.notes.push(format!("only its version tag {WAITING:?} is missing"));
+    }
+    let why = format!("Taken over by '{} import' without being run", frontend::PROGRAM);
+    item.requests.push(tagging(&item.name, 0, WAITING, &why));
 }
 
 /// Replaces the other cluster's job by what last served there. Returns a note if that is not its newest version.
@@ -170,10 +195,6 @@ async fn register(
         Query::default(),
         json!({ "Job": job, "Submission": submission, "EnforceIndex": true, "JobModifyIndex": index }),
     ));
-    if arrival == Arrival::Waits && there["VersionTag"].is_null() {
-        let why = format!("Taken over by '{} import' without being run", frontend::PROGRAM);
-        item.requests.push(tagging(&item.name, 0, WAITING, &why));
-    }
     Ok(item)
 }
 
