@@ -296,3 +296,31 @@ fn a_repeated_import_adds_the_missing_tag_of_a_waiting_job() {
         assert_eq!((ran.code, written(&new).len()), (0, requests), "{}{}", ran.out, ran.err);
     }
 }
+
+/// A cluster of nodes, given as ID, name and status. The first `count` have a volume `data` with the ID of its node.
+fn volume_cluster(nodes: &[[&str; 3]], count: usize, claims: &str) -> Agent {
+    let volume =
+        |[id, ..]: &[&str; 3]| json!({ "ID": id, "Namespace": "default", "Name": "data", "NodeID": id });
+    let volumes: Value = nodes[..count].iter().map(volume).collect();
+    let stubs: Value =
+        nodes.iter().map(|[id, name, status]| json!({ "ID": id, "Name": name, "Status": status })).collect();
+    Agent::start(&[
+        ("GET /v1/nodes", 200, &stubs.to_string()),
+        ("GET /v1/volumes", 200, &volumes.to_string()),
+        ("GET /v1/volume/host/a", 200, &volumes[0].to_string()),
+        ("GET /v1/volume/host/b", 200, &volumes[1].to_string()),
+        ("GET /v1/volumes/claims", 200, claims),
+        ("PUT /v1/volume/host/register", 200, "{}"),
+    ])
+}
+
+#[test]
+fn the_volume_of_a_down_node_goes_to_the_only_ready_node_of_its_name() {
+    let old = volume_cluster(&[["a", "host", "down"]], 1, "[]");
+
+    for (status, node) in [("disconnected", json!("y")), ("ready", Value::Null)] {
+        let new = volume_cluster(&[["x", "host", status], ["y", "host", "ready"]], 0, "[]");
+        let ran = import(&old, &new, &["-only", "volumes", "-yes"], "");
+        assert_eq!(body_sent_to(&new, "/v1/volume/host/register")["Volume"]["NodeID"], node, "{}", ran.out);
+    }
+}

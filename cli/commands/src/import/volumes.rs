@@ -94,40 +94,66 @@ async fn of_nodes(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
         return Ok(Vec::new());
     }
     let (there, here) = (Nodes::read(&survey.there).await?, Nodes::read(&survey.here).await?);
+    let identity = |side: Side, volume: &Value| {
+        let id = text(volume, "NodeID");
+        let node = match side {
+            Side::There => there.name(id),
+            // Its successor needs the volume again.
+            Side::Here if here.is_replaced(id) => id,
+            Side::Here => here.name(id),
+        };
+        [namespace(volume), text(volume, "Name"), node].join("/")
+    };
     let pairs = survey
         .pairs(&Listing {
             path: "/v1/volumes?type=host",
             whole: Some(&|volume| format!("/v1/volume/host/{}", segment(text(volume, "ID")))),
-            identity: &|side, volume| {
-                let nodes = if side == Side::There { &there } else { &here };
-                [namespace(volume), text(volume, "Name"), nodes.name(text(volume, "NodeID"))].join("/")
-            },
+            identity: &identity,
             is_named: true,
             counts: &|_| true,
         })
         .await?;
-    Ok(pairs.items(|pair| of_node(pair, &there, &here)))
+    let mut copies: BTreeMap<String, usize> = BTreeMap::new();
+    for pair in &pairs.all {
+        *copies.entry(identity(Side::There, &pair.there)).or_default() += 1;
+    }
+
+    Ok(pairs.items(|pair| {
+        let item = of_node(pair, &there, &here);
+        if item.is_to_do() && copies[&identity(Side::There, &pair.there)] > 1 {
+            return item
+                .refuse("several nodes of that name have it there: use 'volume register' for the right one");
+        }
+        item
+    }))
 }
 
-/// The nodes of a cluster: names by id.
-struct Nodes(BTreeMap<String, String>);
+/// The nodes of a cluster by id, including those that are down, as the old agent of a moved host is.
+struct Nodes(BTreeMap<String, Value>);
 
 impl Nodes {
     async fn read(cluster: &Reader<'_>) -> Result<Nodes, ApiError> {
         let Listed::Entries(nodes) = cluster.list("/v1/nodes").await? else {
             return Ok(Nodes(BTreeMap::new()));
         };
-        let known = nodes.iter().filter(|node| text(node, "Status") != "down");
-        Ok(Nodes(known.map(|node| (text(node, "ID").to_owned(), text(node, "Name").to_owned())).collect()))
+        Ok(Nodes(nodes.into_iter().map(|node| (text(&node, "ID").to_owned(), node)).collect()))
     }
 
     /// The name of a node; its id when that is all that is known.
     fn name<'a>(&'a self, id: &'a str) -> &'a str {
-        self.0.get(id).map_or(id, String::as_str)
+        self.0.get(id).map_or(id, |node| text(node, "Name"))
     }
 
-    fn id(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(_, known)| *known == name).map(|(id, _)| id.as_str())
+    /// The ids of the ready nodes with this name.
+    fn ready(&self, name: &str) -> Vec<&str> {
+        let named = self.0.values().filter(|node| node["Name"] == name && node["Status"] == "ready");
+        named.map(|node| text(node, "ID")).collect()
+    }
+
+    /// Whether a node is gone, and a ready one has its name.
+    fn is_replaced(&self, id: &str) -> bool {
+        let ready = self.ready(self.name(id));
+        !ready.is_empty() && !ready.contains(&id)
     }
 }
 
@@ -142,10 +168,13 @@ fn of_node(pair: &Pair, there: &Nodes, here: &Nodes) -> Item {
         Err(error) => return item.refuse(error.to_string()),
     };
     let path = text(volume, "HostPath");
-    let Some(id) = here.id(node) else {
-        return item.refuse(format!(
+    let id = match (&pair.here, here.ready(node).as_slice()) {
+        (Some(known), _) => text(known, "NodeID"),
+        (None, [id]) => *id,
+        (None, []) => return item.refuse(format!(
             "it lies in {path} on node {node:?}, which is not in this cluster: import again once its agent has joined"
-        ));
+        )),
+        (None, _) => return item.refuse(format!("several ready nodes are named {node:?}: rename all but one")),
     };
     let mut body = content.clone();
     body["NodeID"] = id.into();
