@@ -324,3 +324,19 @@ fn the_volume_of_a_down_node_goes_to_the_only_ready_node_of_its_name() {
         assert_eq!(body_sent_to(&new, "/v1/volume/host/register")["Volume"]["NodeID"], node, "{}", ran.out);
     }
 }
+
+#[test]
+fn an_unclaimed_volume_waits_until_the_sticky_one_of_its_name_is_claimed_here() {
+    let nodes = [["a", "host1", "ready"], ["b", "host2", "ready"]];
+    let claim = r#"[{"JobID":"db","VolumeID":"a"}]"#;
+    let old = volume_cluster(&nodes, 2, claim);
+
+    for (count, claims, code, node) in
+        [(0, "[]", 2, json!("a")), (1, "[]", 2, Value::Null), (1, claim, 0, json!("b"))]
+    {
+        let new = volume_cluster(&nodes, count, claims);
+        let ran = import(&old, &new, &["-only", "volumes", "-yes"], "");
+        assert_eq!(ran.code, code, "{}", ran.out);
+        assert_eq!(body_sent_to(&new, "/v1/volume/host/register")["Volume"]["NodeID"], node);
+    }
+}

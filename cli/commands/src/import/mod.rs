@@ -6,6 +6,7 @@
 //! Limits: reads the other cluster only, and changes nothing there.
 
 mod carry_out;
+mod claims;
 mod dangling_links;
 mod documents;
 mod item;

@@ -10,6 +10,7 @@ use model::document::DecodeError;
 use model::{CsiVolume, DynamicVolume};
 use serde_json::{Value, json};
 
+use super::claims::Claims;
 use super::documents::content;
 use super::item::{Item, Kind, Step};
 use super::reader::{Listed, Reader, text};
@@ -113,6 +114,7 @@ async fn of_nodes(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
             counts: &|_| true,
         })
         .await?;
+    let claims = Claims::read(survey, &pairs.all).await?;
     let mut copies: BTreeMap<String, usize> = BTreeMap::new();
     for pair in &pairs.all {
         *copies.entry(identity(Side::There, &pair.there)).or_default() += 1;
@@ -124,7 +126,7 @@ async fn of_nodes(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
             return item
                 .refuse("several nodes of that name have it there: use 'volume register' for the right one");
         }
-        item
+        claims.check(&pair.there, item)
     }))
 }
 
