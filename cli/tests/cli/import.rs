@@ -340,3 +340,15 @@ fn an_unclaimed_volume_waits_until_the_sticky_one_of_its_name_is_claimed_here() 
         assert_eq!(body_sent_to(&new, "/v1/volume/host/register")["Volume"]["NodeID"], node);
     }
 }
+
+#[test]
+fn the_plan_warns_of_repeated_batch_work_and_empty_disks() {
+    let mut job = release(0, "good", "stable");
+    job["Type"] = "batch".into();
+    job["TaskGroups"][0]["EphemeralDisk"] = json!({ "Sticky": true });
+    let new = Agent::start(&[("GET /v1/jobs", 200, "[]")]);
+
+    let plan = import(&cluster_with(&job), &new, &["-jobs-stopped"], "n\n").out;
+
+    assert!(plan.contains("repeats its work") && plan.contains("starts empty here"), "{plan}");
+}

@@ -67,8 +67,22 @@ async fn item(survey: &Survey<'_>, places: &Places, mut pair: Pair) -> Result<It
         if arrival == Arrival::Waits {
             protect_from_gc(&mut item, &pair);
         }
+        if pair.here.as_ref().is_none_or(|here| here["Stop"] == true) {
+            item.notes.extend(start_warnings(&job, arrival));
+        }
     }
     Ok(item)
+}
+
+/// Lists what to know before starting a job here.
+fn start_warnings(job: &Job, arrival: Arrival) -> Vec<String> {
+    let sticky = job.task_groups.iter().filter(|group| group.sticky_disk().is_some());
+    let mut warnings: Vec<String> =
+        sticky.map(|group| format!("the sticky disk of group {:?} starts empty here", group.name)).collect();
+    if arrival == Arrival::Waits && job.kind().is_batch() && !job.is_parent() {
+        warnings.push("still runs there: starting it here repeats its work".to_owned());
+    }
+    warnings
 }
 
 /// Tags a waiting job. That takes a request of its own, which an interrupted import may not have sent.
