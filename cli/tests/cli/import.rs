@@ -352,3 +352,12 @@ fn the_plan_warns_of_repeated_batch_work_and_empty_disks() {
 
     assert!(plan.contains("repeats its work") && plan.contains("starts empty here"), "{plan}");
 }
+
+#[test]
+fn an_unknown_namespace_is_reported() {
+    let old = Agent::start(&[("GET /v1/namespaces", 200, r#"[{"Name":"default"}]"#)]);
+
+    let ran = import(&old, &Agent::start(&[]), &["-from-namespace", "nope", "-only", "jobs"], "");
+
+    assert!(ran.err.contains(r#"Namespace "nope" was not found"#), "{}", ran.err);
+}

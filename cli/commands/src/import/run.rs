@@ -14,7 +14,7 @@ use super::documents::documents;
 use super::item::{Item, Kind, Step};
 use super::jobs;
 use super::page::{STAYS, plan};
-use super::reader::{MAX_READ, Reader, text};
+use super::reader::{Listed, MAX_READ, Reader, text};
 use super::scheduler::scheduler;
 use super::source::SourceArgs;
 use super::survey::{ImportOptions, Regions, Survey};
@@ -121,6 +121,7 @@ impl ImportArgs {
         let left = Cell::new(MAX_READ);
         let (there, here) = (Reader::new(there, &left), Reader::new(here, &left));
         warn_of_limits(context, &there).await?;
+        warn_of_unknown_namespaces(context, &there, &self.from_namespace).await;
         let regions = Regions { there: region(&there).await?, here: region(&here).await? };
         let survey =
             Survey { there, here, regions, options: &options, now: Timestamp(context.clock.now_ns()) };
@@ -204,6 +205,19 @@ async fn warn_of_limits(context: &Context<'_>, cluster: &Reader<'_>) -> Result<(
         ));
     }
     Ok(())
+}
+
+/// Warns of misspelled namespaces, which would look like ones with nothing left to import.
+async fn warn_of_unknown_namespaces(context: &Context<'_>, cluster: &Reader<'_>, wanted: &[String]) {
+    if !wanted.is_empty()
+        && let Ok(Listed::Entries(known)) = cluster.list("/v1/namespaces").await
+    {
+        for name in wanted {
+            if !known.iter().any(|entry| text(entry, "Name") == name.as_str()) {
+                context.ui.warn(&format!("Namespace {name:?} was not found in the other cluster."));
+            }
+        }
+    }
 }
 
 async fn compare(survey: &Survey<'_>, kind: Kind) -> Result<Vec<Item>, ApiError> {
