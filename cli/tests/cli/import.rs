@@ -361,3 +361,19 @@ fn an_unknown_namespace_is_reported() {
 
     assert!(ran.err.contains(r#"Namespace "nope" was not found"#), "{}", ran.err);
 }
+
+#[test]
+fn starting_a_job_in_nomad_again_enables_its_scaling_policy() {
+    let history = [release(1, "good", "stopped"), release(0, "good", "stable")];
+    let old = Agent::start(&[
+        ("GET /v1/jobs", 200, r#"[{"ID":"web","Namespace":"default","Stop":true}]"#),
+        ("GET /v1/job/web", 200, &history[0].to_string()),
+        ("GET /v1/job/web/versions", 200, &json!({ "Versions": history }).to_string()),
+        ("PUT /v1/jobs", 200, "{}"),
+    ]);
+
+    let ran = run_with(&["job", "start", "-address", &old.address, "web"], Environment::default(), "");
+
+    assert_eq!(ran.code, 0, "{}", ran.err);
+    assert!(written(&old).last().unwrap().contains(r#""Enabled":true"#), "{:?}", written(&old));
+}

@@ -13,9 +13,9 @@ use serde_json::{Value, json};
 use super::item::{Item, Kind, Step};
 use super::reader::{Reader, text};
 use super::specification::{Places, difference, registrable, specification};
-use super::stable_version::{copy_scaling_state, needs_history, stable_fallback};
+use super::stable_version::{needs_history, stable_fallback};
 use super::survey::{ImportOptions, Listing, Pair, Survey, namespace};
-use crate::job::submission_of;
+use crate::job::{copy_scaling_state, submission_of};
 
 /// Jobs that are looked at at the same time.
 const AT_ONCE: usize = 8;

@@ -32,18 +32,6 @@ pub(super) fn stable_fallback(newest: &Value, history: &[Value]) -> Option<Value
     Some(stable)
 }
 
-/// Enables or disables each scaling policy of `job` as it is in `source`. Nomad disables them all when it stops a job.
-pub(super) fn copy_scaling_state(job: &mut Value, source: &Value) {
-    for group in job["TaskGroups"].as_array_mut().into_iter().flatten() {
-        let counterpart = groups(source).find(|other| other["Name"] == group["Name"]);
-        if let Some(wanted) = counterpart.and_then(|other| other.pointer("/Scaling/Enabled"))
-            && let Some(enabled) = group.pointer_mut("/Scaling/Enabled")
-        {
-            enabled.clone_from(wanted);
-        }
-    }
-}
-
 /// Whether a version has yet to complete a deployment. One that is not rolled out by a deployment never becomes stable.
 fn is_unproven(job: &Value) -> bool {
     let is_positive = |number: &Value| number.as_u64().is_some_and(|number| number > 0);

@@ -40,7 +40,7 @@ pub(super) use queue::queue_position;
 pub(crate) use run::RunArgs;
 pub(crate) use scale::GroupCount;
 pub(super) use start::StartArgs;
-pub(crate) use start::submission_of;
+pub(crate) use start::{copy_scaling_state, submission_of};
 pub(super) use status::StatusArgs;
 pub(super) use stop::StopArgs;
 pub(super) use validate::ValidateArgs;

@@ -59,6 +59,16 @@ async fn register_again(client: &api::Client, id: &str) -> Result<Reply<Register
     let stopped = client.jobs().info(id, Query::default()).await?;
     let mut job = stopped.raw;
     job["Stop"] = false.into();
+    let has_scaling =
+        job["TaskGroups"].as_array().into_iter().flatten().any(|group| group["Scaling"].is_object());
+    if has_scaling {
+        let history = client.jobs().versions(id).await?.value;
+        let mut versions = history["Versions"].as_array().into_iter().flatten();
+        if let Some(before_stop) = versions.find(|version| version["Stop"] != true) {
+            copy_scaling_state(&mut job, before_stop);
+        }
+    }
+
     let request = RegisterRequest {
         job,
         submission: submission(client, id, stopped.value.version).await,
@@ -90,5 +100,21 @@ pub(crate) fn submission_of(answer: &Value) -> Submission {
         format: text("Format"),
         variable_flags: flags.map(flag).collect(),
         variables: text("Variables"),
+    }
+}
+
+/// Enables or disables each scaling policy of `job` as it is in `source`. Nomad disables them all when it stops a job.
+pub(crate) fn copy_scaling_state(job: &mut Value, source: &Value) {
+    for group in job["TaskGroups"].as_array_mut().into_iter().flatten() {
+        let counterpart = source["TaskGroups"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .find(|other| other["Name"] == group["Name"]);
+        if let Some(wanted) = counterpart.and_then(|other| other.pointer("/Scaling/Enabled"))
+            && let Some(enabled) = group.pointer_mut("/Scaling/Enabled")
+        {
+            enabled.clone_from(wanted);
+        }
     }
 }
