@@ -103,7 +103,12 @@ impl Permit {
         for rule in &rules.namespaces {
             self.namespaces.entry(&rule.name).add(&rule.capabilities);
             for path in rule.variables.iter().flatten() {
-                self.variables.entry(&rule.name).entry(&path.path).add(&path.capabilities);
+                let grants = self.variables.entry(&rule.name).entry(&path.path);
+                grants.add(&path.capabilities);
+                // Policies written for Nomad rely on this.
+                if path.capabilities.contains(&"read") {
+                    grants.add(&["list"]);
+                }
             }
         }
         for rule in &rules.node_pools {

@@ -81,6 +81,22 @@ fn variables_have_paths_of_their_own() {
 }
 
 #[test]
+fn reading_variables_implies_listing_them() {
+    let permit = permit(&[r#"
+        namespace "default" {
+          variables {
+            path "shared/*" { capabilities = ["read"] }
+            path "shared/secret" { capabilities = ["read", "deny"] }
+            path "inbox" { capabilities = ["write"] }
+          }
+        }
+    "#]);
+    let listed =
+        ["shared/x", "shared/secret", "inbox"].map(|path| permit.on_variable("default", path, "list"));
+    assert_eq!(listed, [true, false, false]);
+}
+
+#[test]
 fn a_workload_reads_its_own_variables_and_nobody_elses() {
     let workload = Workload { namespace: "a".into(), job: "web".into(), group: "g".into(), task: "t".into() };
     let permit = Permit::default().for_workload(workload);
