@@ -4,10 +4,12 @@
 //! programs that use `select`, and a task may be one.
 //! Limits: the hard limit is never changed.
 
+use std::error::Error;
+use std::fs::File;
 use std::io;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use rustix::process::{Resource, Rlimit, getrlimit};
 
@@ -18,8 +20,15 @@ pub(crate) const OPEN_MAX: u16 = 10_240;
 
 static ORIGINAL: OnceLock<u64> = OnceLock::new();
 
-/// Raises the limit of this process to its hard limit. Where the system refuses, it stays as it is.
+/// Size of the reserve. A request to an executor takes two descriptors, and other threads may take some meanwhile.
+const RESERVED: usize = 8;
+
+static RESERVE: OnceLock<Mutex<Vec<File>>> = OnceLock::new();
+
+/// Raises the limit of this process to its hard limit, unless the system refuses, and sets descriptors aside for
+/// [`with_reserve`].
 pub fn raise() {
+    RESERVE.get_or_init(|| Mutex::new(placeholders(RESERVED).collect()));
     if let Rlimit { current: Some(soft), maximum } = getrlimit(Resource::Nofile)
         && let hard = maximum.unwrap_or(OPEN_MAX.into())
         && soft < hard
@@ -27,6 +36,43 @@ pub fn raise() {
     {
         ORIGINAL.get_or_init(|| soft);
     }
+}
+
+fn placeholders(count: usize) -> impl Iterator<Item = File> {
+    (0..count).map_while(|_| File::open("/dev/null").ok())
+}
+
+/// Whether an error comes from a lack of descriptors, and so says nothing about what was to be opened.
+#[must_use]
+pub fn is_exhausted(error: &(dyn Error + 'static)) -> bool {
+    let code = error.downcast_ref::<io::Error>().and_then(io::Error::raw_os_error);
+    matches!(code, Some(libc::EMFILE | libc::ENFILE)) || error.source().is_some_and(is_exhausted)
+}
+
+/// Whether a descriptor is in the upper half of the limit. The lowest free number is given out, so half were in use.
+#[must_use]
+pub fn is_scarce(descriptor: std::os::fd::RawFd) -> bool {
+    getrlimit(Resource::Nofile).current.is_some_and(|limit| u64::from(descriptor.unsigned_abs()) >= limit / 2)
+}
+
+/// Runs an operation, and once more with the reserve if descriptors have run out: ending a task frees some, but
+/// takes one first. The operation must close what it opens, and must not call this function.
+///
+/// # Errors
+/// Those of the operation.
+pub fn with_reserve<T, E: Error + 'static>(operation: impl Fn() -> Result<T, E>) -> Result<T, E> {
+    let mut result = operation();
+    let Some(reserve) = RESERVE.get() else { return result };
+    if result.as_ref().is_err_and(|error| is_exhausted(error)) {
+        let mut files = reserve.lock().unwrap_or_else(PoisonError::into_inner);
+        files.clear();
+        result = operation();
+    }
+    if let Ok(mut files) = reserve.try_lock() {
+        let missing = RESERVED - files.len();
+        files.extend(placeholders(missing));
+    }
+    result
 }
 
 /// Returns the limit that this process was started with, if it was raised.

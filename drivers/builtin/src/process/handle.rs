@@ -2,14 +2,19 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use driver::{ExitResult, TaskError, TaskId, exit_code};
 use executor::TaskExit;
 use executor::link::{Executor, LinkError, Outcome};
+use sandbox::open_files::is_exhausted;
 use sandbox::watch::Watch;
 use serde::{Deserialize, Serialize};
 use text::with_causes;
 use tokio::sync::OnceCell;
+
+/// Time between two looks at an executor while descriptors are short.
+pub(super) const POLL: Duration = Duration::from_secs(1);
 
 /// The driver's part of a handle: the executor's state file has everything else.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,19 +27,16 @@ pub(super) struct State {
 pub(super) struct Task {
     id: TaskId,
     executor: Arc<Executor>,
-    /// `None` when the executor had ended from the start.
+    /// `None` when the executor had ended from the start, or cannot be watched and is polled.
     watch: Option<Watch>,
     exit: OnceCell<ExitResult>,
 }
 
 impl Task {
     /// Holds an executor. Must be called within a runtime.
-    ///
-    /// # Errors
-    /// When the runtime cannot watch its descriptor.
-    pub(super) fn new(id: TaskId, executor: Executor) -> std::io::Result<Self> {
-        let watch = executor.fd().map(Watch::new).transpose()?;
-        Ok(Self { id, executor: Arc::new(executor), watch, exit: OnceCell::new() })
+    pub(super) fn new(id: TaskId, executor: Executor) -> Self {
+        let watch = executor.fd().and_then(|fd| Watch::new(fd).ok());
+        Self { id, executor: Arc::new(executor), watch, exit: OnceCell::new() }
     }
 
     /// A task that had ended before anybody held it.
@@ -55,7 +57,12 @@ impl Task {
             if let Some(watch) = &self.watch {
                 watch.ended().await.map_err(|error| self.failed(&error))?;
             }
-            let outcome = self.ask(|executor| executor.outcome()).await?;
+            let outcome = loop {
+                if let Some(outcome) = self.ask(known_outcome).await? {
+                    break outcome;
+                }
+                tokio::time::sleep(POLL).await;
+            };
             if let Outcome::Ended(exit) = &outcome {
                 warn_of_lost_output(&self.id, exit);
             }
@@ -82,6 +89,15 @@ impl Task {
     /// Returns an error about this task, with its causes.
     pub(super) fn failed(&self, error: &dyn std::error::Error) -> TaskError {
         TaskError::Failed { id: self.id.clone(), reason: with_causes(error) }
+    }
+}
+
+/// Returns `None` while the task runs, or there is no descriptor to read its result with.
+fn known_outcome(executor: &Executor) -> Result<Option<Outcome>, LinkError> {
+    let ended = executor.wait_ended(Duration::ZERO);
+    match ended.and_then(|ended| ended.then(|| executor.outcome()).transpose()) {
+        Err(error) if is_exhausted(&error) => Ok(None),
+        other => other,
     }
 }
 

@@ -21,7 +21,7 @@ use text::with_causes;
 use tokio::sync::Semaphore;
 
 use super::command;
-use super::handle::{State, Task};
+use super::handle::{POLL, State, Task};
 
 const STARTS: usize = 16;
 
@@ -82,9 +82,7 @@ impl Tasks {
         let executor = launched.await.map_err(|error| StartError::Recoverable(error.to_string()))??;
         drop(permit);
         let started_ns = executor.started_ns();
-        let started = Task::new(id.clone(), executor)
-            .map_err(|error| StartError::Recoverable(format!("cannot watch the executor: {error}")))?;
-        self.track(id.clone(), started);
+        self.track(id.clone(), Task::new(id.clone(), executor));
         TaskHandle::new(self.driver, id, started_ns, &State { state_dir })
             .map_err(|error| StartError::Fatal(error.to_string()))
     }
@@ -93,12 +91,20 @@ impl Tasks {
     pub(crate) async fn recover(&self, handle: &TaskHandle) -> Result<(), RecoverError> {
         let State { state_dir } = handle.state(self.driver)?;
         let lost = |reason: String| RecoverError::Lost { id: handle.id.clone(), reason };
-        let attached = tokio::task::spawn_blocking(move || link::attach(&state_dir)).await;
-        match attached.map_err(|error| lost(error.to_string()))? {
+        let attached = loop {
+            let dir = state_dir.clone();
+            let attempt = tokio::task::spawn_blocking(move || link::attach(&dir)).await;
+            match attempt.map_err(|error| lost(error.to_string()))? {
+                Err(error) if sandbox::open_files::is_exhausted(&error) => {
+                    tracing::warn!(task = %handle.id, "cannot restore the task yet: the limit of open files is reached");
+                    tokio::time::sleep(POLL).await;
+                }
+                other => break other,
+            }
+        };
+        match attached {
             Ok(Attached::Running(executor)) => {
-                let task =
-                    Task::new(handle.id.clone(), executor).map_err(|error| lost(with_causes(&error)))?;
-                self.track(handle.id.clone(), task);
+                self.track(handle.id.clone(), Task::new(handle.id.clone(), executor));
                 Ok(())
             }
             Ok(Attached::Ended { executor, exit }) => {

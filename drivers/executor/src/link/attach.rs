@@ -1,15 +1,19 @@
 //! Finding an executor again, and learning how its task ended.
 
-use std::os::fd::{BorrowedFd, OwnedFd};
+use std::os::fd::{AsRawFd as _, BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use sandbox::open_files::{is_exhausted, is_scarce, with_reserve};
 use sandbox::pidfd::{self, PidFd};
 
 use super::{LinkError, RunningCommand, command, leftovers, request};
 use crate::protocol::{Command, Request, Response};
 use crate::state_file::{self, Phase, ProcessId, State, TaskExit};
 use crate::usage::{ProcessUsage, Usage};
+
+/// Time between two looks at an executor that is waited for without a descriptor.
+const POLL: Duration = Duration::from_millis(20);
 
 /// The result of attaching to a state directory.
 #[derive(Debug)]
@@ -40,8 +44,10 @@ pub enum Outcome {
 #[derive(Debug)]
 pub struct Executor {
     state_dir: PathBuf,
-    /// `None` when it had ended before it could be held.
+    /// `None` when it had ended before it could be held, or is polled.
     pidfd: Option<PidFd>,
+    /// Its process, if no descriptor could be spared for it.
+    polled: Option<ProcessId>,
     task: Option<ProcessId>,
     started_ns: u64,
 }
@@ -56,6 +62,10 @@ pub fn attach(state_dir: &Path) -> Result<Attached, LinkError> {
         return Ok(Attached::Ended { executor: Executor::ended(state_dir, &state), exit });
     }
     match Executor::open(state_dir, &state) {
+        // The earlier agent may have had a higher limit, and this one has yet to open its sockets.
+        Ok(executor) if executor.fd().is_some_and(|fd| is_scarce(fd.as_raw_fd())) => {
+            Ok(Attached::Running(Executor::polled(state_dir, &state)))
+        }
         Ok(executor) => Ok(Attached::Running(executor)),
         Err(LinkError::Ended) => Ok(match outcome(state_dir)? {
             Outcome::Ended(exit) => Attached::Ended { executor: Executor::ended(state_dir, &state), exit },
@@ -74,9 +84,14 @@ impl Executor {
         let pidfd = match process_of(state_dir, state) {
             Ok(pidfd) => Some(pidfd),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Err(LinkError::Ended),
+            Err(error) if is_exhausted(&error) => return Ok(Self::polled(state_dir, state)),
             Err(error) => return Err(LinkError::Process(error)),
         };
         Ok(Self { pidfd, ..Self::ended(state_dir, state) })
+    }
+
+    fn polled(state_dir: &Path, state: &State) -> Self {
+        Self { polled: Some(state.executor), ..Self::ended(state_dir, state) }
     }
 
     /// An executor that is gone already.
@@ -87,10 +102,10 @@ impl Executor {
             }
             Phase::Starting => (None, 0),
         };
-        Self { state_dir: state_dir.to_path_buf(), pidfd: None, task, started_ns }
+        Self { state_dir: state_dir.to_path_buf(), pidfd: None, polled: None, task, started_ns }
     }
 
-    /// Returns the descriptor to wait on; `None` when the executor has ended already.
+    /// Returns the descriptor to wait on; without one, ask [`Self::wait_ended`].
     #[must_use]
     pub fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.pidfd.as_ref().and_then(PidFd::fd)
@@ -105,7 +120,7 @@ impl Executor {
     /// Returns the pid of the executor, while it is held.
     #[must_use]
     pub fn pid(&self) -> Option<i32> {
-        self.pidfd.as_ref().map(PidFd::pid)
+        self.pidfd.as_ref().map(PidFd::pid).or_else(|| self.polled.map(|process| process.pid))
     }
 
     /// Returns the task's first process.
@@ -125,10 +140,19 @@ impl Executor {
     /// # Errors
     /// When the executor's process cannot be watched.
     pub fn wait_ended(&self, timeout: Duration) -> Result<bool, LinkError> {
-        match &self.pidfd {
-            Some(pidfd) => pidfd.wait_ended(timeout).map_err(LinkError::Process),
-            None => Ok(true),
+        if let Some(pidfd) = &self.pidfd {
+            return pidfd.wait_ended(timeout).map_err(LinkError::Process);
         }
+        let Some(ProcessId { pid, start_ticks }) = self.polled else { return Ok(true) };
+        let began = Instant::now();
+        let lives = || PidFd::lock_holder_lives(pid, start_ticks, &self.state_dir);
+        while with_reserve(lives).map_err(LinkError::Process)? {
+            if began.elapsed() >= timeout {
+                return Ok(false);
+            }
+            std::thread::sleep(POLL);
+        }
+        Ok(true)
     }
 
     /// Returns how the task ended. To be asked once the descriptor is readable.
@@ -235,7 +259,7 @@ impl Executor {
         if self.wait_ended(Duration::ZERO)? {
             return Err(LinkError::Ended);
         }
-        match request::ask(&self.state_dir, request) {
+        match with_reserve(|| request::ask(&self.state_dir, request)) {
             // It may have ended between the look and the question.
             Err(_) if self.wait_ended(Duration::from_millis(100))? => Err(LinkError::Ended),
             Ok(Response::Refused(reason)) => Err(LinkError::refused(reason)),

@@ -100,6 +100,11 @@ fn start(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Execu
     };
 
     match Executor::open(state_dir, &state) {
+        Ok(executor) if executor.fd().is_none() => {
+            // No descriptor will collect it. Without a thread it stays a zombie.
+            let _ = std::thread::Builder::new().name("reaper".to_owned()).spawn(move || child.wait());
+            Ok(executor)
+        }
         Ok(executor) => {
             pidfd::reap_later(child);
             Ok(executor)

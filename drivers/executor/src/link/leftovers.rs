@@ -86,10 +86,15 @@ pub(super) fn kill(state_dir: &Path, state: &State) -> Result<(), LinkError> {
         return Ok(());
     }
     // First the executor, so that it does not start or record anything meanwhile.
-    if let Ok(executor) = process_of(state_dir, state) {
-        let _ = executor.signal(rustix::process::Signal::KILL.as_raw());
-        let _ = executor.wait_ended(KILL);
-        let _ = executor.reap();
+    match process_of(state_dir, state) {
+        Ok(executor) => {
+            let _ = executor.signal(rustix::process::Signal::KILL.as_raw());
+            let _ = executor.wait_ended(KILL);
+            let _ = executor.reap();
+        }
+        // The search below would find no survivors, whether there are any or not.
+        Err(error) if sandbox::open_files::is_exhausted(&error) => return Err(LinkError::Process(error)),
+        Err(_) => {}
     }
     let mut survivors = 0;
     if let Phase::Running { task, .. } = state.phase {

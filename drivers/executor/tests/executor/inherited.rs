@@ -3,17 +3,19 @@
 use std::fs;
 use std::process::Command;
 
-use executor::link::raise_file_limit;
+use executor::link::{Attached, attach, raise_file_limit};
 use rustix::process::{Resource, getrlimit};
 use sandbox::open_files;
 
-use super::{Host, Test};
+use super::{DEADLINE, Host, Test, ended};
 
 /// First argument of this binary as the process of one case, whose name follows.
 pub(crate) const MODE: &str = "inherited";
 
-pub(crate) const TESTS: &[Test] =
-    &[("tasks_get_the_limit_of_open_files_that_the_agent_was_started_with", || alone("limit"))];
+pub(crate) const TESTS: &[Test] = &[
+    ("tasks_get_the_limit_of_open_files_that_the_agent_was_started_with", || alone("limit")),
+    ("a_task_is_restored_stopped_and_read_with_all_descriptors_taken", || alone("exhausted")),
+];
 
 /// In a desktop session, an ordinary user may not lower the OOM score to 0.
 pub(crate) const AS_ROOT: &[Test] =
@@ -30,6 +32,7 @@ fn alone(name: &str) {
 pub(crate) fn run(name: &str) {
     match name {
         "limit" => limit(),
+        "exhausted" => exhausted(),
         "inherit" => inherit(),
         _ => panic!("unknown case {name}"),
     }
@@ -51,6 +54,19 @@ fn limit() {
     let mut plugin = Command::new("/bin/sh");
     open_files::restore_in(plugin.args(["-c", "ulimit -n"]));
     assert_eq!(plugin.output().expect("a process").stdout, b"200\n");
+}
+
+fn exhausted() {
+    raise_file_limit();
+    let host = Host::new();
+    let _launched = host.launch(&host.shell("exec sleep 600"));
+    open_files::set(128).expect("lowered");
+    let _taken: Vec<_> = std::iter::from_fn(|| fs::File::open("/dev/null").ok()).collect();
+
+    let Attached::Running(executor) = attach(&host.state_dir()).expect("attach") else { panic!("given up") };
+    assert!(!executor.wait_ended(std::time::Duration::ZERO).expect("wait"));
+    executor.stop(15, DEADLINE).expect("stop");
+    assert_eq!(ended(&executor).signal, 15);
 }
 
 fn inherit() {

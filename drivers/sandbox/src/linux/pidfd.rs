@@ -12,7 +12,8 @@ use rustix::process::{
     Pid, PidfdFlags, Signal, WaitId, WaitIdOptions, pidfd_open, pidfd_send_signal, waitid,
 };
 
-pub use crate::endings::Exit;
+use crate::endings::Exit;
+pub use crate::open_files::is_exhausted;
 use crate::proc_stat;
 
 /// A process held by file descriptor. Readable (poll) once the process has ended.
@@ -38,12 +39,18 @@ impl PidFd {
     /// # Errors
     /// `NotFound` when the pid is free or belongs to another process by now.
     pub fn open_exact(pid: i32, start_ticks: u64) -> io::Result<Self> {
-        let fd = Self::open(pid).map_err(|_| io::ErrorKind::NotFound)?;
+        let fd = Self::open(pid)
+            .map_err(|error| if is_exhausted(&error) { error } else { io::ErrorKind::NotFound.into() })?;
         // Checked after opening: the descriptor pins the process, so the answer is about the same one.
-        match proc_stat::read(pid) {
-            Ok(stat) if stat.start_ticks == start_ticks && !stat.is_zombie() => Ok(fd),
-            _ => Err(io::ErrorKind::NotFound.into()),
-        }
+        if lives(pid, start_ticks)? { Ok(fd) } else { Err(io::ErrorKind::NotFound.into()) }
+    }
+
+    /// Whether [`Self::open_lock_holder`] would find the process. Keeps no descriptor.
+    ///
+    /// # Errors
+    /// When descriptors have run out.
+    pub fn lock_holder_lives(pid: i32, start_ticks: u64, _path: &Path) -> io::Result<bool> {
+        lives(pid, start_ticks)
     }
 
     /// As [`Self::open_exact`], for a process that holds a lock on a path all its life. This back end does not need that.
@@ -108,6 +115,14 @@ impl PidFd {
 /// `NotFound` when there is none.
 pub fn start_ticks(pid: i32) -> io::Result<u64> {
     Ok(proc_stat::read(pid)?.start_ticks)
+}
+
+fn lives(pid: i32, start_ticks: u64) -> io::Result<bool> {
+    match proc_stat::read(pid) {
+        Ok(stat) => Ok(stat.start_ticks == start_ticks && !stat.is_zombie()),
+        Err(error) if is_exhausted(&error) => Err(error),
+        Err(_) => Ok(false),
+    }
 }
 
 /// Leaves a child to [`PidFd::reap`].

@@ -37,6 +37,15 @@ impl PidFd {
         Err(os::needs_linux("finding a process again"))
     }
 
+    /// Whether [`Self::open_lock_holder`] would find the process. Keeps no descriptor.
+    pub fn lock_holder_lives(_pid: i32, _start_ticks: u64, path: &Path) -> io::Result<bool> {
+        match File::open(path)?.try_lock_shared() {
+            Ok(()) => Ok(false),
+            Err(TryLockError::WouldBlock) => Ok(true),
+            Err(TryLockError::Error(error)) => Err(error),
+        }
+    }
+
     /// Takes a process that holds an exclusive lock on `path` all its life. `NotFound` when it has ended.
     pub fn open_lock_holder(pid: i32, _start_ticks: u64, path: &Path) -> io::Result<Self> {
         let pid = Pid::from_raw(pid).ok_or(ErrorKind::InvalidInput)?;
