@@ -159,6 +159,9 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
     engine.restore(restored);
     tasks.spawn(engine.run(messages).boxed());
     if purpose == Purpose::Serve {
+        if !shared.is_simulated() {
+            node::room::check_at_start(&shared).await;
+        }
         spawn_loops(&mut tasks, &shared, &inbox);
     }
     Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::{DriverInfo, Name, NodeEvent};
+use model::{DriverInfo, Name, Node, NodeEvent};
 
 use super::host::of_drivers;
 use crate::clock;
@@ -23,8 +23,12 @@ const MAX_EVENTS: usize = 16;
 pub(crate) async fn run(shared: Arc<Shared>) {
     let mut shortage = shared.node.shortage.subscribe();
     let mut plugins = shared.drivers.plugin_changes();
-    let mut told = None;
-    let mut untold: Vec<NodeEvent> = Vec::new();
+    let mut told = shortage.borrow().clone();
+    let mut untold: Vec<NodeEvent> = told.iter().map(|why| event_of_room(Some(why))).collect();
+    // Room may have run out or come back before the subscription.
+    if told.is_some() || shared.node.current().attributes.contains_key(FULL) {
+        shortage.mark_changed();
+    }
     loop {
         tokio::select! {
             () = tokio::time::sleep(EVERY) => {}
@@ -50,12 +54,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             } else {
                 untold.push(event_of_room(why.as_ref()));
             }
-            shared.node.change(|node| {
-                node.attributes.retain(|key, _| !is_of_a_driver(key, &drivers) && **key != *FULL);
-                node.attributes.extend(of_drivers(&drivers));
-                node.attributes.extend(why.iter().map(|_| (Name::from(FULL), Name::from("true"))));
-                node.drivers = drivers;
-            });
+            shared.node.change(|node| set_drivers(node, drivers, why.is_some()));
             told = why;
         }
         untold.drain(..untold.len().saturating_sub(MAX_EVENTS));
@@ -81,6 +80,19 @@ pub(crate) async fn announce_conditions(shared: Arc<Shared>) {
         tokio::time::sleep(ANNOUNCE_PAUSE).await;
         conditions.changed().await.expect("the client owns the sender");
     }
+}
+
+/// Makes a node one that takes no new allocations.
+pub(super) fn mark_full(node: &mut Node, why: &Name) {
+    let drivers = without_room(node.drivers.clone(), why);
+    set_drivers(node, drivers, true);
+}
+
+fn set_drivers(node: &mut Node, drivers: BTreeMap<Name, DriverInfo>, is_full: bool) {
+    node.attributes.retain(|key, _| !is_of_a_driver(key, &drivers) && **key != *FULL);
+    node.attributes.extend(of_drivers(&drivers));
+    node.attributes.extend(is_full.then(|| (Name::from(FULL), Name::from("true"))));
+    node.drivers = drivers;
 }
 
 /// The drivers of a node that can start nothing, and why: those that are there do not work.

@@ -31,14 +31,24 @@ struct Room {
     free_files: u64,
 }
 
+/// Looks once before the node registers, which would otherwise attract work to a full disk.
+pub(crate) async fn check_at_start(shared: &Shared) {
+    let Some(why) = shortage(shared, None, None).await else { return };
+    shared.node.change(|node| super::refresh::mark_full(node, &why));
+    shared.node.shortage.send_replace(Some(why));
+}
+
 /// Looks for ever, and notes why the node cannot work.
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut unwritable = shared.db.problem();
+    let mut reported: Option<Name> = None;
     loop {
         let problem = unwritable.borrow_and_update().clone();
         let before = shared.node.shortage.borrow().clone();
         let now = shortage(&shared, before.clone(), problem).await;
-        if now != before {
+        // What was found at the start is not reported yet.
+        if now != before || now != reported {
+            reported.clone_from(&now);
             shared.conditions.report(model::ConditionKind::Disk, "", now.as_ref());
             match &now {
                 Some(why) => {
