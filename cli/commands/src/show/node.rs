@@ -234,7 +234,17 @@ fn alloc_usage(page: &NodePage) -> Option<String> {
     let mut table = Table::new(&["CPU", "Memory"]);
     table
         .row([format!("{:.0}/{cpu} MHz", ticks.floor()), format!("{}/{}", ibytes(bytes), mebibytes(memory))]);
-    Some(format!("Allocation Resource Utilization\n{}", table.render()))
+    let running = page.allocs.iter().filter(|alloc| alloc.client_status == "running").count();
+    Some(format!(
+        "Allocation Resource Utilization{}\n{}",
+        coverage(page.usage.len(), running),
+        table.render()
+    ))
+}
+
+/// Labels a sum that leaves allocations out: only so many are asked, and some may not answer.
+fn coverage(measured: usize, running: usize) -> String {
+    if measured < running { format!(" ({measured} of {running} running allocations)") } else { String::new() }
 }
 
 fn host_usage(page: &NodePage) -> Option<String> {
@@ -277,4 +287,15 @@ fn allocations(allocs: &[AllocView], clock: &Clock, length: Length) -> String {
 
 fn pairs(map: &BTreeMap<String, String>) -> String {
     map.iter().fold(KeyValue::new(), |block, (key, value)| block.add(key, value)).render()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_partial_sum_of_usage_is_labelled() {
+        assert_eq!(coverage(50, 1_000), " (50 of 1000 running allocations)");
+        assert_eq!(coverage(3, 3), "");
+    }
 }
