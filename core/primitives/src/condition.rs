@@ -109,7 +109,9 @@ impl ConditionKind {
             Self::Device => {
                 "Repair or reset the device, and stop its allocations to move them; see 'nomadctl help gpus'"
             }
-            Self::Disk => "Free disk space, for example with 'nomadctl system gc'",
+            Self::Disk => {
+                "Free disk space, for example with 'nomadctl operator api /v1/client/gc' on a client"
+            }
             Self::Dns => "See 'nomadctl help hosts' for what tasks need in order to resolve names",
             Self::Driver => "Start the driver's daemon or plugin again, and read its log",
             Self::Firewall => "Add the rules of 'nomadctl help hosts' to the host's firewall",
