@@ -17,7 +17,7 @@ pub(crate) enum MakeError {
     )]
     NoIpv6(String, String),
     /// Every address of the bridge is taken.
-    #[error("all addresses of the bridge network are taken")]
+    #[error("all addresses of the bridge network are taken: client.bridge_network_subnet is too small")]
     NoAddress,
     /// No file describes the network.
     #[error("there is no CNI network {0:?} on this node")]
