@@ -320,7 +320,7 @@ fn a_node_shows_its_room_and_what_is_used() {
         CPU           Memory         Disk             Alloc Count
         100/5192 MHz  64 MiB/24 GiB  300 MiB/252 GiB  1
 
-        Allocation Resource Utilization
+        Allocation Resource Utilization (0 of 1 running allocations)
         CPU         Memory
         0/5192 MHz  0 B/24 GiB
 
