@@ -9,8 +9,9 @@ use std::fs::File;
 use std::io;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
+use parking_lot::Mutex;
 use rustix::process::{Resource, Rlimit, getrlimit};
 
 use crate::own_limits;
@@ -64,11 +65,11 @@ pub fn with_reserve<T, E: Error + 'static>(operation: impl Fn() -> Result<T, E>)
     let mut result = operation();
     let Some(reserve) = RESERVE.get() else { return result };
     if result.as_ref().is_err_and(|error| is_exhausted(error)) {
-        let mut files = reserve.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = reserve.lock();
         files.clear();
         result = operation();
     }
-    if let Ok(mut files) = reserve.try_lock() {
+    if let Some(mut files) = reserve.try_lock() {
         let missing = RESERVED - files.len();
         files.extend(placeholders(missing));
     }
