@@ -12,8 +12,8 @@ use rustix::process::{
     Pid, PidfdFlags, Signal, WaitId, WaitIdOptions, pidfd_open, pidfd_send_signal, waitid,
 };
 
-use crate::endings::Exit;
-pub use crate::open_files::is_exhausted;
+pub use crate::endings::Exit;
+use crate::open_files::is_exhausted;
 use crate::proc_stat;
 
 /// A process held by file descriptor. Readable (poll) once the process has ended.
