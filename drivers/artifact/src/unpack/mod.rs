@@ -7,6 +7,8 @@ mod budget;
 mod decoder;
 mod packing;
 mod tar;
+#[cfg(test)]
+mod tests;
 mod tree;
 mod zip;
 
@@ -41,7 +43,9 @@ pub(crate) fn unpack(
         }
         Packing::Tar(coding) => {
             let mut tree = Tree::create(to, limits)?;
-            tar::unpack(decoder::open(coding, read)?, &mut tree)?;
+            let mut content = decoder::open(coding, read)?;
+            tar::unpack(&mut content, &mut tree)?;
+            content.finish(limits.unpacked_bytes)?;
             only_file(to, mode, name)
         }
         Packing::Zip => {

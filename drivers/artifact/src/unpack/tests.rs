@@ -1,0 +1,69 @@
+//! Tests of damaged and unusual archives.
+
+use std::fs;
+use std::io::Write;
+
+use tar::{Builder, EntryType, Header};
+
+use super::{Coding, Packing, unpack};
+use crate::error::FetchError;
+use crate::request::{Limits, Mode};
+
+/// The output of `printf hello | zstd`.
+const ZSTD: &[u8] = b"\x28\xb5\x2f\xfd\x04\x58\x29\x00\x00hello\xa3\x6d\x9f\x88";
+
+/// Returns the only file of an archive.
+fn content(packing: Packing, bytes: &[u8]) -> Result<Vec<u8>, FetchError> {
+    let dir = tempfile::tempdir().expect("directory");
+    let (archive, to) = (dir.path().join("archive"), dir.path().join("out"));
+    fs::write(&archive, bytes).expect("archive");
+    unpack(packing, &archive, &to, (Mode::File, "f"), &Limits::default())?;
+    Ok(fs::read(to.join("f")).expect("file"))
+}
+
+fn header(kind: EntryType, size: usize) -> Header {
+    let mut header = Header::new_gnu();
+    header.set_entry_type(kind);
+    header.set_size(size as u64);
+    header.set_mode(0o644);
+    header
+}
+
+fn hello() -> Builder<Vec<u8>> {
+    let mut builder = Builder::new(Vec::new());
+    builder.append_data(&mut header(EntryType::Regular, 5), "f", &b"hello"[..]).expect("entry");
+    builder
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
+    encoder.write_all(bytes).expect("written");
+    encoder.finish().expect("packed")
+}
+
+#[test]
+fn skippable_zstd_frames_are_skipped() {
+    let skip: &[u8] = b"\x50\x2a\x4d\x18\x04\x00\x00\x00size";
+    let bytes = [skip, ZSTD, skip, skip, ZSTD, skip].concat();
+    assert_eq!(content(Packing::One(Coding::Zstd), &bytes).expect("file"), b"hellohello");
+    assert!(content(Packing::One(Coding::Zstd), &skip[..10]).is_err());
+}
+
+#[test]
+fn a_flipped_bit_is_noticed() {
+    let tgz = gzip(&hello().into_inner().expect("archive"));
+    for (packing, mut bytes) in
+        [(Packing::One(Coding::Zstd), ZSTD.to_vec()), (Packing::Tar(Coding::Gzip), tgz)]
+    {
+        let at = bytes.windows(5).position(|part| part == b"hello").expect("stored text");
+        bytes[at] ^= 1;
+        assert!(content(packing, &bytes).is_err());
+    }
+}
+
+#[test]
+fn a_tar_may_span_frames_and_be_followed_by_anything() {
+    let plain = hello().into_inner().expect("archive");
+    let bytes = [gzip(&plain[..514]), gzip(&plain[514..]), b"\0\0signature".to_vec()].concat();
+    assert_eq!(content(Packing::Tar(Coding::Gzip), &bytes).expect("file"), b"hello");
+}
