@@ -31,7 +31,11 @@ pub(super) fn unpack(from: impl Read, tree: &mut Tree) -> Result<(), FetchError>
             }
             EntryType::Directory => tree.dir(&path, mode)?,
             EntryType::Symlink => tree.link(&path, &target)?,
-            EntryType::Link => set_modified(&tree.copy(&path, &target, mode)?, seconds),
+            EntryType::Link => {
+                if let Some(copy) = tree.copy(&path, &target, mode)? {
+                    set_modified(&copy, seconds);
+                }
+            }
             EntryType::XGlobalHeader | EntryType::XHeader => {}
             _ => return Err(forbidden(&path)),
         }

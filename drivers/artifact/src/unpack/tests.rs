@@ -67,3 +67,11 @@ fn a_tar_may_span_frames_and_be_followed_by_anything() {
     let bytes = [gzip(&plain[..514]), gzip(&plain[514..]), b"\0\0signature".to_vec()].concat();
     assert_eq!(content(Packing::Tar(Coding::Gzip), &bytes).expect("file"), b"hello");
 }
+
+#[test]
+fn a_file_that_was_packed_twice_keeps_its_content() {
+    let mut builder = hello();
+    builder.append_link(&mut header(EntryType::Link, 0), "f", "./f").expect("entry");
+    let bytes = builder.into_inner().expect("archive");
+    assert_eq!(content(Packing::Tar(Coding::Plain), &bytes).expect("file"), b"hello");
+}

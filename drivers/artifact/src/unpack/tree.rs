@@ -67,11 +67,14 @@ impl Tree {
         symlinkat(target, parent.as_fd(), name).map_err(|error| failed(&path)(error.into()))
     }
 
-    /// A hard link: the file again.
-    pub(super) fn copy(&mut self, path: &Path, of: &Path, mode: u32) -> Result<File, FetchError> {
+    /// A hard link: the file again. A file that was packed twice is a link to itself, and needs no copy.
+    pub(super) fn copy(&mut self, path: &Path, of: &Path, mode: u32) -> Result<Option<File>, FetchError> {
         let of = inner(of)?;
+        if of == inner(path)? {
+            return self.entry(path).map(|_| None);
+        }
         let mut file = self.root.open_file(&of, Links::Refused).map_err(failed(&of))?;
-        self.file(path, mode, &mut file)
+        self.file(path, mode, &mut file).map(Some)
     }
 
     fn entry(&mut self, path: &Path) -> Result<PathBuf, FetchError> {
