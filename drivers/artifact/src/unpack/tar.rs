@@ -5,21 +5,36 @@ use std::io::Read;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
-use tar::{Archive, EntryType};
+use tar::{Archive, EntryType, Header};
 
 use super::tree::Tree;
 use crate::error::FetchError;
 
+/// GNU's entry type for the label of `tar -V`.
+const VOLUME_LABEL: u8 = b'V';
+/// GNU's entry type for a directory of `tar -g`.
+const INCREMENTAL_DIRECTORY: u8 = b'D';
+
 /// Unpacks an archive.
-pub(super) fn unpack(from: impl Read, tree: &mut Tree) -> Result<(), FetchError> {
+pub(super) fn unpack(mut from: impl Read, tree: &mut Tree) -> Result<(), FetchError> {
     let damaged = || FetchError::io("cannot read the archive");
-    let mut archive = Archive::new(from);
+    // The library takes zero bytes for an archive, and cannot parse a label, which has no size.
+    let mut first = Header::new_old();
+    from.read_exact(first.as_mut_bytes()).map_err(FetchError::io("the archive is empty or damaged"))?;
+    let start: &[u8] = if first.entry_type().as_byte() == VOLUME_LABEL && first.cksum().is_ok() {
+        &[]
+    } else {
+        first.as_bytes()
+    };
+
+    let mut archive = Archive::new(start.chain(from));
     for entry in archive.entries().map_err(damaged())? {
         let mut entry = entry.map_err(damaged())?;
         let path = entry.path().map_err(damaged())?.into_owned();
         let mode = entry.header().mode().unwrap_or(0o644);
         let seconds = entry.header().mtime().unwrap_or(0);
         let kind = entry.header().entry_type();
+        let kind = if kind.as_byte() == INCREMENTAL_DIRECTORY { EntryType::Directory } else { kind };
         if path.components().all(|part| !matches!(part, std::path::Component::Normal(_))) && kind.is_dir() {
             // The directory itself.
             continue;

@@ -75,3 +75,21 @@ fn a_file_that_was_packed_twice_keeps_its_content() {
     let bytes = builder.into_inner().expect("archive");
     assert_eq!(content(Packing::Tar(Coding::Plain), &bytes).expect("file"), b"hello");
 }
+
+#[test]
+fn zero_bytes_are_not_an_archive() {
+    for coding in [Coding::Plain, Coding::Gzip, Coding::Bzip2, Coding::Xz, Coding::Zstd] {
+        assert!(matches!(content(Packing::Tar(coding), &[]), Err(FetchError::Io { .. })), "{coding}");
+    }
+}
+
+#[test]
+fn labels_and_incremental_directories_are_accepted() {
+    let mut label = Header::new_old();
+    label.set_entry_type(EntryType::new(b'V'));
+    label.set_cksum();
+    let mut builder = hello();
+    builder.append_data(&mut header(EntryType::new(b'D'), 0), "./", std::io::empty()).expect("entry");
+    let bytes = [label.as_bytes().to_vec(), builder.into_inner().expect("archive")].concat();
+    assert_eq!(content(Packing::Tar(Coding::Plain), &bytes).expect("file"), b"hello");
+}
