@@ -6,6 +6,7 @@
 mod budget;
 mod decoder;
 mod packing;
+mod sparse;
 mod tar;
 #[cfg(test)]
 mod tests;

@@ -7,6 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use tar::{Archive, EntryType, Header};
 
+use super::sparse;
 use super::tree::Tree;
 use crate::error::FetchError;
 
@@ -42,7 +43,13 @@ pub(super) fn unpack(mut from: impl Read, tree: &mut Tree) -> Result<(), FetchEr
         let target = entry.link_name().map_err(damaged())?.unwrap_or_default().into_owned();
         match kind {
             EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
-                set_modified(&tree.file(&path, mode, &mut entry)?, seconds);
+                let file = if let Some(mut content) = sparse::open(&mut entry).map_err(damaged())? {
+                    let path = content.path.take().unwrap_or(path);
+                    tree.file(&path, mode, &mut content)?
+                } else {
+                    tree.file(&path, mode, &mut entry)?
+                };
+                set_modified(&file, seconds);
             }
             EntryType::Directory => tree.dir(&path, mode)?,
             EntryType::Symlink => tree.link(&path, &target)?,

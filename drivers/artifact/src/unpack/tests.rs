@@ -93,3 +93,31 @@ fn labels_and_incremental_directories_are_accepted() {
     let bytes = [label.as_bytes().to_vec(), builder.into_inner().expect("archive")].concat();
     assert_eq!(content(Packing::Tar(Coding::Plain), &bytes).expect("file"), b"hello");
 }
+
+fn sparse_file(records: &str, data: &str) -> Result<Vec<u8>, FetchError> {
+    let mut builder = Builder::new(Vec::new());
+    let pairs = records.split(' ').filter_map(|record| record.split_once('='));
+    let pairs: Vec<_> = pairs.map(|(key, value)| (format!("GNU.sparse.{key}"), value)).collect();
+    builder
+        .append_pax_extensions(pairs.iter().map(|(key, value)| (key.as_str(), value.as_bytes())))
+        .expect("records");
+    builder
+        .append_data(&mut header(EntryType::Regular, data.len()), "GNUSparseFile.1/f", data.as_bytes())
+        .expect("entry");
+    content(Packing::Tar(Coding::Plain), &builder.into_inner().expect("archive"))
+}
+
+#[test]
+fn sparse_files_get_their_name_and_their_holes() {
+    let with_map = ["2\n1\n2\n4\n1\n", "\0".repeat(502).as_str(), "abc"].concat();
+    for (records, data) in [
+        ("name=f size=6 offset=1 numbytes=2 offset=4 numbytes=1", "abc"),
+        ("name=f size=6 map=1,2,4,1,6,0", "abc"),
+        ("name=f realsize=6 major=1", with_map.as_str()),
+    ] {
+        assert_eq!(sparse_file(records, data).expect("file"), b"\0ab\0c\0", "{records}");
+    }
+    for map in ["1", "1,2,2,1", "5,3", "0,4"] {
+        assert!(sparse_file(&format!("name=f size=6 map={map}"), "abc").is_err(), "{map}");
+    }
+}
