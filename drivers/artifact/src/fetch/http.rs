@@ -12,6 +12,7 @@ use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::CertificateDer;
 use ureq::Agent;
 use ureq::config::RedirectAuthHeaders;
+use ureq::http::StatusCode;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::unversioned::resolver::DefaultResolver;
 
@@ -116,7 +117,7 @@ impl Http {
             error => FetchError::Unavailable(error.to_string()),
         })?;
         let status = response.status();
-        if !status.is_success() {
+        if !delivers_content(status) {
             return Err(FetchError::Unavailable(format!("bad response code: {}", status.as_u16())));
         }
 
@@ -128,5 +129,25 @@ impl Http {
             .content(response)
             .map(|body| self.meter.measure(body, length))
             .map_err(|error| FetchError::Unavailable(format!("the download broke off: {error}")))
+    }
+}
+
+/// Whether the body is what was asked for. Some successes only say that it is not ready, or that there is none.
+fn delivers_content(status: StatusCode) -> bool {
+    status.is_success()
+        && ![StatusCode::ACCEPTED, StatusCode::NO_CONTENT, StatusCode::RESET_CONTENT].contains(&status)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_success_without_the_file_is_not_a_download() {
+        for (code, expected) in
+            [(200, true), (202, false), (204, false), (205, false), (206, true), (404, false)]
+        {
+            assert_eq!(delivers_content(StatusCode::from_u16(code).expect("status")), expected, "{code}");
+        }
     }
 }
