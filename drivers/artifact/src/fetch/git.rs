@@ -42,13 +42,21 @@ pub(super) fn clone(source: &Source, to: &Path) -> Result<(), FetchError> {
     let address = address.to_string();
     let mut clone = vec!["clone", "--quiet"];
     clone.extend(depth.as_deref());
+    // A clone lacks refs such as `refs/pull/1/head`; those below `refs/remotes` exist only in the clone.
+    let needs_fetch = reference.starts_with("refs/") && !reference.starts_with("refs/remotes/");
     // A shallow clone holds one branch or tag only.
-    if depth.is_some() && !reference.is_empty() {
+    if depth.is_some() && !reference.is_empty() && !needs_fetch {
         clone.extend(["--branch", &reference]);
     }
     clone.extend(["--", &address, &dir]);
     run(&clone, key.is_some())?;
-    if depth.is_none() && !reference.is_empty() {
+    if needs_fetch {
+        let mut fetch = vec!["-C", &dir, "fetch", "--quiet"];
+        fetch.extend(depth.as_deref());
+        fetch.extend(["origin", &reference]);
+        run(&fetch, key.is_some())?;
+        run(&["-C", &dir, "checkout", "--quiet", "FETCH_HEAD", "--"], false)?;
+    } else if depth.is_none() && !reference.is_empty() {
         run(&["-C", &dir, "checkout", "--quiet", &reference, "--"], false)?;
     }
     if to.join(".gitmodules").is_file() {

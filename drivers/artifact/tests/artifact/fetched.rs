@@ -194,7 +194,7 @@ pub(crate) fn git() {
     let dir = tempfile::tempdir().expect("directory");
     let script = "git init -q -b main r && cd r && git config user.email a@b && git config user.name n &&
         mkdir d && echo one > d/f && git add . && git commit -qm 1 && git tag v1 &&
-        echo two > d/f && git commit -qam 2 && git update-server-info";
+        echo two > d/f && git commit -qam 2 && git update-ref refs/pull/1/head v1 && git update-server-info";
     let made =
         Command::new("sh").args(["-c", script]).current_dir(dir.path()).env("HOME", dir.path()).status();
     assert!(made.expect("git").success());
@@ -202,6 +202,7 @@ pub(crate) fn git() {
     let at = |rest: &str| format!("git::http://{}/files/.git{rest}", site.address);
     assert_eq!(Host::new().fetch(&at("")), "d/f=two");
     assert_eq!(Host::new().fetch(&at("//d?ref=v1")), "f=one");
+    assert_eq!(Host::new().fetch(&at("?ref=refs/pull/1/head")), "d/f=one");
     let missing = Host::new().fetch(&at("?ref=v9"));
     assert!(missing.starts_with("again: git failed: ") && missing.contains("v9"), "{missing}");
     assert!(Host::new().fetch(&at("?ref=--upload-pack=x")).starts_with("never: ref"));
