@@ -105,6 +105,7 @@ impl TaskMachine {
         if let Some(restarts) = restarts {
             machine.tracker.resume(now, restarts);
         }
+        machine.resume_back_off(now);
         machine
     }
 

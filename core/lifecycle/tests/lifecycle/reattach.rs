@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use expect_test::expect;
 use lifecycle::reattach::TaskRecovery;
-use model::{Name, RunState, TaskState, TaskStates};
+use model::{Name, Nanos, RunState, TaskEvent, TaskEventKind, TaskState, TaskStates};
 
-use crate::script::{check_restored, check_taken_over, task, with_tasks};
+use crate::script::{BEGIN, check_restored, check_taken_over, task, with_tasks};
 
 fn recorded(state: RunState) -> TaskStates {
     let mut task = TaskState::pending();
@@ -137,4 +137,30 @@ fn an_allocation_that_could_not_be_prepared_stays_failed() {
             report failed (no room for the directory) web=dead
     "#]];
     check_taken_over(&job, "1s prepare failed", "", expected);
+}
+
+#[test]
+fn a_restart_delay_outlasts_its_agent() {
+    let mut state = TaskState::pending();
+    let time = BEGIN.date - Nanos::from_secs(10);
+    let kind = TaskEventKind::Restarting { reason: Name::default(), start_delay: Nanos::from_secs(25) };
+    state.last_restart = time;
+    state.push_event(TaskEvent { time, kind });
+    check_restored(
+        &with_tasks(testkit::job("web"), vec![task("web")]),
+        TaskStates::from([(Name::from("web"), state)]),
+        BTreeMap::new(),
+        "1s prepared
+         16s web prepared",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            1s prepared
+            15s (tick)
+                web: prepare
+            16s web prepared
+                web: start
+        "#]],
+    );
 }

@@ -16,7 +16,7 @@ use model::{
     AllocUpdate, Job, Lifecycle, Name, Nanos, Now, Task, TaskEventKind, TaskStates, Timestamp, Uptime,
 };
 
-const BEGIN: Now = Now::steady(Timestamp(1_000_000_000_000_000_000));
+pub(crate) const BEGIN: Now = Now::steady(Timestamp(1_000_000_000_000_000_000));
 
 /// A main task.
 pub(crate) fn task(name: &str) -> Task {

@@ -57,6 +57,27 @@ impl TaskMachine {
         self.withdraw(now, self.rules.restart_delay())
     }
 
+    /// Waits for the rest of a restart delay that began under an earlier agent.
+    pub(super) fn resume_back_off(&mut self, now: Now) {
+        let newest = self.state.events.iter().rev().map(|event| &event.kind).find(|kind| {
+            matches!(
+                kind,
+                TaskEventKind::Restarting { .. }
+                    | TaskEventKind::RestartSignal { .. }
+                    | TaskEventKind::Started
+            )
+        });
+        let Some(&TaskEventKind::Restarting { start_delay, .. }) = newest else { return };
+
+        // The date may have been set back since.
+        let until = now.uptime_at(self.state.last_restart).min(now.uptime) + start_delay;
+        if self.is_waiting() && until > now.uptime {
+            self.stage = Stage::BackingOff { until };
+            // Its allocation may have to be prepared again, and other tasks may have to start first.
+            self.paused = true;
+        }
+    }
+
     /// Its host has ended it, so it is neither done nor failed, and uses up no attempt.
     pub(super) fn interrupted(&mut self, now: Now, reason: Name) -> Vec<Action> {
         if !self.has_process() {
