@@ -1,7 +1,7 @@
 //! tar archives: files, directories, links; nothing else.
 
 use std::fs::File;
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -21,7 +21,11 @@ pub(super) fn unpack(mut from: impl Read, tree: &mut Tree) -> Result<(), FetchEr
     let damaged = || FetchError::io("cannot read the archive");
     // The library takes zero bytes for an archive, and cannot parse a label, which has no size.
     let mut first = Header::new_old();
-    from.read_exact(first.as_mut_bytes()).map_err(FetchError::io("the archive is empty or damaged"))?;
+    let read = from.read(first.as_mut_bytes()).map_err(damaged())?;
+    if read == 0 {
+        return Err(damaged()(io::Error::other("it is empty")));
+    }
+    from.read_exact(&mut first.as_mut_bytes()[read..]).map_err(damaged())?;
     let start: &[u8] = if first.entry_type().as_byte() == VOLUME_LABEL && first.cksum().is_ok() {
         &[]
     } else {
