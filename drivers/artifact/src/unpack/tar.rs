@@ -20,19 +20,17 @@ const INCREMENTAL_DIRECTORY: u8 = b'D';
 pub(super) fn unpack(mut from: impl Read, tree: &mut Tree) -> Result<(), FetchError> {
     let damaged = || FetchError::io("cannot read the archive");
     // The library takes zero bytes for an archive, and cannot parse a label, which has no size.
-    let mut first = Header::new_old();
-    let read = from.read(first.as_mut_bytes()).map_err(damaged())?;
-    if read == 0 {
+    let mut first = Vec::new();
+    from.by_ref().take(size_of::<Header>() as u64).read_to_end(&mut first).map_err(damaged())?;
+    if first.is_empty() {
         return Err(damaged()(io::Error::other("it is empty")));
     }
-    from.read_exact(&mut first.as_mut_bytes()[read..]).map_err(damaged())?;
-    let start: &[u8] = if first.entry_type().as_byte() == VOLUME_LABEL && first.cksum().is_ok() {
-        &[]
-    } else {
-        first.as_bytes()
-    };
+    let header = (first.len() == size_of::<Header>()).then(|| Header::from_byte_slice(&first));
+    if header.is_some_and(|header| header.entry_type().as_byte() == VOLUME_LABEL && header.cksum().is_ok()) {
+        first.clear();
+    }
 
-    let mut archive = Archive::new(start.chain(from));
+    let mut archive = Archive::new(first.as_slice().chain(from));
     for entry in archive.entries().map_err(damaged())? {
         let mut entry = entry.map_err(damaged())?;
         let path = entry.path().map_err(damaged())?.into_owned();
