@@ -22,7 +22,8 @@ use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
-    Deployments, Followups, Stop, Taint, awaits_group, describe, is_joining, join, lost_after, taint,
+    Deployments, Followups, Stop, Taint, awaits_group, describe, is_auto_revert, is_joining, join,
+    lost_after, taint,
 };
 
 /// Runs the whole scheduler for a system or sysbatch job.
@@ -332,7 +333,8 @@ impl SystemWriter<'_, '_> {
                 name.clone(),
                 DeploymentGroup {
                     auto_revert: update.auto_revert,
-                    auto_promote: update.auto_promote,
+                    auto_promote: update.auto_promote
+                        || (canaries > 0 && is_auto_revert(self.snapshot, self.job)),
                     progress_deadline: update.progress_deadline,
                     desired_canaries: u32::try_from(canaries).unwrap_or(u32::MAX),
                     desired_total,

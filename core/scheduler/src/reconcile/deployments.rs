@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{
     Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, EvalTrigger, Job,
-    Name, Timestamp,
+    Name, Timestamp, needs_replacement,
 };
 use state::State;
 
@@ -134,6 +134,22 @@ pub(crate) fn join(current: &Deployment, groups: BTreeMap<Name, DeploymentGroup>
     deployment.groups.extend(groups);
     deployment.description = Name::from(describe(&deployment));
     Some(deployment)
+}
+
+/// Whether a version restores the last stable one after a failure with `auto_revert`. Nobody is there to promote its canaries.
+pub(crate) fn is_auto_revert(state: &State, job: &Job) -> bool {
+    let key = job.key();
+    let follows_failure = state.deployments_of_job(&key).any(|deployment| {
+        (deployment.job_create_index, deployment.job_version + 1) == (job.create_index, job.version)
+            && deployment.status == DeploymentStatus::Failed
+            && deployment.groups.values().any(|group| group.auto_revert)
+    });
+    let stable = state.job_versions(&key).rfind(|earlier| earlier.stable && earlier.version < job.version);
+
+    follows_failure
+        && stable.is_some_and(|stable| {
+            job.task_groups.iter().all(|group| !needs_replacement(stable, job, &group.name))
+        })
 }
 
 /// The sentence about a deployment that runs.

@@ -9,6 +9,7 @@ use model::{
 };
 
 use super::canary::{clean_up, take};
+use super::deployments::is_auto_revert;
 use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs, time_to_stop};
 use super::doubles::Bearers;
 use super::excess::Excess;
@@ -104,6 +105,7 @@ pub(crate) fn reconcile_group(
     let missing = missing_canaries(scope, group, &state, &updates, &canaries);
     if missing > 0 {
         state.desired_canaries = update_of(group).map_or(0, |update| update.canary.try_into().unwrap_or(0));
+        state.auto_promote |= is_auto_revert(scope.snapshot, scope.job);
         place_canaries(scope, &mut outcome, &mut names, &updates, &kinds.untainted, &canaries, missing);
         outcome.surplus = surplus::beyond(count, &updates.destructive);
     }

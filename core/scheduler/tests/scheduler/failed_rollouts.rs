@@ -189,3 +189,34 @@ fn other_changes_and_other_failures_get_a_new_deployment() {
         assert!(decided.contains("deployment of g"), "{change}: {decided}");
     }
 }
+
+#[test]
+fn only_an_automatic_revert_promotes_its_own_canaries() {
+    let group = r#""Group": {"Update": {"MaxParallel": 1, "Canary": 1}}"#;
+    for kind in ["service", "system"] {
+        for (auto_revert, cpu, expected) in [(true, 500, true), (false, 500, false), (true, 700, false)] {
+            let world = crate::world::World::parse(&format!(
+                r#"
+                node a
+                job web {kind} cpu=500 {{"Stable": true, {group}}}
+                version web cpu=600 {{{group}}}
+                version web cpu={cpu} {{{group}}}
+                alloc web 0 a running v=1 unhealthy deployment=1
+                deployment web 1 v=1 {{"Status": "failed", "DesiredTotal": 1, "AutoRevert": {auto_revert}}}
+                eval web deployment-watcher
+                "#
+            ));
+            let options = scheduler::Options { now: world.now, ..scheduler::Options::default() };
+            let outcome =
+                scheduler::schedule(&std::sync::Arc::new(world.state), &world.eval.unwrap(), &options)
+                    .unwrap();
+            let deployment = outcome.plan.deployment.unwrap();
+            let state = &deployment.groups["g"];
+            assert_eq!(
+                (state.desired_canaries, state.auto_promote),
+                (1, expected),
+                "{kind} {auto_revert} {cpu}"
+            );
+        }
+    }
+}
