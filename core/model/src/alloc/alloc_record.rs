@@ -219,9 +219,7 @@ impl Alloc {
     /// Whether it was evicted while already stopping for its `max_run_duration`, and so is not to run again. A gang decides that as a whole.
     #[must_use]
     pub fn expired_before_eviction(&self) -> bool {
-        self.desired == DesiredStatus::Evict
-            && self.gang().is_none()
-            && self.tasks.values().any(crate::TaskState::has_expired)
+        self.desired == DesiredStatus::Evict && self.tasks.values().any(crate::TaskState::has_expired)
     }
 
     /// Whether all its tasks ended without failing.

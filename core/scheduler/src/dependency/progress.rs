@@ -75,6 +75,10 @@ impl GroupProgress {
             if run.members().any(|alloc| alloc.job.version == version) {
                 Self::follow_run(&mut groups, gang, &run);
             }
+            for member in run.expired_before_eviction(version) {
+                groups.entry(Name::clone(&member.group)).or_default().failure =
+                    Some(AllocFailure::TimedOut(member.id));
+            }
         }
         groups
     }
@@ -113,7 +117,7 @@ impl GroupProgress {
                 && alloc.gang().is_none()
             {
                 self.failure = Some(AllocFailure::Interrupted(alloc.id));
-            } else if kind == JobKind::Batch && alloc.next.is_none() && alloc.expired_before_eviction() {
+            } else if alloc.gang().is_none() && alloc.next.is_none() && alloc.expired_before_eviction() {
                 self.failure = Some(AllocFailure::TimedOut(alloc.id));
             }
             return;

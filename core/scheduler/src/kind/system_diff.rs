@@ -112,7 +112,8 @@ impl SystemScope<'_> {
             // What a drain ended is not repeated.
             let for_good = alloc.transition().migrate_disable_placement == Some(true);
             if alloc.is_terminal() {
-                if alloc.desired == DesiredStatus::Run || for_good {
+                let timed_out = alloc.expired_before_eviction() && !self.has_changed(&alloc);
+                if alloc.desired == DesiredStatus::Run || for_good || timed_out {
                     remember(&mut ended, slot, alloc);
                 }
                 continue;

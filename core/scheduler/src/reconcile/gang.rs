@@ -37,6 +37,10 @@ pub(crate) fn reconcile_gang(
     let outcomes = gang.groups.iter().map(|group| GroupOutcome::new(group.name.as_str().into())).collect();
     let mut reconciler = Reconciler { scope, gang, allocs, members, outcomes };
 
+    if reconciler.has_timed_out() {
+        return reconciler.outcomes;
+    }
+
     let is_broken = reconciler.is_broken();
     let is_outdated = reconciler.is_outdated(is_broken, can_stay);
     reconciler.stop_members(is_broken);
@@ -66,6 +70,15 @@ struct Reconciler<'a> {
 }
 
 impl<'a> Reconciler<'a> {
+    /// Whether it was evicted only after its time was up, and so is not to start again.
+    fn has_timed_out(&self) -> bool {
+        let scope = self.scope;
+        scope.batch
+            && !GangRun::of(scope.snapshot, scope.job, self.gang)
+                .expired_before_eviction(scope.job.version)
+                .is_empty()
+    }
+
     /// Whether some member cannot go on under the job's current version. Batch work that has ended runs anew.
     fn is_outdated(&self, is_broken: bool, can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool) -> bool {
         let scope = self.scope;

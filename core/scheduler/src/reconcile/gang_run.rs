@@ -66,6 +66,24 @@ impl<'a> GangRun<'a> {
             .map(|alloc| alloc.id)
     }
 
+    /// Returns the evicted members if the run of `version` was over anyway: each had reached its time limit, and the rest had finished.
+    pub(crate) fn expired_before_eviction(&self, version: u64) -> Vec<&'a Arc<Alloc>> {
+        let mut expired = Vec::new();
+        for &alloc in self.allocs.iter().filter(|alloc| alloc.next.is_none()) {
+            if alloc.desired == DesiredStatus::Run {
+                if alloc.client != ClientStatus::Complete {
+                    return Vec::new();
+                }
+            } else if alloc.job.version == version {
+                if !alloc.expired_before_eviction() {
+                    return Vec::new();
+                }
+                expired.push(alloc);
+            }
+        }
+        expired
+    }
+
     fn had_lost_peer(&self, member: AllocId) -> bool {
         let placed_at = self.state.alloc(member).map(|member| member.create_index);
         self.allocs.iter().any(|alloc| Some(alloc.create_index) == placed_at && self.is_lost(alloc))

@@ -224,3 +224,34 @@ fn work_that_is_evicted_after_its_time_limit_does_not_run_again() {
         assert_eq!(plan.contains("place g[0]"), runs_again, "{state}: {plan}");
     }
 }
+
+#[test]
+fn sysbatch_work_that_is_evicted_after_its_time_limit_does_not_run_again() {
+    for (state, runs_again) in [("complete expired=900", false), ("complete", true)] {
+        let plan = decisions(&format!(
+            "node a
+             job train sysbatch
+             alloc train 0 a {state} desired=evict
+             eval train job-register"
+        ));
+        assert_eq!(plan.contains("place g[0]"), runs_again, "{state}: {plan}");
+    }
+}
+
+#[test]
+fn an_evicted_gang_runs_again_only_if_a_member_had_time_left() {
+    for (peer, runs_again) in
+        [("running expired=900 desired=evict", false), ("complete", false), ("complete desired=evict", true)]
+    {
+        let plan = decisions(&format!(
+            r#"
+            node a
+            job train batch count=2 {{"Group": {{"Gang": {{}}}}}}
+            alloc train 0 a complete expired=900 desired=evict
+            alloc train 1 a {peer}
+            eval train job-register
+            "#
+        ));
+        assert_eq!(plan.contains("place g[0]"), runs_again, "{peer}: {plan}");
+    }
+}

@@ -90,7 +90,9 @@ fn is_done(alloc: &Alloc) -> bool {
     let given_up = alloc.is_terminal() && alloc.transition().migrate_disable_placement == Some(true);
     let ended_well = alloc.client == ClientStatus::Complete
         && (alloc.desired == DesiredStatus::Run || alloc.ran_successfully());
-    given_up || ended_well || (alloc.next.is_none() && alloc.expired_before_eviction())
+    given_up
+        || ended_well
+        || (alloc.next.is_none() && alloc.gang().is_none() && alloc.expired_before_eviction())
 }
 
 fn is_good(state: &State, job: &Job, alloc: &Alloc) -> bool {
