@@ -59,7 +59,8 @@ document! {
             => key("stop_after_client_disconnect"),
         /// Ignored; use `lost_after` in `disconnect`.
         max_client_disconnect: Option<Nanos> = "MaxClientDisconnect" ptr show => key("max_client_disconnect"),
-        /// Time after which an allocation of a batch or sysbatch job is stopped as `complete`, counted from its arrival on the node.
+        /// Time after which an allocation of a batch or sysbatch job is stopped as `complete`, counted from its arrival on the node
+        /// or the end of the work that it evicts.
         max_run_duration: Option<Nanos> = "MaxRunDuration" ptr show => key("max_run_duration"),
         /// Whether a rebalance may move the group's allocations; it may unless this is `false`.
         rebalance: Option<bool> = "Rebalance" omit omit => key("rebalance").level(3),
