@@ -225,7 +225,7 @@ fn together<'c>(free: &[&'c Core], wanted: usize) -> Vec<&'c Core> {
 }
 
 /// Whether an instance of a device group is on a NUMA node, or does not tell.
-fn is_near(device: &NodeDevice, id: &Name, numa: u8) -> bool {
+pub(crate) fn is_near(device: &NodeDevice, id: &Name, numa: u8) -> bool {
     let instance = device.instances.iter().find(|instance| instance.id == *id);
     if let Some(own) = instance.and_then(|instance| instance.numa_node) {
         return own == numa;

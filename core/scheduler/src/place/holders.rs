@@ -7,9 +7,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, DeviceAsk, Node, Share, TaskGroup};
+use model::{Alloc, AllocId, DeviceAsk, Node, Numa, Share, TaskGroup};
 
-use crate::assign_task::{InstanceRoom, eligible, unmet_devices};
+use crate::assign_task::{InstanceRoom, eligible, is_near, unmet_devices};
 use crate::usage::{Amounts, Claim, NodeUse, UsedDevice};
 
 /// Takes the holders of devices away until every request can be met; none when that is not possible.
@@ -31,6 +31,40 @@ pub(crate) fn free_devices(
         victims.extend(chosen);
     }
     Some(victims)
+}
+
+/// Returns for each NUMA node the candidates that can be in the way there; nothing unless a task requires one NUMA node.
+pub(super) fn by_numa_node(
+    node: &Node,
+    group: &TaskGroup,
+    candidates: &[Arc<Alloc>],
+) -> Vec<Vec<Arc<Alloc>>> {
+    let mut affinities = group.tasks.iter().filter_map(|task| task.resources.as_ref()?.numa.as_ref());
+    if !affinities.any(Numa::is_required) {
+        return Vec::new();
+    }
+
+    let numa_nodes: BTreeSet<u8> = node.resources.cores.iter().map(|core| core.numa).collect();
+    let local =
+        |numa: u8| candidates.iter().filter(|alloc| !is_elsewhere(node, alloc, numa)).cloned().collect();
+    numa_nodes.into_iter().map(local).collect()
+}
+
+/// Whether an allocation holds cores or devices, but none of a NUMA node.
+fn is_elsewhere(node: &Node, alloc: &Alloc, numa: u8) -> bool {
+    let Some(exclusive) = &alloc.assigned.exclusive else { return false };
+    let mut cores = exclusive.tasks.iter().flat_map(|task| &task.cores);
+    let mut devices = exclusive.tasks.iter().flat_map(|task| &task.devices).flat_map(|device| &device.ids);
+
+    let has_core =
+        cores.any(|id| node.resources.cores.iter().any(|core| core.id == *id && core.numa == numa));
+    let has_device = devices.any(|id| {
+        let mut groups = node.resources.devices.iter();
+        groups.any(|group| {
+            group.instances.iter().any(|instance| instance.id == *id) && is_near(group, id, numa)
+        })
+    });
+    !has_core && !has_device
 }
 
 /// Orders victims of one priority: members of gangs go last, and otherwise the youngest job first.

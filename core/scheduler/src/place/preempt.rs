@@ -12,7 +12,7 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart};
 
 use super::group_pass::GroupPass;
-use super::holders::{dearness, free_bandwidth, free_devices};
+use super::holders::{by_numa_node, dearness, free_bandwidth, free_devices};
 use super::preempt_bound::{Bound, Bounds};
 use super::request::Request;
 use super::row::After;
@@ -228,19 +228,11 @@ impl GroupPass {
         if candidates.is_empty() {
             return None;
         }
-        let mut used = cluster.host_use(row);
-        let mut victims = free_devices(&node, &mut used, self.task_group(), candidates)?;
-        let picked = loop {
-            match pick(&node, &used, self.task_group(), request.id) {
-                Ok(picked) => break picked,
-                Err(_) => {
-                    let next = self.holder(&node, &used, candidates, &victims, request)?;
-                    used.remove(&Claim::of(&next));
-                    victims.push(next);
-                }
-            }
-        };
-        let picked = self.spare_holders(&node, &mut used, &mut victims, request).unwrap_or(picked);
+        let local = by_numa_node(&node, self.task_group(), candidates);
+        let (mut victims, mut used, picked) = std::iter::once(candidates)
+            .chain(local.iter().map(Vec::as_slice))
+            .filter_map(|among| self.free_exclusive(&node, cluster.host_use(row), among, request))
+            .min_by_key(|(victims, ..)| (highest_priority(victims), evicted.priorities(victims).len()))?;
         let exclusive = picked.assigned.exclusive.as_deref();
         let ask = Amounts::asked(self.ask(), self.ask().cpu_with_cores(exclusive));
         let max = node.resources.max_allocs;
@@ -256,6 +248,29 @@ impl GroupPass {
         let counted = cluster.used(row).plus(ask);
         let devices = DeviceTerms::new(picked.affinity, None);
         Some((victims, After { used: counted, picked, devices }))
+    }
+
+    /// Frees ports, cores and devices. Returns the victims, the node's use without them, and what is picked then.
+    fn free_exclusive(
+        &self,
+        node: &model::Node,
+        mut used: NodeUse,
+        candidates: &[Arc<Alloc>],
+        request: &Request,
+    ) -> Option<(Vec<Arc<Alloc>>, NodeUse, Picked)> {
+        let mut victims = free_devices(node, &mut used, self.task_group(), candidates)?;
+        let picked = loop {
+            match pick(node, &used, self.task_group(), request.id) {
+                Ok(picked) => break picked,
+                Err(_) => {
+                    let next = self.holder(node, &used, candidates, &victims, request)?;
+                    used.remove(&Claim::of(&next));
+                    victims.push(next);
+                }
+            }
+        };
+        let picked = self.spare_holders(node, &mut used, &mut victims, request).unwrap_or(picked);
+        Some((victims, used, picked))
     }
 
     /// The allocations on a row that may be preempted, lowest priority first.

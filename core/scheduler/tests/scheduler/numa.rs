@@ -151,3 +151,27 @@ fn cards_of_one_model_are_told_apart_by_their_numa_nodes() {
     assert!(plan(2).contains(r#"["A-0", "A-2"]"#), "{}", plan(2));
     assert!(plan(3).contains("failed g 1"), "{}", plan(3));
 }
+
+#[test]
+fn only_the_holder_beside_a_free_card_is_evicted() {
+    let job = serde_json::json!({"Task": {"Resources": {
+        "Devices": [{"Name": "gpu", "Count": 2}],
+        "NUMA": {"Affinity": "require", "Devices": ["gpu"]},
+    }}});
+    // Each in turn, since IDs decide between equal victims.
+    for [near, far, other] in [[0, 1, 2], [1, 2, 0], [2, 0, 1]] {
+        let plan = decisions(&format!(
+            r#"
+            node a cores=4 numa=2 device.x/gpu/A=4,sockets:2
+            config {{"PreemptionConfig": {{"BatchSchedulerEnabled": true}}}}
+            job low batch prio=10 count=3
+            job sums batch prio=70 {job}
+            alloc low {far} a running device=x/gpu/A:A-1
+            alloc low {near} a running device=x/gpu/A:A-2
+            alloc low {other} a running device=x/gpu/A:A-3
+            eval sums job-register
+            "#
+        ));
+        assert!(plan.contains(&format!("evicts low/{near}\n")), "{plan}");
+    }
+}
