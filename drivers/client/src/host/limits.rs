@@ -18,6 +18,7 @@ pub(super) async fn keep(shared: &Shared) -> bool {
     let (node, cores) = (shared.node.current(), shared_cores(host.cores(), &reserved_cores(shared)));
 
     let mut failure = None;
+    let mut awaits_daemon = false;
     for (context, name) in shared.allocs.running() {
         let Some((task, driver)) = context.task(&name).zip(context.driver(&shared.drivers, &name)) else {
             continue;
@@ -25,6 +26,11 @@ pub(super) async fn keep(shared: &Shared) -> bool {
         let outcome =
             driver.keep_limits(&context.task_id(&name), resources(task, &context, &node), &cores).await;
         if let Err(TaskError::Failed { reason, .. }) = outcome {
+            // The driver's health reports that, and cgroups are not the cause.
+            if !driver.is_reachable(task.config.as_ref().and_then(|config| config.0.as_object())).await {
+                awaits_daemon = true;
+                continue;
+            }
             failure =
                 Some(format!("the limits of allocation {} cannot be kept: {reason}", context.id.short()));
         }
@@ -34,7 +40,7 @@ pub(super) async fn keep(shared: &Shared) -> bool {
     }
 
     shared.conditions.report(ConditionKind::Cgroups, "", failure.as_ref());
-    failure.is_none()
+    failure.is_none() && !awaits_daemon
 }
 
 fn reserved_cores(shared: &Shared) -> BTreeSet<u32> {
