@@ -104,8 +104,7 @@ pub(crate) fn reconcile_group(
 
     let missing = missing_canaries(scope, group, &state, &updates, &canaries);
     if missing > 0 {
-        state.desired_canaries = update_of(group).map_or(0, |update| update.canary.try_into().unwrap_or(0));
-        state.auto_promote |= is_auto_revert(scope.snapshot, scope.job);
+        require_canaries(scope, group, &mut state);
         place_canaries(scope, &mut outcome, &mut names, &updates, &kinds.untainted, &canaries, missing);
         outcome.surplus = surplus::beyond(count, &updates.destructive);
     }
@@ -334,6 +333,11 @@ fn missing_canaries(
         .is_some_and(|deployment| deployment.groups.contains_key(group.name.as_str()));
     let none = state.promoted || (!begun && (is_deployed || !updates.needs_canaries));
     if none { 0 } else { wanted.saturating_sub(canaries.len()) }
+}
+
+fn require_canaries(scope: &Scope<'_>, group: &TaskGroup, state: &mut DeploymentGroup) {
+    state.desired_canaries = update_of(group).map_or(0, |update| update.canary.try_into().unwrap_or(0));
+    state.auto_promote |= is_auto_revert(scope.snapshot, scope.job);
 }
 
 fn place_canaries(
