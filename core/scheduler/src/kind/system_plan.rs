@@ -182,7 +182,7 @@ impl SystemWriter<'_, '_> {
             sorted.push((name, replaced, in_place));
         }
         self.open_deployment(&sorted);
-        let mut unproven = count_unproven(self.snapshot, self.deployment);
+        let mut unproven = count_unproven(self.snapshot, &self.builder.plan, self.deployment);
         self.retry(failed, &mut unproven);
         let replaces = sorted.iter().any(|(_, replaced, _)| !replaced.is_empty());
         let mut groups =
@@ -411,7 +411,7 @@ impl SystemWriter<'_, '_> {
         if !quiet {
             return;
         }
-        let counts = count_healthy(self.snapshot, &current);
+        let counts = count_healthy(self.snapshot, &self.builder.plan, &current);
         let healthy = current.groups.iter().all(|(name, group)| {
             let promoted = group.desired_canaries == 0 || group.promoted;
             let live = counts.get(name).copied().flatten().unwrap_or(0);

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::decisions::check;
+use crate::decisions::{check, decisions};
 
 #[test]
 fn every_node_gets_one() {
@@ -372,4 +372,35 @@ fn a_later_version_that_replaces_nothing_has_a_deployment_too() {
             deployment new running: Deployment is running
         "#]],
     );
+}
+
+/// Decides during the rollout of version 1 over a stable version 0.
+fn rollout(deployment: &str, world: &str) -> String {
+    decisions(&format!(
+        r#"
+        job logs system {{"Stable": true, "Group": {{"Update": {{"MaxParallel": 1}}}}}}
+        version logs cpu=600 {{"Group": {{"Update": {{"MaxParallel": 1}}}}}}
+        {world}
+        deployment logs 1 v=1 {{"DesiredTotal": 2, {deployment}}}
+        eval logs node-update
+        "#
+    ))
+}
+
+const UPDATED_NODE_IS_DOWN: &str = "node a status=down
+    node b
+    alloc logs 0 a running v=1 deployment=1
+    alloc logs 0 b running v=0 id=b";
+
+#[test]
+fn a_rollout_goes_on_when_the_updating_node_leaves() {
+    let lost = rollout(r#""Placed": 1"#, UPDATED_NODE_IS_DOWN);
+    assert!(lost.contains("place g[0] on b deployed"), "{lost}");
+
+    let draining = "node a drain
+        node b
+        alloc logs 0 a running v=1 deployment=1 migrate
+        alloc logs 0 b running v=0 id=b healthy";
+    let drained = rollout(r#""Placed": 1"#, draining);
+    assert!(drained.contains("place g[0] on b deployed") || drained.contains("eval pending"), "{drained}");
 }
