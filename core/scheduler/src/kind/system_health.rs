@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Alloc, AllocId, ClientStatus, Deployment, DeploymentId, Name, Plan};
+use model::{Alloc, AllocId, ClientStatus, Deployment, DeploymentId, DeploymentStatus, Name, Plan};
 use state::State;
 
 /// Counts the allocations of a deployment that take a place of `max_parallel`: those that are not healthy yet, and those
@@ -36,6 +36,26 @@ pub(super) fn count_healthy(
         }
     }
     counts
+}
+
+/// Counts the canaries that each group lacks while it awaits promotion. One that failed on the way fails the deployment instead.
+pub(super) fn count_missing_canaries(
+    state: &State,
+    plan: &Plan,
+    deployment: &Deployment,
+) -> BTreeMap<Name, usize> {
+    let stays = survives(plan);
+    let unpromoted =
+        deployment.groups.iter().filter(|(_, group)| group.desired_canaries > 0 && !group.promoted);
+    unpromoted
+        .map(|(name, group)| {
+            let placed = group.placed_canaries.iter().filter_map(|id| state.alloc(*id));
+            let standing = placed.filter(|alloc| stays(alloc) || alloc.failed_before_healthy()).count();
+            let wanted =
+                if deployment.status == DeploymentStatus::Running { group.desired_canaries } else { 0 };
+            (Name::clone(name), (wanted as usize).saturating_sub(standing))
+        })
+        .collect()
 }
 
 /// Returns a test for the live allocations that a plan does not stop. No evaluation follows a stop, so its own has to go on.

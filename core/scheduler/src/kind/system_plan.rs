@@ -15,7 +15,7 @@ use super::generic::{self, FOLLOWUP_SALT};
 use super::stay::Stay;
 use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
-use super::system_health::{count_healthy, count_unproven};
+use super::system_health::{count_healthy, count_missing_canaries, count_unproven};
 use super::system_survey::Survey;
 use crate::cluster::Cluster;
 use crate::options::Options;
@@ -67,6 +67,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
         followups: &mut followups,
         deployments,
         deployment: DeploymentId::NONE,
+        missing_canaries: BTreeMap::new(),
         blocked: Vec::new(),
     };
     let mut updates = writer.settle_known(diff.known);
@@ -104,6 +105,8 @@ struct SystemWriter<'w, 'a> {
     followups: &'w mut Followups<'a>,
     deployments: Deployments,
     deployment: DeploymentId,
+    /// For each group that awaits promotion.
+    missing_canaries: BTreeMap<Name, usize>,
     /// Nodes that wait for room.
     blocked: Vec<NodeId>,
 }
@@ -182,6 +185,9 @@ impl SystemWriter<'_, '_> {
             sorted.push((name, replaced, in_place));
         }
         self.open_deployment(&sorted);
+        if let Some(rollout) = self.rollout() {
+            self.missing_canaries = count_missing_canaries(self.snapshot, &self.builder.plan, rollout);
+        }
         let mut unproven = count_unproven(self.snapshot, &self.builder.plan, self.deployment);
         self.retry(failed, &mut unproven);
         let replaces = sorted.iter().any(|(_, replaced, _)| !replaced.is_empty());
@@ -205,8 +211,7 @@ impl SystemWriter<'_, '_> {
             |alloc: &Alloc| !active.is_none() && alloc.deployment == active && alloc.failed_before_healthy();
 
         for (slot, ended) in failed {
-            if !ended.as_deref().is_some_and(fails_deployment) && self.place_one(&slot, ended.as_ref(), false)
-            {
+            if !ended.as_deref().is_some_and(fails_deployment) && self.place_one(&slot, ended.as_ref()) {
                 self.builder.desired_of(&slot.1).place += 1;
                 *unproven.entry(slot.1).or_default() += 1;
             }
@@ -251,7 +256,7 @@ impl SystemWriter<'_, '_> {
         for alloc in &allocs[..now] {
             self.placer.stop(alloc);
             let slot = (alloc.node, name.clone(), alloc.index);
-            if self.place_one(&slot, Some(alloc), canary) {
+            if self.place_one(&slot, Some(alloc)) {
                 self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
             } else {
                 self.placer.unstop(alloc);
@@ -269,20 +274,17 @@ impl SystemWriter<'_, '_> {
             return (replaced, false);
         };
         let max_parallel = usize::try_from(update.max_parallel).unwrap_or(0);
-        let new = self.builder.plan.deployment.as_ref();
-        let Some(deployment) = new.or(self.deployments.current.as_deref()) else {
-            return (max_parallel, false);
-        };
+        let Some(deployment) = self.rollout() else { return (max_parallel, false) };
         if matches!(deployment.status, DeploymentStatus::Paused | DeploymentStatus::Failed) {
             return (0, false);
         }
-        let state = deployment.groups.get(group).cloned().unwrap_or_default();
         let free = max_parallel.saturating_sub(unproven);
-        if state.desired_canaries > 0 && !state.promoted {
-            let missing = (state.desired_canaries as usize).saturating_sub(state.placed_canaries.len());
-            return (missing.min(free), true);
-        }
-        (free, false)
+        self.missing_canaries.get(group).map_or((free, false), |missing| (free.min(*missing), true))
+    }
+
+    /// Returns the deployment of this version, unless it has succeeded.
+    fn rollout(&self) -> Option<&Deployment> {
+        self.builder.plan.deployment.as_ref().or(self.deployments.current.as_deref())
     }
 
     /// Uses the deployment that runs, or opens one when a version rolls out.
@@ -430,22 +432,22 @@ impl SystemWriter<'_, '_> {
 
     fn place(&mut self, missing: Vec<Vacancy>) {
         for (slot, ended) in missing {
-            if self.place_one(&slot, ended.as_ref(), false) {
+            if self.place_one(&slot, ended.as_ref()) {
                 self.builder.desired_of(&slot.1).place += 1;
             }
         }
     }
 
     /// Places one name on its node. A node that filters remove is no failure.
-    fn place_one(&mut self, slot: &Slot, previous: Option<&Arc<Alloc>>, canary: bool) -> bool {
+    fn place_one(&mut self, slot: &Slot, previous: Option<&Arc<Alloc>>) -> bool {
         let (node, group, index) = slot;
         let (job, deployment) = match self.snapshot.serving_version(&self.builder.plan.job, group) {
             Some(earlier) => (earlier, DeploymentId::NONE),
             None => (self.job, self.deployment),
         };
-        let Some(at) = job.group_position(group) else {
-            return false;
-        };
+        let canary =
+            !deployment.is_none() && self.missing_canaries.get(group).is_some_and(|missing| *missing > 0);
+        let Some(at) = job.group_position(group) else { return false };
         let mut request = Request { index: *index, ..Request::default() };
         match self.placer.place_on(job, at, &mut request, *node) {
             Ok(placed) => {
@@ -453,6 +455,9 @@ impl SystemWriter<'_, '_> {
                 let rare = PlacementRare { previous, ..PlacementRare::default() };
                 let extras = Extras { index: *index, canary, rare };
                 self.builder.place(job, group, deployment, placed, extras);
+                if let Some(missing) = self.missing_canaries.get_mut(group) {
+                    *missing -= usize::from(canary);
+                }
                 true
             }
             Err(Rejection::Filtered) => false,

@@ -404,3 +404,14 @@ fn a_rollout_goes_on_when_the_updating_node_leaves() {
     let drained = rollout(r#""Placed": 1"#, draining);
     assert!(drained.contains("place g[0] on b deployed") || drained.contains("eval pending"), "{drained}");
 }
+
+const ONE_CANARY: &str = r#""Placed": 1, "DesiredCanaries": 1, "Canaries": ["0"]"#;
+
+#[test]
+fn a_canary_whose_node_left_is_replaced() {
+    let elsewhere = rollout(ONE_CANARY, UPDATED_NODE_IS_DOWN);
+    assert!(elsewhere.contains("place g[0] on b canary deployed"), "{elsewhere}");
+
+    let vacant = rollout(ONE_CANARY, "node a\nnode b\nalloc logs 0 a complete deployment=1 desired=stop");
+    assert_eq!(vacant.matches("canary deployed").count(), 1, "{vacant}");
+}
