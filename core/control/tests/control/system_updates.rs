@@ -62,7 +62,7 @@ fn the_first_failure_fails_the_deployment() {
         // With `health_check = "manual"`, clients give no verdict.
         for verdict in [Some(false), None] {
             for (auto_revert, expected) in
-                [(true, (3, DeploymentStatus::Successful)), (false, (2, DeploymentStatus::Failed))]
+                [(true, (3, DeploymentStatus::Successful)), (false, (3, DeploymentStatus::Failed))]
             {
                 let mut cluster = running_on_three_nodes(edge("good", canary, auto_revert));
                 roll_out(&mut cluster, edge("typo", canary, auto_revert), verdict);
@@ -79,6 +79,9 @@ fn the_first_failure_fails_the_deployment() {
 fn further_versions_are_tried_where_the_job_is_down_already() {
     for canary in [0, 30] {
         let mut cluster = running_on_three_nodes(edge("good", canary, false));
+        // With a stable version to fall back on, it would not stay down.
+        let key = JobKey::new("default", "edge");
+        cluster.commit(Command::SetJobStability { key, version: 0, stable: false });
         for release in ["typo 1", "typo 2", "typo 3"] {
             roll_out(&mut cluster, edge(release, canary, false), Some(false));
             assert_eq!(outcome(&cluster), (2, DeploymentStatus::Failed), "{release}, canary {canary}");

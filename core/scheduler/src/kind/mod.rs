@@ -13,6 +13,7 @@ mod system_diff;
 mod system_health;
 mod system_plan;
 mod system_survey;
+mod system_version;
 mod writer;
 
 pub(crate) use batch::batch;

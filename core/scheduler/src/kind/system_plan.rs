@@ -17,6 +17,7 @@ use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
 use super::system_health::{count_healthy, count_missing_canaries, count_unproven};
 use super::system_survey::Survey;
+use super::system_version::stable_fallback;
 use crate::cluster::Cluster;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
@@ -441,12 +442,15 @@ impl SystemWriter<'_, '_> {
     /// Places one name on its node. A node that filters remove is no failure.
     fn place_one(&mut self, slot: &Slot, previous: Option<&Arc<Alloc>>) -> bool {
         let (node, group, index) = slot;
-        let (job, deployment) = match self.snapshot.serving_version(&self.builder.plan.job, group) {
+        let serving = self.snapshot.serving_version(&self.builder.plan.job, group);
+        let canary =
+            serving.is_none() && self.missing_canaries.get(group).is_some_and(|missing| *missing > 0);
+        let (snapshot, rollout) = (self.snapshot, self.rollout().filter(|_| !canary));
+        let (job, deployment) = match serving.or_else(|| stable_fallback(snapshot, self.job, rollout?, slot))
+        {
             Some(earlier) => (earlier, DeploymentId::NONE),
             None => (self.job, self.deployment),
         };
-        let canary =
-            !deployment.is_none() && self.missing_canaries.get(group).is_some_and(|missing| *missing > 0);
         let Some(at) = job.group_position(group) else { return false };
         let mut request = Request { index: *index, ..Request::default() };
         match self.placer.place_on(job, at, &mut request, *node) {

@@ -415,3 +415,18 @@ fn a_canary_whose_node_left_is_replaced() {
     let vacant = rollout(ONE_CANARY, "node a\nnode b\nalloc logs 0 a complete deployment=1 desired=stop");
     assert_eq!(vacant.matches("canary deployed").count(), 1, "{vacant}");
 }
+
+#[test]
+fn a_failed_version_does_not_spread_to_vacant_nodes() {
+    let plan =
+        rollout(r#""Status": "failed""#, "node a\nnode b\nalloc logs 0 a failed deployment=1 ended=900");
+    assert!(plan.contains("on a version 0") && plan.contains("on b version 0"), "{plan}");
+}
+
+#[test]
+fn a_new_node_gets_the_stable_version_until_the_promotion() {
+    let world = "node a\nnode b\nalloc logs 0 a running deployment=1 healthy";
+    assert_eq!(rollout(ONE_CANARY, world), "place g[0] on b version 0\n");
+    let promoted = format!(r#"{ONE_CANARY}, "Promoted": true"#);
+    assert_eq!(rollout(&promoted, world), "place g[0] on b deployed\n");
+}
