@@ -160,13 +160,24 @@ pub fn drain_node(
     request: &DrainNode,
 ) -> Result<Command, RequestError> {
     let node = state.node(request.id).ok_or(RequestError::NodeNotFound(request.id))?;
-    let drain = request.spec.map(|(deadline, ignore_system_jobs)| DrainStrategy {
+    // The agent's return undoes its own drain and makes the node eligible, which must not lift an operator's cordon.
+    let was_open = node.drain.as_ref().map_or(node.eligible || node.left_empty, |drain| drain.by_itself);
+    let mut drain = request.spec.map(|(deadline, ignore_system_jobs)| DrainStrategy {
         deadline,
         ignore_system_jobs,
         force_deadline: if deadline > Nanos::ZERO { now + deadline } else { Timestamp::NEVER },
         started_at: node.drain.as_ref().map_or(now, |drain| drain.started_at),
-        by_itself: request.by_itself,
+        by_itself: request.by_itself && was_open,
     });
+    let mut note = request.note.clone();
+    if request.by_itself
+        && !was_open
+        && let (Some(drain), Some(running)) = (&mut drain, &node.drain)
+    {
+        tighten(drain, running);
+        // An empty note keeps the operator's.
+        note = DrainNote::default();
+    }
     let message = match (&drain, &node.drain) {
         (Some(_), None) => "Node drain strategy set",
         (Some(_), Some(_)) => "Node drain strategy updated",
@@ -177,10 +188,22 @@ pub fn drain_node(
         id: request.id,
         drain,
         mark_eligible: request.mark_eligible,
-        note: Some(request.note.clone()),
+        note: Some(note),
         event: Some(event(now, "Drain", message)),
         evals,
     })
+}
+
+/// Makes a drain at least as strict as the one that it replaces.
+fn tighten(drain: &mut DrainStrategy, running: &DrainStrategy) {
+    // Forced drains come first, and those without a deadline last.
+    let end = |drain: &DrainStrategy| {
+        (drain.deadline == Nanos::ZERO, drain.deadline > Nanos::ZERO, drain.force_deadline)
+    };
+    if end(running) < end(drain) {
+        (drain.deadline, drain.force_deadline) = (running.deadline, running.force_deadline);
+    }
+    drain.ignore_system_jobs &= running.ignore_system_jobs;
 }
 
 /// The command that forgets a node.

@@ -196,3 +196,39 @@ fn a_drain_is_over_once_everything_has_stopped_and_system_jobs_are_told_last() {
     pass(&mut cluster, 2);
     assert!(!drains(&cluster));
 }
+
+fn shutdown_drain(state: &State, now: Timestamp) -> Command {
+    let spec = Some((Nanos::from_mins(90), true));
+    let drain =
+        DrainNode { id: node_id(1), spec, mark_eligible: false, by_itself: true, note: DrainNote::default() };
+    request::drain_node(state, now, &mut EvalIds::new(7_000), &drain).expect("it is there")
+}
+
+#[test]
+fn a_restart_with_a_drain_keeps_the_eligibility() {
+    for eligible in [true, false] {
+        let mut cluster = Cluster::new(1);
+        add_node(&mut cluster, 1);
+        cluster.commit(Command::SetNodeEligibility {
+            id: node_id(1),
+            eligible,
+            event: None,
+            evals: Vec::new(),
+        });
+        // The agent repeats a request whose answer it has missed.
+        for _ in 0..2 {
+            let command = shutdown_drain(&cluster.state, cluster.now);
+            cluster.commit(command);
+        }
+        add_node(&mut cluster, 1);
+        assert_eq!(cluster.state.node(node_id(1)).expect("there").eligible, eligible);
+    }
+}
+
+#[test]
+fn an_agent_that_leaves_does_not_relax_the_drain_of_an_operator() {
+    let before = draining(NOW + Nanos::from_mins(60));
+    let state = Builder::new().node(before.clone()).build();
+    let Command::SetNodeDrain { drain, .. } = shutdown_drain(&state, NOW) else { panic!("not a drain") };
+    assert_eq!(drain, before.drain);
+}
