@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 
 use crate::client::{Client, LocalAlloc};
 use crate::message::{LEAVING, Message};
-use crate::server_link::LinkError;
+use crate::server_link::{LinkError, Registration};
 use crate::services::consul;
 use crate::shared::ShutdownDrain;
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
@@ -17,6 +17,8 @@ use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
 const LAST_WORDS: Duration = Duration::from_secs(1);
 /// Time between two looks at what is left of a drain.
 const LOOK: Duration = Duration::from_millis(100);
+/// Time between two requests for a drain.
+const RETRY: Duration = Duration::from_secs(1);
 /// The timeout for removing directories after everything has ended.
 const CLEANUP: Duration = Duration::from_secs(5);
 
@@ -37,14 +39,28 @@ impl Client {
     /// fetched, or the time is over.
     ///
     /// # Errors
-    /// No server takes the request.
+    /// No server takes the request. It is repeated until the deadline while there is something to move.
     pub async fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> Result<(), LinkError> {
         let drain = ShutdownDrain { began: Instant::now(), deadline, ignore_system_jobs };
         *self.shared.contact.drain.lock() = Some(drain);
-        self.shared.link.drain(deadline, ignore_system_jobs).await?;
         let stays = |alloc: &LocalAlloc| ignore_system_jobs && alloc.job.kind().is_system();
+        let has_work = || self.allocations().iter().any(|alloc| !alloc.ended && !stays(alloc));
+        let time_to_stop = self.shared.config.max_kill_timeout + CLEANUP;
+        let patience = if deadline > Nanos::ZERO { deadline.to_duration() } else { time_to_stop };
+
+        let mut left = deadline;
+        while let Err(error) = self.shared.link.drain(left, ignore_system_jobs).await {
+            let is_refused = matches!(error, LinkError::Refused(_))
+                || matches!(*self.shared.contact.registration.borrow(), Registration::Refused(_));
+            if is_refused || !has_work() || drain.began.elapsed() >= patience {
+                return Err(error);
+            }
+            tokio::time::sleep(RETRY).await;
+            left = drain.remaining();
+        }
+
         let emptied = async {
-            while self.allocations().iter().any(|alloc| !alloc.ended && !stays(alloc))
+            while has_work()
                 || self.shared.allocs.is_cleaning_up()
                 || (drain.may_wait_for_disks()
                     && self.shared.contact.disks.lock().unfetched().next().is_some())
@@ -53,7 +69,7 @@ impl Client {
             }
         };
         // At the deadline the servers have the rest stopped, which takes as long as tasks may take to end.
-        let longest = deadline.max(Nanos::ZERO).to_duration() + self.shared.config.max_kill_timeout + CLEANUP;
+        let longest = left.max(Nanos::ZERO).to_duration() + time_to_stop;
         if tokio::time::timeout(longest, emptied).await.is_err() {
             tracing::warn!("some allocations were not moved in time");
         }

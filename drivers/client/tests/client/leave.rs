@@ -15,6 +15,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_start_sweeps_what_a_killed_client_left", swept),
     ("a_second_client_is_told_who_is_there", second),
     ("a_drain_outlasts_a_changed_node_and_a_new_connection", drained),
+    ("a_drain_waits_for_a_server", retried),
 ];
 
 pub(crate) const AS_ROOT: &[(&str, fn())] =
@@ -108,6 +109,21 @@ fn drained() {
         let is_shorter =
             || servers.drain_deadline().is_some_and(|left| Nanos::ZERO < left && left < deadline);
         eventually(is_shorter, || format!("{:?}", servers.drain_deadline())).await;
+    });
+}
+
+fn retried() {
+    block_on(async {
+        let host = Host::new();
+        let (client, alloc, _) = family(&host, false).await;
+        host.servers.set_down(true);
+        let mut drain = Box::pin(client.drain(Nanos::from_mins(1), false));
+        assert!(futures::FutureExt::now_or_never(drain.as_mut()).is_none());
+
+        host.servers.set_down(false);
+        host.servers.stop(alloc);
+        drain.await.expect("asked again");
+        assert!(host.servers.drain_deadline().is_some());
     });
 }
 
