@@ -31,7 +31,7 @@ pub struct Config {
     pub snapshot_bytes: u64,
     /// So many entries behind the snapshot stay in the log, for followers that are a little late.
     pub keep_entries: u64,
-    /// The size of the chunks in which a snapshot is sent to another server, in bytes.
+    /// The maximum size of the chunks in which a snapshot is sent to another server, in bytes.
     pub chunk_bytes: usize,
     /// The maximum bytes of proposals that await their commit; further ones are refused as overloaded.
     pub in_flight_bytes: usize,
@@ -83,7 +83,7 @@ pub struct Timing {
     pub election_min: Duration,
     /// The longest random wait of an election, and the leader's lease.
     pub election_max: Duration,
-    /// The timeout for one request to another server.
+    /// The timeout for one request to another server; the time to transfer its entries is added.
     pub request: Duration,
     /// The timeout for one chunk of a snapshot, and for installing the whole snapshot.
     pub snapshot: Duration,

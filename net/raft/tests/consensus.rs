@@ -16,6 +16,8 @@ mod recovery;
 mod restart;
 #[path = "consensus/rig.rs"]
 mod rig;
+#[path = "consensus/slow_link.rs"]
+mod slow_link;
 
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;

@@ -149,7 +149,11 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             matched: replication.get(id).and_then(|id| id.map(|id| id.index)),
             matched_term: replication.get(id).and_then(|id| id.map(|id| id.leader_id.term)),
             log_reverted: self.network.reversions.lock().is_reverted(metrics.current_term, *id),
-            last_contact: heartbeat.get(id).and_then(|at| at.as_ref().map(|at| at.elapsed())),
+            last_contact: heartbeat.get(id).and_then(|at| {
+                // Heartbeats time out on a link that a transfer fills.
+                let acknowledged = at.as_ref().map(|at| at.elapsed());
+                acknowledged.into_iter().chain(self.network.last_delivered(*id)).min()
+            }),
         });
         let members: Vec<MemberStatus> = members.collect();
         // A server that has stopped knows of none.

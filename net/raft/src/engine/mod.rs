@@ -3,6 +3,7 @@
 mod declare;
 mod log_store;
 mod network;
+mod pace;
 mod read_ahead;
 mod reversions;
 mod send_snapshot;

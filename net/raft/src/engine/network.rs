@@ -21,6 +21,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Types;
+use super::pace::{Pace, transfer_time};
 use super::reversions::Reversions;
 use crate::group::Group;
 use crate::member::StoredNode;
@@ -44,19 +45,22 @@ pub(crate) struct Network<Rt: AsyncRuntime> {
     pub(crate) reversions: Arc<Mutex<Reversions>>,
     /// The time of the last response or request from each other server.
     heard: Arc<Mutex<BTreeMap<ServerId, Rt::Instant>>>,
+    /// The time at which each other server last answered a request with entries or a piece of a snapshot.
+    delivered: Arc<Mutex<BTreeMap<ServerId, Rt::Instant>>>,
 }
 
 /// Speaks with one other server.
 pub(crate) struct Client<Rt: AsyncRuntime> {
     pub(super) network: Network<Rt>,
     pub(super) target: Member,
+    pub(super) pace: Pace,
 }
 
 impl<Rt: AsyncRuntime> Clone for Network<Rt> {
     fn clone(&self) -> Self {
         let (transport, group, heard) = (self.transport.clone(), self.group.clone(), self.heard.clone());
         let (snapshots, reversions) = (self.snapshots.clone(), self.reversions.clone());
-        Self { transport, group, snapshots, reversions, heard, ..*self }
+        Self { transport, group, snapshots, reversions, heard, delivered: self.delivered.clone(), ..*self }
     }
 }
 
@@ -78,6 +82,7 @@ impl<Rt: AsyncRuntime> Network<Rt> {
             snapshots,
             reversions: Arc::default(),
             heard: Arc::default(),
+            delivered: Arc::default(),
         }
     }
 
@@ -113,11 +118,21 @@ impl<Rt: AsyncRuntime> Network<Rt> {
 
     /// Notes a sign of life of another server.
     pub(crate) fn hear(&self, id: ServerId) {
-        let mut heard = self.heard.lock();
-        if heard.len() >= MAX_HEARD && !heard.contains_key(&id) {
-            heard.pop_first();
+        Self::note_time(&self.heard, id);
+    }
+
+    fn note_time(times: &Mutex<BTreeMap<ServerId, Rt::Instant>>, id: ServerId) {
+        let mut times = times.lock();
+        if times.len() >= MAX_HEARD && !times.contains_key(&id) {
+            times.pop_first();
         }
-        heard.insert(id, Rt::Instant::now());
+        times.insert(id, Rt::Instant::now());
+    }
+
+    /// Returns how long ago another server answered a request with entries or a piece of a snapshot.
+    pub(crate) fn last_delivered(&self, id: ServerId) -> Option<Duration> {
+        let delivered = self.delivered.lock();
+        delivered.get(&id).map(|at| at.elapsed())
     }
 
     /// Returns how long ago another server gave a sign of life.
@@ -131,17 +146,17 @@ impl<Rt: AsyncRuntime> RaftNetworkFactory<Types<Rt>> for Network<Rt> {
     type Network = Client<Rt>;
 
     async fn new_client(&mut self, target: ServerId, node: &StoredNode) -> Client<Rt> {
-        Client { network: self.clone(), target: Member { id: target, info: node.info() } }
+        Client {
+            network: self.clone(),
+            target: Member { id: target, info: node.info() },
+            pace: Pace::new(self.timing.request),
+        }
     }
 }
 
 impl<Rt: AsyncRuntime> Client<Rt> {
     /// Sends a request that only a member sends. One that is told that the group went on without it has to end.
-    pub(super) async fn call<T: DeserializeOwned>(
-        &self,
-        request: Bytes,
-        deadline: Duration,
-    ) -> Result<T, Unreachable> {
+    async fn call<T: DeserializeOwned>(&self, request: Bytes, deadline: Duration) -> Result<T, Unreachable> {
         let answer = self.network.exchange(&self.target, request, deadline).await?;
         answer.map_err(|refusal| {
             let by = || self.target.clone();
@@ -158,6 +173,23 @@ impl<Rt: AsyncRuntime> Client<Rt> {
             }
             refused(refusal)
         })
+    }
+
+    /// Sends entries or a piece of a snapshot. The other server has `patience` beyond the time for the transfer.
+    pub(super) async fn deliver<T: DeserializeOwned>(
+        &mut self,
+        request: Bytes,
+        patience: Duration,
+    ) -> Result<T, Unreachable> {
+        let (bytes, started) = (request.len(), Rt::Instant::now());
+        let answer = self.call(request, patience + transfer_time(bytes)).await;
+        if answer.is_ok() {
+            self.pace.answered(bytes, started.elapsed());
+            Network::<Rt>::note_time(&self.network.delivered, self.target.id);
+        } else {
+            self.pace.slow_down();
+        }
+        answer
     }
 
     async fn ask<Q: Serialize, A: DeserializeOwned>(
@@ -207,13 +239,13 @@ impl<Rt: AsyncRuntime> RaftNetworkV2<Types<Rt>> for Client<Rt> {
 
     async fn append_entries(
         &mut self,
-        request: AppendEntriesRequest<Types<Rt>>,
+        mut request: AppendEntriesRequest<Types<Rt>>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types<Rt>>, RPCError<Types<Rt>>> {
         let envelope = self.network.envelope(Kind::Append, self.target.id);
-        // A heartbeat is worth nothing when it is late; entries may wait for a slow disk.
-        let deadline =
-            if request.entries.is_empty() { option.soft_ttl() } else { self.network.timing.request };
+        let fitting = self.pace.fitting(&request.entries);
+        let is_partial = fitting < request.entries.len();
+        request.entries.truncate(fitting);
         let encoded = encode_append(envelope, &request)
             .map_err(|error| unreachable_rpc(Unreachable::new(error.to_string())))?;
 
@@ -222,12 +254,21 @@ impl<Rt: AsyncRuntime> RaftNetworkV2<Types<Rt>> for Client<Rt> {
         let acknowledged = self.network.reversions.lock().acknowledged(term, self.target.id);
         let follows_acknowledged = request.prev_log_id.is_some_and(|id| Some(id.index) <= acknowledged);
 
-        let response = self.call(encoded, deadline).await.map_err(unreachable_rpc)?;
+        // A heartbeat is worth nothing when it is late; entries may wait for a slow disk.
+        let response: Result<AppendEntriesResponse<Types<Rt>>, Unreachable> = if request.entries.is_empty() {
+            self.call(encoded, option.soft_ttl()).await
+        } else {
+            self.deliver(encoded, self.network.timing.request).await
+        };
+        let response = response.map_err(unreachable_rpc)?;
         match &response {
             AppendEntriesResponse::Success => {
                 let last = request.entries.last().map(|entry| entry.log_id);
                 // An empty request does not wait for the disk, so it confirms only what was stored before.
                 self.note_stored(term, last.or(request.prev_log_id.filter(|_| follows_acknowledged)));
+                if is_partial {
+                    return Ok(AppendEntriesResponse::PartialSuccess(last));
+                }
             }
             AppendEntriesResponse::Conflict if follows_acknowledged => {
                 self.note_reverted(term, request.leader_commit)

@@ -30,7 +30,7 @@ enum TransferError {
 
 impl<Rt: AsyncRuntime> Client<Rt> {
     /// Sends a snapshot and returns the receiver's vote.
-    pub(super) async fn send_snapshot(&self, vote: Vote, stored: &Stored) -> Result<Vote, Unreachable> {
+    pub(super) async fn send_snapshot(&mut self, vote: Vote, stored: &Stored) -> Result<Vote, Unreachable> {
         if stored.is_damaged() {
             return Err(Unreachable::new("the snapshot is being replaced"));
         }
@@ -53,17 +53,21 @@ impl<Rt: AsyncRuntime> Client<Rt> {
         Err(Unreachable::new(error))
     }
 
-    async fn send_pieces(&self, vote: Vote, stored: &Stored) -> Result<Vote, TransferError> {
+    async fn send_pieces(&mut self, vote: Vote, stored: &Stored) -> Result<Vote, TransferError> {
         let total = stored.file_len();
         let (mut offset, mut rewinds) = (0, 0);
         loop {
-            let bytes = stored.read_part(offset, self.network.chunk_bytes)?;
+            let bytes = stored.read_part(offset, self.network.chunk_bytes.min(self.pace.bytes()))?;
             let piece = Piece { vote, meta: stored.meta.clone(), total, offset };
             let envelope = self.network.envelope(Kind::Snapshot, self.target.id);
             let request = encode_with_body(envelope, &piece, &bytes);
-            let next = match self.call(request, self.network.timing.snapshot).await? {
-                PieceAnswer::Done(their_vote) => return Ok(their_vote),
-                PieceAnswer::Next(next) => next,
+            let limit = self.pace.bytes();
+            let next = match self.deliver(request, self.network.timing.snapshot).await {
+                Ok(PieceAnswer::Done(their_vote)) => return Ok(their_vote),
+                Ok(PieceAnswer::Next(next)) => next,
+                // A new transfer starts from the beginning, so smaller pieces are tried first, down to the smallest.
+                Err(_) if self.pace.bytes() < limit => continue,
+                Err(error) => return Err(error.into()),
             };
 
             let was_last = offset + bytes.len() as u64 == total;

@@ -31,7 +31,7 @@ const PART: u8 = 3;
 const PART_HEAD: usize = 8;
 
 /// Returns how many bytes the entry takes, roughly for memberships.
-pub(super) fn size_of(payload: &Payload) -> usize {
+pub(crate) fn size_of(payload: &Payload) -> usize {
     match payload {
         Payload::Blank => HEAD,
         Payload::Normal(command) => HEAD + command.part.map_or(0, |_| PART_HEAD) + command.bytes.len(),

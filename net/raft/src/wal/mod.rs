@@ -20,7 +20,7 @@ mod writer;
 
 pub(crate) use entry::{
     Entry, LeaderId, LogId, Membership, Payload, SnapshotMeta, StoredMembership, Vote, decode_entry,
-    encode_entry, generation_of,
+    encode_entry, generation_of, size_of as payload_bytes,
 };
 pub(crate) use log::{Limits, Wal};
 pub(crate) use recover::look;

@@ -65,12 +65,6 @@ pub(super) async fn read_version(stream: &mut RecvStream) -> Result<u8, FrameErr
     Ok(version[0])
 }
 
-/// Reads one frame; `None` when the stream ended before it.
-pub(super) async fn read(stream: &mut RecvStream, cap: usize) -> Result<Option<Vec<u8>>, FrameError> {
-    let Some(len) = read_len(stream).await? else { return Ok(None) };
-    read_body(stream, len, cap).await.map(Some)
-}
-
 /// Reads one answer frame: the body of an answer, a refusal, or `None` at the end.
 pub(super) async fn read_answer(
     stream: &mut RecvStream,
@@ -87,7 +81,7 @@ pub(super) async fn read_answer(
     }
 }
 
-async fn read_len(stream: &mut RecvStream) -> Result<Option<usize>, FrameError> {
+pub(super) async fn read_len(stream: &mut RecvStream) -> Result<Option<usize>, FrameError> {
     let mut prefix = [0; PREFIX];
     match stream.read_exact(&mut prefix).await {
         Ok(()) => Ok(Some(u32::from_be_bytes(prefix) as usize)),
@@ -101,11 +95,17 @@ async fn read_body(stream: &mut RecvStream, len: usize, cap: usize) -> Result<Ve
         return Err(FrameError::TooLarge { len, cap });
     }
     let mut body = Vec::with_capacity(len.min(FIRST_ROOM));
+    fill(stream, &mut body, len).await?;
+    Ok(body)
+}
+
+/// Reads until `body` has `len` bytes.
+pub(super) async fn fill(stream: &mut RecvStream, body: &mut Vec<u8>, len: usize) -> Result<(), FrameError> {
     while body.len() < len {
         let chunk = stream.read_chunk(len - body.len(), true).await?.ok_or(FrameError::Truncated)?;
         body.extend_from_slice(&chunk.bytes);
     }
-    Ok(body)
+    Ok(())
 }
 
 fn truncated(error: ReadExactError) -> FrameError {

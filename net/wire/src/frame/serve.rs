@@ -16,8 +16,10 @@ use super::{FrameError, Refusal, Request, codec};
 use crate::endpoint::VERSION;
 use crate::{Connection, Protocol};
 
-/// The time a caller has to send its request.
+/// The time a caller has to send the head of its request, and then each [`STEP_BYTES`] of the body.
 const REQUEST_LIMIT: Duration = Duration::from_secs(10);
+/// The progress that earns a caller more time: a slow link gets a large request through, a trickle does not hold a stream.
+const STEP_BYTES: usize = 64 << 10;
 
 /// Answers the requests of one protocol.
 pub trait Handler<R: Request>: Send + Sync + 'static {
@@ -134,14 +136,27 @@ async fn gone(stopped: impl Future<Output = Result<Option<quinn::VarInt>, quinn:
 
 /// Reads a request frame.
 pub(super) async fn request(stream: &mut RecvStream, cap: usize) -> Result<Vec<u8>, FrameError> {
-    let read = async {
+    let head = async {
         let version = codec::read_version(stream).await?;
         if version != VERSION {
             return Err(FrameError::Version { theirs: version, ours: VERSION });
         }
-        let body = codec::read(stream, cap).await?.ok_or(FrameError::Truncated)?;
-        codec::read_end(stream);
-        Ok(body)
+        codec::read_len(stream).await?.ok_or(FrameError::Truncated)
     };
+    let len = in_time(head).await?;
+    if len > cap {
+        return Err(FrameError::TooLarge { len, cap });
+    }
+
+    let mut body = Vec::with_capacity(len.min(STEP_BYTES));
+    while body.len() < len {
+        let next = len.min(body.len() + STEP_BYTES);
+        in_time(codec::fill(stream, &mut body, next)).await?;
+    }
+    codec::read_end(stream);
+    Ok(body)
+}
+
+async fn in_time<T>(read: impl Future<Output = Result<T, FrameError>>) -> Result<T, FrameError> {
     tokio::time::timeout(REQUEST_LIMIT, read).await.unwrap_or(Err(FrameError::Slow))
 }
