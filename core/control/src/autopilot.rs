@@ -7,6 +7,9 @@
 //! configured number of voters: taking servers out must not be what costs the group its quorum. A server that was
 //! rebuilt at the same address has its predecessor taken out as soon as it is ready to vote, or the host would count twice.
 //!
+//! Contact is not progress: a server gets a vote only once it has the log as it was when it became healthy, and one that
+//! lacks an entry for [`STALLED_AFTER`] is unhealthy, however few it lacks.
+//!
 //! A voter whose log went back is unhealthy until it has caught up, and loses its vote meanwhile if the others can decide without it.
 //! Silence counts only while a majority answers: an outage gives everybody a full time again.
 //!
@@ -21,6 +24,8 @@ use model::{AutopilotConfig, Name, Nanos, Timestamp};
 const ANSWERS_WITHIN: Nanos = Nanos::from_secs(3);
 /// A server that was silent for longer is dead.
 const DEAD_AFTER: Nanos = Nanos::from_secs(30);
+/// A server that lacks an entry for longer does not keep up.
+const STALLED_AFTER: Nanos = Nanos::from_secs(5);
 
 /// The leader's view of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,6 +97,11 @@ struct ServerRecord {
     watched_since: Timestamp,
     healthy: bool,
     since: Timestamp,
+    /// The leader's last index when the server's health last changed.
+    index_to_vote: u64,
+    /// The leader's last index at `awaited_since`; both move on when the server has reached it.
+    awaited_index: u64,
+    awaited_since: Timestamp,
 }
 
 /// Looks after the group of servers.
@@ -140,14 +150,27 @@ impl AutopilotMachine {
     fn judge(&mut self, now: Timestamp, config: &AutopilotConfig, report: &ServerReport) -> ServerHealth {
         let silent = if report.leads { Some(Nanos::ZERO) } else { report.silent };
         let answers = silent.is_some_and(|silent| silent <= ANSWERS_WITHIN);
+        let leader_index = report.last.1.saturating_add(report.trailing);
+        let known = self.known.entry(report.id).or_insert(ServerRecord {
+            watched_since: now,
+            healthy: false,
+            since: now,
+            index_to_vote: leader_index,
+            awaited_index: leader_index,
+            awaited_since: now,
+        });
+        if report.last.1 >= known.awaited_index {
+            (known.awaited_index, known.awaited_since) = (leader_index, now);
+        }
+
         let healthy = silent.is_some_and(|silent| silent <= config.last_contact_threshold)
             && report.trailing <= config.max_trailing_logs
+            && now.since(known.awaited_since) <= STALLED_AFTER
             && !report.log_reverted;
-        let known =
-            self.known.entry(report.id).or_insert(ServerRecord { watched_since: now, healthy, since: now });
         if known.healthy != healthy {
             known.healthy = healthy;
             known.since = now;
+            known.index_to_vote = leader_index;
         }
         ServerHealth { report: report.clone(), answers, healthy, stable_since: known.since }
     }
@@ -170,7 +193,7 @@ impl AutopilotMachine {
     /// The first server without a vote that was healthy for long enough.
     fn promotion(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
         let found =
-            self.health.servers.iter().find(|one| !one.report.voter && is_steady(now, config, one))?;
+            self.health.servers.iter().find(|one| !one.report.voter && self.is_steady(now, config, one))?;
         Some(AutopilotAction::Promote(found.report.id))
     }
 
@@ -178,7 +201,9 @@ impl AutopilotMachine {
     fn replacement(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
         let servers = &self.health.servers;
         let has_successor = |old: &ServerHealth| {
-            servers.iter().any(|new| new.report.address == old.report.address && is_steady(now, config, new))
+            servers
+                .iter()
+                .any(|new| new.report.address == old.report.address && self.is_steady(now, config, new))
         };
         let found = servers.iter().find(|old| !old.answers && !old.healthy && has_successor(old))?;
         self.may_remove(config, found).then_some(AutopilotAction::Replace { old: found.report.id })
@@ -202,11 +227,13 @@ impl AutopilotMachine {
         let wanted = usize::try_from(config.min_quorum).unwrap_or(usize::MAX);
         config.cleanup_dead_servers && (!server.report.voter || self.voters().count() > wanted)
     }
-}
 
-/// Whether a server has been healthy for the stabilisation time.
-fn is_steady(now: Timestamp, config: &AutopilotConfig, server: &ServerHealth) -> bool {
-    server.healthy && now.since(server.stable_since) >= config.server_stabilization_time
+    /// Whether a server has caught up, and has been healthy for the stabilisation time.
+    fn is_steady(&self, now: Timestamp, config: &AutopilotConfig, server: &ServerHealth) -> bool {
+        let report = &server.report;
+        let caught_up = self.known.get(&report.id).is_some_and(|known| report.last.1 >= known.index_to_vote);
+        caught_up && server.healthy && now.since(server.stable_since) >= config.server_stabilization_time
+    }
 }
 
 const fn majority(voters: usize) -> usize {

@@ -24,7 +24,7 @@ fn reports(text: &str) -> Vec<ServerReport> {
                 silent: Some(Nanos::from_secs(number('-').unwrap_or(0).cast_signed())),
                 trailing: number('+').unwrap_or(0),
                 log_reverted: word.contains('<'),
-                last: (1, 1),
+                last: (1, 1_000 - number('+').unwrap_or(0)),
             }
         })
         .collect()
@@ -140,4 +140,29 @@ fn a_server_whose_log_went_back_is_an_unhealthy_non_voter_until_it_has_caught_up
     assert_eq!(pilot.look(200, "1* 2 3?<"), None);
     assert_eq!(pilot.look(201, "1* 2 3?"), None);
     assert_eq!(pilot.look(211, "1* 2 3?"), Some(AutopilotAction::Promote(3)));
+}
+
+#[test]
+fn a_server_that_answers_but_does_not_catch_up_is_unhealthy_and_gets_no_vote() {
+    let mut pilot = Pilot::new();
+    pilot.config.server_stabilization_time = Nanos::from_secs(1);
+    for second in 100..120 {
+        assert_eq!(pilot.look(second, "1* 2 3 4?+64"), None);
+    }
+    assert_eq!(pilot.health(), "hhhu false 1");
+    assert_eq!(pilot.look(120, "1* 2 3 4?"), None);
+    assert_eq!(pilot.look(121, "1* 2 3 4?"), Some(AutopilotAction::Promote(4)));
+}
+
+#[test]
+fn a_server_that_keeps_up_with_a_busy_leader_gets_a_vote() {
+    let mut pilot = Pilot::new();
+    for second in 0..=10_i64 {
+        let mut reports = reports("1* 2?+50");
+        for report in &mut reports {
+            report.last.1 += 100 * second.cast_unsigned();
+        }
+        let action = pilot.machine.look(Timestamp(second * 1_000_000_000), &pilot.config, &reports);
+        assert_eq!(action, (second == 10).then_some(AutopilotAction::Promote(2)));
+    }
 }
