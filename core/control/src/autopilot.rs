@@ -147,6 +147,11 @@ impl AutopilotMachine {
             .or_else(|| self.removal(now, config))
     }
 
+    /// Forgets a server that was taken out. It may join again before the next look, and then has a full time.
+    pub fn removed(&mut self, id: u64) {
+        self.known.remove(&id);
+    }
+
     fn judge(&mut self, now: Timestamp, config: &AutopilotConfig, report: &ServerReport) -> ServerHealth {
         let silent = if report.leads { Some(Nanos::ZERO) } else { report.silent };
         let answers = silent.is_some_and(|silent| silent <= ANSWERS_WITHIN);

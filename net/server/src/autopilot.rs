@@ -38,7 +38,7 @@ pub(crate) async fn run(local: Local, health: watch::Sender<GroupHealth>) {
             let action = machine.look(now.date, &config, &reports(&status));
             health.send_replace(machine.health().clone());
             if let Some(action) = action {
-                act(&local, action).await;
+                act(&local, &mut machine, action).await;
             }
             if status.changing {
                 // One that this very leader could not end in time. Without a quorum it has to wait.
@@ -86,7 +86,7 @@ fn reports(status: &Status) -> Vec<ServerReport> {
     status.members.iter().map(report).collect()
 }
 
-async fn act(local: &Local, action: AutopilotAction) {
+async fn act(local: &Local, machine: &mut AutopilotMachine, action: AutopilotAction) {
     let (AutopilotAction::Promote(id)
     | AutopilotAction::Demote(id)
     | AutopilotAction::Remove(id)
@@ -108,6 +108,9 @@ async fn act(local: &Local, action: AutopilotAction) {
             ("is replaced by a new one at its address", local.consensus.remove_server(server).await)
         }
     };
+    if result.is_ok() && matches!(action, AutopilotAction::Remove(_) | AutopilotAction::Replace { .. }) {
+        machine.removed(id);
+    }
     match result {
         Ok(()) => tracing::info!("server {name} {done}"),
         Err(error) => tracing::warn!(%error, "the membership of server {name} could not be changed"),

@@ -166,3 +166,13 @@ fn a_server_that_keeps_up_with_a_busy_leader_gets_a_vote() {
         assert_eq!(action, (second == 10).then_some(AutopilotAction::Promote(2)));
     }
 }
+
+#[test]
+fn a_server_that_joins_again_between_two_looks_has_a_full_time() {
+    let mut pilot = Pilot::new();
+    assert_eq!(pilot.look(100, "1* 2?"), None);
+    assert_eq!(pilot.look(131, "1* 2?-31"), Some(AutopilotAction::Remove(2)));
+    pilot.machine.removed(2);
+    assert_eq!(pilot.look(132, "1* 2?-32"), None);
+    assert_eq!(pilot.look(163, "1* 2?-63"), Some(AutopilotAction::Remove(2)));
+}
