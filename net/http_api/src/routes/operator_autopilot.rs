@@ -103,6 +103,7 @@ fn unreadable(problem: &str) -> ApiError {
 async fn health<C: Cluster>(call: Call<C>) -> Result<Json<AutopilotHealth>, ApiError> {
     let health = call.backend.health().ok_or_else(ApiError::no_leader)?;
     let infos = call.backend.servers();
+    let members = call.backend.members();
     let region = call.backend.region();
     let version = call.backend.agent().version;
     let servers = health
@@ -112,11 +113,16 @@ async fn health<C: Cluster>(call: Call<C>) -> Result<Json<AutopilotHealth>, ApiE
             let report = &server.report;
             let info = infos.iter().find(|info| info.number == report.id)?;
             let silent = if report.leads { Nanos::ZERO } else { report.silent.unwrap_or(Nanos(-1)) };
+            // A slow disk or link keeps a running server from answering Raft in time, but not from gossiping.
+            let is_alive = server.answers
+                || members
+                    .iter()
+                    .any(|one| one.profile.id == report.id && one.status == gossip::Status::Alive);
             Some(ServerHealthView {
                 id: info.id.clone(),
                 name: format!("{}.{region}", info.name),
                 address: info.address.clone(),
-                serf_status: if server.answers { "alive" } else { "failed" }.to_owned(),
+                serf_status: if is_alive { "alive" } else { "failed" }.to_owned(),
                 version: version.to_owned(),
                 leader: report.leads,
                 last_contact: silent.to_string(),
