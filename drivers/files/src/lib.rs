@@ -8,7 +8,9 @@
 mod atomic;
 mod followed;
 mod lock;
+mod presence;
 
 pub use atomic::{AtomicFile, PARTIAL_SUFFIX, remove, write_atomic, write_atomic_unsynced};
 pub use followed::Followed;
 pub use lock::{DirLock, LockError};
+pub use presence::{if_present, is_dir, retry_read};

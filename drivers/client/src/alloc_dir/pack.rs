@@ -37,7 +37,7 @@ const MAX_NAMES: usize = 1 << 20;
 /// allocation does not have the disk.
 pub(crate) fn pack(paths: &AllocPaths, tasks: &[Name], to: impl Write) -> io::Result<()> {
     let mut archive = Builder::new(to);
-    if has_disk(paths) {
+    if has_disk(paths)? {
         check_whole(paths)?;
         add_disk(&mut archive, paths, tasks)?;
     }

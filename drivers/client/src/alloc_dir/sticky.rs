@@ -38,13 +38,23 @@ fn write_marker(paths: &AllocPaths, name: &str, content: &[u8]) -> io::Result<()
 }
 
 /// Returns the destination of an unfinished move.
-fn leaving_for(paths: &AllocPaths) -> Option<AllocId> {
-    read_marker(paths, LEAVING).ok()?.parse().ok().filter(|heir: &AllocId| !heir.is_none())
+fn leaving_for(paths: &AllocPaths) -> io::Result<Option<AllocId>> {
+    if !has_marker(paths, LEAVING)? {
+        return Ok(None);
+    }
+    match read_marker(paths, LEAVING) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => Ok(None),
+        text => Ok(text?.parse().ok().filter(|heir: &AllocId| !heir.is_none())),
+    }
+}
+
+fn has_marker(paths: &AllocPaths, name: &str) -> io::Result<bool> {
+    Ok(files::if_present(paths.root.join(name).symlink_metadata())?.is_some_and(|found| found.is_file()))
 }
 
 /// Whether an allocation's directory holds its disk.
-pub(crate) fn has_disk(paths: &AllocPaths) -> bool {
-    paths.shared().is_dir() && !paths.root.join(VACANT).symlink_metadata().is_ok_and(|found| found.is_file())
+pub(crate) fn has_disk(paths: &AllocPaths) -> io::Result<bool> {
+    Ok(files::is_dir(&paths.shared())? && !has_marker(paths, VACANT)?)
 }
 
 /// Records that an allocation's disk is elsewhere. Its directory need not exist yet.
@@ -72,15 +82,19 @@ pub(crate) fn move_disk(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> i
 /// Completes or undoes the moves between these directories that a crash has interrupted.
 pub(crate) fn settle_moves(dirs: &[(AllocId, AllocPaths)]) {
     for (_, from) in dirs {
-        if let Some(heir) = leaving_for(from) {
-            settle(from, dirs.iter().find(|(id, _)| *id == heir).map(|(_, to)| to));
+        match leaving_for(from) {
+            Ok(Some(heir)) => settle(from, dirs.iter().find(|(id, _)| *id == heir).map(|(_, to)| to)),
+            Ok(None) => {}
+            Err(error) => {
+                tracing::warn!(dir = %from.root.display(), %error, "cannot check for an unfinished move");
+            }
         }
     }
 }
 
 /// Fails if a move of the disk could be neither completed nor undone.
 pub(super) fn check_whole(paths: &AllocPaths) -> io::Result<()> {
-    let Some(heir) = leaving_for(paths) else { return Ok(()) };
+    let Some(heir) = leaving_for(paths)? else { return Ok(()) };
     Err(io::Error::other(format!("its move to allocation {heir} is unfinished until the agent restarts")))
 }
 
@@ -111,10 +125,13 @@ fn is_filled(root: &Root, parent: &str, name: &str) -> bool {
 fn settle(from: &AllocPaths, to: Option<&AllocPaths>) {
     let leaving = from.root.join(LEAVING);
     let settled = match to {
-        Some(to) if has_disk(to) => fs::rename(leaving, from.root.join(VACANT)),
-        Some(to) => tasks_with_data(to)
-            .and_then(|tasks| move_parts(to, from, &tasks))
-            .and_then(|()| fs::remove_file(leaving)),
+        Some(to) => files::retry_read(|| has_disk(to)).and_then(|has_arrived| {
+            if has_arrived {
+                return fs::rename(&leaving, from.root.join(VACANT));
+            }
+            move_parts(to, from, &tasks_with_data(to)?)?;
+            fs::remove_file(&leaving)
+        }),
         None => fs::remove_file(leaving),
     };
     if let Err(error) = settled {
@@ -176,7 +193,7 @@ mod tests {
         for (paths, name) in [(&old, LEAVING), (&new, VACANT)] {
             create_alloc(paths).expect("alloc");
             std::os::unix::fs::symlink(&outside, paths.root.join(name)).expect("link");
-            assert!(has_disk(paths));
+            assert!(has_disk(paths).expect("readable"));
         }
         mark_vacant(&new).expect("vacant");
         move_disk(&old, &new, &[]).expect("moved");
@@ -204,12 +221,24 @@ mod tests {
         let there = |file: &str| new.root.join(file).exists();
         assert_eq!(["alloc/data/a", "alloc/logs/b", "web/local/c"].map(there), [true, false, true]);
         assert!(!old.root.join("alloc/data/a").exists() && old.root.join("alloc/data").exists());
-        assert!(has_disk(&new) && !has_disk(&old));
+        assert!(has_disk(&new).expect("readable") && !has_disk(&old).expect("readable"));
         mark_vacant(&new).expect("vacant");
         move_disk(&old, &new, &["web".into()]).expect("again");
         assert!(there("alloc/data/a") && there("web/local/c"), "it stays where it is");
         for paths in [&old, &new] {
             remove_alloc(paths).expect("removed");
         }
+    }
+
+    #[test]
+    fn a_disk_that_cannot_be_examined_is_not_sent_as_absent() {
+        let dir = tempfile::tempdir().expect("directory");
+        let paths = AllocPaths::new(dir.path(), AllocId(1));
+        assert!(!has_disk(&paths).expect("absent"));
+        // A loop makes `stat` fail, even for root.
+        std::os::unix::fs::symlink(&paths.root, &paths.root).expect("link");
+        has_disk(&paths).expect_err("unknown");
+        check_whole(&paths).expect_err("unknown");
+        super::super::pack(&paths, &[], io::sink()).expect_err("no empty archive");
     }
 }

@@ -275,10 +275,10 @@ mod tests {
         };
 
         send(&first);
-        assert!(has_disk(&first) && first.root.join("web/local/kept").exists());
+        assert!(has_disk(&first).expect("readable") && first.root.join("web/local/kept").exists());
         mark_vacant(&old).expect("vacant");
         send(&second);
-        assert!(!has_disk(&second));
+        assert!(!has_disk(&second).expect("readable"));
     }
 
     #[test]

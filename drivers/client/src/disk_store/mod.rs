@@ -87,7 +87,7 @@ impl LockedDisks<'_> {
     pub fn list(&self) -> io::Result<Vec<StoredDisk>> {
         let mut disks = Vec::new();
         for (holder, paths) in self.dirs()? {
-            let label = skip_unreadable(worth_keeping(&paths));
+            let label = skip_unreadable(worth_keeping(&paths))?;
             disks.extend(label.map(|label| StoredDisk { holder, path: paths.root, label }));
         }
         disks.sort_by_cached_key(|disk| (disk.label.owner.clone(), disk.label.created));
@@ -123,11 +123,15 @@ impl LockedDisks<'_> {
         // A predecessor has no label if the group was not sticky then.
         let mut dirs = BTreeMap::from_iter(self.dirs()?);
         // No other disk may stand in for a predecessor's that the list has skipped.
-        for paths in predecessors.iter().filter_map(|id| dirs.get(id)).filter(|paths| has_disk(paths)) {
-            DiskLabel::read(paths)?;
+        for paths in predecessors.iter().filter_map(|id| dirs.get(id)) {
+            if has_disk(paths)? {
+                DiskLabel::read(paths)?;
+            }
         }
         for &holder in kept.iter().chain(predecessors) {
-            if let Some(paths) = dirs.remove(&holder).filter(has_disk) {
+            if let Some(paths) = dirs.remove(&holder)
+                && has_disk(&paths)?
+            {
                 let in_use = DiskLabel::read(&paths)?.is_some_and(|label| label.in_use);
                 let is_parked = paths.root.starts_with(self.store.parking());
                 return Ok(Some(Found { holder, paths, in_use, is_parked }));
@@ -139,17 +143,19 @@ impl LockedDisks<'_> {
     /// Labels an allocation's directory, unless that is gone.
     pub(crate) fn label(&self, paths: &AllocPaths, label: &DiskLabel) -> io::Result<()> {
         let is_current = DiskLabel::read(paths).is_ok_and(|old| old.as_ref() == Some(label));
-        if is_current || !paths.root.is_dir() { Ok(()) } else { label.write(paths) }
+        if is_current || !files::is_dir(&paths.root)? { Ok(()) } else { label.write(paths) }
     }
 
     /// Repairs what a crash has left, and labels the directories of a client that starts: earlier versions wrote no labels.
     /// The disks of allocations that it does not know any more are free.
     pub(crate) fn resume(&self, alloc_dir: &Path, mut known: BTreeMap<AllocId, DiskLabel>) -> io::Result<()> {
         settle_moves(&self.dirs()?);
-        for (id, paths) in AllocPaths::all_in(alloc_dir)?.iter().filter(|(_, paths)| has_disk(paths)) {
+        for (id, paths) in
+            AllocPaths::all_in(alloc_dir)?.iter().filter(|(_, paths)| has_disk(paths).unwrap_or(true))
+        {
             if let Some(label) = known.remove(id) {
                 self.label(paths, &label)?;
-            } else if let Some(label) = skip_unreadable(DiskLabel::read(paths)) {
+            } else if let Some(label) = skip_unreadable(DiskLabel::read(paths))? {
                 self.label(paths, &DiskLabel { in_use: false, ..label })?;
             }
         }
@@ -172,7 +178,7 @@ impl LockedDisks<'_> {
         let mut dirs = AllocPaths::all_in(&self.store.parking())?;
         for entry in fs::read_dir(&self.store.dir)? {
             let entry = entry?;
-            if entry.file_name().as_encoded_bytes().starts_with(b"client-") && entry.path().is_dir() {
+            if entry.file_name().as_encoded_bytes().starts_with(b"client-") && files::is_dir(&entry.path())? {
                 dirs.extend(AllocPaths::all_in(&entry.path().join("alloc"))?);
             }
         }
@@ -191,7 +197,7 @@ pub(crate) struct Found {
 
 /// Returns the label of a directory whose disk is in use or has data.
 fn worth_keeping(paths: &AllocPaths) -> io::Result<Option<DiskLabel>> {
-    if !has_disk(paths) {
+    if !has_disk(paths)? {
         return Ok(None);
     }
     // Its client may be removing an empty one just now.
@@ -199,10 +205,15 @@ fn worth_keeping(paths: &AllocPaths) -> io::Result<Option<DiskLabel>> {
     Ok(DiskLabel::read(paths)?.filter(|label| label.in_use || may_have_data()))
 }
 
-fn skip_unreadable(label: io::Result<Option<DiskLabel>>) -> Option<DiskLabel> {
-    label.unwrap_or_else(|error| {
+/// Skips a label that is damaged or not ours. A failure of the disk is an error, since the label may be intact.
+fn skip_unreadable(label: io::Result<Option<DiskLabel>>) -> io::Result<Option<DiskLabel>> {
+    label.or_else(|error| {
+        // Only the kind is left of the error, and that of `EIO` and `EMFILE` has no stable name.
+        if error.kind() == rustix::io::Errno::IO.kind() {
+            return Err(error);
+        }
         tracing::warn!(%error, "skipping a sticky disk whose label cannot be read");
-        None
+        Ok(None)
     })
 }
 

@@ -85,7 +85,7 @@ impl Handover {
     pub(super) async fn begin(&self, shared: &Shared) -> io::Result<bool> {
         let paths = self.heir.paths.clone();
         on_disk(shared, move || {
-            if has_disk(&paths) && !paths.moved().root.exists() {
+            if has_disk(&paths)? && !paths.moved().root.try_exists()? {
                 return Ok(false);
             }
             mark_vacant(&paths).map(|()| true)
@@ -249,7 +249,7 @@ enum Carry {
 impl Heir {
     /// Moves the disk of `source` here, and returns the tasks whose data stayed behind.
     fn take(&self, source: &AllocPaths, carry: Carry) -> Result<Vec<Name>, MoveError> {
-        if !has_disk(source) {
+        if !has_disk(source)? {
             return Err(MoveError::Absent(Absence::NoDisk));
         }
         let (moving, left_behind): (Vec<Name>, Vec<Name>) = tasks_with_data(source)?

@@ -336,7 +336,8 @@ pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
 /// Removes what is left of an allocation, but leaves its directory to the operator if its disk has data.
 pub(super) async fn remove_all_but_data(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     let paths = context.paths.clone();
-    let find_data = move || paths.filter(|paths| has_disk(paths) && has_data(paths).unwrap_or(true));
+    let find_data =
+        move || paths.filter(|paths| has_disk(paths).unwrap_or(true) && has_data(paths).unwrap_or(true));
     let Some(found) = shared.block(find_data).await else { return };
     let Some(paths) = found else { return remove(shared, context).await };
 

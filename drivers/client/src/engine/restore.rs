@@ -197,7 +197,8 @@ impl Engine {
         let Recorded { assignment, job, tasks, restarts, identities, cluster, .. } = recorded;
         let id = assignment.id;
         let context = context(&self.shared, &assignment, &job);
-        let has_dir = context.paths.as_ref().is_some_and(|paths| paths.root.is_dir());
+        // In doubt it is there: an heir would otherwise start empty.
+        let has_dir = context.paths.as_ref().is_some_and(|paths| files::is_dir(&paths.root).unwrap_or(true));
         for (task, held) in identities {
             context.credentials.put_identities(&task, held);
         }
