@@ -249,8 +249,8 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     }
     let identity = Identity::load(&config.state_dir)?;
     let db = StateDb::open(&config.state_dir)?;
-    let boot = sandbox::pidfd::boot_id().unwrap_or_default();
-    let rebooted = db.swap_boot(&boot).is_some_and(|before| before != boot);
+    let rebooted =
+        sandbox::pidfd::boot_id().is_ok_and(|boot| db.swap_boot(&boot).is_some_and(|before| before != boot));
     Ok(Opened { lock: Some(lock), identity, db, rebooted })
 }
 

@@ -103,7 +103,7 @@ pub(crate) async fn remove(
 
 /// Whether an allocation has such a container.
 pub(crate) fn is_known(records: &Records, alloc: &str) -> bool {
-    records.get(&task(alloc)).is_some()
+    !matches!(records.get(&task(alloc)), Ok(None))
 }
 
 /// A name that no task can have.

@@ -101,17 +101,17 @@ impl Records {
         files::write_atomic_unsynced(&self.path(&record.task), serde_json::to_vec(record)?, 0o600)
     }
 
-    /// Returns the record of a task; `None` without a readable one.
-    pub(crate) fn get(&self, task: &TaskId) -> Option<Record> {
+    /// Returns the record of a task; `None` if it is missing or damaged.
+    pub(crate) fn get(&self, task: &TaskId) -> io::Result<Option<Record>> {
         read(&self.path(task))
     }
 
     /// Returns every readable record.
     pub(crate) fn all(&self) -> Vec<Record> {
-        let Ok(entries) = fs::read_dir(&self.dir) else { return Vec::new() };
+        let Ok(entries) = files::retry_read(|| fs::read_dir(&self.dir)) else { return Vec::new() };
         let paths = entries.flatten().map(|entry| entry.path());
         let paths = paths.filter(|path| path.extension().is_some_and(|extension| extension == EXTENSION));
-        paths.filter_map(|path| read(&path)).collect()
+        paths.filter_map(|path| read(&path).ok().flatten()).collect()
     }
 
     /// Removes a record; a missing one is fine.
@@ -124,7 +124,20 @@ impl Records {
     }
 }
 
-fn read(path: &Path) -> Option<Record> {
-    let small = fs::metadata(path).ok()?.len() <= MAX_BYTES;
-    small.then(|| serde_json::from_slice(&fs::read(path).ok()?).ok()).flatten()
+fn read(path: &Path) -> io::Result<Option<Record>> {
+    let load = || (fs::metadata(path)?.len() <= MAX_BYTES).then(|| fs::read(path)).transpose();
+    let json = files::if_present(files::retry_read(load))?.flatten();
+    Ok(json.and_then(|json| serde_json::from_slice(&json).ok()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unreadable_record_is_not_a_missing_one() {
+        let dir = tempfile::tempdir().expect("directory");
+        assert_eq!(read(&dir.path().join("missing")).expect("absent"), None);
+        read(dir.path()).expect_err("unreadable");
+    }
 }

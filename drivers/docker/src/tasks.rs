@@ -107,13 +107,13 @@ impl Tasks {
 
     /// Returns a handle of a container that an earlier agent made, by its record.
     pub(crate) fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        let record = self.records.get(id)?;
+        let record = self.records.get(id).ok()??;
         TaskHandle::new(self.name, id.clone(), now_ns(), &record).ok()
     }
 
     /// Returns the single files that are mounted into a task's container.
     pub(crate) fn mounted_files(&self, id: &TaskId) -> Vec<PathBuf> {
-        self.records.get(id).map(|record| record.mounted_files).unwrap_or_default()
+        self.records.get(id).ok().flatten().map(|record| record.mounted_files).unwrap_or_default()
     }
 
     /// Whether the container of the task with this id, as text, is tracked.
@@ -175,7 +175,8 @@ impl Tasks {
     pub(crate) async fn recover(&self, handle: &TaskHandle) -> Result<(), RecoverError> {
         let first: Record = handle.state(self.name)?;
         // The file on disk is newer, unless it is about another container.
-        let newest = self.records.get(&handle.id).filter(|record| record.container == first.container);
+        let newest =
+            self.records.get(&handle.id).ok().flatten().filter(|record| record.container == first.container);
         let record = newest.unwrap_or(first);
         let lost = |reason: &str| RecoverError::Lost { id: handle.id.clone(), reason: reason.to_owned() };
         // Its exit code may be the answer to the shutdown's signal.
@@ -326,10 +327,14 @@ impl Tasks {
 
     /// Kills and forgets a task; one that is neither tracked nor recorded is fine. After a failure it is still monitored.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
-        let Some(record) = self.get(id).ok().map(|task| task.record.clone()).or_else(|| self.records.get(id))
-        else {
-            return Ok(());
+        let record = match self.get(id) {
+            Ok(task) => Some(task.record.clone()),
+            Err(_) => self
+                .records
+                .get(id)
+                .map_err(|error| failed(id, format!("cannot read its record: {error}")))?,
         };
+        let Some(record) = record else { return Ok(()) };
         let connection = self.connection(id).await?;
         if self.settings.remove_containers {
             remove(&connection, &record).await.map_err(|error| failed(id, error.to_string()))?;

@@ -117,7 +117,7 @@ pub enum StateError {
 /// [`StateError::Missing`] when there is none.
 pub(crate) fn read(state_dir: &Path) -> Result<State, StateError> {
     let path = state_dir.join(FILE);
-    match sandbox::open_files::with_reserve(|| fs::read(&path)) {
+    match files::retry_read(|| sandbox::open_files::with_reserve(|| fs::read(&path))) {
         Ok(bytes) => envelope::decode(&bytes).map_err(|source| StateError::Envelope { path, source }),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Err(StateError::Missing(path)),
         Err(source) => Err(StateError::Io { path, source }),

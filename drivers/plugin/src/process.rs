@@ -107,13 +107,15 @@ impl Process {
     pub(crate) async fn kill(mut self, dir: &Path) {
         // It may have exited already.
         let _ = timeout(EXIT, self.child.kill()).await;
-        self.identity.end(dir);
+        // The next launch tries again.
+        let _ = self.identity.end(dir);
     }
 }
 
 impl Identity {
-    pub(crate) fn read(dir: &Path) -> Option<Self> {
-        serde_json::from_slice(&fs::read(dir.join(FILE)).ok()?).ok()
+    pub(crate) fn read(dir: &Path) -> io::Result<Option<Self>> {
+        let json = files::if_present(files::retry_read(|| fs::read(dir.join(FILE))))?;
+        Ok(json.and_then(|json| serde_json::from_slice(&json).ok()))
     }
 
     /// A full disk must not keep a plugin from stopping its tasks, so a failure is only logged.
@@ -126,15 +128,16 @@ impl Identity {
     }
 
     /// Returns the process if it is still running.
-    pub(crate) fn process(&self) -> Option<PidFd> {
-        PidFd::open_exact(self.pid, self.start_ticks)
-            .ok()
-            .filter(|_| boot_id().is_ok_and(|boot| boot == self.boot))
+    pub(crate) fn process(&self) -> io::Result<Option<PidFd>> {
+        if boot_id()? != self.boot {
+            return Ok(None);
+        }
+        files::if_present(PidFd::open_exact(self.pid, self.start_ticks))
     }
 
-    /// Kills the process and removes its socket and this file; any of them may be gone.
-    pub(crate) fn end(&self, dir: &Path) {
-        if let Some(process) = self.process() {
+    /// Kills the process and removes its socket and this file; any of them may be gone. After an error all of them stay.
+    pub(crate) fn end(&self, dir: &Path) -> io::Result<()> {
+        if let Some(process) = self.process()? {
             let _ = process.signal(Signal::KILL.number());
         }
         if let Some(Address::Unix(path)) = &self.address
@@ -143,5 +146,19 @@ impl Identity {
             let _ = fs::remove_file(path);
         }
         let _ = fs::remove_file(dir.join(FILE));
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unreadable_file_does_not_mean_that_no_plugin_runs() {
+        let dir = tempfile::tempdir().expect("directory");
+        assert!(matches!(Identity::read(dir.path()), Ok(None)));
+        fs::create_dir(dir.path().join(FILE)).expect("obstacle");
+        assert!(Identity::read(dir.path()).is_err());
     }
 }

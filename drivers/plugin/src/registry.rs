@@ -171,8 +171,9 @@ pub fn remove_leftovers(state_dir: &Path) {
 }
 
 fn remove_plugin(dir: &Path) {
-    if let Some(process) = Identity::read(dir) {
-        process.end(dir);
+    if let Err(error) = Identity::read(dir).and_then(|found| found.map_or(Ok(()), |process| process.end(dir)))
+    {
+        tracing::warn!(dir = %dir.display(), %error, "cannot end a plugin's process");
     }
     for record in Record::all(dir) {
         record.release();

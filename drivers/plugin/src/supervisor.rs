@@ -104,18 +104,25 @@ impl Plugin {
         self.context.changed.send_replace(());
     }
 
+    /// Ends the recorded process, so that two never run at once.
+    async fn end_earlier(&self) -> std::io::Result<()> {
+        let Some(earlier) = Identity::read(&self.dir)? else { return Ok(()) };
+        if let (Some(address), Some(_)) = (&earlier.address, earlier.process()?) {
+            let _ = timeout(EXIT, tasks::abort_starts(self, address)).await;
+        }
+        earlier.end(&self.dir)
+    }
+
     /// Runs the plugin until the agent stops.
     pub(crate) async fn supervise(self: Arc<Self>) {
-        if let Some(earlier) = Identity::read(&self.dir) {
-            if let (Some(address), Some(_)) = (&earlier.address, earlier.process()) {
-                let _ = timeout(EXIT, tasks::abort_starts(&self, address)).await;
-            }
-            earlier.end(&self.dir);
-        }
         let mut pause = FIRST_PAUSE;
         loop {
             let launched = Instant::now();
-            let Some(failure) = self.run_once().await else { return };
+            let failure = match self.end_earlier().await {
+                Ok(()) => self.run_once().await,
+                Err(error) => Some(format!("cannot end its earlier process: {error}")),
+            };
+            let Some(failure) = failure else { return };
             if launched.elapsed() > 2 * LONGEST_PAUSE {
                 pause = FIRST_PAUSE;
             }

@@ -57,7 +57,7 @@ impl Tasks {
     /// Returns a handle of a task whose executor's state is still there.
     pub(crate) fn find(&self, id: &TaskId) -> Option<TaskHandle> {
         let state_dir = self.state_dir(id);
-        if !state_dir.is_dir() {
+        if matches!(state_dir.try_exists(), Ok(false)) {
             return None;
         }
         TaskHandle::new(self.driver, id.clone(), executor::now_ns(), &State { state_dir }).ok()

@@ -210,7 +210,9 @@ async fn is_intact(shared: &Shared, record: &MountRecord) -> bool {
 /// Whether a target is only the directory or file that a plugin makes to mount on.
 fn is_empty(target: &Path) -> bool {
     match fs::symlink_metadata(target) {
-        Ok(found) if found.is_dir() => fs::read_dir(target).is_ok_and(|mut entries| entries.next().is_none()),
+        Ok(found) if found.is_dir() => {
+            fs::read_dir(target).is_ok_and(|mut entries| !matches!(entries.next(), Some(Ok(_))))
+        }
         Ok(found) => found.is_file() && found.len() == 0,
         Err(_) => true,
     }
@@ -219,8 +221,8 @@ fn is_empty(target: &Path) -> bool {
 /// Checks whether a target on the host is mounted, merely present, or absent.
 pub(super) async fn inspect(shared: &Shared, target: PathBuf) -> Option<MountProgress> {
     let look = move || {
-        if mounts_below(&target).ok()?.is_empty() {
-            target.exists().then_some(MountProgress::Linked)
+        if files::retry_read(|| mounts_below(&target)).ok()?.is_empty() {
+            files::retry_read(|| target.try_exists()).ok()?.then_some(MountProgress::Linked)
         } else {
             Some(MountProgress::Mounted)
         }

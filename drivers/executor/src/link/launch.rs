@@ -54,7 +54,8 @@ impl Program {
 /// # Errors
 /// [`LaunchError::Task`] is about the task, the others about the executor.
 pub fn launch(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Executor, LaunchError> {
-    let earlier = if state_dir.exists() { leftovers::destroy(state_dir) } else { Ok(()) };
+    let earlier =
+        if files::is_dir(state_dir).unwrap_or(true) { leftovers::destroy(state_dir) } else { Ok(()) };
     earlier.map_err(LaunchError::Earlier)?;
     create_state_dir(state_dir)?;
     let started = start(program, state_dir, spec);

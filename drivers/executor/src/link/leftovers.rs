@@ -82,7 +82,7 @@ fn end(state_dir: &Path, state: State) -> Result<(), LinkError> {
 
 /// Kills whatever of this state still lives. One that has ended is at most a group that could not be removed.
 pub(super) fn kill(state_dir: &Path, state: &State) -> Result<(), LinkError> {
-    if pidfd::boot_id().ok().as_ref() != Some(&state.boot_id) {
+    if pidfd::boot_id().map_err(LinkError::Process)? != state.boot_id {
         return Ok(());
     }
     // First the executor, so that it does not start or record anything meanwhile.

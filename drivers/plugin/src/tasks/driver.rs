@@ -130,8 +130,10 @@ impl ExternalDriver {
 
     /// Holds a recorded task. Returns why it is lost, if that is known in time.
     async fn take_over(&self, id: &TaskId) -> Option<String> {
-        let record =
-            Record::get(&self.plugin.dir, id).filter(|record| record.handle.is_some() && !record.discarded);
+        let record = match Record::get(&self.plugin.dir, id) {
+            Ok(record) => record.filter(|record| record.handle.is_some() && !record.discarded),
+            Err(error) => return Some(format!("cannot read its record: {error}")),
+        };
         let Some(record) = record else { return Some("its start was not recorded".to_owned()) };
         if record.exit.is_none()
             && let Err(error) = collect_logs(&self.plugin, &record)
@@ -190,7 +192,7 @@ impl Driver for ExternalDriver {
     }
 
     fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        self.handle(&Record::get(&self.plugin.dir, id).filter(|record| !record.discarded)?).ok()
+        self.handle(&Record::get(&self.plugin.dir, id).ok()?.filter(|record| !record.discarded)?).ok()
     }
 
     fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {
@@ -321,7 +323,11 @@ impl Driver for ExternalDriver {
                 task.monitor.shutdown().await;
                 task.state.send_modify(|state| state.record.discarded = true);
             }
-            let Some(record) = Record::get(&self.plugin.dir, id) else { return Ok(()) };
+            let record = Record::get(&self.plugin.dir, id).map_err(|error| TaskError::Failed {
+                id: id.clone(),
+                reason: format!("cannot read its record: {error}"),
+            })?;
+            let Some(record) = record else { return Ok(()) };
             destroy::destroy(&self.plugin, record).await.map_err(|reason| failed(id, reason))
         })
     }

@@ -50,20 +50,22 @@ impl Record {
         dir.join(format!("{}.{EXTENSION}", task.plain_name()))
     }
 
-    pub(crate) fn get(dir: &Path, task: &TaskId) -> Option<Self> {
+    pub(crate) fn get(dir: &Path, task: &TaskId) -> io::Result<Option<Self>> {
         Self::read(&Self::path(dir, task))
     }
 
     pub(crate) fn all(dir: &Path) -> Vec<Self> {
-        let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+        let paths =
+            files::retry_read(|| fs::read_dir(dir)).into_iter().flatten().flatten().map(|entry| entry.path());
         paths
             .filter(|path| path.extension() == Some(EXTENSION.as_ref()))
-            .filter_map(|path| Self::read(&path))
+            .filter_map(|path| Self::read(&path).ok().flatten())
             .collect()
     }
 
-    fn read(path: &Path) -> Option<Self> {
-        serde_json::from_slice(&fs::read(path).ok()?).ok()
+    fn read(path: &Path) -> io::Result<Option<Self>> {
+        let json = files::if_present(files::retry_read(|| fs::read(path)))?;
+        Ok(json.and_then(|json| serde_json::from_slice(&json).ok()))
     }
 
     /// Writes the record and waits for the disk. Async callers need the multi-threaded runtime.

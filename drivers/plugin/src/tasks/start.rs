@@ -52,7 +52,9 @@ pub(super) async fn start(plugin: &Plugin, task: &TaskConfig) -> Result<(Record,
     check_support(&session, task)?;
     {
         let _cleanup = plugin.cleanup.lock().await;
-        if let Some(earlier) = Record::get(&plugin.dir, &task.id) {
+        let earlier = Record::get(&plugin.dir, &task.id)
+            .map_err(|error| StartError::Recoverable(format!("cannot read the task's record: {error}")))?;
+        if let Some(earlier) = earlier {
             destroy(plugin, earlier).await.map_err(StartError::Recoverable)?;
         }
     }
