@@ -110,7 +110,7 @@ impl ConditionKind {
                 "Repair or reset the device, and stop its allocations to move them; see 'nomadctl help gpus'"
             }
             Self::Disk => {
-                "Free disk space, for example with 'nomadctl operator api /v1/client/gc' on a client"
+                "Free space on a full disk ('nomadctl operator api /v1/client/gc' on a client); otherwise see 'dmesg'"
             }
             Self::Dns => "See 'nomadctl help hosts' for what tasks need in order to resolve names",
             Self::Driver => "Start the driver's daemon or plugin again, and read its log",

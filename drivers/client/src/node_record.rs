@@ -1,6 +1,7 @@
 //! The node's record, which many parts of the client change and the session sends to the servers.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use model::{Name, Node};
@@ -12,13 +13,34 @@ use crate::foreign::{self, Foreign};
 /// Keys and values that were said of a node; none takes a key of the configuration away.
 pub(crate) type Dynamic = BTreeMap<String, Option<String>>;
 
+/// The reason why a node's disks take no new work.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Shortage {
+    #[error("the disk of {} is full", .0.display())]
+    Full(PathBuf),
+    #[error("the disk of {} does not respond", .0.display())]
+    Hung(PathBuf),
+    #[error("the client's state cannot be written: {0}")]
+    Unwritable(Name),
+}
+
+impl Shortage {
+    /// Describes what ends it.
+    pub(crate) const fn remedy(&self) -> &'static str {
+        match self {
+            Self::Full(_) => "there is disk space",
+            Self::Hung(_) | Self::Unwritable(_) => "the disk accepts writes",
+        }
+    }
+}
+
 /// The node, and what its description is made from.
 pub(crate) struct NodeRecord {
     current: RwLock<Arc<Node>>,
     /// Notified when the node has to be registered again.
     pub(crate) changed: Notify,
     /// The reason why the node has no room to work; none while it has room.
-    pub(crate) shortage: watch::Sender<Option<Name>>,
+    pub(crate) shortage: watch::Sender<Option<Shortage>>,
     /// The metadata of its configuration.
     pub(crate) fixed: BTreeMap<String, String>,
     dynamic: Mutex<Dynamic>,

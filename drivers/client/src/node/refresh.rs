@@ -8,6 +8,7 @@ use model::{DriverInfo, Name, Node, NodeEvent};
 
 use super::host::of_drivers;
 use crate::clock;
+use crate::node_record::Shortage;
 use crate::shared::Shared;
 
 const EVERY: Duration = Duration::from_secs(30);
@@ -83,7 +84,7 @@ pub(crate) async fn announce_conditions(shared: Arc<Shared>) {
 }
 
 /// Makes a node one that takes no new allocations.
-pub(super) fn mark_full(node: &mut Node, why: &Name) {
+pub(super) fn mark_full(node: &mut Node, why: &Shortage) {
     let drivers = without_room(node.drivers.clone(), why);
     set_drivers(node, drivers, true);
 }
@@ -96,19 +97,19 @@ fn set_drivers(node: &mut Node, drivers: BTreeMap<Name, DriverInfo>, is_full: bo
 }
 
 /// The drivers of a node that can start nothing, and why: those that are there do not work.
-fn without_room(mut drivers: BTreeMap<Name, DriverInfo>, why: &Name) -> BTreeMap<Name, DriverInfo> {
+fn without_room(mut drivers: BTreeMap<Name, DriverInfo>, why: &Shortage) -> BTreeMap<Name, DriverInfo> {
     for info in drivers.values_mut().filter(|info| info.detected) {
         info.healthy = false;
-        info.description = Name::clone(why);
+        info.description = Name::from(why.to_string());
     }
     drivers
 }
 
 /// Says why a node takes no new allocations, or that it does again.
-fn event_of_room(why: Option<&Name>) -> NodeEvent {
+fn event_of_room(why: Option<&Shortage>) -> NodeEvent {
     let message = match why {
-        Some(why) => format!("No new allocations until there is disk space: {why}"),
-        None => "The disk has free space again: new allocations are taken".to_owned(),
+        Some(why) => format!("No new allocations until {}: {why}", why.remedy()),
+        None => "The disk is usable again: new allocations are taken".to_owned(),
     };
     NodeEvent {
         time: clock::now(),
@@ -191,8 +192,8 @@ mod tests {
     fn without_room_no_driver_that_is_there_works() {
         let absent = DriverInfo { detected: false, ..driver(false, 1) };
         let drivers = BTreeMap::from([(Name::from("a"), driver(true, 1)), (Name::from("b"), absent.clone())]);
-        let full = without_room(drivers, &Name::from("the disk is full"));
-        assert_eq!((full["a"].healthy, &*full["a"].description), (false, "the disk is full"));
+        let full = without_room(drivers, &Shortage::Full("/data".into()));
+        assert_eq!((full["a"].healthy, &*full["a"].description), (false, "the disk of /data is full"));
         assert_eq!(full["b"], absent);
     }
 }

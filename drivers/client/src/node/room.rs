@@ -12,7 +12,9 @@ use model::Name;
 use tokio::sync::mpsc;
 
 use crate::message::Message;
+use crate::node_record::Shortage;
 use crate::shared::Shared;
+use crate::state_db::report_hang;
 
 /// Time between two looks.
 const EVERY: Duration = Duration::from_secs(2);
@@ -41,26 +43,20 @@ pub(crate) async fn check_at_start(shared: &Shared) {
 /// Looks for ever, and notes why the node cannot work.
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut unwritable = shared.db.problem();
-    let mut reported: Option<Name> = None;
+    let mut reported: Option<Shortage> = None;
     loop {
         let problem = unwritable.borrow_and_update().clone();
         let before = shared.node.shortage.borrow().clone();
-        let now = shortage(&shared, before.clone(), problem).await;
+        let now = shortage(&shared, before, problem).await;
+        let has_changed = now != *shared.node.shortage.borrow();
         // What was found at the start is not reported yet.
-        if now != before || now != reported {
+        if has_changed || now != reported {
             reported.clone_from(&now);
-            shared.conditions.report(model::ConditionKind::Disk, "", now.as_ref());
-            match &now {
-                Some(why) => {
-                    tracing::error!(
-                        "{why}: this node takes no new allocations, and goes on by itself once there is disk space"
-                    );
-                    // What has ended may be all that takes room; without an engine the client ends.
-                    let _ = engine.send(Message::CollectGarbage).await;
-                }
-                None => tracing::info!("the disk has free space again: this node takes allocations"),
+            report(&shared, now);
+            if reported.is_some() {
+                // What has ended may be all that takes room; without an engine the client ends.
+                let _ = engine.send(Message::CollectGarbage).await;
             }
-            shared.node.shortage.send_replace(now);
         }
         tokio::select! {
             () = tokio::time::sleep(EVERY) => {}
@@ -70,21 +66,41 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 }
 
 /// Returns the reason why the node cannot work, given the previous reason and any error from writing its state.
-async fn shortage(shared: &Shared, before: Option<Name>, problem: Option<Name>) -> Option<Name> {
-    let dirs = [shared.config.alloc_dir.clone(), shared.config.state_dir.clone()];
-    let was_full = before.is_some();
-    let full = shared
-        .block(move || dirs.into_iter().find(|dir| room(dir).is_some_and(|room| room.is_full(was_full))));
-    match (full.await.flatten(), problem) {
-        (Some(dir), _) => Some(Name::from(format!("the disk of {} is full", dir.display()))),
+/// Does not return while a disk hangs, so that probes do not pile up, and reports that itself.
+async fn shortage(shared: &Shared, before: Option<Shortage>, problem: Option<Name>) -> Option<Shortage> {
+    let was_full = matches!(before, Some(Shortage::Full(_)));
+    for dir in [&shared.config.alloc_dir, &shared.config.state_dir] {
+        let path = dir.clone();
+        // Not `Shared::block`, whose queue may be long although the disk is well.
+        let probed = tokio::task::spawn_blocking(move || probe(&path));
+        let found = report_hang(probed, || report(shared, Some(Shortage::Hung(dir.clone())))).await;
+        if found.ok().flatten().is_some_and(|room| room.is_full(was_full)) {
+            return Some(Shortage::Full(dir.clone()));
+        }
+    }
+    match problem {
         // It is about to be written anew.
-        (None, Some(_)) if was_full => before,
-        (None, Some(problem)) => Some(Name::from(format!("the client's state cannot be written: {problem}"))),
-        (None, None) => None,
+        Some(_) if was_full => before,
+        problem => problem.map(Shortage::Unwritable),
     }
 }
 
-fn room(dir: &Path) -> Option<Room> {
+fn report(shared: &Shared, now: Option<Shortage>) {
+    shared.conditions.report(model::ConditionKind::Disk, "", now.as_ref());
+    if let Some(why) = &now {
+        tracing::error!(
+            "{why}: this node takes no new allocations, and goes on by itself once {}",
+            why.remedy()
+        );
+    } else {
+        tracing::info!("the disk is usable again: this node takes allocations");
+    }
+    shared.node.shortage.send_replace(now);
+}
+
+fn probe(dir: &Path) -> Option<Room> {
+    // Removing a missing file writes nothing, but waits for a frozen file system as a write does.
+    let _ = std::fs::remove_file(dir.join(".probe"));
     let found = rustix::fs::statvfs(dir).ok()?;
     let bytes = |blocks: u64| blocks.saturating_mul(found.f_frsize);
     // What is kept for root does not help tasks.

@@ -20,6 +20,8 @@ use super::write::{Inner, NotRecorded, StateDb, Waiting};
 const LAZY: Duration = Duration::from_millis(50);
 /// Time between two tries to write everything anew.
 const RETRY: Duration = Duration::from_secs(2);
+/// The time after which a disk that has not answered counts as hung.
+const HUNG: Duration = Duration::from_secs(30);
 
 impl StateDb {
     /// Commits what is written, for ever; to be aborted after a last [`StateDb::synced`].
@@ -57,6 +59,9 @@ impl Inner {
     async fn write(&self, writes: Writes) -> Result<(), NotRecorded> {
         let file = Arc::clone(&self.file);
         let written = tokio::task::spawn_blocking(move || file.lock().write(&writes));
+        let written = report_hang(written, || {
+            self.problem.send_replace(Some(Name::from("its disk does not respond")));
+        });
         let problem = match written.await {
             Ok(written) => written.err().map(|error| error.to_string()),
             Err(error) => Some(error.to_string()),
@@ -73,9 +78,34 @@ impl Inner {
     }
 }
 
+/// Awaits work on a disk, which cannot be cancelled, and calls `report` if it takes longer than [`HUNG`].
+pub(crate) async fn report_hang<T>(mut work: impl Future<Output = T> + Unpin, report: impl FnOnce()) -> T {
+    if let Ok(done) = tokio::time::timeout(HUNG, &mut work).await {
+        return done;
+    }
+    report();
+    work.await
+}
+
 fn tell(waiting: Vec<Waiting>, result: Result<(), NotRecorded>) {
     for waiting in waiting {
         // Whoever went away does not need to know.
         let _ = waiting.send(result);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_work_that_hangs_is_reported_and_it_is_still_awaited() {
+        for (takes, expected) in [(HUNG / 2, None), (HUNG * 3, Some(HUNG.as_secs()))] {
+            let (began, mut reported) = (Instant::now(), None);
+            let work = Box::pin(tokio::time::sleep(takes));
+            report_hang(work, || reported = Some(began.elapsed().as_secs())).await;
+            assert_eq!(reported, expected);
+            assert!(began.elapsed() >= takes);
+        }
     }
 }
