@@ -52,7 +52,10 @@ pub(crate) fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result
         }
         tree.add(&path, &mut entry)?;
     }
-    Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the data ends too early"))
+    Err(io::Error::new(
+        io::ErrorKind::UnexpectedEof,
+        "the data ends too early; see the log of the node that sent it",
+    ))
 }
 
 /// The directory that is being filled.

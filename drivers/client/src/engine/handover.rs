@@ -78,6 +78,7 @@ struct Run<'a> {
     search: Search,
     began: Instant,
     has_told_wait: bool,
+    has_told_copy: bool,
 }
 
 impl Handover {
@@ -97,7 +98,15 @@ impl Handover {
     pub(super) async fn run(mut self, shared: &Shared) -> Result<(), HandoverError> {
         let Some(stopped) = self.stopped.take() else { return Ok(()) };
         let (search, began) = (Search::default(), Instant::now());
-        let mut run = Run { handover: &self, shared, stopped, search, began, has_told_wait: false };
+        let mut run = Run {
+            handover: &self,
+            shared,
+            stopped,
+            search,
+            began,
+            has_told_wait: false,
+            has_told_copy: false,
+        };
         let result = match &shared.config.disks {
             Some(store) => run.search_store(store).await,
             None => run.search_predecessors().await,
@@ -185,7 +194,17 @@ impl Run<'_> {
             }
             Approach::Take => on_disk(shared, move || heir.take(&source, Carry::OwnTasks)).await,
             Approach::Fetch => {
+                let (handover, has_told) = (self.handover, &mut self.has_told_copy);
+                let tell = async {
+                    tokio::time::sleep(LONG_WAIT).await;
+                    if !std::mem::replace(has_told, true) {
+                        let message = format!("Copying the data of allocation {}", holder.short());
+                        handover.note(TaskEventKind::Setup { message: message.into() }).await;
+                    }
+                    std::future::pending::<()>().await;
+                };
                 let fetched = tokio::select! {
+                    () = tell => None,
                     fetched = migrate::fetch(shared, heir.paths.moved(), heir.id, holder, &mut place) => Some(fetched),
                     _ = &mut self.stopped => None,
                 };
