@@ -15,6 +15,9 @@ pub enum OfflineError {
     /// There is none.
     #[error("there is no log of a server in {}", .0.display())]
     NoLog(PathBuf),
+    /// A path cannot be examined.
+    #[error("cannot read {}", .0.display())]
+    Unreadable(PathBuf, #[source] std::io::Error),
     /// The directory cannot be used.
     #[error(transparent)]
     Open(#[from] OpenError),
@@ -40,9 +43,14 @@ impl OfflineLog {
     /// There is none, a server uses it, or it is damaged.
     pub fn read(dir: &Path) -> Result<Self, OfflineError> {
         let places = [dir.to_owned(), dir.join("raft"), dir.join("server/raft")];
-        let path = places.into_iter().find(|place| place.join("IDENTITY").is_file());
-        let path = path.ok_or_else(|| OfflineError::NoLog(dir.to_owned()))?;
-        Ok(Self { directory: Directory::read(&path)?, path })
+        for path in places {
+            let identity = files::if_present(path.join("IDENTITY").metadata())
+                .map_err(|error| OfflineError::Unreadable(path.clone(), error))?;
+            if identity.is_some_and(|found| found.is_file()) {
+                return Ok(Self { directory: Directory::read(&path)?, path });
+            }
+        }
+        Err(OfflineError::NoLog(dir.to_owned()))
     }
 
     /// First index, last index and number of the entries that are still there; none when it is empty.

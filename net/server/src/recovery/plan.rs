@@ -146,7 +146,7 @@ impl Recovery {
 /// The root keys that the state knows and the server does not have.
 fn lost_keys(log: &OfflineLog) -> Result<Vec<String>, RecoveryError> {
     let keyring = log.path.join("keyring");
-    if !keyring.is_dir() {
+    if !files::is_dir(&keyring).map_err(|error| OfflineError::Unreadable(keyring.clone(), error))? {
         return Ok(Vec::new());
     }
     let keyring = Keyring::open(&keyring)?;
