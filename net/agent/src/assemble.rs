@@ -153,7 +153,7 @@ impl Agent {
                 link.serve(Arc::<Api<AgentBackend>>::downgrade(&agent.api));
                 link.introduce(&parts.config.client.introduction);
                 link.wait_for(trust);
-                link.remember(&config.state_dir);
+                link.remember(&config.state_dir)?;
                 agent = agent.with_client(config, link, &backend).await?;
             }
             agent.discover(&parts.config, &backend);

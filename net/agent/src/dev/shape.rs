@@ -114,7 +114,7 @@ impl LastRun {
     }
 
     fn saved(dir: &Path) -> Option<Self> {
-        serde_json::from_slice(&fs::read(dir.join(FILE)).ok()?).ok()
+        serde_json::from_slice(&files::retry_read(|| fs::read(dir.join(FILE))).ok()?).ok()
     }
 
     /// Earlier versions saved nothing. Their shape follows from the agents' directories, given the number of regions.

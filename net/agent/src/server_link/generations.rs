@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 
+use crate::host::HostError;
+
 const FILE: &str = "cluster-generation";
 
 /// The newest generation that was met.
@@ -38,10 +40,12 @@ pub(crate) struct Generations {
 
 impl Generations {
     /// Reads what a client remembers in its directory.
-    pub(crate) fn load(dir: &Path) -> Self {
+    pub(crate) fn load(dir: &Path) -> Result<Self, HostError> {
         let path = dir.join(FILE);
-        let newest = Newest::parse(&std::fs::read_to_string(&path).unwrap_or_default());
-        Self { path, newest: Mutex::new(newest) }
+        let bytes = files::if_present(std::fs::read(&path))
+            .map_err(|source| HostError::File { path: path.clone(), source })?;
+        let newest = bytes.and_then(|bytes| Newest::parse(&String::from_utf8_lossy(&bytes)));
+        Ok(Self { path, newest: Mutex::new(newest) })
     }
 
     /// Tells whether a server of that cluster and generation, whose state was last restored at that index, is to be obeyed,
@@ -79,11 +83,11 @@ mod tests {
     #[test]
     fn servers_of_an_earlier_generation_are_not_obeyed_even_after_a_restart() {
         let dir = tempfile::tempdir().expect("a directory");
-        let met = Generations::load(dir.path());
+        let met = Generations::load(dir.path()).expect("readable");
         assert!(met.may_obey("a", 0, 0) && met.may_obey("", 0, 0));
         assert_eq!(std::fs::read_dir(dir.path()).expect("a directory").count(), 0, "nothing to remember");
         assert!(met.may_obey("a", 1, 0));
-        let met = Generations::load(dir.path());
+        let met = Generations::load(dir.path()).expect("readable");
         assert!(!met.may_obey("a", 0, 0) && !met.may_obey("", 0, 0), "these were given up");
         assert!(met.may_obey("a", 2, 0) && !met.may_obey("a", 1, 0));
         assert!(met.may_obey("b", 0, 0), "another cluster counts by itself");
@@ -92,13 +96,20 @@ mod tests {
     #[test]
     fn new_servers_with_a_backup_of_a_recovered_cluster_are_obeyed() {
         let dir = tempfile::tempdir().expect("a directory");
-        assert!(Generations::load(dir.path()).may_obey("a", 2, 7));
-        let met = Generations::load(dir.path());
+        assert!(Generations::load(dir.path()).expect("readable").may_obey("a", 2, 7));
+        let met = Generations::load(dir.path()).expect("readable");
         assert!(met.may_obey("a", 2, 50), "the recovered servers restore a backup");
         assert!(!met.may_obey("a", 1, 7), "these were given up");
         assert!(met.may_obey("b", 0, 0), "new servers before the restore");
         assert!(met.may_obey("a", 0, 18), "and after it");
         assert!(met.may_obey("a", 1, 18), "they are recovered in their turn");
-        assert!(!Generations::load(dir.path()).may_obey("a", 0, 18));
+        assert!(!Generations::load(dir.path()).expect("readable").may_obey("a", 0, 18));
+    }
+
+    #[test]
+    fn an_unreadable_generation_is_not_forgotten() {
+        let dir = tempfile::tempdir().expect("a directory");
+        std::fs::create_dir(dir.path().join(FILE)).expect("an obstacle");
+        assert!(Generations::load(dir.path()).is_err());
     }
 }

@@ -192,9 +192,10 @@ impl QuicLink {
 
     /// Has it remember in a directory how often its cluster was recovered, so that servers which were given up then are
     /// not obeyed.
-    pub fn remember(&self, dir: &Path) {
+    pub(crate) fn remember(&self, dir: &Path) -> Result<(), crate::host::HostError> {
         // It is set once, when the agent is assembled.
-        let _ = self.met.set(Generations::load(dir));
+        let _ = self.met.set(Generations::load(dir)?);
+        Ok(())
     }
 
     /// Sets what answers requests that servers send over the connection.
