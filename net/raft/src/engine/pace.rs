@@ -19,7 +19,7 @@ pub(super) fn transfer_time(bytes: usize) -> Duration {
 /// The limit on the size of requests to one server.
 pub(super) struct Pace {
     bytes: usize,
-    /// The longest time that a request should take.
+    /// The time beyond which requests shrink. One that has just grown may take twice as long.
     target: Duration,
 }
 
@@ -46,7 +46,8 @@ impl Pace {
     pub(super) fn answered(&mut self, sent: usize, took: Duration) {
         if took > self.target {
             self.slow_down();
-        } else if took <= self.target / 2 {
+        } else {
+            // The time may be that of a slow disk, which a larger request does not add to.
             self.bytes = self.bytes.max(sent * 2);
         }
     }
@@ -65,14 +66,24 @@ mod tests {
         let target = Duration::from_secs(1);
         let mut pace = Pace::new(target);
         for (rate, expected) in [(100_000_000, 1024), (20_000, 64), (500_000, 256), (100_000_000, 1024)] {
-            let mut sent = 0;
+            let (mut before, mut sent) = (0, 0);
             for _ in 0..8 {
-                sent = pace.bytes().min(1 << 20);
+                (before, sent) = (sent, pace.bytes().min(1 << 20));
                 let took = Duration::from_millis(sent as u64 * 1000 / rate);
                 assert!(took < target + transfer_time(sent));
                 pace.answered(sent, took);
             }
-            assert_eq!(sent >> 10, expected, "at {rate} bytes a second");
+            assert_eq!(before.min(sent) >> 10, expected, "at {rate} bytes a second");
+            assert!(before.max(sent) >> 10 <= 2 * expected, "at {rate} bytes a second");
         }
+    }
+
+    #[test]
+    fn a_slow_disk_does_not_keep_requests_small() {
+        let mut pace = Pace::new(Duration::from_secs(1));
+        for _ in 0..4 {
+            pace.answered(pace.bytes(), Duration::from_millis(700));
+        }
+        assert_eq!(pace.bytes(), 1 << 20);
     }
 }
