@@ -8,7 +8,7 @@ use model::{Name, Namespace, errors_occurred};
 use state::{Command, State, Table};
 
 use super::errors::not_applied;
-use super::other_regions::{self, IfForbidden};
+use super::other_regions::{self, IfUnknown};
 use super::reading::found;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -187,7 +187,7 @@ async fn uses_elsewhere<C: Cluster>(call: &Call<C>, name: &str) -> Result<Vec<St
         ("volumes?type=host&", "has volumes associated with it"),
     ];
     let lists = lists.map(|(list, what)| (format!("/v1/{list}namespace={name}&"), what));
-    other_regions::uses(call, &format!("namespace {name:?}"), &lists, IfForbidden::Fail).await
+    other_regions::uses(call, &format!("namespace {name:?}"), &lists, IfUnknown::Fail).await
 }
 
 /// Returns the reasons that a namespace cannot be deleted.

@@ -8,7 +8,7 @@ use state::{Command, State, Table};
 use super::errors::not_applied;
 use super::job_list::Jobs;
 use super::node_list::Nodes;
-use super::other_regions::{self, IfForbidden};
+use super::other_regions::{self, IfUnknown};
 use super::reading::{found, read_durations};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -208,8 +208,9 @@ async fn check_unused_elsewhere<C: Cluster>(call: &Call<C>, name: &str) -> Resul
         ("jobs?namespace=*&filter=Status%20!%3D%20%22dead%22&", "has non-terminal jobs"),
     ];
     let lists = lists.map(|(list, what)| (format!("/v1/node/pool/{name}/{list}"), what));
-    // The right to delete a pool suffices, without that to list its nodes and jobs.
-    let uses = other_regions::uses(call, &format!("node pool {name:?}"), &lists, IfForbidden::Skip).await?;
+    // The right to delete a pool suffices, without that to list its nodes and jobs. A region that cannot be asked
+    // keeps its copy until that is unused.
+    let uses = other_regions::uses(call, &format!("node pool {name:?}"), &lists, IfUnknown::Skip).await?;
     if uses.is_empty() {
         return Ok(());
     }
