@@ -175,7 +175,11 @@ impl Server {
         let unreadable = self.bring_keys(root_keys, &needed, key).await?;
         let (present, keyring) = (self.snapshot(), self.keyring());
         let cutting = tokio::task::spawn_blocking(move || {
-            state.inherit(&present, |id| keyring.holds(id));
+            state.inherit(
+                &present,
+                |id| keyring.holds(id),
+                |variable| keyring.seal(variable.items.key, &variable.key.to_string(), b"{}").ok(),
+            );
             state.restore_commands(random())
         });
         let commands = cutting.await.map_err(|_| RestoreError::Interrupted)??;

@@ -5,16 +5,22 @@
 
 use std::sync::Arc;
 
-use model::{RootKey, RootKeyId, RootKeyState, Variable};
+use model::{RootKey, RootKeyId, RootKeyState, Sealed, Variable};
 
 use crate::State;
 
 impl State {
     /// Amends a saved state by what has to survive of the `present` one; `is_held` tells the root keys that the servers have.
-    pub fn inherit(&mut self, present: &Self, is_held: impl Fn(RootKeyId) -> bool) {
+    /// `seal_empty` seals an empty set of items for a variable, with that variable's root key.
+    pub fn inherit(
+        &mut self,
+        present: &Self,
+        is_held: impl Fn(RootKeyId) -> bool,
+        seal_empty: impl Fn(&Variable) -> Option<Sealed>,
+    ) {
         if self.cluster_id == present.cluster_id {
             self.inherit_root_keys(present);
-            self.inherit_variables(present, is_held);
+            self.inherit_variables(present, is_held, seal_empty);
             self.inherit_launches(present);
         }
     }
@@ -33,15 +39,26 @@ impl State {
     }
 
     /// Holders keep their locks, and no readable variable gives way to an unreadable one.
-    fn inherit_variables(&mut self, present: &Self, is_held: impl Fn(RootKeyId) -> bool) {
+    fn inherit_variables(
+        &mut self,
+        present: &Self,
+        is_held: impl Fn(RootKeyId) -> bool,
+        seal_empty: impl Fn(&Variable) -> Option<Sealed>,
+    ) {
         for live in present.variables() {
             let is_readable = is_held(live.items.key) && self.root_key(live.items.key).is_some();
+            // During the delay of an expired lock, its holder may still be at work.
+            let is_locked = live.lock.is_some() || live.free_at > present.now;
             let kept = match self.variable(&live.key) {
                 Some(saved) if is_readable && !is_held(saved.items.key) => Variable::clone(live),
-                Some(saved) if live.lock.is_some() => {
-                    Variable { lock: live.lock.clone(), ..Variable::clone(saved) }
+                Some(saved) if is_locked => {
+                    Variable { lock: live.lock.clone(), free_at: live.free_at, ..Variable::clone(saved) }
                 }
-                None if is_readable && live.lock.is_some() => Variable::clone(live),
+                // A lock must not carry items past the restore that is to drop them.
+                None if is_readable && is_locked => {
+                    let Some(items) = seal_empty(live) else { continue };
+                    Variable { items, ..Variable::clone(live) }
+                }
                 Some(_) | None => continue,
             };
             self.put_variable(Arc::new(kept));

@@ -215,6 +215,6 @@ fn a_restore_does_not_bring_back_a_slot_that_is_over() {
     let mut saved = restored(&world.state);
     world.done(Command::SkipLaunch { key: parent.clone(), slot: SLOT });
 
-    saved.inherit(&world.state, |_| true);
+    saved.inherit(&world.state, |_| true, |_| None);
     assert_eq!(restored(&saved).last_launch(&parent), SLOT);
 }

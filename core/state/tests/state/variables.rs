@@ -161,11 +161,11 @@ fn a_restore_keeps_newer_keys_and_values_that_would_be_unreadable() {
     let newer = VariableCommand::Write { key: key("a"), items: sealed(2, "new"), cas: None, lock: None };
     change(&mut world, newer).unwrap();
 
-    saved.inherit(&world.state, |_| true);
+    saved.inherit(&world.state, |_| true, |_| None);
     assert_eq!(states(&saved), [(1, RootKeyState::Active), (2, RootKeyState::Inactive)]);
     assert_eq!(saved.variable(&key("a")).unwrap().items, sealed(1, "old"));
 
-    saved.inherit(&world.state, |id| id == RootKeyId(2));
+    saved.inherit(&world.state, |id| id == RootKeyId(2), |_| None);
     assert_eq!(saved.variable(&key("a")).unwrap().items, sealed(2, "new"));
 }
 
@@ -178,8 +178,22 @@ fn a_restore_leaves_a_lock_to_its_holder() {
     let unlocked = State::clone(&world.state);
     change(&mut world, acquire(ONE)).unwrap();
 
-    for mut saved in [without, unlocked] {
-        saved.inherit(&world.state, |_| true);
+    for (mut saved, items) in [(without, ""), (unlocked, "old")] {
+        saved.inherit(&world.state, |_| true, |_| Some(sealed(1, "")));
+        assert_eq!(saved.variable(&key("a")).unwrap().items, sealed(1, items));
         assert_eq!(saved.variable(&key("a")).unwrap().lock.as_ref().unwrap().id, ONE);
     }
+}
+
+#[test]
+fn a_restore_keeps_the_delay_of_an_expired_lock() {
+    let mut world = World::new();
+    keyring(&mut world, add(1, None, false)).unwrap();
+    change(&mut world, write("old", None, None)).unwrap();
+    let mut saved = State::clone(&world.state);
+    let renewed = change(&mut world, acquire(ONE)).unwrap().lock.unwrap().renewed;
+    let expired = change(&mut world, VariableCommand::Expire { key: key("a"), lock: ONE, renewed }).unwrap();
+
+    saved.inherit(&world.state, |_| true, |_| None);
+    assert_eq!(saved.variable(&key("a")).unwrap().free_at, expired.free_at);
 }
