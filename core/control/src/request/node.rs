@@ -144,6 +144,18 @@ pub fn set_eligibility(
     } else {
         "Node marked as ineligible for scheduling"
     };
+    // The agent's return would undo its own drain and make the node eligible, so the drain becomes the operator's.
+    if let Some(own) = node.drain.as_ref().filter(|drain| drain.by_itself && !eligible) {
+        return Ok(Command::SetNodeDrain {
+            id,
+            drain: Some(DrainStrategy { by_itself: false, ..own.clone() }),
+            mark_eligible: false,
+            note: None,
+            event: Some(event(now, "Cluster", message)),
+            evals: Vec::new(),
+        });
+    }
+
     let evals =
         if eligible && !node.eligible { evals_of_system_jobs(state, now, ids, node) } else { Vec::new() };
     Ok(Command::SetNodeEligibility { id, eligible, event: Some(event(now, "Cluster", message)), evals })

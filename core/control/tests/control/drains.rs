@@ -8,7 +8,7 @@ use control::request::{self, DrainNode};
 use control::{EvalIds, Event, LeaderCall};
 use expect_test::expect;
 use model::{Alloc, ClientStatus, DeploymentHealth, DrainNote, DrainStrategy, Job, Nanos, Node, Timestamp};
-use state::{Builder, Command, State};
+use state::{Builder, Command, Entry, State};
 use testkit::{alloc, alloc_id, group, job, node, node_id, running};
 
 use crate::cluster::Cluster;
@@ -231,4 +231,41 @@ fn an_agent_that_leaves_does_not_relax_the_drain_of_an_operator() {
     let state = Builder::new().node(before.clone()).build();
     let Command::SetNodeDrain { drain, .. } = shutdown_drain(&state, NOW) else { panic!("not a drain") };
     assert_eq!(drain, before.drain);
+}
+
+#[test]
+fn a_cordon_during_the_drain_of_an_agent_outlasts_its_restart() {
+    for is_drained in [false, true] {
+        let own = DrainStrategy {
+            by_itself: true,
+            ..draining(NOW + Nanos::from_mins(60)).drain.expect("it drains")
+        };
+        let mut state = Builder::new().node(Node { drain: Some(own), ..draining(NOW) }).build();
+        let id = node_id(1);
+        let cordon =
+            request::set_eligibility(&state, NOW, &mut EvalIds::new(1), id, false).expect("it is there");
+        state.apply(state.index + 1, &Entry::new(NOW, cordon));
+        assert!(state.node(id).expect("there").drain.is_some());
+        if is_drained {
+            state.apply(
+                state.index + 1,
+                &Entry::new(
+                    NOW,
+                    Command::SetNodeDrain {
+                        id,
+                        drain: None,
+                        mark_eligible: false,
+                        note: None,
+                        event: None,
+                        evals: Vec::new(),
+                    },
+                ),
+            );
+        }
+        state.apply(
+            state.index + 1,
+            &Entry::new(NOW, Command::RegisterNode { node: Box::new(node(1)), evals: Vec::new() }),
+        );
+        assert!(!state.node(id).expect("there").eligible);
+    }
 }

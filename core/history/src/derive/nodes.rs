@@ -40,6 +40,11 @@ impl Records<'_> {
 
     fn change(&self, old: &Node, new: &Node) -> Option<(Action, String)> {
         let (action, message) = match (self.command(), new.status) {
+            (Command::SetNodeDrain { drain: Some(_), note: None, .. }, _)
+                if old.drain.as_ref().is_some_and(|drain| drain.by_itself) =>
+            {
+                (Action::NodeChanged, "marked ineligible")
+            }
             (Command::SetNodeDrain { drain: Some(drain), note, .. }, _) => {
                 return Some((Action::NodeDraining, drain_began(drain, note.as_ref())));
             }
