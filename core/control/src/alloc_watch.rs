@@ -228,38 +228,26 @@ fn waits(state: &State, alloc: &Alloc) -> bool {
         })
 }
 
-/// Returns the evicted allocations that still occupy the room of `alloc`. Those that it replaces or evicts may have been waiting for
-/// victims of their own. A member of a gang may also have the room of any earlier member.
+/// Returns the evicted allocations that still occupy the room of `alloc`. A member of a gang may also have the room of any earlier member.
 fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
-    fn evicted_by(alloc: &Alloc) -> impl Iterator<Item = AllocId> {
-        alloc.rare.iter().flat_map(|rare| rare.preempted.iter().copied())
-    }
-
     if alloc.client != ClientStatus::Pending {
         return Vec::new();
     }
 
-    let inherited = state.lineage(alloc.previous).flat_map(|previous| evicted_by(previous));
-    let mut queue: Vec<AllocId> = evicted_by(alloc).chain(inherited).collect();
+    let mut members = Vec::new();
     if let Some(gang) = alloc.gang() {
         let stopping =
             state.allocs_on_node(alloc.node).filter(|other| other.desired.is_terminal() && !has_ended(other));
         let earlier =
             stopping.filter(|other| other.create_index < alloc.create_index && gang.contains(&other.group));
-        queue.extend(earlier.filter(|other| other.job_key() == alloc.job_key()).map(|other| other.id));
+        members.extend(earlier.filter(|other| other.job_key() == alloc.job_key()).map(|other| other.id));
     }
-
-    let (mut seen, mut victims) = (BTreeSet::new(), Vec::new());
-    while let Some(id) = queue.pop() {
-        if let Some(victim) = state.alloc(id)
-            && victim.node == alloc.node
-            && seen.insert(id)
-        {
-            queue.extend(evicted_by(victim));
-            victims.extend((!has_ended(victim)).then_some(id));
-        }
-    }
-    victims
+    state
+        .victims_of(alloc, members)
+        .into_iter()
+        .filter(|victim| !has_ended(victim))
+        .map(|victim| victim.id)
+        .collect()
 }
 
 /// The job versions of a push, each once.

@@ -1,6 +1,6 @@
 //! Phases of the tasks of a group, and the order in which they stop.
 
-use crate::{LifecycleHook, Task};
+use crate::{LifecycleHook, Nanos, Task, TaskGroup};
 
 /// The phase in which a task runs, relative to the others of its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,5 +60,20 @@ impl Phase {
             Self::PrestartSidecar | Self::PoststartSidecar => 2,
             Self::Poststop => 3,
         }
+    }
+}
+
+impl TaskGroup {
+    /// Returns the longest that a client takes to stop it: its delay, then each rank of the stop order in turn.
+    #[must_use]
+    pub fn time_to_stop(&self) -> Nanos {
+        let turns = (0..=Phase::LAST_STOP_RANK).filter_map(|rank| {
+            let tasks = self
+                .tasks
+                .iter()
+                .filter(|task| Phase::of(task).stop_rank(task.leader, task.is_mesh_proxy()) == rank);
+            tasks.map(|task| task.shutdown_delay.0.saturating_add(task.kill_timeout.0).max(0)).max()
+        });
+        Nanos(turns.fold(self.shutdown_delay.unwrap_or(Nanos::ZERO).0, i64::saturating_add))
     }
 }

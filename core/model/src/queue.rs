@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Alloc, AllocId, Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, QuotaUse, Share, TaskGroup,
+    AllocId, Assigned, AssignedPort, GroupAsk, Job, Name, Nanos, NodeId, QuotaUse, Share, TaskGroup,
     Timestamp, splitmix,
 };
 
@@ -218,14 +218,6 @@ impl TaskGroup {
         let of_tasks = self.tasks.iter().map(|task| task.shutdown_delay).max();
         let delays = self.shutdown_delay.into_iter().chain(of_tasks).map(|delay| delay.0.max(0));
         Nanos(delays.fold(0, i64::saturating_add))
-    }
-}
-
-impl Alloc {
-    /// Returns the time by which its tasks are told to end, if it has a `max_run_duration`.
-    #[must_use]
-    pub fn latest_end(&self) -> Option<Timestamp> {
-        self.create_time.0.checked_add(self.task_group()?.longest_stay()?.0).map(Timestamp)
     }
 }
 

@@ -14,6 +14,7 @@ use state::State;
 use state::columns::FreeGroup;
 
 use crate::assign::pick;
+use crate::backfill::latest_end;
 use crate::cluster::Cluster;
 use crate::fits::{amounts_fit, fits};
 use crate::gang::{Domain, GangRequest, Member, domains};
@@ -153,7 +154,7 @@ impl<'a, 'p> Planner<'a, 'p> {
             return (is_held && is_doubled_by_canaries(state, alloc)).then_some(UNKNOWN);
         }
 
-        alloc.task_group().map(|_| alloc.latest_end().unwrap_or(UNKNOWN))
+        alloc.task_group().map(|_| latest_end(state, alloc).unwrap_or(UNKNOWN))
     }
 
     fn is_sibling(&self, alloc: &Alloc) -> bool {

@@ -9,6 +9,7 @@ use model::{Alloc, ClientStatus, EvalStatus, JobKey, LimitKind, Quota, QuotaHold
 use state::State;
 
 use super::hold::wanted;
+use crate::backfill::latest_end;
 use crate::cluster::Cluster;
 use crate::hold_plan::{UNKNOWN, plan_hold};
 use crate::place::Placer;
@@ -84,7 +85,7 @@ fn latest_start(
 
     let mut work: Vec<_> = work_of(state, &quota.spec.name)
         .filter(|alloc| alloc.job.kind().is_batch() || (is_held && is_transient(state, alloc)))
-        .filter_map(|alloc| Some((alloc.latest_end().unwrap_or(UNKNOWN), alloc.task_group()?)))
+        .filter_map(|alloc| Some((latest_end(state, alloc).unwrap_or(UNKNOWN), alloc.task_group()?)))
         .collect();
     work.sort_by_key(|(end, _)| *end);
     work.into_iter().find_map(|(end, group)| {

@@ -5,8 +5,8 @@ use std::iter::successors;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, Phase, ReconcileRule, RunState,
-    StopReason, TaskGroup, Timestamp,
+    Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, ReconcileRule, RunState, StopReason,
+    Timestamp,
 };
 use state::State;
 
@@ -41,18 +41,6 @@ pub(super) fn mark_unknown(
             reason: StopReason::Unknown,
         });
     }
-}
-
-/// Returns the longest that a client takes to stop a group: its delay, then each rank of the stop order in turn.
-pub(super) fn time_to_stop(group: &TaskGroup) -> Nanos {
-    let turns = (0..=Phase::LAST_STOP_RANK).filter_map(|rank| {
-        let tasks = group
-            .tasks
-            .iter()
-            .filter(|task| Phase::of(task).stop_rank(task.leader, task.is_mesh_proxy()) == rank);
-        tasks.map(|task| task.shutdown_delay.0.saturating_add(task.kill_timeout.0).max(0)).max()
-    });
-    Nanos(turns.fold(group.shutdown_delay.unwrap_or(Nanos::ZERO).0, i64::saturating_add))
 }
 
 /// Whether something that goes on, or has finished its work, has taken the place of an allocation, directly or after others that ended.

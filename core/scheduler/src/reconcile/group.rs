@@ -10,7 +10,7 @@ use model::{
 
 use super::canary::{clean_up, take};
 use super::deployments::is_auto_revert;
-use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs, time_to_stop};
+use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
 use super::doubles::Bearers;
 use super::excess::Excess;
 use super::followup::Followups;
@@ -264,7 +264,7 @@ fn stop_lost(
     for alloc in lost {
         let group = alloc.task_group();
         let Some(span) = stop_on_client_after(group) else { continue };
-        waits.push((scope.now + span + group.map_or(Nanos::ZERO, time_to_stop), alloc.id));
+        waits.push((scope.now + span + group.map_or(Nanos::ZERO, TaskGroup::time_to_stop), alloc.id));
     }
     waits.sort_unstable();
     let times: Vec<Timestamp> = waits.iter().map(|wait| wait.0).collect();

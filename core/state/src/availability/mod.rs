@@ -6,6 +6,7 @@
 mod condition;
 mod count;
 mod failed_rollout;
+mod victims;
 mod wait;
 
 pub use condition::Condition;

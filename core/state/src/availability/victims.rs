@@ -1,0 +1,34 @@
+//! Evicted allocations that have to end before another one starts in their room.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::{Alloc, AllocId};
+
+use crate::State;
+
+impl State {
+    /// Returns the allocations on its node that `alloc` displaces, ended or not; `members` are earlier ones of its gang. Those that
+    /// it replaces or evicts may have been waiting for victims of their own.
+    #[must_use]
+    pub fn victims_of(&self, alloc: &Alloc, members: impl IntoIterator<Item = AllocId>) -> Vec<&Arc<Alloc>> {
+        let inherited = self.lineage(alloc.previous).flat_map(|previous| evicted_by(previous));
+        let mut queue: Vec<AllocId> = evicted_by(alloc).chain(inherited).chain(members).collect();
+
+        let (mut seen, mut victims) = (BTreeSet::new(), Vec::new());
+        while let Some(id) = queue.pop() {
+            if let Some(victim) = self.alloc(id)
+                && victim.node == alloc.node
+                && seen.insert(id)
+            {
+                queue.extend(evicted_by(victim));
+                victims.push(victim);
+            }
+        }
+        victims
+    }
+}
+
+fn evicted_by(alloc: &Alloc) -> impl Iterator<Item = AllocId> {
+    alloc.rare.iter().flat_map(|rare| rare.preempted.iter().copied())
+}
