@@ -301,11 +301,7 @@ pub(super) fn prepare(
         in_deployment: assignment.deployment.is_some(),
         offers,
         received,
-        run_delay: if assignment.victims.is_empty() {
-            Some(Nanos::ZERO)
-        } else {
-            shared.db.run_delay(assignment.id)
-        },
+        run_delay: shared.db.run_delay(assignment.id, &assignment.victims),
         max_kill_timeout: Nanos::from(shared.config.max_kill_timeout),
     };
     Prepared { context, rules, specs, of_consul }

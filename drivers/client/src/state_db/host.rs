@@ -35,7 +35,25 @@ impl StateDb {
         self.put(format!("run_delay/{alloc}"), encode(&delay.0));
     }
 
-    pub(crate) fn run_delay(&self, alloc: AllocId) -> Option<Nanos> {
-        self.get(&format!("run_delay/{alloc}")).map(Nanos)
+    /// Returns none while it is still to be measured. The record decides, since later assignments name no victims.
+    pub(crate) fn run_delay(&self, alloc: AllocId, victims: &[AllocId]) -> Option<Nanos> {
+        self.get(&format!("run_delay/{alloc}"))
+            .map(Nanos)
+            .or_else(|| victims.is_empty().then_some(Nanos::ZERO))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_wait_for_victims_is_remembered_when_they_are_no_longer_named() {
+        let dir = tempfile::tempdir().expect("directory");
+        let (db, id) = (StateDb::open(dir.path()).expect("database"), AllocId(1));
+        assert_eq!((db.run_delay(id, &[]), db.run_delay(id, &[AllocId(2)])), (Some(Nanos::ZERO), None));
+
+        db.put_run_delay(id, Nanos(7));
+        assert_eq!(db.run_delay(id, &[]), Some(Nanos(7)));
     }
 }
