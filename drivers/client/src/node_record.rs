@@ -34,6 +34,25 @@ impl Shortage {
     }
 }
 
+/// Awaits work on a disk, but abandons it once a disk hangs. If one hangs already, the work does not begin.
+pub(crate) async fn unless_hung<T>(
+    shortage: &watch::Sender<Option<Shortage>>,
+    work: impl Future<Output = T>,
+) -> Result<T, Shortage> {
+    let mut changes = shortage.subscribe();
+    let mut work = std::pin::pin!(work);
+    loop {
+        let now = changes.borrow_and_update().clone();
+        if let Some(hung @ Shortage::Hung(_)) = now {
+            return Err(hung);
+        }
+        tokio::select! {
+            done = &mut work => return Ok(done),
+            _ = changes.changed() => {}
+        }
+    }
+}
+
 /// The node, and what its description is made from.
 pub(crate) struct NodeRecord {
     current: RwLock<Arc<Node>>,
@@ -99,5 +118,26 @@ impl NodeRecord {
         if attributes.iter().any(|(key, value)| node.attributes.get(key) != Some(value)) {
             self.change(|node| node.attributes.extend(attributes));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn work_is_abandoned_only_when_a_disk_hangs() {
+        let shortage = watch::Sender::new(None);
+        let mut stuck = Box::pin(unless_hung(&shortage, std::future::pending::<()>()));
+        shortage.send_replace(Some(Shortage::Full("/data".into())));
+        assert_eq!(stuck.as_mut().now_or_never(), None);
+        assert_eq!(unless_hung(&shortage, async { 7 }).await, Ok(7));
+
+        let hung = Shortage::Hung("/data".into());
+        shortage.send_replace(Some(hung.clone()));
+        assert_eq!(stuck.await, Err(hung.clone()));
+        assert_eq!(unless_hung(&shortage, async { 7 }).await, Err(hung));
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{ConfigMap, Driver, ExitResult, StopRequest, TaskError, TaskId};
+use futures::FutureExt as _;
 use lifecycle::alloc::{Event, Pause};
 use lifecycle::task::{self, Exit, Step};
 use model::{AllocId, AssignedPort, Name, Nanos, Task, TaskEventKind, TaskGroup};
@@ -13,6 +14,7 @@ use tokio::sync::oneshot;
 
 use super::handover::Handover;
 use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets};
+use crate::node_record::unless_hung;
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::remains::{self, forget};
@@ -33,7 +35,7 @@ const TURN_POLL: Duration = Duration::from_millis(50);
 pub(super) async fn prepare_alloc(
     shared: &Arc<Shared>,
     context: Arc<AllocContext>,
-    mut handover: Option<Handover>,
+    handover: Option<Handover>,
 ) -> Event {
     let failed = |message: String| Event::PrepareFailed { message: Name::from(message) };
     let Some(group) = context.task_group() else {
@@ -48,39 +50,55 @@ pub(super) async fn prepare_alloc(
     {
         return failed(error.to_string());
     }
-    if let Some(pending) = &handover {
-        match pending.begin(shared).await {
-            Ok(true) => {}
-            Ok(false) => handover = None,
-            Err(error) => return failed(format!("cannot make the allocation's directory: {error}")),
+
+    let must_stay = is_tied_to_node(shared, context.id, handover.as_ref());
+    // Safe to abandon, unlike the handover: it moves no data.
+    let create = async {
+        let needs_disk = match &handover {
+            Some(pending) => pending.begin(shared).await?,
+            None => false,
+        };
+        std::io::Result::Ok((needs_disk, shared.block(move || create_alloc(&paths)).await))
+    };
+    let created =
+        if must_stay { create.map(Ok).boxed() } else { unless_hung(&shared.node.shortage, create).boxed() };
+    let needs_disk = match created.await {
+        Ok(Ok((needs_disk, Some(Ok(()))))) => needs_disk,
+        Ok(Ok((_, Some(Err(error))))) => return failed(with_causes(&error)),
+        Ok(Ok((_, None))) => return failed("the client is shutting down".to_owned()),
+        Ok(Err(error)) => return failed(format!("cannot make the allocation's directory: {error}")),
+        Err(hung) => return failed(hung.to_string()),
+    };
+
+    shared.allocs.show_dir(context.id, true);
+    if let Some(handover) = handover.filter(|_| needs_disk)
+        && let Err(error) = Box::pin(handover.run(shared)).await
+    {
+        let message = with_causes(&error);
+        tracing::warn!(alloc = %context.id, "{message}");
+        return failed(message);
+    }
+    await_turn(shared, &context).await;
+    if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
+        for task in &group.tasks {
+            let Some(driver) = shared.drivers.get(&task.driver) else { continue };
+            await_daemon(shared, context.id, &*driver, config_block(task)).await;
         }
     }
-    match shared.block(move || create_alloc(&paths)).await {
-        Some(Ok(())) => {
-            shared.allocs.show_dir(context.id, true);
-            if let Some(handover) = handover
-                && let Err(error) = Box::pin(handover.run(shared)).await
-            {
-                let message = with_causes(&error);
-                tracing::warn!(alloc = %context.id, "{message}");
-                return failed(message);
-            }
-            await_turn(shared, &context).await;
-            if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
-                for task in &group.tasks {
-                    let Some(driver) = shared.drivers.get(&task.driver) else { continue };
-                    await_daemon(shared, context.id, &*driver, config_block(task)).await;
-                }
-            }
-            // On the heap, so that allocations which wait for their directories stay small.
-            match Box::pin(network::prepare(shared, &context)).await {
-                Ok(network) => Event::Prepared { network },
-                Err(error) => failed(error.to_string()),
-            }
-        }
-        Some(Err(error)) => failed(with_causes(&error)),
-        None => failed("the client is shutting down".to_owned()),
+    // On the heap, so that allocations which wait for their directories stay small.
+    match Box::pin(network::prepare(shared, &context)).await {
+        Ok(network) => Event::Prepared { network },
+        Err(error) => failed(error.to_string()),
     }
+}
+
+/// Whether an allocation may have data here that a replacement on another node would start without.
+fn is_tied_to_node(shared: &Shared, id: AllocId, handover: Option<&Handover>) -> bool {
+    let has_dir = |id: AllocId| shared.allocs.get(id).is_some_and(|view| view.has_dir);
+    has_dir(id)
+        || handover.is_some_and(|handover| {
+            !handover.migrate && handover.heir.predecessors.iter().copied().any(has_dir)
+        })
 }
 
 /// Returns a task's `config` block as it is written.
