@@ -30,6 +30,7 @@ pub(crate) async fn check_dns_path(shared: &Arc<Shared>) -> bool {
             .of(context.id)
             .filter(|network| network.resolves && network.address.is_some())?
             .open_namespace()
+            .ok()?
     });
     let namespaces = [on_bridge, namespace_of_container(shared).await];
     // The server answers nobody whom it does not know yet.

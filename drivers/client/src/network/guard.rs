@@ -75,7 +75,9 @@ fn namespace_of(shared: &Shared, alloc: AllocId) -> Option<Name> {
 fn update(shared: &Shared, catalog: &Catalog) -> io::Result<()> {
     let (mut results, mut has_changed) = (Vec::new(), false);
     for (alloc, mut network) in shared.networks.all() {
-        if network.open_namespace().is_none() {
+        let is_present = network.open_namespace().map(|namespace| namespace.is_some());
+        if !matches!(is_present, Ok(true)) {
+            results.push(is_present.map(|_| ()));
             continue;
         }
         let wanted =

@@ -283,7 +283,7 @@ pub(crate) fn has_vanished(shared: &Shared, alloc: AllocId) -> bool {
     shared
         .networks
         .of(alloc)
-        .is_some_and(|network| network.namespace.is_some() && network.open_namespace().is_none())
+        .is_some_and(|network| network.namespace.is_some() && matches!(network.open_namespace(), Ok(None)))
 }
 
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {

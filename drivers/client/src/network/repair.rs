@@ -90,9 +90,18 @@ fn repair_links(shared: &Shared, resolves: bool) -> Result<(), MakeError> {
         let is_own = network.inode.is_some()
             || network.namespace.as_ref().is_some_and(|path| path.starts_with(&shared.networks.dir));
         let is_detached = network.address.is_some() && !attached.contains(&make::outer(alloc));
-        if is_own && is_detached && network.open_namespace().is_some() {
-            tracing::warn!(%alloc, "an allocation has lost its link to bridge {}: it gets a new one", settings.bridge);
-            outcome = outcome.and(make::attach(settings, alloc, &network));
+        if !is_own || !is_detached {
+            continue;
+        }
+        match network.open_namespace() {
+            Ok(Some(_)) => {
+                tracing::warn!(%alloc, "an allocation has lost its link to bridge {}: it gets a new one", settings.bridge);
+                outcome = outcome.and(make::attach(settings, alloc, &network));
+            }
+            Ok(None) => {}
+            Err(source) => {
+                outcome = outcome.and(Err(MakeError::Io { step: "open a network namespace", source }))
+            }
         }
     }
     outcome

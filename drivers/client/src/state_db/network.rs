@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
@@ -69,10 +70,16 @@ impl Network {
     }
 
     /// Opens its namespace; none if it has none, or if that is gone.
-    pub(crate) fn open_namespace(&self) -> Option<File> {
-        let file = File::open(self.namespace.as_ref().filter(|path| sandbox::network::exists(path))?).ok()?;
-        let inode = file.metadata().ok()?.ino();
-        self.inode.is_none_or(|recorded| recorded == inode).then_some(file)
+    pub(crate) fn open_namespace(&self) -> io::Result<Option<File>> {
+        let Some(path) = &self.namespace else { return Ok(None) };
+        let file = match files::if_present(File::open(path)) {
+            // A driver's process is exiting, or its number has gone to another user's.
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => None,
+            opened => opened?,
+        };
+        let Some(file) = file.filter(|_| sandbox::network::exists(path)) else { return Ok(None) };
+        let inode = file.metadata()?.ino();
+        Ok(self.inode.is_none_or(|recorded| recorded == inode).then_some(file))
     }
 
     /// As tasks join it.
@@ -138,4 +145,19 @@ pub(crate) struct Made {
     pub(crate) config: Config,
     pub(crate) subject: Subject,
     pub(crate) result: Value,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_namespace_that_cannot_be_opened_is_not_gone() {
+        let dir = tempfile::tempdir().expect("directory");
+        let path = dir.path().join("net");
+        let network = Network { namespace: Some(path.clone()), ..Network::default() };
+        assert!(network.open_namespace().expect("absent").is_none());
+        std::os::unix::fs::symlink(&path, &path).expect("loop");
+        network.open_namespace().expect_err("unknown");
+    }
 }
