@@ -176,7 +176,7 @@ async fn stage_and_publish(shared: &Shared, target: &str) -> Result<(), CsiError
     mounts.set_progress(target, MountProgress::Publishing);
     synced().await?;
     service.publish(arguments).await?;
-    let progress = inspect(shared, record.host_path()).await.ok_or_else(|| {
+    let progress = inspect(shared, record.host_path()).await?.ok_or_else(|| {
         CsiError::rejected(format!(
             "the plugin published it, but {} does not exist",
             record.host_path().display()
@@ -202,9 +202,12 @@ async fn stage_and_publish(shared: &Shared, target: &str) -> Result<(), CsiError
 }
 
 /// Whether a volume is still as its plugin published it. Only a mount shows that it has survived a reboot.
+/// In doubt it is not, since publishing is idempotent.
 async fn is_intact(shared: &Shared, record: &MountRecord) -> bool {
     let is_doubtful = record.progress == MountProgress::Linked && shared.rebooted;
-    !record.ended && !is_doubtful && inspect(shared, record.host_path()).await == Some(record.progress)
+    !record.ended
+        && !is_doubtful
+        && inspect(shared, record.host_path()).await.is_ok_and(|found| found == Some(record.progress))
 }
 
 /// Whether a target is only the directory or file that a plugin makes to mount on.
@@ -219,20 +222,37 @@ fn is_empty(target: &Path) -> bool {
 }
 
 /// Checks whether a target on the host is mounted, merely present, or absent.
-pub(super) async fn inspect(shared: &Shared, target: PathBuf) -> Option<MountProgress> {
-    let look = move || {
-        if files::retry_read(|| mounts_below(&target)).ok()?.is_empty() {
-            files::retry_read(|| target.try_exists()).ok()?.then_some(MountProgress::Linked)
-        } else {
-            Some(MountProgress::Mounted)
-        }
+pub(super) async fn inspect(shared: &Shared, target: PathBuf) -> Result<Option<MountProgress>, CsiError> {
+    shared
+        .block(move || progress_at(&target))
+        .await
+        .ok_or_else(|| CsiError::transient("the client is shutting down"))?
+}
+
+fn progress_at(target: &Path) -> Result<Option<MountProgress>, CsiError> {
+    let failed = |error: std::io::Error| CsiError {
+        kind: CsiErrorKind::Internal,
+        message: format!("cannot examine {}: {error}", target.display()),
     };
-    shared.block(look).await.flatten()
+    if files::retry_read(|| mounts_below(target)).map_err(failed)?.is_empty() {
+        Ok(files::retry_read(|| target.try_exists()).map_err(failed)?.then_some(MountProgress::Linked))
+    } else {
+        Ok(Some(MountProgress::Mounted))
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_target_that_cannot_be_examined_is_not_absent() {
+        let dir = tempfile::tempdir().expect("directory");
+        let target = dir.path().join("db");
+        assert!(matches!(progress_at(&target), Ok(None)));
+        std::os::unix::fs::symlink(&target, &target).expect("loop");
+        assert!(progress_at(&target).is_err_and(|error| error.kind == CsiErrorKind::Internal));
+    }
 
     fn writer() -> MountRecord {
         MountRecord {

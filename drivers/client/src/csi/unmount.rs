@@ -134,7 +134,7 @@ async fn unpublish(shared: &Shared, record: &MountRecord) -> Result<(), CsiError
     // A restarted plugin may have forgotten a volume that is still mounted. Mounting it again reminds it.
     if outcome.as_ref().is_err_and(|error| error.kind == CsiErrorKind::NotFound)
         && let Some(arguments) = &record.arguments
-        && inspect(shared, record.host_path()).await == Some(MountProgress::Mounted)
+        && matches!(inspect(shared, record.host_path()).await, Ok(Some(MountProgress::Mounted)) | Err(_))
         && service.stage(arguments).await.is_ok()
         && service.publish(arguments).await.is_ok()
     {
