@@ -90,7 +90,8 @@ impl ImageGc {
         }
 
         // The tasks of an earlier agent may not be recovered yet.
-        for record in records.all() {
+        let files::Listing { found, error: None } = records.all() else { return };
+        for record in found {
             idle.remove(&record.image);
         }
         for image in idle {

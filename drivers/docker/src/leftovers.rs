@@ -64,10 +64,11 @@ impl Reaper {
             alloc.is_some_and(|alloc| !keep(alloc))
         };
         let reaped = reap(daemon, tasks, false, &is_unknown).await;
-        let forgotten = tasks.records.all().into_iter().filter(|record| !keep(&record.task.alloc)).collect();
+        let listing = tasks.records.all();
+        let forgotten = listing.found.into_iter().filter(|record| !keep(&record.task.alloc)).collect();
         *self.forgotten.lock() = forgotten;
         self.remove_forgotten(daemon, tasks).await;
-        reaped
+        listing.error.map_or(reaped, |error| Err(format!("cannot read the records of containers: {error}")))
     }
 
     async fn remove_forgotten(&self, daemon: &Daemon, tasks: &Tasks) {
@@ -131,15 +132,16 @@ pub fn remove_leftovers(state_dir: &Path) -> Vec<String> {
 /// As [`remove_leftovers`], for any kind of daemon.
 pub(crate) fn remove_recorded(state_dir: &Path, daemon_at: fn(Address) -> Daemon) -> Vec<String> {
     let records = Records::new(state_dir.to_path_buf());
-    let left = records.all();
+    let files::Listing { found: left, error } = records.all();
+    let unread = Vec::from_iter(error.map(|error| format!("records of containers: {error}")));
     if left.is_empty() {
-        return Vec::new();
+        return unread;
     }
     let remove_all = || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| vec![error.to_string()])?;
         let failed = runtime.block_on(async {
-            let mut failed = Vec::new();
+            let mut failed = unread.clone();
             for record in &left {
                 if let Err(reason) = remove_left(record, daemon_at).await {
                     failed.push(format!("container of task {}: {reason}", record.task));

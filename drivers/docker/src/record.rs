@@ -107,11 +107,8 @@ impl Records {
     }
 
     /// Returns every readable record.
-    pub(crate) fn all(&self) -> Vec<Record> {
-        let Ok(entries) = files::retry_read(|| fs::read_dir(&self.dir)) else { return Vec::new() };
-        let paths = entries.flatten().map(|entry| entry.path());
-        let paths = paths.filter(|path| path.extension().is_some_and(|extension| extension == EXTENSION));
-        paths.filter_map(|path| read(&path).ok().flatten()).collect()
+    pub(crate) fn all(&self) -> files::Listing<Record> {
+        files::read_all(&self.dir, EXTENSION, read)
     }
 
     /// Removes a record; a missing one is fine.

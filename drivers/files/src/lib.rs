@@ -13,4 +13,4 @@ mod presence;
 pub use atomic::{AtomicFile, PARTIAL_SUFFIX, remove, write_atomic, write_atomic_unsynced};
 pub use followed::Followed;
 pub use lock::{DirLock, LockError};
-pub use presence::{if_present, is_dir, retry_read};
+pub use presence::{Listing, if_present, is_dir, read_all, retry_read};

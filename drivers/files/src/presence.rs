@@ -44,9 +44,48 @@ pub fn retry_read<T>(mut read: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     read()
 }
 
+/// The records of a directory.
+#[derive(Debug)]
+pub struct Listing<T> {
+    /// Those that could be read.
+    pub found: Vec<T>,
+    /// The first error, if there may be more records.
+    pub error: Option<io::Error>,
+}
+
+/// Reads each file with an extension. One that fails does not hide the others, and a missing directory is empty.
+#[must_use]
+pub fn read_all<T>(dir: &Path, extension: &str, read: impl Fn(&Path) -> io::Result<Option<T>>) -> Listing<T> {
+    let entries = match if_present(retry_read(|| dir.read_dir()?.collect::<io::Result<Vec<_>>>())) {
+        Ok(entries) => entries.unwrap_or_default(),
+        Err(error) => return Listing { found: Vec::new(), error: Some(error) },
+    };
+    let (mut found, mut first_error) = (Vec::new(), None);
+    let paths = entries.iter().map(std::fs::DirEntry::path);
+    for path in paths.filter(|path| path.extension().is_some_and(|own| own == extension)) {
+        match read(&path) {
+            Ok(record) => found.extend(record),
+            Err(error) => first_error = first_error.or(Some(error)),
+        }
+    }
+    Listing { found, error: first_error }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_listing_says_when_it_is_incomplete() {
+        let dir = tempfile::tempdir().expect("directory");
+        let list = |dir: &Path| read_all(dir, "json", |path| if_present(std::fs::read_to_string(path)));
+        assert!(list(&dir.path().join("missing")).error.is_none());
+        std::fs::create_dir(dir.path().join("a.json")).expect("obstacle");
+        std::fs::write(dir.path().join("b.json"), "b").expect("record");
+        let listing = list(dir.path());
+        assert_eq!(listing.found, ["b"]);
+        assert!(listing.error.is_some());
+    }
 
     #[test]
     fn a_failed_read_is_repeated_and_a_missing_file_is_not() {

@@ -175,9 +175,14 @@ impl Driver for Podman {
 
     fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {
         Box::pin(async move {
-            let records = self.services.iter().flat_map(|service| service.tasks.records.all());
+            let (mut records, mut unread) = (Vec::new(), None);
+            for service in &self.services {
+                let listing = service.tasks.records.all();
+                records.extend(listing.found);
+                unread = unread.or(listing.error);
+            }
             let forgotten: Vec<TaskId> =
-                records.map(|record| record.task).filter(|id| !keep(&id.alloc)).collect();
+                records.into_iter().map(|record| record.task).filter(|id| !keep(&id.alloc)).collect();
             for task in forgotten {
                 if self.tasks_of(&task).is_tracked(&task) {
                     continue;
@@ -187,7 +192,7 @@ impl Driver for Podman {
                     Err(error) => tracing::warn!(%error, "cannot remove a forgotten container"),
                 }
             }
-            Ok(Leftovers::default())
+            unread.map_or_else(|| Ok(Leftovers::default()), Err)
         })
     }
 

@@ -54,13 +54,13 @@ impl Record {
         Self::read(&Self::path(dir, task))
     }
 
+    /// Returns the readable records. The others stay on disk, and keep their tasks from starting a second time.
     pub(crate) fn all(dir: &Path) -> Vec<Self> {
-        let paths =
-            files::retry_read(|| fs::read_dir(dir)).into_iter().flatten().flatten().map(|entry| entry.path());
-        paths
-            .filter(|path| path.extension() == Some(EXTENSION.as_ref()))
-            .filter_map(|path| Self::read(&path).ok().flatten())
-            .collect()
+        let listing = files::read_all(dir, EXTENSION, Self::read);
+        if let Some(error) = listing.error {
+            tracing::warn!(dir = %dir.display(), %error, "cannot read all records of a plugin's tasks");
+        }
+        listing.found
     }
 
     fn read(path: &Path) -> io::Result<Option<Self>> {
