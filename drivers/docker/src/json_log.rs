@@ -11,6 +11,7 @@ use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::sync::Arc;
 use std::time::Duration;
 
+use files::if_present;
 use jiff::Timestamp;
 use os::fs::identity;
 use parking_lot::Mutex;
@@ -101,13 +102,6 @@ impl Backlog {
     /// Returns the identity of the file that the daemon writes to.
     fn current(&self) -> io::Result<Option<(u64, u64)>> {
         Ok(if_present(fs::metadata(&self.path))?.as_ref().map(identity))
-    }
-}
-
-fn if_present<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        other => other.map(Some),
     }
 }
 

@@ -33,6 +33,12 @@ const PAUSE: Duration = Duration::from_millis(500);
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// The longest that such a check may hold up the copy.
 const CHECK_TIMEOUT: Duration = Duration::from_millis(500);
+/// Polls of the files without new output, after which the daemon is asked to announce the next: five seconds.
+const IDLE_POLLS: u32 = 50;
+/// The longest wait for that, in case the daemon misses it.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Output of so many past seconds is announced too: it may have come between the last poll and the request.
+const IDLE_OVERLAP_SECS: i64 = 2;
 /// Readings of the rest of a log, once the container has ended.
 const LAST_TRIES: usize = 10;
 /// The daemon's messages are at most so long; a longer line comes in several.
@@ -154,14 +160,17 @@ impl Copier {
 
     /// Copies from the daemon's files until the container has ended and everything is written.
     async fn copy_files(&mut self, mut log: JsonLog, ended: &mut watch::Receiver<bool>) -> io::Result<()> {
-        let _scanner = log.spawn_scanner();
+        let mut scanner = log.spawn_scanner();
+        let mut empty_polls = 0;
         self.begin_reading();
         let mut resumed_at = Some(self.positions().newest_ns()).filter(|copied_ns| *copied_ns > 0);
         loop {
-            let has_ended = *ended.borrow();
+            // A sender that is gone is an ended container, too.
+            let has_ended = ended.has_changed().is_err() || *ended.borrow();
             let progress = log.read()?;
             match progress {
                 Progress::Entries(entries) => {
+                    empty_polls = 0;
                     for entry in entries {
                         let Some(time_ns) = entry.time_ns() else { continue };
                         if resumed_at.take().is_some_and(|copied_ns| copied_ns < time_ns) {
@@ -173,7 +182,17 @@ impl Copier {
                 }
                 Progress::Gap => self.warn_of_missing_files(),
                 Progress::CaughtUp if has_ended => return Ok(()),
+                Progress::CaughtUp if empty_polls >= IDLE_POLLS => {
+                    scanner.abort_all();
+                    tokio::select! {
+                        // Also after a failure, so that a daemon that is away is not asked without a pause.
+                        _ = await_output(&self.daemon, &self.record.container) => empty_polls = 0,
+                        _ = tokio::time::timeout(IDLE_TIMEOUT, ended.changed()) => {}
+                    }
+                    scanner = log.spawn_scanner();
+                }
                 Progress::CaughtUp => {
+                    empty_polls += 1;
                     // Either way there may be more to read.
                     let _ = tokio::time::timeout(SCAN_EVERY, ended.changed()).await;
                 }
@@ -269,6 +288,17 @@ async fn open_files(daemon: &Daemon, container: &str) -> Option<JsonLog> {
         return None;
     }
     JsonLog::open(&connection.inspect(container).await.ok()?)
+}
+
+/// Waits until a container writes something; `None` if the daemon cannot tell.
+async fn await_output(daemon: &Daemon, container: &str) -> Option<()> {
+    let since = Timestamp::now().as_second() - IDLE_OVERLAP_SECS;
+    let path = format!(
+        "/containers/{container}/logs?follow=true&stdout=true&stderr=true&timestamps=true&tail=1&since={since}"
+    );
+    let connection = daemon.connect().await.ok()?;
+    let mut log = connection.api.open(Call::new("GET", &path)).await.ok()?;
+    log.message(Cut::By(message_end)).await.ok()?.map(drop)
 }
 
 /// Returns the time of the first message that the daemon still has of a container.
