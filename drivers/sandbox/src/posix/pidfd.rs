@@ -39,7 +39,11 @@ impl PidFd {
 
     /// Whether [`Self::open_lock_holder`] would find the process. Keeps no descriptor.
     pub fn lock_holder_lives(_pid: i32, _start_ticks: u64, path: &Path) -> io::Result<bool> {
-        match File::open(path)?.try_lock_shared() {
+        let locked = match File::open(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+            opened => opened?,
+        };
+        match locked.try_lock_shared() {
             Ok(()) => Ok(false),
             Err(TryLockError::WouldBlock) => Ok(true),
             Err(TryLockError::Error(error)) => Err(error),
@@ -116,6 +120,12 @@ pub fn reap_later(mut child: Child) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn nobody_holds_a_lock_that_was_removed() {
+        let dir = tempfile::tempdir().expect("directory");
+        assert!(!PidFd::lock_holder_lives(1, 0, &dir.path().join("gone")).expect("an answer"));
+    }
 
     #[test]
     fn a_process_lives_for_as_long_as_it_holds_its_lock() {
