@@ -26,6 +26,7 @@ pub(crate) use layout::AllocPaths;
 pub(crate) use pack::pack;
 pub(crate) use remove::{remove_alloc, remove_secrets};
 pub(crate) use sticky::{
-    has_data, has_disk, mark_occupied, mark_vacant, move_disk, read_marker, settle_moves, tasks_with_data,
+    has_data, has_disk, is_host_failure, mark_occupied, mark_vacant, move_disk, read_marker, settle_moves,
+    tasks_with_data,
 };
 pub(crate) use unpack::unpack;

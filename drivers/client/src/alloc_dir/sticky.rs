@@ -32,6 +32,11 @@ pub(crate) fn read_marker(paths: &AllocPaths, name: &str) -> io::Result<String> 
     io::read_to_string(file.take(MAX_MARKER))
 }
 
+/// Whether a failed read says nothing about the file. The kind that `EIO` and `EMFILE` share has no stable name.
+pub(crate) fn is_host_failure(kind: io::ErrorKind) -> bool {
+    kind == rustix::io::Errno::IO.kind()
+}
+
 /// Replaces whatever has a marker's name, without opening it.
 fn write_marker(paths: &AllocPaths, name: &str, content: &[u8]) -> io::Result<()> {
     files::write_atomic_unsynced(&paths.root.join(name), content, 0o644)

@@ -20,7 +20,7 @@ pub use label::{DiskLabel, DiskOwner};
 use lifecycle::disk::{Kept, choose_kept};
 use model::AllocId;
 
-use crate::alloc_dir::{AllocPaths, has_data, has_disk, remove_alloc, settle_moves};
+use crate::alloc_dir::{AllocPaths, has_data, has_disk, is_host_failure, remove_alloc, settle_moves};
 
 /// The sticky disks below the directory of a dev cluster.
 #[derive(Clone, Debug)]
@@ -208,8 +208,7 @@ fn worth_keeping(paths: &AllocPaths) -> io::Result<Option<DiskLabel>> {
 /// Skips a label that is damaged or not ours. A failure of the disk is an error, since the label may be intact.
 fn skip_unreadable(label: io::Result<Option<DiskLabel>>) -> io::Result<Option<DiskLabel>> {
     label.or_else(|error| {
-        // Only the kind is left of the error, and that of `EIO` and `EMFILE` has no stable name.
-        if error.kind() == rustix::io::Errno::IO.kind() {
+        if is_host_failure(error.kind()) {
             return Err(error);
         }
         tracing::warn!(%error, "skipping a sticky disk whose label cannot be read");
