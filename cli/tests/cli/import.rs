@@ -128,7 +128,7 @@ fn who_changed_a_job_last_decides_unless_that_was_here() {
         (&[70, 50], &[60, 50], "Jobs: 1 left alone"),
         (&[70, 60, 50], &[50, 60, 50], "Jobs: 1 left alone"),
         (&[70, 60, 50], &[60, 50], "Jobs: 1 to change"),
-        (&[70], &[50, 50], "Jobs: 1 to change"),
+        (&[70], &[50, 50], "Jobs: 1 left alone"),
     ] {
         let agent = |priorities: &[u64]| {
             Agent::start(&[
@@ -376,4 +376,26 @@ fn starting_a_job_in_nomad_again_enables_its_scaling_policy() {
 
     assert_eq!(ran.code, 0, "{}", ran.err);
     assert!(written(&old).last().unwrap().contains(r#""Enabled":true"#), "{:?}", written(&old));
+}
+
+#[test]
+fn a_job_that_was_purged_and_created_again_here_is_left_alone() {
+    let submitted = |version, image, time: u64| {
+        let mut job = release(version, image, "stable");
+        job["SubmitTime"] = time.into();
+        job
+    };
+    let there = [submitted(8, "new", 20), submitted(7, "old", 10)];
+
+    for (image, time, tag, outcome) in [
+        ("hotfix", 15, Value::Null, "1 left alone"),
+        ("old", 25, Value::Null, "1 left alone"),
+        ("old", 15, Value::Null, "1 to change"),
+        ("forgotten", 5, json!({ "Name": "imported" }), "1 to change"),
+    ] {
+        let mut here = submitted(0, image, time);
+        here["VersionTag"] = tag;
+        let (plan, _) = import_history(&there, &[here]);
+        assert!(plan.contains(outcome), "{image} at {time}: {plan}");
+    }
 }

@@ -161,22 +161,29 @@ fn local_change(
     wanted_version: Option<u64>,
 ) -> Option<String> {
     let base = version_of(known, source_versions);
+    let first = own_versions.iter().find(|version| version["Version"] == 0);
+    let is_imported = first.is_some_and(|version| version["VersionTag"]["Name"] == WAITING);
     if let Some(taken) = version_of(wanted, own_versions) {
         // With an earlier base the other cluster has reverted. A later one is a release that was finished here.
         return (base.is_none() || base > wanted_version)
             .then(|| format!("version {taken} is the other cluster's, and was changed here since"));
     }
 
+    // An import would have taken the newer version, so somebody has registered an old file here.
+    let was_outdated = first.is_some_and(|first| {
+        let mut newer = source_versions.iter().filter(|version| version["Version"].as_u64() > base);
+        newer.any(|version| version["SubmitTime"].as_i64() < first["SubmitTime"].as_i64())
+    });
     let mut own = own_versions.iter().filter_map(|version| specification(version).ok());
     let is_unchanged = if base.is_some() {
         // A revert here is a change too.
-        own.all(|job| version_of(&job, source_versions) <= base)
+        (is_imported || !was_outdated) && own.all(|job| version_of(&job, source_versions) <= base)
     } else {
-        // The other cluster may have forgotten the version that was imported.
-        own_versions.iter().any(|version| version["Version"] == 0) && own.all(|job| job == *known)
+        // The other cluster may have forgotten the version that was imported. Only the tag tells that from a job created here.
+        is_imported && own.all(|job| job == *known)
     };
     (!is_unchanged)
-        .then(|| "has new versions in both clusters: use 'job run' to set the one you want".to_owned())
+        .then(|| "may have been created or changed here: use 'job run' to set the one you want".to_owned())
 }
 
 /// Adds the request that registers the job here, if this cluster takes it.
