@@ -298,13 +298,17 @@ fn a_repeated_import_adds_the_missing_tag_of_a_waiting_job() {
 }
 
 /// A cluster of nodes, given as ID, name and status. The first `count` have a volume `data` with the ID of its node.
+/// Of the groups of job `db`, `pinned` is constrained to `host1`.
 fn volume_cluster(nodes: &[[&str; 3]], count: usize, claims: &str) -> Agent {
     let volume =
         |[id, ..]: &[&str; 3]| json!({ "ID": id, "Namespace": "default", "Name": "data", "NodeID": id });
     let volumes: Value = nodes[..count].iter().map(volume).collect();
     let stubs: Value =
         nodes.iter().map(|[id, name, status]| json!({ "ID": id, "Name": name, "Status": status })).collect();
+    let pin = json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": "host1" });
+    let job = json!({ "TaskGroups": [{ "Name": "pinned", "Constraints": [pin] }] });
     Agent::start(&[
+        ("GET /v1/job/db", 200, &job.to_string()),
         ("GET /v1/nodes", 200, &stubs.to_string()),
         ("GET /v1/volumes", 200, &volumes.to_string()),
         ("GET /v1/volume/host/a", 200, &volumes[0].to_string()),
@@ -397,5 +401,19 @@ fn a_job_that_was_purged_and_created_again_here_is_left_alone() {
         here["VersionTag"] = tag;
         let (plan, _) = import_history(&there, &[here]);
         assert!(plan.contains(outcome), "{image} at {time}: {plan}");
+    }
+}
+
+#[test]
+fn a_sticky_volume_waits_while_another_group_could_take_it() {
+    let nodes = [["a", "host1", "ready"], ["b", "host2", "ready"]];
+    let claim = |group: &str, id: &str| json!({ "JobID": "db", "TaskGroupName": group, "VolumeID": id });
+
+    for (group, code, imported) in [("free", 2, 0), ("pinned", 2, 1), ("other", 0, 2)] {
+        let old = volume_cluster(&nodes, 2, &json!([claim(group, "a"), claim("other", "b")]).to_string());
+        let new = volume_cluster(&nodes, 0, "[]");
+        let ran = import(&old, &new, &["-only", "volumes", "-yes"], "");
+        assert_eq!((ran.code, written(&new).len()), (code, imported), "{group}: {}", ran.out);
+        assert!(written(&new).last().is_none_or(|request| request.contains(r#""NodeID":"b""#)));
     }
 }

@@ -126,7 +126,7 @@ async fn of_nodes(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
             return item
                 .refuse("several nodes of that name have it there: use 'volume register' for the right one");
         }
-        claims.check(&pair.there, item)
+        claims.check(&pair.there, there.name(text(&pair.there, "NodeID")), item)
     }))
 }
 
