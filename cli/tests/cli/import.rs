@@ -366,9 +366,8 @@ fn an_unknown_namespace_is_reported() {
     assert!(ran.err.contains(r#"Namespace "nope" was not found"#), "{}", ran.err);
 }
 
-#[test]
-fn starting_a_job_in_nomad_again_enables_its_scaling_policy() {
-    let history = [release(1, "good", "stopped"), release(0, "good", "stable")];
+/// Starts a job with these versions, and tells whether its scaling policy is then enabled.
+fn scales_after_start(history: &[Value]) -> bool {
     let old = Agent::start(&[
         ("GET /v1/jobs", 200, r#"[{"ID":"web","Namespace":"default","Stop":true}]"#),
         ("GET /v1/job/web", 200, &history[0].to_string()),
@@ -379,7 +378,20 @@ fn starting_a_job_in_nomad_again_enables_its_scaling_policy() {
     let ran = run_with(&["job", "start", "-address", &old.address, "web"], Environment::default(), "");
 
     assert_eq!(ran.code, 0, "{}", ran.err);
-    assert!(written(&old).last().unwrap().contains(r#""Enabled":true"#), "{:?}", written(&old));
+    written(&old).last().unwrap().contains(r#""Enabled":true"#)
+}
+
+#[test]
+fn starting_a_job_enables_a_scaling_policy_only_if_its_stop_disabled_it() {
+    assert!(scales_after_start(&[release(1, "good", "stopped"), release(0, "good", "stable")]));
+
+    let mut still_enabled = release(1, "good", "unproven");
+    still_enabled["Stop"] = true.into();
+    assert!(!scales_after_start(&[
+        release(2, "good", "stopped"),
+        still_enabled,
+        release(0, "good", "stable")
+    ]));
 }
 
 #[test]

@@ -63,9 +63,15 @@ async fn register_again(client: &api::Client, id: &str) -> Result<Reply<Register
         job["TaskGroups"].as_array().into_iter().flatten().any(|group| group["Scaling"].is_object());
     if has_scaling {
         let history = client.jobs().versions(id).await?.value;
-        let mut versions = history["Versions"].as_array().into_iter().flatten();
-        if let Some(before_stop) = versions.find(|version| version["Stop"] != true) {
-            copy_scaling_state(&mut job, before_stop);
+        if let Some(versions) = history["Versions"].as_array()
+            && let Some([at_stop, before_stop]) = versions.windows(2).find(|pair| pair[1]["Stop"] != true)
+        {
+            // If the stop left the policies alone, any difference is a later edit.
+            let mut restored = at_stop.clone();
+            copy_scaling_state(&mut restored, before_stop);
+            if restored != *at_stop {
+                copy_scaling_state(&mut job, before_stop);
+            }
         }
     }
 
