@@ -89,8 +89,9 @@ fn meets_nomad_bug(sequence: &Sequence, remaining: &[Step], action: &str) -> boo
         // The old version is stopped although the new one fits nowhere.
         "deploy_broken placement" if sequence.job_type == "system" => true,
         // A second broken version is not reverted, and its node stays without the job.
+        // The second of two quick edits reaches only one node.
         _ if sequence.job_type == "system" && action.starts_with("deploy_broken") => {
-            includes(&remaining[1..], "deploy_broken")
+            includes(&remaining[1..], "deploy_broken") || includes(remaining, "edit_twice")
         }
         // A canary that cannot be placed keeps some of the drained instances from being replaced.
         "deploy_broken placement" => has_canaries(sequence) && precedes_drain,
