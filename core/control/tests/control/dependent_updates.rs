@@ -184,10 +184,12 @@ fn a_new_node_gets_the_old_version_of_a_waiting_system_job() {
 
 fn fail_and_redeploy(cluster: &mut Cluster, id: &str) {
     let mut ids = EvalIds::new(0xde5);
-    let deployment = cluster.state.latest_deployment(&key(id)).unwrap().id;
-    cluster.commit(fail_deployment(&cluster.state, cluster.now, deployment, ids.next_id()).unwrap());
+    let deployment = cluster.state.latest_deployment(&key(id)).expect("a deployment").id;
+    cluster.commit(
+        fail_deployment(&cluster.state, cluster.now, deployment, ids.next_id()).expect("it is active"),
+    );
     pass(cluster, 2);
-    cluster.commit(redeploy_failed(&cluster.state, &key(id), cluster.now, &mut ids).unwrap());
+    cluster.commit(redeploy_failed(&cluster.state, &key(id), cluster.now, &mut ids).expect("it has failed"));
     pass(cluster, 2);
     assert_eq!(deployment_status(cluster, id), Some(DeploymentStatus::Running));
 }
