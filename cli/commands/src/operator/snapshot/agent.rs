@@ -94,7 +94,7 @@ impl AgentArgs {
         // Twenty digits sort as numbers do.
         let name = format!("{PREFIX}{:020}{SUFFIX}", context.clock.now_ns());
         let file = self.dir.join(&name);
-        let inspected = fetch(client, self.stale, keys, &file).await?;
+        let inspected = fetch(context, client, self.stale, keys, &file).await?;
         context.ui.print(&format!("State at index {} written to {}", inspected.meta.index, file.display()));
         context.ui.event(&json!({ "File": file.to_string_lossy(), "Meta": inspected.meta }));
         if !std::mem::replace(warned, true) || inspected.lost_root_keys() > 0 {

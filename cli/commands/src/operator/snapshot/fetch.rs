@@ -2,13 +2,14 @@
 //!
 //! Limits: an archive of at most [`MAX_ARCHIVE`] bytes.
 
-use std::io::Write;
-use std::path::Path;
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 
 use api::{Client, SnapshotKeys};
 use base64::Engine as _;
 use files::AtomicFile;
-use frontend::CommandError;
+use frontend::{CommandError, Context};
 use server::archive;
 use server::archive::Inspected;
 use sha2::{Digest as _, Sha256};
@@ -18,6 +19,7 @@ const MAX_ARCHIVE: u64 = 4 << 30;
 
 /// Fetches the state into `path` and returns what it holds. The file appears once all of it is there and was checked.
 pub(super) async fn fetch(
+    context: &Context<'_>,
     client: &Client,
     stale: bool,
     keys: &SnapshotKeys,
@@ -52,10 +54,57 @@ pub(super) async fn fetch(
         )));
     }
 
+    let lost = inspected.lost_root_keys();
+    if lost > 0
+        && let Ok(old) = archive::inspect(path)
+        && old.meta.root_keys.is_some()
+        && old.lost_root_keys() < lost
+    {
+        let kept =
+            keep_copy(path, context.clock.now_ns()).map_err(|error| failed("copying", path, &error))?;
+        context.ui.warn(&format!(
+            "Warning: keeping the previous snapshot as {}: it may have the last copy of a root key",
+            kept.display()
+        ));
+    }
+
     file.commit().map_err(|error| failed("writing", path, &error))?;
     Ok(inspected)
 }
 
-fn failed(doing: &str, path: &Path, error: &std::io::Error) -> CommandError {
+/// Copies a snapshot that is about to be replaced. A rename would leave nothing at `path` after a crash.
+fn keep_copy(path: &Path, now_ns: i64) -> io::Result<PathBuf> {
+    let mut name = path.as_os_str().to_owned();
+    name.push(format!(".{now_ns}.kept"));
+    let kept = PathBuf::from(name);
+
+    let copy = AtomicFile::create(&kept, 0o600)?;
+    io::copy(&mut File::open(path)?, &mut copy.as_file())?;
+    copy.commit()?;
+    Ok(kept)
+}
+
+fn failed(doing: &str, path: &Path, error: &io::Error) -> CommandError {
     CommandError::io(format!("Error {doing} {}: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_kept_snapshot_outlasts_later_saves() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("backup.snap");
+        fs::write(&path, "good").unwrap();
+
+        let kept = keep_copy(&path, 1).unwrap();
+        fs::write(&path, "worse").unwrap();
+        keep_copy(&path, 2).unwrap();
+
+        assert_eq!(fs::read_to_string(kept).unwrap(), "good");
+        assert_eq!(fs::read_to_string(path).unwrap(), "worse");
+    }
 }

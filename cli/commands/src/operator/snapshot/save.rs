@@ -50,7 +50,7 @@ impl SaveArgs {
         if self.key.is_at(&file) {
             return Err(CommandError::usage("the snapshot would overwrite its key: name another file"));
         }
-        let inspected = fetch(&client, self.stale, &keys, &file).await?;
+        let inspected = fetch(context, &client, self.stale, &keys, &file).await?;
 
         let result = json!({ "File": file.to_string_lossy(), "Meta": inspected.meta });
         context.ui.report(&format!("State file written to {}", file.display()), &result);
