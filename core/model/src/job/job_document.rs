@@ -24,7 +24,7 @@ document! {
         name: String = "Name" ptr show => key("name"),
         /// Kind of work: services run until stopped and batch jobs until they finish, and the two system types do so on
         /// every eligible node.
-        job_type: Choice<JobKind> = "Type" ptr show => key("type").default("service").replaces(),
+        job_type: Choice<JobKind> = "Type" ptr show => key("type").default("service"),
         /// Rank from 1 to the servers' `job_max_priority`; higher jobs are scheduled first and may preempt lower ones.
         priority: i64 = "Priority" ptr show => key("priority").default("50"),
         /// Discards a whole plan if one of its nodes turns out to be full; use `gang` to start allocations together.

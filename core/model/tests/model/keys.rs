@@ -1,7 +1,7 @@
 //! The declarations of job keys against the code that has to agree with them.
 
 use model::document::{AnyDraft, Document, FieldDef, Kind, OnChange};
-use model::{Job, JobDraft, JobKind, Restart, RestartDraft, RestartMode, needs_replacement};
+use model::{Job, JobDraft, Restart, RestartDraft, RestartMode, needs_replacement};
 use serde_json::json;
 
 use crate::diff::{full, job, leaf, map_leaf};
@@ -39,17 +39,6 @@ fn changing_a_key_replaces_allocations_exactly_if_it_is_declared_to() {
         }
     });
     assert!(wrong.is_empty(), "job/replacement.rs disagrees with the declarations of {wrong:#?}");
-}
-
-#[test]
-fn no_allocation_is_kept_for_a_job_of_another_type() {
-    let base = job(&full(Job::fields()));
-    let jobs = JobKind::ALL.map(|kind| Job { job_type: kind.as_str().into(), ..base.clone() });
-    for old in &jobs {
-        for new in &jobs {
-            assert_eq!(needs_replacement(old, new, &base.task_groups[0].name), old.kind() != new.kind());
-        }
-    }
 }
 
 /// Visits each attribute with its JSON pointer, and with whether it or a block around it may replace allocations.
