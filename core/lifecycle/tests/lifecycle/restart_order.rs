@@ -105,7 +105,7 @@ fn a_mesh_sidecar_outlasts_poststop_tasks_but_never_holds_them_up() {
         ..hook("proxy", "prestart", true)
     };
     let job = with_tasks(testkit::job("web"), vec![proxy, task("web"), hook("clean", "poststop", false)]);
-    let running = "0s prepared\n0s proxy prepared\n0s proxy started\n0s web prepared\n0s web started";
+    let running = "0s prepared\n0s proxy prepared\n0s proxy prepared\n0s proxy started\n0s web prepared\n0s web started";
     let steps = |script| steps_after(&job, Vec::new(), running, script);
 
     let served = steps("20s stop\n22s web exit 0\n22s clean prepared\n22s clean started\n24s clean exit 0");

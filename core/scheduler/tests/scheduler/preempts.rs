@@ -245,7 +245,7 @@ fn an_evicted_gang_runs_again_only_if_a_member_had_time_left() {
     {
         let plan = decisions(&format!(
             r#"
-            node a
+            node a attr.nomad.gangs=true
             job train batch count=2 {{"Group": {{"Gang": {{}}}}}}
             alloc train 0 a complete expired=900 desired=evict
             alloc train 1 a {peer}
