@@ -59,7 +59,8 @@ pub(super) fn rights() {
         "performance.getEntries().some((one) => /fs.logs.*follow=true/.test(one.name)) && !sessionStorage.length",
     );
     deleted_token_leaves_the_anonymous_view(&site, &browser);
-    browser.assert_clean(&["403 (Forbidden)"]);
+    // The agent breaks off the logs of a deleted token, so that they do not look complete.
+    browser.assert_clean(&["403 (Forbidden)", "ERR_INCOMPLETE_CHUNKED_ENCODING"]);
 }
 
 fn deleted_token_leaves_the_anonymous_view(site: &Site, browser: &Browser) {
