@@ -176,7 +176,9 @@ impl Running {
 impl Drop for Running {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            eprintln!("--- output of process {}:\n{}\n---", self.pid(), self.output());
+            let status = self.child.try_wait().ok().flatten();
+            let status = status.map_or_else(|| "running".to_owned(), |status| status.to_string());
+            eprintln!("--- output of process {} ({status}):\n{}\n---", self.pid(), self.output());
         }
         // It may have ended by itself.
         let _ = self.child.kill();
