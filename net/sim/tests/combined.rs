@@ -102,3 +102,8 @@ fn the_replacement_of_moved_work_is_seen_through() {
 fn a_node_that_is_no_longer_alone_waits_for_its_disks_to_be_fetched() {
     assert_eq!(run(1_030_163, Clocks::Right, false).violation, None);
 }
+
+#[test]
+fn the_update_of_crashing_work_and_a_hold_do_not_wait_for_each_other() {
+    assert_eq!(run(1_060_757, Clocks::Wrong, false).violation, None);
+}

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
-    PlacementRare, StopReason, TaskGroup,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, LimitKind, NodeId,
+    Obstacle, PlacementRare, StopReason, TaskGroup,
 };
 use state::{Snapshot, State};
 
@@ -179,7 +179,9 @@ impl Writer<'_, '_> {
             let updates = &unplaced[group].updates;
             self.placer.expect(updates.len() + outcome.place.len());
             for place in updates {
-                self.update(place, |writer| writer.place_one(outcome, place, &mut Vec::new()));
+                self.update(place, |writer| {
+                    writer.place_one(outcome, place, &mut Vec::new()) || writer.gives_way(&outcome.group)
+                });
             }
             if outcome.place.is_empty() {
                 self.placer.close(self.job, group);
@@ -187,13 +189,22 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// Stops a predecessor if `attempt` places its replacement, and returns whether it did.
+    /// Whether outdated batch work stops before its replacement is placed, because that waits for a hold. The holder
+    /// may in turn wait for this work, and work that hangs or keeps crashing would block both.
+    fn gives_way(&self, group: &str) -> bool {
+        self.job.kind().is_batch()
+            && self.builder.failed.get(group).is_some_and(|metric| {
+                metric.pass.obstacle == Some(Obstacle::Hold) || metric.pass.limit == LimitKind::HeldQuota
+            })
+    }
+
+    /// Stops a predecessor if `attempt` succeeds in its room, and returns whether it did.
     fn update(&mut self, place: &PendingPlacement, attempt: impl FnOnce(&mut Self) -> bool) -> bool {
-        let is_placed = self.in_room_of(place.previous.as_deref(), attempt);
-        if let Some(previous) = place.previous.as_ref().filter(|_| is_placed) {
+        let has_succeeded = self.in_room_of(place.previous.as_deref(), attempt);
+        if let Some(previous) = place.previous.as_ref().filter(|_| has_succeeded) {
             self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
         }
-        is_placed
+        has_succeeded
     }
 
     /// Frees the room of an allocation for an attempt at a placement, and gives it back if that fails.
