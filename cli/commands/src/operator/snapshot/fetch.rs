@@ -14,6 +14,8 @@ use server::archive;
 use server::archive::Inspected;
 use sha2::{Digest as _, Sha256};
 
+use super::coverage::Coverage;
+
 /// Largest archive that is fetched, in bytes.
 const MAX_ARCHIVE: u64 = 4 << 30;
 
@@ -54,18 +56,12 @@ pub(super) async fn fetch(
         )));
     }
 
-    let lost = inspected.lost_root_keys();
-    if lost > 0
-        && let Ok(old) = archive::inspect(path)
-        && old.meta.root_keys.is_some()
-        && old.lost_root_keys() < lost
+    if let Ok(old) = Coverage::read(path)
+        && let Err(reason) = Coverage::read(file.path()).and_then(|new| new.supersede(&old))
     {
         let kept =
             keep_copy(path, context.clock.now_ns()).map_err(|error| failed("copying", path, &error))?;
-        context.ui.warn(&format!(
-            "Warning: keeping the previous snapshot as {}: it may have the last copy of a root key",
-            kept.display()
-        ));
+        context.ui.warn(&format!("Warning: keeping the previous snapshot as {}: {reason}", kept.display()));
     }
 
     file.commit().map_err(|error| failed("writing", path, &error))?;
