@@ -40,8 +40,11 @@ fn a_token_that_becomes_a_management_token_drops_its_policies_and_roles() {
     let agent = Agent::start(&[(&get, 200, TOKEN), (&put, 200, TOKEN)]);
     let ran = run(&["acl", "token", "update", "-type=management", "-address", &agent.address, id]);
     assert_eq!(ran.code, 0, "{}", ran.err);
-    let asked = agent.asked();
-    assert!(asked[1].contains(r#""Policies":[]"#) && asked[1].contains(r#""Roles":[]"#), "{asked:?}");
+    let requests = agent.asked();
+    assert!(
+        requests[1].contains(r#""Policies":[]"#) && requests[1].contains(r#""Roles":[]"#),
+        "{requests:?}"
+    );
 }
 
 #[test]

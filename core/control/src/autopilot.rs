@@ -197,8 +197,11 @@ impl AutopilotMachine {
 
     /// The first server without a vote that was healthy for long enough.
     fn promotion(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
-        let found =
-            self.health.servers.iter().find(|one| !one.report.voter && self.is_steady(now, config, one))?;
+        let found = self
+            .health
+            .servers
+            .iter()
+            .find(|server| !server.report.voter && self.is_steady(now, config, server))?;
         Some(AutopilotAction::Promote(found.report.id))
     }
 

@@ -117,7 +117,7 @@ async fn health<C: Cluster>(call: Call<C>) -> Result<Json<AutopilotHealth>, ApiE
             let is_alive = server.answers
                 || members
                     .iter()
-                    .any(|one| one.profile.id == report.id && one.status == gossip::Status::Alive);
+                    .any(|member| member.profile.id == report.id && member.status == gossip::Status::Alive);
             Some(ServerHealthView {
                 id: info.id.clone(),
                 name: format!("{}.{region}", info.name),

@@ -178,10 +178,10 @@ fn server(cluster: &impl Cluster, server: ServerInfo) -> web::Server {
     let found =
         members.iter().find(|one| *one.profile.name == *name && *one.profile.region == *cluster.region());
     let tags = found.map(|member| member_view(member, cluster.agent().version).tags).unwrap_or_default();
-    let answers = cluster
-        .health()
-        .and_then(|health| health.servers.iter().find(|one| one.report.id == number).map(|one| one.answers));
-    let status = members.iter().find(|one| one.profile.id == number).map(|one| one.status);
+    let answers = cluster.health().and_then(|health| {
+        health.servers.iter().find(|server| server.report.id == number).map(|server| server.answers)
+    });
+    let status = members.iter().find(|member| member.profile.id == number).map(|member| member.status);
     let alive = alive && is_reachable(answers, status);
     // A leader is alive, however busy it is.
     web::Server { name, tags, address, http_address, leader, voter, alive: alive || leader }
