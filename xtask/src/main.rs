@@ -14,6 +14,7 @@ mod conda;
 mod crash;
 mod dist;
 mod fix;
+mod fuzz;
 mod host;
 mod install;
 mod lanes;
@@ -82,6 +83,7 @@ Usage: cargo xtask <tool>
                      nodes; fails on an election, a lost client or a failed request
   nightly openapi [--binary PATH]
                      generates a Python client from the OpenAPI document, and runs and stops a job with it
+  fuzz [TARGET ...]  runs each fuzz target for five minutes; needs a C++ compiler
   crash [--points N | --kills N]
                      kills a real server at N of the first 500 system calls of its disk, or N servers under load,
                      and looks for what they had acknowledged
@@ -152,6 +154,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["released"] => released::released(None)?,
         ["released", version] => released::released(Some(version))?,
         ["churn", rest @ ..] => churn::churn(rest)?,
+        ["fuzz", targets @ ..] => fuzz::fuzz(targets)?,
         ["crash", rest @ ..] => crash::crash(rest)?,
         ["bench", "client"] => bench::client()?,
         ["cgroup2", rest @ ..] => cgroup2::cgroup2(rest)?,

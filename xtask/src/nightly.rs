@@ -2,12 +2,12 @@
 //! clients that come and go, upgrades from the last release.
 //!
 //! A night has parts, each of which takes less than an hour on two cores once everything is built, so that they can be run one by
-//! one. Limits: fuzzing is started by hand, see `core/jobspec/fuzz`.
+//! one.
 
 use anyhow::{Result, bail};
 
 use crate::run::{cargo_optimised, release, stage, tests, tests_of_release};
-use crate::{bench, cgroup2, churn, compare, crash, host, install, openapi, platforms, released, sim};
+use crate::{bench, cgroup2, churn, compare, crash, fuzz, host, install, openapi, platforms, released, sim};
 
 /// Generated cases of each property.
 const CASES: &str = "100000";
@@ -18,10 +18,11 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 40] = [
+const PARTS: [Part; 41] = [
     ("contention", || properties("control")),
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
+    ("fuzz", || fuzz::fuzz(&[])),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
     ("kills", || lives("killed_agents", "NOMADCTL_KILLS", "100")),
     ("large-plans", || {

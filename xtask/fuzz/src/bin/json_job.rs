@@ -5,7 +5,7 @@
 #![no_main]
 
 #[expect(dead_code, reason = "the other target uses the other claim")]
-#[path = "../../tests/jobspec/claims.rs"]
+#[path = "../../../../core/jobspec/tests/jobspec/claims.rs"]
 mod claims;
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
