@@ -299,7 +299,7 @@ fn backend(
     let data_dir = parts.server.as_ref().map(|server| server.data_dir.as_path());
     AgentBackend {
         tokens: Tokens::new(&parts.config.acl, data_dir),
-        new_hosts: NewHosts::of(&parts.config, region, addresses, server),
+        new_hosts: NewHosts::of(&parts.config, region, addresses, server, data_dir),
         socket: parts.socket.clone(),
         ..AgentBackend::new(
             region.clone(),

@@ -21,6 +21,7 @@ mod federation;
 mod gauges;
 mod host;
 pub mod job_parser;
+mod join_tokens;
 mod listeners;
 mod local_client;
 mod new_hosts;

@@ -5,12 +5,11 @@
 //!  new host ── signing request, proof of the token ──▶ the same server ── certificate, CA, proof ──▶ new host
 //! ```
 //!
-//! Limits: at most [`MAX_TOKENS`] tokens wait; each signs one certificate, and none survives a restart of the server that
-//! made it. Whoever guesses wrong [`MAX_TRIES`] times has spent the token.
+//! Limits: a token signs one certificate, and only on the server that made it.
 
-use std::collections::HashMap;
 use std::fs;
-use std::time::{Duration, Instant, SystemTime};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 use agent_config::AgentConfig;
 use futures::future::BoxFuture;
@@ -27,11 +26,7 @@ use wire::endpoint::Newcomer;
 use wire::{Region, Role, with_causes};
 
 use crate::api_errors::unsupported;
-
-/// Tokens that wait to be used.
-const MAX_TOKENS: usize = 1_024;
-/// Proofs that may be wrong.
-const MAX_TRIES: u8 = 5;
+use crate::join_tokens::JoinTokens;
 
 /// Signs the certificates of new hosts.
 pub(crate) struct NewHosts {
@@ -39,7 +34,7 @@ pub(crate) struct NewHosts {
     /// The address at which tokens are redeemed, with its scheme.
     address: String,
     source: Source,
-    waiting: Mutex<HashMap<String, Waiting>>,
+    tokens: Mutex<JoinTokens>,
 }
 
 /// The location of the signing authority.
@@ -50,13 +45,6 @@ enum Source {
     Keyring { server: Server, ca: String },
 }
 
-struct Waiting {
-    token: JoinToken,
-    role: Role,
-    until: Instant,
-    tries: u8,
-}
-
 impl NewHosts {
     /// Builds the signer for a server that has the authority's key.
     pub(crate) fn of(
@@ -64,6 +52,7 @@ impl NewHosts {
         region: &Region,
         (rpc_address, http_address): (&str, &str),
         server: Option<&Server>,
+        raft_dir: Option<&Path>,
     ) -> Option<Self> {
         let (ca, key) = (config.tls.ca_file.clone(), config.tls.ca_key_file.clone());
         let source = match server {
@@ -76,38 +65,32 @@ impl NewHosts {
             true => format!("https://{http_address}"),
             false => format!("http://{http_address}"),
         };
-        Some(Self { region: region.clone(), address, source, waiting: Mutex::default() })
+        let tokens = JoinTokens::open(raft_dir.map(|dir| dir.with_file_name("join-tokens.json")));
+        Some(Self { region: region.clone(), address, source, tokens: Mutex::new(tokens) })
     }
 
     /// Makes a token for a host of a role.
     pub(crate) fn invite(&self, role: Role, valid: Duration) -> Result<String, ApiError> {
         // A key that cannot be read is better noticed now.
         self.authority()?;
-        let mut waiting = self.waiting.lock();
-        let now = Instant::now();
-        waiting.retain(|_, one| one.until > now);
-        if waiting.len() >= MAX_TOKENS {
-            return Err(ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many join tokens wait to be used"));
-        }
         let token = JoinToken::new(&self.address);
-        let text = token.to_string();
-        waiting.insert(token.id.clone(), Waiting { token, role, until: now + valid, tries: 0 });
-        Ok(text)
+        self.tokens.lock().add(&token, role, SystemTime::now(), valid)?;
+        Ok(token.to_string())
     }
 
     /// Signs the certificate of a host that has a token, which is spent then.
     pub(crate) fn certify(&self, host: &Redemption) -> Result<Redeemed, ApiError> {
-        let invited = self.redeem(host)?;
+        let (token, role) = self.tokens.lock().redeem(host, SystemTime::now())?;
         let authority = self.authority()?;
-        let mut request = LeafRequest::new(invited.role, self.region.clone());
+        let mut request = LeafRequest::new(role, self.region.clone());
         request.additional_addresses.extend(host.address.filter(|address| !address.is_loopback()));
         let signed = authority.sign(&host.request, &request, SystemTime::now());
         let certificate = signed.map_err(|error| ApiError::bad_request(with_causes(&error)))?;
         let ca = authority.bundle();
-        let proof = invited.token.prove(&["certificate", &certificate, &ca]);
+        let proof = token.prove(&["certificate", &certificate, &ca]);
         let address =
             host.address.map_or_else(|| "an unknown address".to_owned(), |address| address.to_string());
-        tracing::info!("the new {} at {address} has got its certificate", invited.role);
+        tracing::info!("the new {role} at {address} has got its certificate");
         Ok(Redeemed { certificate, ca, proof })
     }
 
@@ -118,20 +101,6 @@ impl NewHosts {
         signed.ok_or_else(|| {
             ApiError::new(StatusCode::FORBIDDEN, "the certificate has expired, or is from another CA")
         })
-    }
-
-    fn redeem(&self, host: &Redemption) -> Result<Waiting, ApiError> {
-        let refused = || ApiError::new(StatusCode::FORBIDDEN, "the join token is unknown, used or expired");
-        let mut waiting = self.waiting.lock();
-        let one = waiting.get_mut(&host.token).ok_or_else(refused)?;
-        let is_right = one.token.is_proof(&["request", &host.request], &host.proof);
-        one.tries += 1;
-        let is_spent = one.until <= Instant::now() || one.tries >= MAX_TRIES;
-        if !is_right && !is_spent {
-            return Err(refused());
-        }
-        let one = waiting.remove(&host.token).ok_or_else(refused)?;
-        if is_right && one.until > Instant::now() { Ok(one) } else { Err(refused()) }
     }
 
     fn authority(&self) -> Result<Authority, ApiError> {
@@ -145,7 +114,7 @@ impl NewHosts {
                 let unusable =
                     |reason| ApiError::internal(format!("cannot sign with {key} for {ca}: {reason}"));
                 let signs = loaded.map_err(unusable)?;
-                let link = link_to(signs.cert_pem(), std::path::Path::new(key));
+                let link = link_to(signs.cert_pem(), Path::new(key));
                 Ok(Authority::linked(signs, link))
             }
             Source::Keyring { server, ca } => {
@@ -184,7 +153,7 @@ mod tests {
 
     use super::*;
 
-    fn inviting(dir: &std::path::Path) -> NewHosts {
+    fn inviting(dir: &Path) -> NewHosts {
         let pair = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap().to_pem();
         let mut config = AgentConfig::default();
         for (name, text, slot) in [
@@ -194,7 +163,8 @@ mod tests {
             fs::write(dir.join(name), text).unwrap();
             *slot = dir.join(name).to_string_lossy().into_owned();
         }
-        NewHosts::of(&config, &Region::new("eu").unwrap(), ("10.0.0.1:4647", "10.0.0.1:4646"), None).unwrap()
+        NewHosts::of(&config, &Region::new("eu").unwrap(), ("10.0.0.1:4647", "10.0.0.1:4646"), None, None)
+            .unwrap()
     }
 
     fn asking(token: &JoinToken, request: &str) -> Redemption {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 /// Create a one-time token for a new host
 ///
 /// The command must connect to a server with tls.ca_key_file, which 'nomadctl tls init' sets up. On the new host, pass
-/// the token to 'nomadctl tls init -token'. It is valid for one certificate, and expires early if that server restarts.
+/// the token to 'nomadctl tls init -token'. It is valid for one certificate.
 ///
 /// Requires an ACL management token, or root on the server itself, where the command uses the agent's local socket.
 #[derive(clap::Args, Debug)]
