@@ -100,6 +100,7 @@ pub(crate) fn new_servers_find_everything() {
     assert!(refused.stderr.contains("would overwrite its key"), "{refused:?}");
     let saved = world.nomadctl(0, OLD_ROOT, &["operator", "snapshot", "save", &key_file, &whole]);
     assert_eq!((saved.code, saved.stderr.as_str()), (0, ""));
+    assert_better_backup_is_kept(&world, &key_file);
 
     // All servers are gone for good, and new ones found a cluster while the client runs.
     let mut chance = Chance::new();
@@ -190,4 +191,22 @@ fn lose_the_token(world: &World) {
     std::fs::write(file, index).unwrap();
     world.nomadctl(0, "", &["acl", "bootstrap"]).expect(0);
     assert!(!PathBuf::from(file).exists(), "{file} works once");
+}
+
+/// Saving over a backup leaves a copy of it only if the new one is worse.
+fn assert_better_backup_is_kept(world: &World, key_file: &str) {
+    let path = world.path("nightly");
+    let save = |flag: &str| world.nomadctl(0, OLD_ROOT, &["operator", "snapshot", "save", flag, &path]);
+    save(key_file).expect(0);
+    save(key_file).expect(0);
+    let with_keys = std::fs::read(&path).unwrap();
+
+    let worse = save("-redact");
+    assert!(worse.code == 0 && worse.stderr.contains("root keys that the new snapshot lacks"), "{worse:?}");
+    assert_ne!(std::fs::read(&path).unwrap(), with_keys);
+    save("-redact").expect(0);
+
+    let files = std::fs::read_dir(world.path(".")).unwrap().map(|entry| entry.unwrap().path());
+    let kept = files.filter(|file| file.extension().is_some_and(|extension| extension == "kept"));
+    assert_eq!(kept.map(|file| std::fs::read(file).unwrap()).collect::<Vec<_>>(), [with_keys]);
 }

@@ -1,10 +1,13 @@
 //! Composition of a written state, without reading its records.
 //!
-//! Limits: frames are skipped by their sizes; only their heads are looked at.
+//! Limits: frames other than the root are skipped by their sizes; only their heads are looked at.
 
 use std::io::{self, Read};
 
+use model::Name;
+
 use super::ReadError;
+use super::alloc_row::RootRow;
 use super::frame::{Head, Kind, read_start};
 
 /// The amount of one kind of data in a written state.
@@ -18,22 +21,29 @@ pub struct Census {
     pub bytes: u64,
 }
 
-/// Counts the rows of a state that was written, largest kind first; kinds without rows are left out.
+/// Returns the cluster ID of a written state and counts its rows, largest kind first; kinds without rows are left out.
 ///
 /// # Errors
 /// [`ReadError`] when the input fails, is no state, or ends too early.
-pub fn census(input: &mut dyn Read) -> Result<Vec<Census>, ReadError> {
+pub fn census(input: &mut dyn Read) -> Result<(Name, Vec<Census>), ReadError> {
     read_start(input)?;
     let mut counts: Vec<Census> = Vec::new();
+    let mut root = Vec::new();
     loop {
         let head = Head::read(input)?;
-        let skipped = io::copy(&mut input.take(u64::from(head.bytes)), &mut io::sink())?;
+        let mut rows = input.take(u64::from(head.bytes));
+        let skipped = if head.kind == Kind::Root && root.is_empty() {
+            io::copy(&mut rows, &mut root)?
+        } else {
+            io::copy(&mut rows, &mut io::sink())?
+        };
         if skipped < u64::from(head.bytes) {
             return Err(ReadError::Incomplete);
         }
         if head.kind == Kind::End {
             counts.sort_by(|left, right| right.bytes.cmp(&left.bytes).then(left.kind.cmp(right.kind)));
-            return Ok(counts);
+            let decoded: RootRow = msgpack::Reader::new(&root).read()?;
+            return Ok((decoded.cluster_id, counts));
         }
         let kind = head.kind.name();
         let bytes = u64::from(head.bytes);

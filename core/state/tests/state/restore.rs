@@ -123,10 +123,12 @@ fn pieces_that_come_again_are_kept_once_and_late_ones_are_dropped() {
 
 #[test]
 fn a_census_counts_what_a_snapshot_holds() {
-    let saved = saved();
+    let mut saved = saved();
+    saved.cluster_id = "first".into();
     let mut bytes = Vec::new();
     saved.write_snapshot(&mut bytes).unwrap();
-    let counts = census(&mut bytes.as_slice()).unwrap();
+    let (cluster_id, counts) = census(&mut bytes.as_slice()).unwrap();
+    assert_eq!(cluster_id, saved.cluster_id);
     let rows = |kind: &str| counts.iter().find(|count| count.kind == kind).map_or(0, |count| count.rows);
     assert_eq!((rows("Node"), rows("JobVersion"), rows("Alloc"), rows("NodePool")), (2, 2, 2, 2));
     assert!(counts.is_sorted_by(|left, right| left.bytes >= right.bytes));

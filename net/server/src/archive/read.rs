@@ -6,6 +6,7 @@ use std::io::{self, BufReader, Read};
 use std::path::Path;
 
 use flate2::read::GzDecoder;
+use model::Name;
 use state::State;
 use state::apply::MAX_RESTORE_BYTES;
 use state::snapshot_format::{Census, census};
@@ -27,6 +28,8 @@ pub struct Saved {
 pub struct Inspected {
     /// The archive's metadata.
     pub meta: Meta,
+    /// The cluster that it was saved from; empty if the server belonged to none.
+    pub cluster_id: Name,
     /// Rows and bytes by kind, largest first.
     pub census: Vec<Census>,
 }
@@ -69,11 +72,11 @@ pub fn read(input: impl Read) -> Result<Saved, ReadError> {
 /// # Errors
 /// As [`load`], but a record that cannot be decoded is not noticed.
 pub fn inspect(path: &Path) -> Result<Inspected, ReadError> {
-    let (mut meta, census) = walk(open(path)?, |content| Ok(census(content)?))?;
+    let (mut meta, (cluster_id, census)) = walk(open(path)?, |content| Ok(census(content)?))?;
     if let Some(keys) = &mut meta.root_keys {
         keys.data.clear();
     }
-    Ok(Inspected { meta, census })
+    Ok(Inspected { meta, cluster_id, census })
 }
 
 fn open(path: &Path) -> Result<BufReader<File>, ReadError> {

@@ -100,20 +100,13 @@ impl AgentArgs {
         if !std::mem::replace(warned, true) || inspected.lost_root_keys() > 0 {
             warn_without_keys(context, &inspected);
         }
-        self.remove_old(context, &name);
+        self.remove_old(context, &name, &Coverage::of(&inspected));
         Ok(())
     }
 
-    fn remove_old(&self, context: &Context<'_>, written: &str) {
+    fn remove_old(&self, context: &Context<'_>, written: &str, newest: &Coverage) {
         let Ok(entries) = fs::read_dir(&self.dir) else { return };
         let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
-        let newest = match Coverage::read(&self.dir.join(written)) {
-            Ok(newest) => newest,
-            Err(reason) => {
-                context.ui.warn(&format!("Warning: keeping all older snapshots: {reason}"));
-                return;
-            }
-        };
         for name in expired(names, written, self.retain) {
             let path = self.dir.join(&name);
             if is_snapshot(&name)

@@ -1,18 +1,18 @@
 //! The coverage of a backup, which decides whether a newer one makes it dispensable.
 //!
-//! Limits: loads the whole state of a file. Root keys are sealed, so they are compared by their number.
+//! Limits: root keys are sealed, so they are compared by their number.
 
 use std::path::Path;
 
 use model::Name;
-use server::archive::{self, ReadError, Saved};
+use server::archive::{self, Inspected, ReadError};
 
 /// The facts by which two backups are compared.
 pub(super) struct Coverage {
     cluster: Name,
     index: u64,
     /// The number of root keys that it lacks; none if it was saved without keys.
-    missing_keys: Option<usize>,
+    missing_keys: Option<u64>,
 }
 
 /// The reason for keeping a backup beyond its time.
@@ -30,10 +30,12 @@ pub(super) enum KeepReason {
 
 impl Coverage {
     pub(super) fn read(path: &Path) -> Result<Self, KeepReason> {
-        let Saved { meta, state } = archive::load(path)?;
-        let missing_keys =
-            meta.root_keys.as_ref().map(|keys| state.root_keys().count().saturating_sub(keys.count));
-        Ok(Self { cluster: Name::clone(&state.cluster_id), index: meta.index, missing_keys })
+        Ok(Self::of(&archive::inspect(path)?))
+    }
+
+    pub(super) fn of(backup: &Inspected) -> Self {
+        let missing_keys = backup.meta.root_keys.is_some().then(|| backup.lost_root_keys());
+        Self { cluster: Name::clone(&backup.cluster_id), index: backup.meta.index, missing_keys }
     }
 
     /// Checks that this backup can take the place of an older one.
@@ -54,7 +56,7 @@ impl Coverage {
 mod tests {
     use super::*;
 
-    fn backup(cluster: &str, index: u64, missing_keys: Option<usize>) -> Coverage {
+    fn backup(cluster: &str, index: u64, missing_keys: Option<u64>) -> Coverage {
         Coverage { cluster: cluster.into(), index, missing_keys }
     }
 

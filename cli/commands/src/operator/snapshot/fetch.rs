@@ -57,7 +57,7 @@ pub(super) async fn fetch(
     }
 
     if let Ok(old) = Coverage::read(path)
-        && let Err(reason) = Coverage::read(file.path()).and_then(|new| new.supersede(&old))
+        && let Err(reason) = Coverage::of(&inspected).supersede(&old)
     {
         let kept =
             keep_copy(path, context.clock.now_ns()).map_err(|error| failed("copying", path, &error))?;
