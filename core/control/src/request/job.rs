@@ -38,6 +38,8 @@ pub struct DeregisterJob {
     pub purge: bool,
     /// Stops its tasks without waiting for shutdown delays.
     pub no_shutdown_delay: bool,
+    /// Only if the specification was last changed at this index.
+    pub enforce_index: Option<u64>,
     /// Priority of the evaluation; none means the job's.
     pub eval_priority: Option<u8>,
     /// Id for the evaluation.
@@ -99,15 +101,18 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
 /// The command that stops a job, or forgets it. One that is not there is stopped without effect, as the API does.
 ///
 /// # Errors
-/// The priority is out of range.
+/// The priority is out of range, or the stored job has another index than the caller expects.
 pub fn deregister_job(
     state: &State,
     now: Timestamp,
     request: DeregisterJob,
 ) -> Result<Command, RequestError> {
-    let DeregisterJob { key, purge, no_shutdown_delay, eval_priority, eval } = request;
+    let DeregisterJob { key, purge, no_shutdown_delay, enforce_index, eval_priority, eval } = request;
     check_priority(eval_priority)?;
     let job = state.job(&key);
+    if let Some(wanted) = enforce_index {
+        check_index(wanted, job.map(|job| job.job_modify_index))?;
+    }
     // A parent can have allocations from a version that was neither periodic nor parameterized.
     let is_idle = || state.allocs_of_job(&key).all(|alloc| alloc.is_terminal());
     let eval = if job.is_some_and(|job| job.is_parent()) && is_idle() {
@@ -118,7 +123,7 @@ pub fn deregister_job(
         let kind = job.map_or(JobKind::Service, |job| job.kind());
         Some(Box::new(new_eval(now, eval, key.clone(), kind, priority, EvalTrigger::JobDeregister)))
     };
-    Ok(Command::DeregisterJob { key, purge, no_shutdown_delay, eval })
+    Ok(Command::DeregisterJob { key, purge, no_shutdown_delay, enforce_index, eval })
 }
 
 /// The command that has the scheduler look at a job again.

@@ -31,8 +31,13 @@ fn launches(cluster: &Cluster, key: &JobKey) -> Vec<i64> {
 }
 
 fn stop(cluster: &mut Cluster, key: &JobKey) {
-    let command =
-        Command::DeregisterJob { key: key.clone(), purge: false, no_shutdown_delay: false, eval: None };
+    let command = Command::DeregisterJob {
+        key: key.clone(),
+        purge: false,
+        no_shutdown_delay: false,
+        enforce_index: None,
+        eval: None,
+    };
     cluster.commit(command);
 }
 

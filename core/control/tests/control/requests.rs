@@ -151,6 +151,7 @@ fn stopping_a_periodic_job_is_evaluated_if_an_earlier_version_still_runs() {
             key: job.key(),
             purge: false,
             no_shutdown_delay: false,
+            enforce_index: None,
             eval_priority: None,
             eval: eval_id(1),
         };

@@ -32,6 +32,7 @@ pub(crate) fn stop(cluster: &mut Cluster, id: &str, eval: u64) {
         key: JobKey::new("default", id),
         purge: false,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval_priority: None,
         eval: eval_id(eval),
     };
@@ -382,6 +383,7 @@ fn what_ended_of_a_purged_job_disappears_at_once() {
         key: JobKey::new("default", "web"),
         purge: true,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval_priority: None,
         eval: eval_id(2),
     };

@@ -93,6 +93,7 @@ fn a_chain_leads_from_a_replacement_back_to_the_lost_node() {
         key: job.key(),
         purge: true,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval: None,
     });
 

@@ -55,7 +55,8 @@ impl Txn<'_> {
             Command::ScaleJob { key, group, event, registration } => {
                 self.scale_job(key, group, event, registration.as_deref())
             }
-            Command::DeregisterJob { key, purge, no_shutdown_delay, eval } => {
+            Command::DeregisterJob { key, purge, no_shutdown_delay, enforce_index, eval } => {
+                self.enforce_index(key, *enforce_index)?;
                 self.deregister_job(key, *purge, *no_shutdown_delay, eval.as_deref())
             }
             Command::SetJobStability { key, version, stable } => self.set_stability(key, *version, *stable),

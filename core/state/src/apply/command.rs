@@ -138,6 +138,9 @@ pub enum Command {
         purge: bool,
         /// Stops its tasks without waiting for shutdown delays.
         no_shutdown_delay: bool,
+        /// Only if the specification was last changed at this index.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        enforce_index: Option<u64>,
         /// Its evaluation.
         eval: Option<Box<Eval>>,
     },

@@ -52,6 +52,7 @@ impl Command {
             | Self::Intention(_)
             | Self::Restart(RestartCommand::Begin { .. } | RestartCommand::Cancel(_)) => 2,
             Self::Restart(RestartCommand::BeginPaced { .. } | RestartCommand::Step { .. })
+            | Self::DeregisterJob { enforce_index: Some(_), .. }
             | Self::RewindClock { .. }
             | Self::Rebalance(_) => 3,
             Self::UpsertNamespace(namespace) if namespace.has_job_limits() => 3,
@@ -60,7 +61,7 @@ impl Command {
             Self::InitCluster { .. }
             | Self::SkipLaunch { .. }
             | Self::ScaleJob { .. }
-            | Self::DeregisterJob { .. }
+            | Self::DeregisterJob { enforce_index: None, .. }
             | Self::SetJobStability { .. }
             | Self::TagJobVersion { .. }
             | Self::UntagJobVersion { .. }

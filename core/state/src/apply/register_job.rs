@@ -21,9 +21,7 @@ impl Txn<'_> {
             return Err(ApplyError::NamespaceNotFound(job.namespace.as_str().into()));
         }
         let key = self.state.key_of(job);
-        if let Some(wanted) = registration.enforce_index {
-            self.enforce_index(&key, wanted)?;
-        }
+        self.enforce_index(&key, registration.enforce_index)?;
         self.state.check_parent(registration)?;
         self.state.check_dependency_cycles(job)?;
         let stored = self.store_version(&key, job.clone());
@@ -41,7 +39,8 @@ impl Txn<'_> {
         Ok(())
     }
 
-    fn enforce_index(&self, key: &JobKey, wanted: u64) -> Result<(), ApplyError> {
+    pub(super) fn enforce_index(&self, key: &JobKey, wanted: Option<u64>) -> Result<(), ApplyError> {
+        let Some(wanted) = wanted else { return Ok(()) };
         let problem = index_conflict(wanted, self.state.job(key).map(|job| job.job_modify_index));
         problem.map_or(Ok(()), |problem| Err(ApplyError::JobModifyIndex { wanted, problem }))
     }

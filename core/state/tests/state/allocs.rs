@@ -80,6 +80,7 @@ fn stopping_a_job_without_delay_tells_its_allocations() {
         key: job("web").key(),
         purge: false,
         no_shutdown_delay: true,
+        enforce_index: None,
         eval: None,
     });
     assert_eq!(world.alloc(ids[0]).transition().no_shutdown_delay, Some(true));

@@ -21,6 +21,7 @@ fn an_allocation_holds_its_room_until_its_client_is_done() {
         key: job("web").key(),
         purge: true,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval: None,
     });
     assert_eq!(used(&world), web);

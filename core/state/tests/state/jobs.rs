@@ -7,7 +7,13 @@ use testkit::{job, node_id};
 use crate::world::World;
 
 fn stop(key: &JobKey, purge: bool) -> Command {
-    Command::DeregisterJob { key: key.clone(), purge, no_shutdown_delay: false, eval: None }
+    Command::DeregisterJob {
+        key: key.clone(),
+        purge,
+        no_shutdown_delay: false,
+        enforce_index: None,
+        eval: None,
+    }
 }
 
 #[test]
@@ -253,4 +259,26 @@ fn a_successful_evaluation_cancels_blocked_ones_of_its_job() {
     let canceled = world.state.eval(blocked.id).unwrap();
     assert_eq!(canceled.status, EvalStatus::Canceled);
     assert_eq!(&*canceled.status_description, format!("evaluation \"{}\" successful", done.id));
+}
+
+#[test]
+fn a_conditional_purge_spares_a_job_that_was_started_just_before() {
+    let mut world = World::new();
+    let key = world.register(job("web")).key();
+    let purge = |index| Command::DeregisterJob {
+        key: key.clone(),
+        purge: true,
+        no_shutdown_delay: false,
+        enforce_index: Some(index),
+        eval: None,
+    };
+    world.done(stop(&key, false));
+    let late = purge(world.state.job(&key).unwrap().job_modify_index);
+    assert_eq!((late.level(), stop(&key, true).level()), (3, 0));
+
+    let started = world.register(job("web"));
+    assert!(matches!(world.refused(late), ApplyError::JobModifyIndex { .. }));
+
+    world.done(purge(started.job_modify_index));
+    assert!(world.state.job(&key).is_none());
 }

@@ -122,6 +122,7 @@ fn a_stopped_or_forgotten_job_launches_nothing() {
         key: parent.clone(),
         purge: false,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval: None,
     });
     assert_eq!(world.refused(late.clone()), ApplyError::JobNotFound(parent.clone()));
@@ -129,6 +130,7 @@ fn a_stopped_or_forgotten_job_launches_nothing() {
         key: parent.clone(),
         purge: true,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval: None,
     });
     assert_eq!(world.refused(late), ApplyError::JobNotFound(parent));
@@ -151,6 +153,7 @@ fn one_idempotency_token_makes_one_child() {
         key: first.clone(),
         purge: true,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval: None,
     });
     assert_eq!(world.state.dispatched_with(&parent, "once"), None, "the token is free again");

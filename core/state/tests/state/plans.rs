@@ -33,7 +33,13 @@ fn a_stopped_job_gets_no_placements() {
     let web = world.register(job("web"));
     let eval = world.open_eval(&web.key());
     let plan = testkit::plan(&eval, &web, &[node_id(0)]);
-    world.done(Command::DeregisterJob { key: web.key(), purge: false, no_shutdown_delay: false, eval: None });
+    world.done(Command::DeregisterJob {
+        key: web.key(),
+        purge: false,
+        no_shutdown_delay: false,
+        enforce_index: None,
+        eval: None,
+    });
     world.commit(plan, eval);
     assert_eq!(world.state.alloc_count(), 0);
     assert_eq!(world.job_status(&web.key()), "dead");
@@ -86,7 +92,13 @@ fn queued_counts_what_evaluations_could_not_place() {
     eval.queued.insert("web".into(), 2);
     world.commit(plan, eval);
     assert_eq!(queued(&world), 2);
-    world.done(Command::DeregisterJob { key: web.key(), purge: false, no_shutdown_delay: false, eval: None });
+    world.done(Command::DeregisterJob {
+        key: web.key(),
+        purge: false,
+        no_shutdown_delay: false,
+        enforce_index: None,
+        eval: None,
+    });
     assert_eq!(queued(&world), 0);
 }
 

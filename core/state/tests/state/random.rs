@@ -199,6 +199,7 @@ fn command(world: &mut World, step: Step) -> Option<Command> {
                 key,
                 purge: b.is_multiple_of(3),
                 no_shutdown_delay: b.is_multiple_of(2),
+                enforce_index: None,
                 eval: None,
             }
         }

@@ -24,6 +24,7 @@ fn world() -> World {
         key: job("gone").key(),
         purge: true,
         no_shutdown_delay: false,
+        enforce_index: None,
         eval: None,
     });
     let mut report = update(ids[0], ClientStatus::Running);

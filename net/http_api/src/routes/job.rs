@@ -62,7 +62,9 @@ fn writes<C: Cluster>() -> Vec<Route<C>> {
             "/v1/job/*id",
             Method::Delete,
             STOP,
-            handler(job_writes::stop::<C>).flags(&["purge", "no_shutdown_delay"]).numbers(&["eval_priority"]),
+            handler(job_writes::stop::<C>)
+                .flags(&["purge", "no_shutdown_delay"])
+                .numbers(&["eval_priority", "cas"]),
         ),
         by_body(write(
             "/v1/job/*id/plan",

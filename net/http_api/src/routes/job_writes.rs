@@ -74,11 +74,13 @@ pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Json<JobDeregister
     let raw = &call.query.raw;
     let priority = raw.get("eval_priority").map(str::parse).transpose();
     let priority = priority.map_err(|_| ApiError::bad_request("Eval priority must be an integer"))?;
+    let cas = raw.get("cas").map(str::parse).transpose();
     let eval = call.backend.eval_id();
     let request = DeregisterJob {
         key: key.clone(),
         purge: boolean(&call, "purge")?,
         no_shutdown_delay: boolean(&call, "no_shutdown_delay")?,
+        enforce_index: cas.map_err(|_| ApiError::bad_request("cas must be a job modify index"))?,
         eval_priority: eval_priority(&call, priority)?,
         eval,
     };
@@ -93,7 +95,13 @@ pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Json<JobDeregister
     }
     let state = call.backend.snapshot();
     let write = if state.job(&key).is_some() {
-        let command = request::deregister_job(&state, call.backend.now(), request).map_err(refused)?;
+        let mut command = request::deregister_job(&state, call.backend.now(), request).map_err(refused)?;
+        // Older servers would ignore the condition and diverge, so beside them only the leader's check above applies.
+        if command.level() > call.backend.feature_level()
+            && let Command::DeregisterJob { enforce_index, .. } = &mut command
+        {
+            *enforce_index = None;
+        }
         commit(&call, command, &key, eval).await?
     } else {
         // What is not there is stopped already.

@@ -214,6 +214,7 @@ impl World {
             key: job.key(),
             purge,
             no_shutdown_delay: false,
+            enforce_index: None,
             eval_priority: None,
             eval: self.ids.next_id(),
         };

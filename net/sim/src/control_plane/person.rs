@@ -123,6 +123,7 @@ impl Person {
             key: key.clone(),
             purge: false,
             no_shutdown_delay: false,
+            enforce_index: None,
             eval_priority: None,
             eval: self.eval(),
         }))

@@ -63,7 +63,8 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
                 (Action::post("Start", operation("start", &key)).primary())
             }
             @if reader.may_change("purge-job", namespace) {
-                (Action::delete("Purge", job_api(&key, "") + "&purge=true")
+                // A leader before 0.4 ignores `cas`, so the browser checks too.
+                (Action::delete("Purge", format!("{}&purge=true&cas={}", job_api(&key, ""), job.job_modify_index))
                     .if_unchanged(&job_api(&key, ""), "JobModifyIndex", job.job_modify_index)
                     .confirm(format!("Purge {name}? Its versions and allocations are deleted for good."))
                     .then("/ui/jobs"))

@@ -68,7 +68,13 @@ async fn deletions_and_restores_wake_queries_with_a_higher_index() {
     let ended = Command::UpdateAllocs { updates: updates.collect(), evals: Vec::new() };
     assert!(check_wakeups(&world, &paths, ended).await > 0);
 
-    let purge = Command::DeregisterJob { key, purge: true, no_shutdown_delay: false, eval: None };
+    let purge = Command::DeregisterJob {
+        key,
+        purge: true,
+        no_shutdown_delay: false,
+        enforce_index: None,
+        eval: None,
+    };
     assert!(check_wakeups(&world, &paths, purge).await > 0);
 
     let later = world.fake.now() + Nanos::from_secs(1);

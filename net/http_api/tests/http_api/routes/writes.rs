@@ -59,3 +59,16 @@ async fn nodes_are_changed_as_recorded() {
     ];
     check(&World::populated().await, &names).await;
 }
+
+#[tokio::test]
+async fn a_purge_with_cas_needs_the_current_index() {
+    let world = World::populated().await;
+    let key = JobKey::new("default", "web");
+    let index = world.fake.snapshot().job(&key).unwrap().job_modify_index;
+
+    for (cas, status) in [("x".to_owned(), 400), ((index + 1).to_string(), 500), (index.to_string(), 200)] {
+        let answer = world.ask("DELETE", &format!("/v1/job/web?purge=true&cas={cas}"), None).await;
+        assert_eq!(answer.status, status, "{cas}");
+        assert_eq!(world.fake.snapshot().job(&key).is_none(), status == 200, "{cas}");
+    }
+}
