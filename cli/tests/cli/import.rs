@@ -358,6 +358,35 @@ fn the_plan_warns_of_repeated_batch_work_and_empty_disks() {
 }
 
 #[test]
+fn a_job_that_could_miss_its_data_or_repeat_its_work_arrives_stopped() {
+    let volumes =
+        |sticky: bool| json!({ "d": { "Name": "d", "Type": "host", "Source": "data", "Sticky": sticky } });
+
+    for (kind, periodic, field, value, waits) in [
+        ("batch", Value::Null, "Count", json!(1), true),
+        ("batch", json!({ "Spec": "@daily" }), "EphemeralDisk", json!({ "Sticky": true }), false),
+        ("service", Value::Null, "EphemeralDisk", json!({ "Migrate": true }), true),
+        ("service", Value::Null, "Volumes", volumes(true), true),
+        ("service", Value::Null, "Volumes", volumes(false), false),
+    ] {
+        let mut job = release(0, "good", "stable");
+        (job["Type"], job["Periodic"]) = (kind.into(), periodic);
+        job["TaskGroups"][0][field] = value;
+        let new = Agent::start(&[
+            ("GET /v1/jobs", 200, "[]"),
+            ("PUT /v1/jobs", 200, "{}"),
+            ("PUT /v1/job/web/versions/imported/tag", 200, "{}"),
+        ]);
+
+        let ran = import(&cluster_with(&job), &new, &["-yes"], "");
+
+        assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
+        assert_eq!(body_sent_to(&new, "/v1/jobs")["Job"]["Stop"], waits, "{job}");
+        assert_eq!(ran.err.contains("1 job waits for 'job start'"), waits, "{}", ran.err);
+    }
+}
+
+#[test]
 fn an_unknown_namespace_is_reported() {
     let old = Agent::start(&[("GET /v1/namespaces", 200, r#"[{"Name":"default"}]"#)]);
 

@@ -3,7 +3,8 @@
 //! Only a placement makes a claim, so claims cannot be copied. Instead, a volume is held back while a group could take it for
 //! its own: until that group has claimed its volumes here too, or a constraint keeps it off the node.
 //!
-//! Limits: only constraints that list node names count.
+//! Limits: only constraints that list node names count. The instances of one group may exchange its volumes, as they do
+//! whenever a job is stopped and started in Nomad.
 
 use std::collections::{BTreeMap, BTreeSet};
 

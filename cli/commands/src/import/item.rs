@@ -69,6 +69,8 @@ pub(crate) struct Item {
     pub(crate) lacks: Option<String>,
     /// Whether it does work in both clusters from then on.
     pub(crate) runs_twice: bool,
+    /// Whether it arrives stopped although it runs there.
+    pub(crate) waits: bool,
     /// The error, if the step was tried and failed.
     pub(crate) failure: Option<String>,
 }
@@ -143,6 +145,7 @@ impl Item {
             requests: Vec::new(),
             lacks: None,
             runs_twice: false,
+            waits: false,
             failure: None,
         }
     }
@@ -152,6 +155,7 @@ impl Item {
         self.step = Step::Refuse(reason.into());
         self.requests.clear();
         self.runs_twice = false;
+        self.waits = false;
         self.lacks = None;
         self
     }

@@ -68,21 +68,38 @@ async fn item(survey: &Survey<'_>, places: &Places, mut pair: Pair) -> Result<It
             protect_from_gc(&mut item, &pair);
         }
         if pair.here.as_ref().is_none_or(|here| here["Stop"] == true) {
-            item.notes.extend(start_warnings(&job, arrival));
+            item.notes.extend(start_risks(&job, arrival == Arrival::Waits));
         }
     }
     Ok(item)
 }
 
-/// Lists what to know before starting a job here.
-fn start_warnings(job: &Job, arrival: Arrival) -> Vec<String> {
-    let sticky = job.task_groups.iter().filter(|group| group.sticky_disk().is_some());
-    let mut warnings: Vec<String> =
-        sticky.map(|group| format!("the sticky disk of group {:?} starts empty here", group.name)).collect();
-    if arrival == Arrival::Waits && job.kind().is_batch() && !job.is_parent() {
-        warnings.push("still runs there: starting it here repeats its work".to_owned());
+/// Lists the ways in which starting a job here could miss its data or repeat its work, each with its remedy.
+fn start_risks(job: &Job, runs_there: bool) -> Vec<String> {
+    let mut risks = Vec::new();
+    // Each child is new work, and inherits no data.
+    if job.is_parent() {
+        return risks;
     }
-    warnings
+
+    for group in &job.task_groups {
+        if group.sticky_disk().is_some() {
+            risks.push(format!(
+                "the sticky disk of group {:?} starts empty here: save its data first",
+                group.name
+            ));
+        }
+        if group.sticky_volumes().next().is_some() {
+            risks.push(format!(
+                "group {:?} claims its sticky volumes anew: import them all first",
+                group.name
+            ));
+        }
+    }
+    if runs_there && job.kind().is_batch() {
+        risks.push("starting it here repeats its work: let it end there".to_owned());
+    }
+    risks
 }
 
 /// Tags a waiting job. That takes a request of its own, which an interrupted import may not have sent.
@@ -204,6 +221,7 @@ async fn register(
     }
     item.notes.extend(arrival.note().map(str::to_owned));
     item.notes.extend(wanted.unsupported().iter().map(|what| format!("will not run: {what}")));
+    item.waits = arrival == Arrival::Waits;
     // Dispatched jobs run where somebody dispatches them.
     item.runs_twice = arrival == Arrival::Runs && !wanted.is_parameterized();
     item.lacks = places.lacks(wanted).filter(|_| item.runs_twice);
@@ -232,7 +250,7 @@ fn arrival(there: &Value, job: &Job, options: &ImportOptions) -> Arrival {
         Arrival::Stopped
     } else if is_dead && job.kind().is_batch() && !job.is_parent() {
         Arrival::Ended
-    } else if options.jobs_stopped {
+    } else if options.jobs_stopped || !start_risks(job, true).is_empty() {
         Arrival::Waits
     } else {
         Arrival::Runs
