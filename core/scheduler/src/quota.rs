@@ -67,6 +67,18 @@ impl<'a> QuotaLedger<'a> {
         }
     }
 
+    /// Whether some of the quota is kept for jobs ahead.
+    pub(crate) fn has_holds(&self) -> bool {
+        self.held.as_ref().is_some_and(|held| held.reserved.is_some())
+    }
+
+    /// Takes back [`Self::respect_holds`].
+    pub(crate) fn ignore_holds(&mut self) {
+        if let Some(held) = &mut self.held {
+            held.reserved = None;
+        }
+    }
+
     /// Limits nothing from now on.
     pub(crate) fn lift(&mut self) {
         (self.held, self.dispatches) = (None, None);

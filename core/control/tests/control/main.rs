@@ -25,6 +25,7 @@ mod full_nodes;
 mod gang_recovery;
 mod gangs;
 mod heartbeats;
+mod held_updates;
 mod holds;
 mod identities;
 mod introductions;

@@ -2,6 +2,7 @@
 
 mod batch;
 mod generic;
+mod give_way;
 mod hold;
 mod quota_hold;
 mod service;

@@ -12,6 +12,7 @@ use state::Snapshot;
 use state::availability::Availability;
 
 use super::generic::{self, FOLLOWUP_SALT};
+use super::give_way::give_way_on_nodes;
 use super::stay::Stay;
 use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
@@ -254,6 +255,7 @@ impl SystemWriter<'_, '_> {
             desired.place += if twice { now as u64 } else { 0 };
             desired.ignore += (allocs.len() - now) as u64;
         }
+        let mut outdated = Vec::new();
         for alloc in &allocs[..now] {
             self.placer.stop(alloc);
             let slot = (alloc.node, name.clone(), alloc.index);
@@ -261,8 +263,10 @@ impl SystemWriter<'_, '_> {
                 self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
             } else {
                 self.placer.unstop(alloc);
+                outdated.push(alloc);
             }
         }
+        give_way_on_nodes(self.placer, self.builder, self.job, &outdated);
     }
 
     fn update_of(&self, group: &str) -> Option<&Update> {

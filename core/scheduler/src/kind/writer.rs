@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, LimitKind, NodeId,
-    Obstacle, PlacementRare, StopReason, TaskGroup,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
+    PlacementRare, StopReason, TaskGroup,
 };
 use state::{Snapshot, State};
 
+use super::give_way::{gang_gives_way, group_gives_way};
 use crate::gang::{GangRequest, Member, place_gang};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
@@ -180,22 +181,14 @@ impl Writer<'_, '_> {
             self.placer.expect(updates.len() + outcome.place.len());
             for place in updates {
                 self.update(place, |writer| {
-                    writer.place_one(outcome, place, &mut Vec::new()) || writer.gives_way(&outcome.group)
+                    writer.place_one(outcome, place, &mut Vec::new())
+                        || group_gives_way(writer.job, writer.builder.failed.get(&outcome.group))
                 });
             }
             if outcome.place.is_empty() {
                 self.placer.close(self.job, group);
             }
         }
-    }
-
-    /// Whether outdated batch work stops before its replacement is placed, because that waits for a hold. The holder
-    /// may in turn wait for this work, and work that hangs or keeps crashing would block both.
-    fn gives_way(&self, group: &str) -> bool {
-        self.job.kind().is_batch()
-            && self.builder.failed.get(group).is_some_and(|metric| {
-                metric.pass.obstacle == Some(Obstacle::Hold) || metric.pass.limit == LimitKind::HeldQuota
-            })
     }
 
     /// Stops a predecessor if `attempt` succeeds in its room, and returns whether it did.
@@ -295,6 +288,13 @@ impl Writer<'_, '_> {
         } else {
             place_gang(self.placer, &gang)
         };
+
+        if placed.is_empty() && !self.yields && gang_gives_way(self.placer, &gang) {
+            for stop in &start.replaced {
+                self.builder.stop(stop);
+                self.placer.stop(&stop.alloc);
+            }
+        }
 
         let unplaced = &start.members[placed.len()..];
         match start.fallback.as_ref().filter(|_| placed.is_empty() && !self.yields) {

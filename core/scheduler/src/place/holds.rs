@@ -65,6 +65,19 @@ impl Placer<'_> {
         result
     }
 
+    /// Returns a copy of the plan that no hold on nodes or on the quota binds; none if this one is not bound either.
+    pub(crate) fn copy_without_holds(&self) -> Option<Self> {
+        if self.holds.rows.is_empty() && !self.quota.has_holds() {
+            return None;
+        }
+
+        let mut copy = self.clone();
+        copy.keep_free(false);
+        copy.holds = Holds::default();
+        copy.quota.ignore_holds();
+        Some(copy)
+    }
+
     /// Adds to the metrics of a group that found no node what the holds have to do with that.
     pub(super) fn account_for_holds(
         &mut self,
