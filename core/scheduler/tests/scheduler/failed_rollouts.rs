@@ -183,6 +183,15 @@ fn a_lower_count_takes_effect_without_trying_a_failed_version_again() {
 }
 
 #[test]
+fn a_higher_count_tries_a_failed_version_again_without_stopping_a_healthy_instance() {
+    for canary in [0, 1] {
+        let decided = after_failure(canary, 1, "count=5 cpu=600");
+        assert!(decided.contains("deployment of g"), "{decided}");
+        assert!(stopped(&decided).into_iter().all(|name| canary == 0 && name == "web/0"), "{decided}");
+    }
+}
+
+#[test]
 fn other_changes_and_other_failures_get_a_new_deployment() {
     for (unhealthy, change) in [(1, "count=1 cpu=700"), (1, "count=4 cpu=600"), (0, "count=1 cpu=600")] {
         let decided = after_failure(1, unhealthy, change);
