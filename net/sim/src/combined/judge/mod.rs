@@ -9,6 +9,7 @@ mod progress;
 mod rebalancing;
 mod returns;
 mod shortcuts;
+mod system_versions;
 pub(super) mod timers;
 mod writers;
 
@@ -43,6 +44,7 @@ impl Judge {
         self.finished.check(decision)?;
         contention::check_victims(decision)?;
         returns::check(decision)?;
+        system_versions::check(decision)?;
         shortcuts::check(decision)
     }
 
