@@ -3,22 +3,23 @@
 //! It is kept in memory only, so an interrupted start leaves no job held.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use model::JobKey;
-use parking_lot::Mutex;
+use tokio::sync::watch;
 
 /// Jobs whose new allocations do not start yet. Clones share one set.
 #[derive(Clone, Debug, Default)]
-pub struct StartGate(Arc<Mutex<BTreeSet<JobKey>>>);
+pub struct StartGate(watch::Sender<BTreeSet<JobKey>>);
 
 impl StartGate {
     /// Holds these jobs, and releases all others.
     pub fn hold_only(&self, jobs: BTreeSet<JobKey>) {
-        *self.0.lock() = jobs;
+        self.0.send_replace(jobs);
     }
 
-    pub(crate) fn holds(&self, job: &JobKey) -> bool {
-        self.0.lock().contains(job)
+    /// Waits until a job is not held.
+    pub(crate) async fn released(&self, job: &JobKey) {
+        // The sender is `self`, so the channel stays open.
+        let _ = self.0.subscribe().wait_for(|held| !held.contains(job)).await;
     }
 }

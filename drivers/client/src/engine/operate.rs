@@ -29,7 +29,6 @@ const DAEMON_TIMEOUT: Duration = Duration::from_mins(5);
 const DAEMON_POLL: Duration = Duration::from_millis(500);
 /// The longest wait at the start gate, since an earlier job may need the one that is held.
 const TURN_TIMEOUT: Duration = Duration::from_mins(2);
-const TURN_POLL: Duration = Duration::from_millis(50);
 
 /// Makes the directory of an allocation, with the data of the one that it replaces where its group wants that.
 pub(super) async fn prepare_alloc(
@@ -109,15 +108,13 @@ fn config_block(task: &Task) -> Option<&ConfigMap> {
 /// Waits until the start gate releases an allocation's job, or the allocation is to stop.
 async fn await_turn(shared: &Shared, context: &AllocContext) {
     let Some(gate) = &shared.config.start_gate else { return };
-    let released = async {
-        while gate.holds(&context.job.key())
-            && shared.allocs.get(context.id).is_some_and(|view| !view.is_stopping)
-        {
-            tokio::time::sleep(TURN_POLL).await;
+    let job = context.job.key();
+    tokio::select! {
+        () = gate.released(&job) => {}
+        () = shared.allocs.stopping(context.id) => {}
+        () = tokio::time::sleep(TURN_TIMEOUT) => {
+            tracing::warn!(job = %context.job.id, "starting although the jobs of earlier files are not ready");
         }
-    };
-    if tokio::time::timeout(TURN_TIMEOUT, released).await.is_err() {
-        tracing::warn!(job = %context.job.id, "starting although the jobs of earlier files are not ready");
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use driver::DriverNetwork;
 use model::{AllocId, Name, RunState, TaskStates};
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use super::context::AllocContext;
 use super::credentials::TaskCredentials;
@@ -43,22 +44,26 @@ impl SharedAlloc {
 
 /// The views of all allocations.
 #[derive(Default)]
-pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, SharedAlloc>>);
+pub(crate) struct AllocViews {
+    views: Mutex<BTreeMap<AllocId, SharedAlloc>>,
+    /// Notified when an allocation is told to stop, or is removed.
+    stops: Notify,
+}
 
 impl AllocViews {
     /// Returns the view of an allocation.
     pub(crate) fn get(&self, alloc: AllocId) -> Option<SharedAlloc> {
-        self.0.lock().get(&alloc).cloned()
+        self.views.lock().get(&alloc).cloned()
     }
 
     /// Returns what an allocation runs.
     pub(crate) fn context(&self, alloc: AllocId) -> Option<Arc<AllocContext>> {
-        self.0.lock().get(&alloc)?.context.clone()
+        self.views.lock().get(&alloc)?.context.clone()
     }
 
     /// Shows the states of an allocation's tasks.
     pub(crate) fn show_tasks(&self, alloc: AllocId, tasks: &TaskStates) {
-        let mut all = self.0.lock();
+        let mut all = self.views.lock();
         let view = all.entry(alloc).or_default();
         view.tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
         for (name, state) in tasks.iter() {
@@ -68,12 +73,24 @@ impl AllocViews {
     }
 
     pub(crate) fn show_stopping(&self, alloc: AllocId) {
-        self.0.lock().entry(alloc).and_modify(|view| view.is_stopping = true);
+        self.views.lock().entry(alloc).and_modify(|view| view.is_stopping = true);
+        self.stops.notify_waiters();
+    }
+
+    /// Waits until an allocation is told to stop, or is gone.
+    pub(crate) async fn stopping(&self, alloc: AllocId) {
+        loop {
+            let notified = self.stops.notified();
+            if self.views.lock().get(&alloc).is_none_or(|view| view.is_stopping) {
+                return;
+            }
+            notified.await;
+        }
     }
 
     /// Returns the allocations that have not ended.
     pub(crate) fn live(&self) -> Vec<Arc<AllocContext>> {
-        self.0
+        self.views
             .lock()
             .values()
             .filter(|view| !view.has_ended())
@@ -84,7 +101,7 @@ impl AllocViews {
     /// Returns the tasks that run.
     pub(crate) fn running(&self) -> Vec<(Arc<AllocContext>, Name)> {
         let mut running = Vec::new();
-        for view in self.0.lock().values() {
+        for view in self.views.lock().values() {
             let tasks = view.tasks.iter().filter(|(_, state)| *state == RunState::Running);
             running.extend(tasks.filter_map(|(task, _)| Some((view.context.clone()?, Name::clone(task)))));
         }
@@ -93,62 +110,84 @@ impl AllocViews {
 
     /// Shows what an allocation waits for.
     pub(crate) fn show_wait(&self, alloc: AllocId, wait: Option<AllocWait>) {
-        if let Some(view) = self.0.lock().get_mut(&alloc) {
+        if let Some(view) = self.views.lock().get_mut(&alloc) {
             view.wait = wait;
         }
     }
 
     /// Counts that a task was killed for lack of memory.
     pub(crate) fn count_oom_kill(&self, alloc: AllocId, task: &Name) {
-        if let Some(view) = self.0.lock().get_mut(&alloc) {
+        if let Some(view) = self.views.lock().get_mut(&alloc) {
             view.counts.entry(Name::clone(task)).or_default().oom_kills += 1;
         }
     }
 
     /// Returns the place of what the tasks of an allocation are given: always the same one.
     pub(crate) fn credentials(&self, alloc: AllocId) -> TaskCredentials {
-        self.0.lock().entry(alloc).or_default().credentials.clone()
+        self.views.lock().entry(alloc).or_default().credentials.clone()
     }
 
     /// Ends what serves the API to tasks, and what renews their tokens and secrets.
     pub(crate) fn close_sockets(&self) {
-        self.0.lock().values().for_each(|view| view.credentials.close_all());
+        self.views.lock().values().for_each(|view| view.credentials.close_all());
     }
 
     /// Shows what an allocation runs.
     pub(crate) fn show_context(&self, context: &Arc<AllocContext>) {
-        self.0.lock().entry(context.id).or_default().context = Some(Arc::clone(context));
+        self.views.lock().entry(context.id).or_default().context = Some(Arc::clone(context));
     }
 
     /// Returns the views of all allocations.
     pub(crate) fn all(&self) -> Vec<SharedAlloc> {
-        self.0.lock().values().cloned().collect()
+        self.views.lock().values().cloned().collect()
     }
 
     /// Shows the address that a driver has given to a task.
     pub(crate) fn show_address(&self, alloc: AllocId, task: &Name, network: DriverNetwork) {
-        self.0.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), network);
+        self.views.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), network);
     }
 
     /// Shows whether an allocation's directory is there.
     pub(crate) fn show_dir(&self, alloc: AllocId, has_dir: bool) {
-        self.0.lock().entry(alloc).or_default().has_dir = has_dir;
+        self.views.lock().entry(alloc).or_default().has_dir = has_dir;
     }
 
     /// Shows whether the cleanup of an allocation is under way.
     pub(crate) fn show_cleanup(&self, alloc: AllocId, cleaning_up: bool) {
-        if let Some(view) = self.0.lock().get_mut(&alloc) {
+        if let Some(view) = self.views.lock().get_mut(&alloc) {
             view.cleaning_up = cleaning_up;
         }
     }
 
     /// Whether the cleanup of any allocation is under way.
     pub(crate) fn is_cleaning_up(&self) -> bool {
-        self.0.lock().values().any(|view| view.cleaning_up)
+        self.views.lock().values().any(|view| view.cleaning_up)
     }
 
     /// Shows nothing of an allocation any more.
     pub(crate) fn hide(&self, alloc: AllocId) {
-        self.0.lock().remove(&alloc);
+        self.views.lock().remove(&alloc);
+        self.stops.notify_waiters();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn only_its_own_stop_or_removal_ends_the_wait_of_an_allocation() {
+        for end in [AllocViews::show_stopping, AllocViews::hide] {
+            let views = AllocViews::default();
+            views.show_dir(AllocId(1), true);
+            let mut stopping = Box::pin(views.stopping(AllocId(1)));
+            for id in [2, 1] {
+                assert!(stopping.as_mut().now_or_never().is_none());
+                end(&views, AllocId(id));
+            }
+            assert!(stopping.now_or_never().is_some());
+        }
     }
 }
