@@ -30,6 +30,16 @@ pub struct DrainNode {
     pub note: DrainNote,
 }
 
+impl DrainNode {
+    /// Whether the node has to be marked ineligible first. In the log, any end of an agent's own drain lets its return
+    /// make the node eligible, and [`set_eligibility`] makes that drain the operator's.
+    #[must_use]
+    pub fn needs_cordon(&self, state: &State) -> bool {
+        let running = state.node(self.id).and_then(|node| node.drain.as_ref());
+        self.spec.is_none() && !self.mark_eligible && running.is_some_and(|drain| drain.by_itself)
+    }
+}
+
 /// Whether a node is registered exactly so and ready: thousands that come back after a short cut need no entry in the log.
 #[must_use]
 pub fn is_registered(state: &State, node: &Node) -> bool {

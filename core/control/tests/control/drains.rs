@@ -269,3 +269,25 @@ fn a_cordon_during_the_drain_of_an_agent_outlasts_its_restart() {
         assert!(!state.node(id).expect("there").eligible);
     }
 }
+
+#[test]
+fn an_operator_who_cancels_the_drain_of_an_agent_decides_on_its_eligibility() {
+    for mark_eligible in [false, true] {
+        let (id, mut ids) = (node_id(1), EvalIds::new(1));
+        let mut state = Builder::new().node(node(1)).build();
+        let own = shutdown_drain(&state, NOW);
+        state.apply(state.index + 1, &Entry::new(NOW, own));
+
+        let cancel =
+            DrainNode { id, spec: None, mark_eligible, by_itself: false, note: DrainNote::default() };
+        if cancel.needs_cordon(&state) {
+            let cordon = request::set_eligibility(&state, NOW, &mut ids, id, false).expect("it is there");
+            state.apply(state.index + 1, &Entry::new(NOW, cordon));
+        }
+        let end = request::drain_node(&state, NOW, &mut ids, &cancel).expect("it is there");
+        for command in [end, Command::RegisterNode { node: Box::new(node(1)), evals: Vec::new() }] {
+            state.apply(state.index + 1, &Entry::new(NOW, command));
+        }
+        assert_eq!(state.node(id).expect("there").eligible, mark_eligible);
+    }
+}

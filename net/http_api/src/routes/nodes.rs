@@ -86,6 +86,9 @@ async fn drain<C: Cluster>(mut call: Call<C>) -> Result<Json<NodeChanged>, ApiEr
     let accessor = call.authorized.access().map_or("token:acls-disabled", |access| &access.accessor);
     let note = DrainNote { accessor: accessor.into(), meta: meta(body.meta)? };
     let drain = DrainNode { id, spec, mark_eligible: body.mark_eligible, by_itself: false, note };
+    if drain.needs_cordon(&call.backend.snapshot()) {
+        commit(&call, |state, now, ids| request::set_eligibility(state, now, ids, id, false)).await?;
+    }
     change(&call, id, |state, now, ids| request::drain_node(state, now, ids, &drain)).await
 }
 
