@@ -209,7 +209,7 @@ const ROOT: &str = "c0ffee00-1111-4222-8333-444455556666";
 /// Servers of two regions, of which the first decides about ACLs.
 struct Regions {
     servers: Vec<(Running, String)>,
-    _dir: WorkDir,
+    dir: WorkDir,
 }
 
 impl Regions {
@@ -231,7 +231,7 @@ impl Regions {
             agent.await_line("agent started", SETTLE);
             (agent, format!("http://127.0.0.1:{http}"))
         };
-        Self { servers: ["east", "west"].into_iter().enumerate().map(server).collect(), _dir: dir }
+        Self { servers: ["east", "west"].into_iter().enumerate().map(server).collect(), dir }
     }
 
     /// Asks a region, and tries again until the answer is what it should be.
@@ -276,4 +276,42 @@ pub(crate) fn acls_are_those_of_one_region() {
     for region in [EAST, WEST] {
         regions.await_status(region, &secret(&global), read("/v1/jobs"), "403");
     }
+}
+
+/// A region keeps its copies while the authoritative one is rebuilt, and follows it again after the restore.
+pub(crate) fn copies_outlast_a_rebuilt_authority() {
+    const EAST: usize = 0;
+    const WEST: usize = 1;
+    let mut regions = Regions::new();
+    let (dir, address) = (regions.dir.path().to_owned(), regions.servers[EAST].1.clone());
+    let snapshot = |verb: &str| {
+        let environment = [("NOMAD_ADDR", address.as_str()), ("NOMAD_TOKEN", ROOT)];
+        run(Command::new(binary())
+            .args(["operator", "snapshot", verb])
+            .arg(dir.join("saved"))
+            .envs(environment))
+        .expect(0);
+    };
+    let bootstrap = || ("PUT", "/v1/acl/bootstrap", json!({ "BootstrapSecret": ROOT }));
+    let team = |method: &'static str| (method, "/v1/namespace/team", Value::Null);
+    regions.await_status(EAST, "", bootstrap(), "200");
+    regions.await_status(EAST, ROOT, ("PUT", "/v1/namespace", json!({ "Name": "team" })), "200");
+    regions.await_status(WEST, ROOT, team("GET"), "200");
+    snapshot("save");
+
+    regions.servers[EAST].0.kill();
+    std::fs::remove_dir_all(dir.join("east")).unwrap();
+    regions.servers[EAST].0 =
+        Running::start(&dir, &["agent", "-config", dir.join("east.hcl").to_str().unwrap()]);
+    regions.await_status(EAST, "", bootstrap(), "200");
+    eventually(2 * SETTLE, || {
+        let conditions =
+            regions.await_status(WEST, ROOT, ("GET", "/v1/agent/conditions", Value::Null), "200");
+        conditions.to_string().contains("authoritative_cluster_id").then_some(())
+    });
+    regions.await_status(WEST, ROOT, team("GET"), "200");
+
+    snapshot("restore");
+    regions.await_status(EAST, ROOT, team("DELETE"), "200");
+    regions.await_status(WEST, ROOT, team("GET"), "404");
 }

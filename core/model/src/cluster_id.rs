@@ -2,6 +2,8 @@
 //!
 //! Clusters that were founded by the first release have one of version 4, which does not tell.
 
+use serde::{Deserialize, Serialize};
+
 use crate::{AllocId, Name, Timestamp};
 
 const VERSION: u128 = 0x7_u128 << 76;
@@ -11,6 +13,15 @@ const FIXED: u128 = (0xf_u128 << 76) | (0x3_u128 << 62);
 /// Milliseconds stand before these bits.
 const AFTER_TIME: u32 = 80;
 const NANOS_PER_MILLI: i64 = 1_000_000;
+
+/// The cluster from which a region replicates ACLs, namespaces, node pools and quotas.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplicationSource {
+    /// The authoritative region.
+    pub region: Name,
+    /// Its cluster ID, which a restore keeps and a rebuild changes.
+    pub cluster_id: Name,
+}
 
 /// Makes the id of a cluster that is founded at `now`.
 #[must_use]

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use imbl::{OrdMap, OrdSet};
 use model::{
     Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Intention, Job,
-    JobKey, JobLimits, JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey,
-    RootKeyId, SchedulerConfig, ServiceKey, ServiceRegistration, Timestamp, Variable, VariableKey,
-    VolumeClaim,
+    JobKey, JobLimits, JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse,
+    ReplicationSource, RootKey, RootKeyId, SchedulerConfig, ServiceKey, ServiceRegistration, Timestamp,
+    Variable, VariableKey, VolumeClaim,
 };
 
 use crate::Table;
@@ -38,6 +38,8 @@ pub struct State {
     pub level: u8,
     /// Id of the cluster, given by its first entry; empty before.
     pub cluster_id: Name,
+    /// The cluster that this region has last replicated.
+    pub replication_source: Option<Arc<ReplicationSource>>,
     /// Index of the last change of each table.
     pub indexes: Indexes,
     /// The cluster's scheduler configuration.
@@ -163,6 +165,7 @@ impl State {
             last_plans: 0,
             level: 0,
             cluster_id: Name::from(""),
+            replication_source: None,
             indexes: Indexes::default(),
             config: Arc::new(SchedulerConfig::initial()),
             autopilot: Arc::new(AutopilotConfig::default()),

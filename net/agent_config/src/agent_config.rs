@@ -170,6 +170,8 @@ pub struct ServerSection {
     pub join: JoinSection,
     /// Region that decides about namespaces and node pools; the own one when empty.
     pub authoritative_region: String,
+    /// The ID of a rebuilt authoritative region that may replace the copies here.
+    pub authoritative_cluster_id: String,
     /// Key that gossip is sealed with, in base64; none when empty.
     pub encrypt: String,
     /// The time that a silent node has to come back before its allocations are replaced.
@@ -203,6 +205,7 @@ impl Default for ServerSection {
             bootstrap_expect: 0,
             join: JoinSection::default(),
             authoritative_region: String::new(),
+            authoritative_cluster_id: String::new(),
             encrypt: String::new(),
             heartbeat_grace: Nanos::from_secs(10),
             min_heartbeat_ttl: Nanos::ZERO,

@@ -178,6 +178,7 @@ fn server(block: &mut Section<'_>, server: &mut ServerSection) -> Result<(), Con
     path(block, "snapshot_key_file", &mut server.limits.snapshot_key_file)?;
     server_limits::read(block, server)?;
     block.text("authoritative_region", &mut server.authoritative_region)?;
+    block.text("authoritative_cluster_id", &mut server.authoritative_cluster_id)?;
     block.text("encrypt", &mut server.encrypt)?;
     block.amount("raft_multiplier", "a whole number from 1 to 10", &mut server.raft_multiplier)?;
     if !(1..=10).contains(&server.raft_multiplier) {

@@ -162,7 +162,7 @@ impl Leader {
         self.next_slow_check = now + super::timers::INTERVAL;
         if snapshot.cluster_id.is_empty() {
             let id = model::cluster_id(now, model::EvalId::derive(&[self.seed, 0x1d]).0);
-            self.insist(now, Command::InitCluster { id, holds: true }, actions);
+            self.insist(now, Command::InitCluster { id, holds: true, source: None }, actions);
         }
         self.publish_tracked_versions(now, actions);
         self.check_date(now, actions);

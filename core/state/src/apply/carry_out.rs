@@ -112,7 +112,7 @@ impl Txn<'_> {
     /// Carries out a command that cannot be refused.
     fn carry_out_surely(&mut self, command: &Command) {
         match command {
-            Command::InitCluster { id, holds } => self.init_cluster(id, *holds),
+            Command::InitCluster { id, holds, source } => self.init_cluster(id, *holds, source.as_deref()),
             Command::UpsertEvals(evals) => self.store_evals(evals),
             Command::UpdateAllocs { updates, evals } => {
                 self.update_allocs(updates);

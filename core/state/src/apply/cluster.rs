@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{AutopilotConfig, Name, Namespace, NodePool, QueueConfig, SchedulerConfig};
+use model::{AutopilotConfig, Name, Namespace, NodePool, QueueConfig, ReplicationSource, SchedulerConfig};
 
 use super::{ApplyError, Change, Reply, Table};
 use crate::txn::Txn;
@@ -13,7 +13,10 @@ const DEFAULT_NAMESPACE: &str = "default";
 const BUILT_IN_POOLS: [&str; 2] = ["all", "default"];
 
 impl Txn<'_> {
-    pub(super) fn init_cluster(&mut self, id: &Name, holds: bool) {
+    pub(super) fn init_cluster(&mut self, id: &Name, holds: bool, source: Option<&ReplicationSource>) {
+        if let Some(source) = source {
+            self.state.replication_source = Some(Arc::new(source.clone()));
+        }
         if !self.state.cluster_id.is_empty() {
             return;
         }

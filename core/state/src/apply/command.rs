@@ -3,7 +3,7 @@
 use model::{
     AllocId, AllocTransition, AllocUpdate, AutopilotConfig, DeploymentId, DeploymentUpdate, DrainNote,
     DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Namespace, Node, NodeEvent, NodeId,
-    NodePool, NodeStatus, Plan, SchedulerConfig, Timestamp, VersionTag,
+    NodePool, NodeStatus, Plan, ReplicationSource, SchedulerConfig, Timestamp, VersionTag,
 };
 use serde::{Deserialize, Serialize};
 
@@ -100,13 +100,16 @@ impl Table {
 /// Every write there is.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Command {
-    /// Names the cluster, once; later ones change nothing.
+    /// Names the cluster, once; later ones change only the source of replication.
     InitCluster {
         /// Its id.
         id: Name,
         /// Whether it begins with the queue settings of a new cluster. Older servers ignore that, and hold no room.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         holds: bool,
+        /// The cluster that it replicates from now on. Older servers ignore that; a command of its own would prevent a downgrade.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        source: Option<Box<ReplicationSource>>,
     },
     /// Registers a job with its evaluation.
     RegisterJob(Box<JobRegistration>),

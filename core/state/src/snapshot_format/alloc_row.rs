@@ -48,6 +48,8 @@ pub(super) struct RootRow {
     pub(super) intentions: Vec<model::Intention>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) rebalance: Option<Arc<crate::tables::Rebalance>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) replication_source: Option<Arc<model::ReplicationSource>>,
 }
 
 /// A version of a job.

@@ -224,6 +224,7 @@ fn take_root(state: &mut State, root: RootRow) -> Indexes {
     state.tracked_versions = root.tracked_versions.unwrap_or(model::JobLimits::DEFAULT_TRACKED_VERSIONS);
     state.last_plans = root.last_plans;
     state.rebalance = root.rebalance;
+    state.replication_source = root.replication_source;
     state.namespace_uses = root.namespace_uses.into_iter().collect();
     // The tables of a new region are not empty; those of the snapshot are complete.
     state.namespaces.clear();

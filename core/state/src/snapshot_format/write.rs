@@ -67,6 +67,7 @@ impl State {
                 .collect(),
             intentions: self.intentions().cloned().collect(),
             rebalance: self.rebalance.clone(),
+            replication_source: self.replication_source.clone(),
             quotas: self.quotas().cloned().collect(),
             csi_volumes: self.csi().volumes().cloned().collect(),
             csi_details: self.csi().all_details().map(|(key, one)| (key.clone(), Arc::clone(one))).collect(),

@@ -9,8 +9,8 @@ use crate::world::World;
 #[test]
 fn the_cluster_is_named_once() {
     let mut world = World::new();
-    world.done(Command::InitCluster { id: Name::from("first"), holds: false });
-    world.done(Command::InitCluster { id: Name::from("second"), holds: true });
+    world.done(Command::InitCluster { id: Name::from("first"), holds: false, source: None });
+    world.done(Command::InitCluster { id: Name::from("second"), holds: true, source: None });
     assert_eq!(&*world.state.cluster_id, "first");
 }
 
@@ -81,4 +81,18 @@ fn a_restored_state_goes_on_where_it_was() {
     assert_eq!(state.index, 501);
     state.rebase(900);
     assert_eq!(state.index, 497 + 900);
+}
+
+#[test]
+fn the_source_of_replication_is_stored_without_preventing_a_downgrade() {
+    let mut world = World::new();
+    let known = model::ReplicationSource { region: "east".into(), cluster_id: "theirs".into() };
+    for source in [None, Some(Box::new(known.clone())), None] {
+        world.done(Command::InitCluster { id: Name::from("own"), holds: false, source });
+    }
+
+    let mut bytes = Vec::new();
+    world.state.write_snapshot(&mut bytes).unwrap();
+    let read = State::read_snapshot(&mut bytes.as_slice()).unwrap();
+    assert_eq!((read.replication_source.as_deref(), read.level), (Some(&known), 0));
 }

@@ -6,6 +6,7 @@
 //! whole; while the other region does not answer, what was read last stays.
 
 mod kind;
+mod source;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use http::StatusCode;
 use http::response::Parts;
 use http_api::cluster::Cluster as _;
 use http_api::{Backend as _, Destination, Watch as _};
-use model::{ConditionKind, Quota};
+use model::{ConditionKind, Quota, ReplicationSource};
 use serde_json::Value;
 use state::apply::QuotaCommand;
 use state::{ApplyError, Command, State};
@@ -39,7 +40,9 @@ const WAIT: &str = "60s";
 const WHOLE: usize = 256;
 /// The number of those documents that are read at a time.
 const AT_ONCE: usize = 16;
-/// The reason for not following a region that has lost its state, which would erase the copies here.
+/// The subject of the condition about a rebuilt region. Those of the lists go on telling of its outage for minutes.
+const CLUSTER: &str = "cluster";
+/// The reason for not following a region without a cluster ID that has lost its state, which would erase the copies here.
 const REBUILT: &str = "that region was bootstrapped again with the secret of acl.replication_token. Restore its snapshot, \
     or set a new token to replace this region's ACLs, namespaces, node pools and quotas with its present ones";
 
@@ -62,6 +65,7 @@ async fn follow(backend: Arc<AgentBackend>, kind: Kind) {
     loop {
         if !backend.server.as_ref().is_some_and(server::Server::is_leader) {
             report(None);
+            backend.report(ConditionKind::Replication, CLUSTER, None);
             index = 0;
             tokio::time::sleep(PAUSE).await;
             continue;
@@ -85,6 +89,7 @@ async fn follow(backend: Arc<AgentBackend>, kind: Kind) {
 /// Reads a list once it is newer than `index` and takes over what differs; returns its index.
 fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture<'a, Result<u64, String>> {
     Box::pin(async move {
+        let source = identify(backend).await?;
         let (head, body) = ask(backend, &format!("{}index={index}&wait={WAIT}", kind.path)).await?;
         if !head.status.is_success() {
             return Err(String::from_utf8_lossy(&body).into_owned());
@@ -98,12 +103,13 @@ fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture
                 "acl.replication_token must be a management token of the authoritative region".to_owned()
             );
         }
-        let known = replicated_accessor(&backend.snapshot(), backend.config.acl.replication_token.reveal());
-        if let Some(known) = known {
-            let (_, body) = ask(backend, "/v1/acl/token/self").await?;
-            if is_other_token(&known, &body) {
-                return Err(REBUILT.to_owned());
-            }
+        // A restore in between must not lend its ID to a list of the empty cluster.
+        if identify(backend).await? != source {
+            return Err("that region was replaced while it was read".to_owned());
+        }
+        match source {
+            Some(source) => remember(backend, kind, source).await?,
+            None => check_accessor(backend).await?,
         }
         let Differences { removed, stored } = differences(kind, &backend.snapshot(), &there);
         // What is gone first: something else may have its name.
@@ -122,6 +128,44 @@ fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture
         // Without an index the next query would not wait.
         seen.ok_or_else(|| "the list has no index".to_owned())
     })
+}
+
+/// Returns the cluster of the authoritative region, if it may be followed. Releases before 0.4 name none.
+async fn identify(backend: &AgentBackend) -> Result<Option<ReplicationSource>, String> {
+    let (head, body) = ask(backend, "/v1/status/cluster-id").await?;
+    let id: String = match head.status {
+        StatusCode::OK => serde_json::from_slice(&body).map_err(|error| error.to_string())?,
+        StatusCode::NOT_FOUND => {
+            backend.report(ConditionKind::Replication, CLUSTER, None);
+            return Ok(None);
+        }
+        _ => return Err(String::from_utf8_lossy(&body).into_owned()),
+    };
+
+    let found = ReplicationSource { region: backend.authoritative_region().into(), cluster_id: id.into() };
+    let accepted = &backend.config.server.authoritative_cluster_id;
+    let refusal = source::check(backend.snapshot().replication_source.as_deref(), &found, accepted)
+        .err()
+        .map(|error| error.to_string());
+    backend.report(ConditionKind::Replication, CLUSTER, refusal.clone());
+    refusal.map_or(Ok(Some(found)), Err)
+}
+
+/// Stores the source before anything is copied from it, so that every later leader knows it.
+async fn remember(backend: &AgentBackend, kind: &Kind, source: ReplicationSource) -> Result<(), String> {
+    if backend.snapshot().replication_source.as_deref() == Some(&source) {
+        return Ok(());
+    }
+    let id = Arc::clone(&backend.snapshot().cluster_id);
+    propose(backend, kind, Command::InitCluster { id, holds: false, source: Some(Box::new(source)) }).await
+}
+
+/// Recognizes a rebuilt region that names no cluster ID, if it has reused the secret of the replication token.
+async fn check_accessor(backend: &AgentBackend) -> Result<(), String> {
+    let known = replicated_accessor(&backend.snapshot(), backend.config.acl.replication_token.reveal());
+    let Some(known) = known else { return Ok(()) };
+    let (_, body) = ask(backend, "/v1/acl/token/self").await?;
+    if is_other_token(&known, &body) { Err(REBUILT.to_owned()) } else { Ok(()) }
 }
 
 async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> Result<(), String> {

@@ -69,7 +69,7 @@ impl World {
     pub(super) fn with_acl(node: Node, acl: AclSettings) -> World {
         let fake = Arc::new(Fake::new(acl));
         let api = Api::new(ApiConfig::default(), routes::all(), Arc::clone(&fake));
-        fake.apply(Command::InitCluster { id: Name::from("c"), holds: true });
+        fake.apply(Command::InitCluster { id: Name::from("c"), holds: true, source: None });
         fake.apply(Command::RegisterNode { node: Box::new(node), evals: Vec::new() });
         World { fake, api, contract: Contract::get() }
     }
