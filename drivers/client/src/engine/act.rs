@@ -6,7 +6,7 @@ use driver::BoxFuture;
 use futures::FutureExt as _;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::task;
-use model::{AllocId, Name, RunState, Uptime};
+use model::{AllocId, Name, RunState, TaskEventKind, Uptime};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
@@ -15,6 +15,7 @@ use super::overdue::Wait;
 use super::redact::redact;
 use super::run::Engine;
 use super::runner::{Ended, Runner};
+use super::watchdog::GiveUp;
 use crate::AllocWait;
 use crate::clock;
 use crate::credentials;
@@ -143,46 +144,63 @@ impl Engine {
         let shared = Arc::clone(&self.shared);
         let Some(runner) = self.runners.get_mut(&id) else { return };
         let (context, name, sender) = (Arc::clone(&runner.context), Name::clone(task), self.sender.clone());
+        let notes = Notes::new(sender.clone(), id, task);
+        let report = {
+            let task = Name::clone(task);
+            move |event: task::Event| Message::Task { id, task, event }
+        };
+        let report_hang = report.clone();
         let slot = runner.slot(task);
-        let (mut watcher, mut interrupted) = (None, None);
-        match &action {
+        let mut take_last = || Vec::from_iter(slot.last.take());
+        let ended = match action {
             task::Action::Interrupt => return drop(slot.interrupt.take()),
-            task::Action::Prepare(_) => {
-                let (interrupt, receiver) = oneshot::channel();
+            task::Action::Prepare(step) => {
+                let before = take_last();
+                let (interrupt, interrupted) = oneshot::channel();
                 slot.interrupt = Some(interrupt);
-                interrupted = Some(receiver);
+                let prepare = async move {
+                    report(operate::prepare_task(&shared, &context, &notes, step, interrupted).await)
+                };
+                self.chain_watched(id, before, GiveUp::OnStopOrIfMovable, prepare, move |message| {
+                    let kind = TaskEventKind::SetupFailure { message };
+                    report_hang(task::Event::PrepareFailed { kind, recoverable: false })
+                })
+            }
+            task::Action::Start => {
+                let before = take_last();
+                let start = async move { report(operate::start(&shared, &context, &notes).await) };
+                // The driver may yet launch the task, which would then run beside its replacement.
+                self.chain_watched(id, before, GiveUp::OnStop, start, move |message| {
+                    report_hang(task::Event::StartFailed { message, recoverable: false })
+                })
+            }
+            task::Action::Stop { signal, timeout } => {
+                let before = take_last();
+                self.chain(before, async move {
+                    if let Some(event) = operate::stop(&shared, &context, &name, &signal, timeout).await {
+                        let _ = sender.send(report(event)).await;
+                    }
+                })
+            }
+            task::Action::Kill => {
+                let before = take_last();
+                self.chain(before, async move {
+                    let _ = sender.send(report(operate::kill(&shared, &context, &name).await)).await;
+                })
             }
             task::Action::Destroy => {
-                watcher = slot.watcher.take();
+                let (before, watcher) = (take_last(), slot.watcher.take());
+                // A step that the watchdog has given up may still be waiting.
+                slot.interrupt = None;
                 slot.followers.drain(..).for_each(|follower| follower.abort());
-            }
-            task::Action::Start | task::Action::Stop { .. } | task::Action::Kill => {}
-        }
-        let before: Vec<Ended> = runner.slot(task).last.take().into_iter().collect();
-        let ended = self.chain(before, async move {
-            let notes = Notes::new(sender.clone(), id, &name);
-            let event = match action {
-                task::Action::Prepare(step) => {
-                    Some(operate::prepare_task(&shared, &context, &notes, step, interrupted).await)
-                }
-                task::Action::Interrupt => None,
-                task::Action::Start => Some(operate::start(&shared, &context, &notes).await),
-                task::Action::Stop { signal, timeout } => {
-                    operate::stop(&shared, &context, &name, &signal, timeout).await
-                }
-                task::Action::Kill => Some(operate::kill(&shared, &context, &name).await),
-                task::Action::Destroy => {
+                self.chain(before, async move {
                     if let Some(watcher) = watcher {
                         watcher.abort();
                     }
                     operate::destroy(&shared, &context, &name).await;
-                    None
-                }
-            };
-            if let Some(event) = event {
-                let _ = sender.send(Message::Task { id, task: name, event }).await;
+                })
             }
-        });
+        };
         if let Some(runner) = self.runners.get_mut(&id) {
             runner.slot(task).last = Some(ended);
         }
@@ -230,13 +248,15 @@ impl Engine {
         self.shared.allocs.show_wait(id, handover.is_some().then_some(AllocWait::Migrating));
         let shared = Arc::clone(&self.shared);
         let Some(runner) = self.runners.get_mut(&id) else { return };
-        let (context, sender) = (Arc::clone(&runner.context), self.sender.clone());
+        let context = Arc::clone(&runner.context);
         let before = runner.take_all();
-        let ended = self.chain(before, async move {
+        let prepare = async move {
             let event = operate::prepare_alloc(&shared, context, handover).await;
             shared.allocs.show_wait(id, None);
-            let _ = sender.send(Message::Alloc { id, event }).await;
-        });
+            Message::Alloc { id, event }
+        };
+        let failure = move |message| Message::Alloc { id, event: Event::PrepareFailed { message } };
+        let ended = self.chain_watched(id, before, GiveUp::OnStopOrIfMovable, prepare, failure);
         self.set_last(id, ended);
     }
 
@@ -244,12 +264,16 @@ impl Engine {
         let release_disk = self.release_disk(id);
         let shared = Arc::clone(&self.shared);
         let Some(runner) = self.runners.get_mut(&id) else { return };
+        // A handover that the watchdog has given up may still be waiting.
+        runner.moving = None;
         // Who replaces it may have the same ports, and is prepared beside this.
         shared.networks.close_ports(id);
         let context = Arc::clone(&runner.context);
         let before = runner.take_all();
         shared.allocs.show_cleanup(id, true);
         let ended = self.chain(before, async move {
+            // The watchdog may have given up its preparation before that began.
+            shared.allocs.show_wait(id, None);
             operate::cleanup(&shared, context).await;
             if let Some(release_disk) = release_disk {
                 release_disk.await;

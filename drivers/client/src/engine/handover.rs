@@ -17,6 +17,7 @@ use crate::alloc_dir::{
 use crate::disk_store::{DiskLabel, DiskStore};
 use crate::message::Message;
 use crate::migrate::{self, MoveError};
+use crate::node_record::{Shortage, unless_hung};
 use crate::notes::{Notes, hook_event};
 use crate::server_link::DataPlace;
 use crate::shared::Shared;
@@ -60,6 +61,9 @@ pub(super) enum HandoverError {
     Failed { holder: AllocId, place: DataPlace, source: MoveError },
     #[error("cannot prepare the ephemeral disk")]
     Io(#[from] io::Error),
+    /// Only from work that leaves the data where it was, never from a move within this node.
+    #[error(transparent)]
+    Hung(#[from] Shortage),
 }
 
 /// One attempt to get a disk.
@@ -112,6 +116,10 @@ impl Handover {
             None => run.search_predecessors().await,
         };
 
+        if matches!(result, Err(HandoverError::Hung(_))) {
+            // Its replacement is then sent on to the holder without a look at this disk.
+            shared.allocs.show_dir(self.heir.id, false);
+        }
         if matches!(result, Err(HandoverError::Stopped)) { Ok(()) } else { result }
     }
 
@@ -153,7 +161,8 @@ impl Run<'_> {
 
         handover.announce_empty(self.search.empty_start()).await;
         let paths = handover.heir.paths.clone();
-        Ok(on_disk(self.shared, move || mark_occupied(&paths)).await?)
+        let mark = on_disk(self.shared, move || mark_occupied(&paths));
+        Ok(unless_hung(&self.shared.node.shortage, mark).await??)
     }
 
     async fn search_store(&mut self, store: &DiskStore) -> Result<(), HandoverError> {
@@ -203,13 +212,14 @@ impl Run<'_> {
                     }
                     std::future::pending::<()>().await;
                 };
+                let fetch = Box::pin(migrate::fetch(shared, heir.paths.moved(), heir.id, holder, &mut place));
                 let fetched = tokio::select! {
                     () = tell => None,
-                    fetched = migrate::fetch(shared, heir.paths.moved(), heir.id, holder, &mut place) => Some(fetched),
+                    fetched = unless_hung(&shared.node.shortage, fetch) => Some(fetched?),
                     _ = &mut self.stopped => None,
                 };
-                let taken = on_disk(shared, move || io::Result::Ok(heir.take_staged(fetched))).await?;
-                taken.ok_or(HandoverError::Stopped)?
+                let take = on_disk(shared, move || io::Result::Ok(heir.take_staged(fetched)));
+                unless_hung(&shared.node.shortage, take).await??.ok_or(HandoverError::Stopped)?
             }
         };
         Ok(Attempt { holder, place, result })

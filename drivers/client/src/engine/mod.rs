@@ -17,6 +17,7 @@ mod redact;
 mod restore;
 mod run;
 mod runner;
+mod watchdog;
 
 pub(crate) use restore::recover;
 pub(crate) use run::{Engine, INBOX};

@@ -51,7 +51,7 @@ pub(super) async fn prepare_alloc(
     }
 
     let must_stay = is_tied_to_node(shared, context.id, handover.as_ref());
-    // Safe to abandon, unlike the handover: it moves no data.
+    // Safe to abandon: it moves no data.
     let create = async {
         let needs_disk = match &handover {
             Some(pending) => pending.begin(shared).await?,
@@ -77,6 +77,7 @@ pub(super) async fn prepare_alloc(
         tracing::warn!(alloc = %context.id, "{message}");
         return failed(message);
     }
+    shared.allocs.show_wait(context.id, None);
     await_turn(shared, &context).await;
     if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
         for task in &group.tasks {
@@ -146,10 +147,12 @@ pub(super) async fn prepare_task(
     context: &Arc<AllocContext>,
     notes: &Notes,
     step: Step,
-    interrupted: Option<oneshot::Receiver<()>>,
+    interrupted: oneshot::Receiver<()>,
 ) -> task::Event {
     let setup = setup::run(shared, context, notes, step);
-    let Some(interrupted) = interrupted.filter(|_| step.may_be_interrupted()) else { return setup.await };
+    if !step.may_be_interrupted() {
+        return setup.await;
+    }
     tokio::select! {
         event = setup => event,
         _ = interrupted => task::Event::PrepareFailed {
@@ -222,9 +225,10 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     }
     drop(starting);
     learn_address(shared, context, task, &*driver).await;
-    match shared.db.synced().await {
-        Ok(()) => task::Event::Started,
-        Err(error) => match forget(shared, context, task).await {
+    match unless_hung(&shared.node.shortage, shared.db.synced()).await {
+        // On a hung disk it runs all the same, and the next agent would find it through its driver.
+        Ok(Ok(())) | Err(_) => task::Event::Started,
+        Ok(Err(error)) => match forget(shared, context, task).await {
             Ok(()) => failed(error.to_string(), true),
             Err(left) => failed(format!("{error}; {}", with_causes(&left)), true),
         },

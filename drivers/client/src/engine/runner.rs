@@ -120,10 +120,19 @@ impl Runner {
     /// Whether it is to start with an earlier allocation's disk, if there is one. Once a task has run, it has data of its own.
     pub(super) fn inherits_disk(&self) -> bool {
         let disk = || self.context.task_group()?.ephemeral_disk.as_ref();
+        !self.machine.is_over() && disk().is_some_and(EphemeralDisk::is_sticky) && self.is_new()
+    }
+
+    /// Whether a replacement on another node would miss nothing that it has.
+    pub(super) fn is_movable(&self) -> bool {
+        let disk = self.context.task_group().and_then(|group| group.ephemeral_disk.as_ref());
+        self.is_new() && disk.is_none_or(|disk| disk.migrate || !disk.is_sticky())
+    }
+
+    /// Whether none of its tasks has run.
+    fn is_new(&self) -> bool {
         let mut tasks = self.machine.reported().into_iter().flat_map(|update| update.tasks.values());
-        !self.machine.is_over()
-            && disk().is_some_and(EphemeralDisk::is_sticky)
-            && tasks.all(|state| state.started_at.is_never())
+        tasks.all(|state| state.started_at.is_never())
     }
 
     /// The operations that everything later must wait for.
