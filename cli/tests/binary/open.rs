@@ -427,6 +427,12 @@ pub(crate) fn clients_know_a_restored_cluster<const ROTATED: bool>() {
     let original = open.authorities("c1");
     if ROTATED {
         open.nomadctl("s1", &["tls", "ca", "rotate"]).expect(0);
+        let is_due =
+            || open.get("s1", "/v1/agent/conditions").to_string().contains("no snapshot has the new CA");
+        open.nomadctl("s1", &["operator", "snapshot", "save", &path("bare.snap")]).expect(0);
+        eventually(SETTLE, || is_due().then_some(()));
+        open.nomadctl("s1", &["operator", "snapshot", "save", &key, &path("fresh.snap")]).expect(0);
+        eventually(SETTLE, || (!is_due()).then_some(()));
     }
     open.stop("s1");
     std::fs::remove_dir_all(open.dir.path().join("s1")).unwrap();

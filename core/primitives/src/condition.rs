@@ -22,6 +22,8 @@ pub struct AgentCondition {
 pub enum ConditionKind {
     /// An address of the node is gone.
     Address,
+    /// No snapshot has the present CA.
+    Backup,
     /// The agent's certificate cannot be obtained or renewed.
     Certificate,
     /// The limits of tasks cannot be kept.
@@ -67,6 +69,7 @@ impl ConditionKind {
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Address => "address",
+            Self::Backup => "backup",
             Self::Certificate => "certificate",
             Self::Cgroups => "cgroups",
             Self::Clock => "clock",
@@ -94,6 +97,9 @@ impl ConditionKind {
         match self {
             Self::Address => {
                 "Give the address back to the host, or set client.network_interface; see 'nomadctl help hosts'"
+            }
+            Self::Backup => {
+                "Run 'nomadctl operator snapshot save' with a key and without -stale; see 'nomadctl help production'"
             }
             Self::Certificate => {
                 "Check that the server with the CA's key runs, or replace the certificate by hand; see 'nomadctl help production'"

@@ -145,8 +145,8 @@ impl Drop for Reporter {
 
 /// Some kinds are findings rather than failed attempts: trying again would change nothing.
 const fn grace(kind: ConditionKind) -> Duration {
-    use ConditionKind::{Address, Clock, Disk, Firewall, Systemd};
-    if matches!(kind, Address | Clock | Disk | Firewall | Systemd) { Duration::ZERO } else { GRACE }
+    use ConditionKind::{Address, Backup, Clock, Disk, Firewall, Systemd};
+    if matches!(kind, Address | Backup | Clock | Disk | Firewall | Systemd) { Duration::ZERO } else { GRACE }
 }
 
 /// Says how one date differs from another, as in `10m0s ahead of`; none if that does no harm, or if the other is unknown.

@@ -75,7 +75,22 @@ impl Operations for AgentBackend {
     }
 
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {
-        async move { self.server()?.save_state(key).await.map(Bytes::from).map_err(save_error) }.boxed()
+        async move {
+            let server = self.server()?;
+            let has_keys = match &key {
+                KeySource::Given(_) => true,
+                KeySource::Configured => self.config.server.limits.snapshot_key_file.is_some(),
+                KeySource::None => false,
+            };
+            let awaiting = rotate::awaiting_backup(server).filter(|_| has_keys);
+
+            let archive = server.save_state(key).await.map_err(save_error)?;
+            if let (Some(trust), Some(revision)) = (&self.trust, awaiting) {
+                rotate::record_backup(trust, server, revision).await;
+            }
+            Ok(Bytes::from(archive))
+        }
+        .boxed()
     }
 
     fn restore_state(&self, archive: Bytes, key: KeySource) -> BoxFuture<'_, Result<usize, ApiError>> {

@@ -34,6 +34,8 @@ struct Stored {
     links: Vec<String>,
     #[serde(default)]
     revision: u64,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    needs_backup: bool,
 }
 
 /// The authority that is trusted besides.
@@ -54,6 +56,8 @@ pub struct Authority {
     links: Vec<String>,
     /// Each change has a higher one.
     pub revision: u64,
+    /// Whether a rotation has ended, and no snapshot with keys was saved since.
+    pub needs_backup: bool,
 }
 
 fn unusable(error: &(dyn std::error::Error + 'static)) -> CertificateError {
@@ -90,7 +94,14 @@ pub(crate) fn of_first_release(data_dir: &Path) -> Result<Option<Authority>, Cer
 impl Authority {
     /// One that is the first of its region.
     pub fn new(signs: ClusterCa) -> Self {
-        Self { signs, stage: Stage::Settled, other: None, links: Vec::new(), revision: 0 }
+        Self {
+            signs,
+            stage: Stage::Settled,
+            other: None,
+            links: Vec::new(),
+            revision: 0,
+            needs_backup: false,
+        }
     }
 
     /// One in files, with the certificate by which the one before has vouched for it, if there was one.
@@ -101,9 +112,9 @@ impl Authority {
     /// Reads an authority as servers hand it to each other.
     pub fn read(text: &[u8]) -> Result<Self, CertificateError> {
         let stored: Stored = serde_json::from_slice(text).map_err(|error| unusable(&error))?;
-        let Stored { certificate, key, stage, other, links, revision } = stored;
+        let Stored { certificate, key, stage, other, links, revision, needs_backup } = stored;
         let signs = ClusterCa::load(&certificate, &key).map_err(certificate_error)?;
-        Ok(Self { signs, stage, other, links, revision })
+        Ok(Self { signs, stage, other, links, revision, needs_backup })
     }
 
     /// The authority that a server holds, if any.
@@ -117,7 +128,9 @@ impl Authority {
         let PemPair { cert_pem: certificate, key_pem: key } = self.signs.to_pem();
         let (stage, other, links, revision) =
             (self.stage, self.other.clone(), self.links.clone(), self.revision);
-        let text = serde_json::to_vec(&Stored { certificate, key, stage, other, links, revision });
+        let needs_backup = self.needs_backup;
+        let text =
+            serde_json::to_vec(&Stored { certificate, key, stage, other, links, revision, needs_backup });
         let text = zeroize::Zeroizing::new(text.map_err(|error| unusable(&error))?);
         keyring.keep_authority(&text).map_err(|error| unusable(&error))
     }
@@ -215,16 +228,34 @@ impl Authority {
             (Step::Begin, _) => {
                 let PemPair { cert_pem: certificate, key_pem: key } = new_ca()?.to_pem();
                 let other = Some(Other { certificate, key });
-                Ok(Self { signs: load(&own)?, stage: Stage::Introduced, other, links, revision })
+                Ok(Self {
+                    signs: load(&own)?,
+                    stage: Stage::Introduced,
+                    other,
+                    links,
+                    revision,
+                    needs_backup: false,
+                })
             }
             (Step::Renew, Some(next)) => {
                 let next = PemPair { cert_pem: next.certificate.clone(), key_pem: next.key.clone() };
                 self.replaced_by(load(&next)?, now)
             }
-            (Step::Renew | Step::Finish, _) => {
-                Ok(Self { signs: load(&own)?, stage: Stage::Settled, other: None, links, revision })
-            }
+            (Step::Renew | Step::Finish, _) => Ok(Self {
+                signs: load(&own)?,
+                stage: Stage::Settled,
+                other: None,
+                links,
+                revision,
+                needs_backup: true,
+            }),
         }
+    }
+
+    /// The authority after a snapshot has taken it along.
+    #[must_use]
+    pub fn backed_up(self) -> Self {
+        Self { revision: self.revision + 1, needs_backup: false, ..self }
     }
 
     /// Has another authority sign from now on, whom this one vouches for.
@@ -233,7 +264,14 @@ impl Authority {
         let links = [link].into_iter().chain(self.links.iter().cloned()).take(LINKS).collect();
         let other = Other { certificate: self.signs.cert_pem().to_owned(), key: String::new() };
         let revision = self.revision + 1;
-        Ok(Self { signs: next, stage: Stage::Replacing, other: Some(other), links, revision })
+        Ok(Self {
+            signs: next,
+            stage: Stage::Replacing,
+            other: Some(other),
+            links,
+            revision,
+            needs_backup: false,
+        })
     }
 
     /// Whether this is another one, or came in its place.

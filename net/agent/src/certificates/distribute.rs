@@ -30,6 +30,7 @@ const LOOK: Duration = Duration::from_secs(60);
 const BUSY: Duration = Duration::from_secs(1);
 /// Clients that are given something at a time.
 pub(crate) const AT_ONCE: usize = 32;
+const NO_BACKUP: &str = "no snapshot has the new CA, so a restore on new servers would lock out all clients";
 
 /// The certificate state of a client on its current connection.
 struct ClientCertificate {
@@ -54,6 +55,8 @@ pub(crate) async fn run(trust: Arc<Trust>, server: Server) {
         let authority = Authority::kept_in(&server.keyring());
         let failure = authority.as_ref().err().map(|error| format!("no certificate can be renewed: {error}"));
         server.conditions().report(model::ConditionKind::Certificate, "ca", failure);
+        let is_due = server.is_leader() && matches!(&authority, Ok(Some(kept)) if kept.needs_backup);
+        server.conditions().report(model::ConditionKind::Backup, "ca", is_due.then_some(NO_BACKUP));
         let is_busy = match authority {
             Ok(Some(authority)) => tend(&trust, &server, &authority, &mut given).await,
             Ok(None) | Err(_) => false,

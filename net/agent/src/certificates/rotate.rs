@@ -3,7 +3,7 @@
 //! Limits: only the leader takes a step, one at a time; `pki::rollover` decides whether it may.
 
 use std::collections::BTreeSet;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use http_api::Rollover;
 use model::NodeId;
@@ -13,6 +13,8 @@ use trust::{Authority, Trust, each, fingerprint};
 
 /// Members that have not followed are named up to this number.
 const NAMED: usize = 100;
+/// The longest time for which a snapshot waits for a quorum in order to be recorded.
+const QUORUM_WAIT: Duration = Duration::from_secs(5);
 const NO_SERVER: &str = "this agent is not a server";
 
 /// Returns the progress of the region's rollover, as the leader knows it.
@@ -46,6 +48,30 @@ pub(crate) async fn step(
         server.authority_changed();
     }
     rollover(Some(server)).await
+}
+
+/// Returns the revision of the CA, if this server leads and the CA waits for a snapshot.
+pub(crate) fn awaiting_backup(server: &Server) -> Option<u64> {
+    let authority = authority_of(server).ok()?;
+    (authority.needs_backup && server.is_leader()).then_some(authority.revision)
+}
+
+/// Records that a snapshot has this revision of the CA. After a failure the condition stays until the next snapshot.
+pub(crate) async fn record_backup(trust: &Trust, server: &Server, revision: u64) {
+    let _one = trust.lock_rollover().await;
+    let has_quorum =
+        tokio::time::timeout(QUORUM_WAIT, server.barrier(true)).await.is_ok_and(|passed| passed.is_ok());
+    let saved = authority_of(server)
+        .ok()
+        .filter(|kept| has_quorum && server.is_leader() && kept.revision == revision);
+    let Some(next) = saved.map(Authority::backed_up) else { return };
+
+    if let Err(error) = next.keep(&server.keyring()) {
+        tracing::warn!(%error, "cannot record that a snapshot has the new CA");
+        return;
+    }
+    server.level_authority(next.revision).await;
+    server.authority_changed();
 }
 
 fn authority_of(server: &Server) -> Result<Authority, String> {
