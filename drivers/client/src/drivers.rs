@@ -148,8 +148,8 @@ impl Drivers {
     }
 
     /// Looks for a task of a driver that an earlier agent started and of which nothing was recorded.
-    pub(crate) fn find(&self, driver: &str, id: &TaskId) -> Option<TaskHandle> {
-        self.get(driver)?.find(id)
+    pub(crate) fn find(&self, driver: &str, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
+        self.get(driver).map_or(Ok(None), |driver| driver.find(id))
     }
 
     /// Sends a signal to a task, whichever driver holds it.

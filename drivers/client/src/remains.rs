@@ -26,7 +26,7 @@ pub(crate) async fn forget(shared: &Shared, context: &AllocContext, task: &str) 
 pub(crate) async fn postpone_if_any(shared: &Shared, context: &Arc<AllocContext>) {
     let is_held = |task: &model::Task| {
         shared.db.has_handle(context.id, &task.name)
-            || shared.drivers.find(&task.driver, &context.task_id(&task.name)).is_some()
+            || !matches!(shared.drivers.find(&task.driver, &context.task_id(&task.name)), Ok(None))
     };
     if tasks(context).iter().any(is_held) || shared.drivers.remove_network(context.id).await.is_err() {
         postpone(shared, context);

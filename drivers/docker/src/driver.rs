@@ -103,7 +103,7 @@ impl Driver for Docker {
         Box::pin(self.tasks.start(task, observer))
     }
 
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
+    fn find(&self, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
         self.tasks.find(id)
     }
 
@@ -212,5 +212,22 @@ impl Driver for Docker {
 
     fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
         Box::pin(self.tasks.destroy(id))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_task_whose_record_is_unreadable_is_not_absent() {
+        let dir = tempfile::tempdir().expect("directory");
+        let endpoint = Some(format!("unix://{}/none.sock", dir.path().display()));
+        let docker =
+            Docker::new(DockerSettings { endpoint, ..DockerSettings::default() }, dir.path().to_path_buf());
+        let id = TaskId { alloc: "a".to_owned(), task: "web".to_owned() };
+        assert!(docker.find(&id).expect("readable").is_none());
+        std::fs::create_dir(dir.path().join(format!("{}.json", id.plain_name()))).expect("directory");
+        docker.find(&id).expect_err("unknown");
     }
 }

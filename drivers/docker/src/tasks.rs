@@ -106,9 +106,9 @@ impl Tasks {
     }
 
     /// Returns a handle of a container that an earlier agent made, by its record.
-    pub(crate) fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        let record = self.records.get(id).ok()??;
-        TaskHandle::new(self.name, id.clone(), now_ns(), &record).ok()
+    pub(crate) fn find(&self, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
+        let Some(record) = self.records.get(id)? else { return Ok(None) };
+        TaskHandle::new(self.name, id.clone(), now_ns(), &record).map(Some).map_err(std::io::Error::other)
     }
 
     /// Returns the single files that are mounted into a task's container.

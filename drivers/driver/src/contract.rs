@@ -172,9 +172,12 @@ pub trait Driver: Send + Sync {
 
     /// Returns a handle of a task that an earlier agent started, if something of it is still there: for agents that were
     /// killed before they could record one.
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
+    ///
+    /// # Errors
+    /// When the driver cannot tell. The task may be running then.
+    fn find(&self, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
         let _ = id;
-        None
+        Ok(None)
     }
 
     /// Returns the directory of its tasks' state if other drivers may use it too. [`Driver::remove_leftovers`] of any of them

@@ -107,7 +107,7 @@ impl<K: ProcessKind> Driver for ProcessDriver<K> {
         self.kind.start(&self.tasks, task)
     }
 
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
+    fn find(&self, id: &TaskId) -> io::Result<Option<TaskHandle>> {
         self.tasks.find(id)
     }
 

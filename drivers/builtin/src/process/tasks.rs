@@ -55,12 +55,14 @@ impl Tasks {
     }
 
     /// Returns a handle of a task whose executor's state is still there.
-    pub(crate) fn find(&self, id: &TaskId) -> Option<TaskHandle> {
+    pub(crate) fn find(&self, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
         let state_dir = self.state_dir(id);
-        if matches!(state_dir.try_exists(), Ok(false)) {
-            return None;
+        if !state_dir.try_exists()? {
+            return Ok(None);
         }
-        TaskHandle::new(self.driver, id.clone(), executor::now_ns(), &State { state_dir }).ok()
+        TaskHandle::new(self.driver, id.clone(), executor::now_ns(), &State { state_dir })
+            .map(Some)
+            .map_err(std::io::Error::other)
     }
 
     /// Launches what `spec` makes of a task, and tracks it.

@@ -10,6 +10,7 @@ use model::{AllocId, Name, RunState, TaskEventKind, Uptime};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
+use super::in_doubt::start_or_recover;
 use super::operate;
 use super::overdue::Wait;
 use super::redact::redact;
@@ -168,7 +169,7 @@ impl Engine {
             }
             task::Action::Start => {
                 let before = take_last();
-                let start = async move { report(operate::start(&shared, &context, &notes).await) };
+                let start = async move { report(start_or_recover(&shared, &context, &notes).await) };
                 // The driver may yet launch the task, which would then run beside its replacement.
                 self.chain_watched(id, before, GiveUp::OnStop, start, move |message| {
                     report_hang(task::Event::StartFailed { message, recoverable: false })

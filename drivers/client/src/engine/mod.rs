@@ -10,6 +10,7 @@ mod disks;
 mod foreign;
 mod garbage;
 mod handover;
+mod in_doubt;
 mod operate;
 mod overdue;
 mod push;

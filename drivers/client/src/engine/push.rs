@@ -11,7 +11,7 @@ use lifecycle::reconcile::{Step, reconcile};
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, AllocUpdate, Job, Name, Nanos, Node, TaskEventKind};
 
-use super::restore::recover_task;
+use super::restore::{find_unrecorded, recover_task};
 use super::run::Engine;
 use super::runner::Runner;
 use crate::services::{self, CheckSpec, OfConsul, Offered, ServiceContext};
@@ -185,7 +185,7 @@ impl Engine {
         // Executors of an agent whose state is lost: their tasks go on.
         let mut found = BTreeMap::new();
         for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
-            if let Some(handle) = self.shared.drivers.find(&task.driver, &context.task_id(&task.name)) {
+            if let Some(handle) = find_unrecorded(&self.shared, &context, task) {
                 found.insert(Name::from(task.name.as_str()), recover_task(&self.shared, &handle).await);
                 self.shared.db.put_handle(id, &task.name, &handle);
                 record_service_environment(&self.shared, &context, &task.name);

@@ -9,7 +9,7 @@ use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
 use model::link::Assignment;
-use model::{AllocId, Name, Nanos, Now, TaskEventKind, TaskState, Uptime};
+use model::{AllocId, Name, Nanos, Now, Task, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
 
 use super::operate::{learn_address, wait};
@@ -17,7 +17,7 @@ use super::push::{context, prepare};
 use super::run::Engine;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
-use crate::task::record_service_environment;
+use crate::task::{AllocContext, record_service_environment};
 use crate::{clock, network};
 
 /// An allocation that was recorded, and what the drivers found of its tasks.
@@ -44,7 +44,7 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
         for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
             let name = Name::from(task.name.as_str());
             // A start whose agent was killed before it could record the handle.
-            let unrecorded = || shared.drivers.find(&task.driver, &context.task_id(&task.name));
+            let unrecorded = || find_unrecorded(shared, &context, task);
             if let Some(handle) = recorded.handles.get(&name).cloned().or_else(unrecorded) {
                 let recovered = recover_task(shared, &handle).await;
                 if let (TaskRecovery::Recovered, Some(driver)) =
@@ -58,6 +58,15 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
         restored.push(Restored { recorded, found });
     }
     restored
+}
+
+/// Looks for a task that has no recorded handle. If its driver cannot tell, the task is in doubt until its start.
+pub(super) fn find_unrecorded(shared: &Shared, context: &AllocContext, task: &Task) -> Option<TaskHandle> {
+    shared.drivers.find(&task.driver, &context.task_id(&task.name)).unwrap_or_else(|error| {
+tracing::warn!(alloc = %context.id, task = %task.name, %error, "cannot tell whether the task already runs");
+shared.allocs.show_doubt(context.id, &task.name);
+None
+})
 }
 
 /// Asks a driver for one task.

@@ -1,6 +1,6 @@
 //! Views of the allocations for the other parts of the client, while the engine owns them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use driver::DriverNetwork;
@@ -25,6 +25,8 @@ pub(crate) struct SharedAlloc {
     pub(crate) has_dir: bool,
     /// Whether it was told to stop.
     pub(crate) is_stopping: bool,
+    /// The tasks that an earlier agent may have started, for all that their drivers could tell.
+    in_doubt: BTreeSet<Name>,
     /// Whether its mounts and its network are being removed.
     cleaning_up: bool,
     /// The job and group that it runs.
@@ -86,6 +88,16 @@ impl AllocViews {
             }
             notified.await;
         }
+    }
+
+    /// Shows that a task may be running already.
+    pub(crate) fn show_doubt(&self, alloc: AllocId, task: &str) {
+        self.views.lock().entry(alloc).or_default().in_doubt.insert(Name::from(task));
+    }
+
+    /// Returns whether a task may be running already, and leaves it to the caller to find out.
+    pub(crate) fn take_doubt(&self, alloc: AllocId, task: &Name) -> bool {
+        self.views.lock().get_mut(&alloc).is_some_and(|view| view.in_doubt.remove(task))
     }
 
     /// Returns the allocations that have not ended.

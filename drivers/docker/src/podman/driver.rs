@@ -169,8 +169,8 @@ impl Driver for Podman {
         })
     }
 
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        self.services.iter().find_map(|service| service.tasks.find(id))
+    fn find(&self, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
+        self.services.iter().find_map(|service| service.tasks.find(id).transpose()).transpose()
     }
 
     fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {

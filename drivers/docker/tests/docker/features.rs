@@ -208,7 +208,7 @@ fn sweep() {
         // Another agent of the same daemon has no say.
         assert_eq!(host.neighbour().driver_with(json!({})).sweep(|_| false).await, Ok(Vec::new()));
         let second = host.driver_with(json!({}));
-        let handle = second.find(&kept.id).expect("a record");
+        let handle = second.find(&kept.id).expect("readable").expect("a record");
         second.recover(&handle).await.expect("recovered");
         let removed = second.sweep(|alloc| alloc == kept.id.alloc).await;
         assert_eq!(removed, Ok(vec![forgotten.id.to_string()]));

@@ -208,7 +208,7 @@ async fn outage(host: &mut Host) {
     fs::write(task.dirs.local.join("go"), "").expect("file");
     eventually(async || stdout(&task).find("end")).await;
     let driver = host.driver();
-    driver.recover(&driver.find(&task.id).expect("record")).await.expect("held");
+    driver.recover(&driver.find(&task.id).expect("readable").expect("record")).await.expect("held");
     host.0.serve();
     assert_eq!(driver.wait(&task.id).await.expect("exit").exit_code, 6);
     assert!(stdout(&task) == (1..=50_000).map(|number| format!("{number}\n")).collect::<String>() + "end");

@@ -191,8 +191,9 @@ impl Driver for ExternalDriver {
         })
     }
 
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        self.handle(&Record::get(&self.plugin.dir, id).ok()?.filter(|record| !record.discarded)?).ok()
+    fn find(&self, id: &TaskId) -> std::io::Result<Option<TaskHandle>> {
+        let record = Record::get(&self.plugin.dir, id)?.filter(|record| !record.discarded);
+        record.map(|record| self.handle(&record)).transpose().map_err(std::io::Error::other)
     }
 
     fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {

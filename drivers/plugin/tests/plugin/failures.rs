@@ -118,7 +118,7 @@ pub(crate) async fn an_interrupted_start_leaves_nothing(node: &Node) {
         _ = eventually(async || stdout(&task).find("up")) => {}
     }
     let driver = node.driver_with(&[]).await;
-    let handle = driver.find(&task.id).expect("recorded before the start");
+    let handle = driver.find(&task.id).expect("readable").expect("recorded before the start");
     assert!(matches!(driver.recover(&handle).await, Err(RecoverError::Lost { .. })));
     assert_eq!(node.leftovers(&task), [""; 0]);
 }
