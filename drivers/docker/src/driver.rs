@@ -8,8 +8,9 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PortTarget, PullObserver, RecoverError,
-    Resources, SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, OutputGap, PortTarget, PullObserver,
+    RecoverError, Resources, SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId,
+    TaskStats,
 };
 
 use crate::address::Address;
@@ -123,6 +124,10 @@ impl Driver for Docker {
 
     fn recover<'a>(&'a self, handle: &'a TaskHandle) -> BoxFuture<'a, Result<(), RecoverError>> {
         Box::pin(self.tasks.recover(handle))
+    }
+
+    fn output_gap<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, OutputGap> {
+        Box::pin(self.tasks.gaps(id).take())
     }
 
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {

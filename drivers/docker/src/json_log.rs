@@ -111,6 +111,8 @@ pub(crate) struct JsonLog {
     file: BufReader<File>,
     /// The start of a line whose end is not written yet.
     line: Vec<u8>,
+    /// Whether it had as many files as the daemon keeps when it was opened, so that older ones may be gone.
+    pub(crate) may_lack_start: bool,
 }
 
 impl JsonLog {
@@ -126,8 +128,14 @@ impl JsonLog {
         let path = container["LogPath"].as_str()?.to_owned();
         let mut backlog = Backlog { path, kept, newest: None, files: VecDeque::new() };
         backlog.scan().ok()?;
+        let may_lack_start = backlog.files.len() == kept;
         let (file, _) = backlog.files.pop_front()?;
-        Some(Self { backlog: Arc::new(Mutex::new(backlog)), file: BufReader::new(file), line: Vec::new() })
+        Some(Self {
+            backlog: Arc::new(Mutex::new(backlog)),
+            file: BufReader::new(file),
+            line: Vec::new(),
+            may_lack_start,
+        })
     }
 
     /// Scans for new files until the result is dropped, also while the reader waits for a slow disk.
@@ -215,6 +223,14 @@ mod tests {
                 Progress::CaughtUp => return text,
             }
         }
+    }
+
+    #[test]
+    fn a_log_that_is_full_when_it_is_opened_may_lack_its_start() {
+        let dir = tempfile::tempdir().expect("directory");
+        assert!(!open(dir.path(), &line("a")).may_lack_start);
+        rotate(dir.path(), "b");
+        assert!(open(dir.path(), &line("b")).may_lack_start);
     }
 
     #[test]

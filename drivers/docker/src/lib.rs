@@ -26,6 +26,7 @@ mod exit;
 mod fingerprint;
 #[cfg(feature = "fixture")]
 pub mod fixture;
+mod gaps;
 mod image;
 mod image_gc;
 mod json_log;

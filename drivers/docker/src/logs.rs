@@ -12,6 +12,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use driver::OutputGap;
 use executor::RotatingFiles;
 use jiff::Timestamp;
 use text::with_causes;
@@ -20,6 +21,7 @@ use tokio::sync::watch;
 use crate::answer::Cut;
 use crate::api::{Api, Call, Error};
 use crate::daemon::{Daemon, reason, status};
+use crate::gaps::Gaps;
 use crate::json_log::{JsonLog, Progress, SCAN_EVERY};
 use crate::overrun::Overrun;
 use crate::position::{Position, Positions, Reader};
@@ -53,6 +55,7 @@ pub(crate) struct Copier {
     stderr: Stream,
     unsaved: u64,
     overrun: Overrun,
+    gaps: Arc<Gaps>,
 }
 
 struct Stream {
@@ -93,7 +96,12 @@ pub(crate) fn start_of(files: &LogFiles, task: &str) -> io::Result<Positions> {
 
 impl Copier {
     /// Opens the files of a container; `None` when its output is not wanted.
-    pub(crate) fn open(daemon: Arc<Daemon>, records: Records, record: &Record) -> io::Result<Option<Self>> {
+    pub(crate) fn open(
+        daemon: Arc<Daemon>,
+        records: Records,
+        record: &Record,
+        gaps: Arc<Gaps>,
+    ) -> io::Result<Option<Self>> {
         let Some(files) = &record.logs else { return Ok(None) };
         let open = |stream, position| Stream::open(files, &record.task.task, stream, position);
         Ok(Some(Self {
@@ -104,6 +112,7 @@ impl Copier {
             record: record.clone(),
             unsaved: 0,
             overrun: Overrun::default(),
+            gaps,
         }))
     }
 
@@ -134,11 +143,12 @@ impl Copier {
         }
         for _ in 0..LAST_TRIES {
             match self.copy(false).await {
-                Ok(()) => break,
-                Err(reason) if self.give_up(&reason) => break,
+                Ok(()) => return self.save(),
+                Err(reason) if self.give_up(&reason) => return self.save(),
                 Err(_) => tokio::time::sleep(PAUSE).await,
             }
         }
+        self.gaps.add(OutputGap::Unreadable);
         self.save();
     }
 
@@ -147,6 +157,10 @@ impl Copier {
         let CopyError { reason, is_final } = error;
         if *is_final {
             tracing::warn!(task = %self.record.task, reason, "the output of the container cannot be read");
+            // A logging driver that can never be read is the job's choice.
+            if self.positions().newest_ns() > 0 {
+                self.gaps.add(OutputGap::Unreadable);
+            }
         }
         *is_final
     }
@@ -163,7 +177,8 @@ impl Copier {
         let mut scanner = log.spawn_scanner();
         let mut empty_polls = 0;
         self.begin_reading();
-        let mut resumed_at = Some(self.positions().newest_ns()).filter(|copied_ns| *copied_ns > 0);
+        let mut resumed_at =
+            Some(self.positions().newest_ns()).filter(|copied_ns| *copied_ns > 0 || log.may_lack_start);
         loop {
             // A sender that is gone is an ended container, too.
             let has_ended = ended.has_changed().is_err() || *ended.borrow();
@@ -250,14 +265,20 @@ impl Copier {
     }
 
     fn warn_of_loss(&self, after: Timestamp) {
+        self.gaps.add(OutputGap::Overrun);
         tracing::warn!(task = %self.record.task, %after, "output may be lost or repeated: raise max-size in Docker's logging");
     }
 
     fn add(&mut self, of_errors: bool, time_ns: u64, bytes: &[u8]) {
+        // Without a saved position, the next agent could not tell that the log has moved past it.
+        let is_first = self.positions().newest_ns() == 0;
         let stream = if of_errors { &mut self.stderr } else { &mut self.stdout };
         let lost = stream.add(time_ns, bytes);
         self.unsaved += bytes.len() as u64;
-        if lost || self.unsaved >= SAVE_EVERY {
+        if lost {
+            self.gaps.add(OutputGap::Unwritable);
+        }
+        if lost || (is_first && self.positions().newest_ns() > 0) || self.unsaved >= SAVE_EVERY {
             self.save();
         }
     }

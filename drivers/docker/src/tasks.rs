@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{
-    DriverNetwork, ExecRequest, ExecSession, ExitResult, PortTarget, PullObserver, RecoverError, SharedCores,
-    StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    DriverNetwork, ExecRequest, ExecSession, ExitResult, OutputGap, PortTarget, PullObserver, RecoverError,
+    SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use parking_lot::Mutex;
@@ -23,6 +23,7 @@ use crate::container::{self, Parts};
 use crate::daemon::{Connection, Daemon, Unreachable, is_missing, reason, status};
 use crate::exec::{self, ExecTarget};
 use crate::exit::now_ns;
+use crate::gaps::Gaps;
 use crate::image::Images;
 use crate::image_gc::ImageGc;
 use crate::launch::{Blueprint, Launch};
@@ -72,6 +73,7 @@ struct TrackedContainer {
     /// Whether it was sent a signal.
     signalled: Arc<AtomicBool>,
     end: watch::Receiver<Option<End>>,
+    gaps: Arc<Gaps>,
     /// The shared cores that it was last brought in line with.
     cores: Mutex<SharedCores>,
     /// Ends with this.
@@ -225,6 +227,11 @@ impl Tasks {
         }
     }
 
+    /// Returns the gaps in a task's output; one that is not tracked has none.
+    pub(crate) fn gaps(&self, id: &TaskId) -> Arc<Gaps> {
+        self.get(id).map(|task| Arc::clone(&task.gaps)).unwrap_or_default()
+    }
+
     /// Has the daemon ask a task to stop, and kill it after the timeout.
     pub(crate) async fn stop(&self, id: &TaskId, request: StopRequest) -> Result<(), TaskError> {
         let task = self.get(id)?;
@@ -358,9 +365,11 @@ impl Tasks {
 
     pub(crate) fn track(&self, record: Record) {
         let (end_sender, end) = watch::channel(None);
-        let opened = Copier::open(Arc::clone(&self.daemon), self.records.clone(), &record);
+        let gaps = Arc::new(Gaps::default());
+        let opened = Copier::open(Arc::clone(&self.daemon), self.records.clone(), &record, Arc::clone(&gaps));
         let output = opened.unwrap_or_else(|error| {
             tracing::warn!(task = %record.task, error = with_causes(&error), "the output of the container is not kept");
+            gaps.add(OutputGap::Unwritable);
             None
         });
         let signalled = Arc::new(AtomicBool::new(false));
@@ -380,6 +389,7 @@ impl Tasks {
                 record,
                 signalled,
                 end,
+                gaps,
                 cores: Mutex::new(SharedCores::Unknown),
                 _monitor: monitor,
             }),

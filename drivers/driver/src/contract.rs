@@ -20,6 +20,22 @@ use crate::{Resources, SharedCores, TaskStats};
 /// A boxed future: the trait is used as `dyn Driver`.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
+/// The reason why output may be missing from a task's log files. It displays as the message of a task event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OutputGap {
+    /// The daemon dropped it before it was copied.
+    #[error(
+        "Output may be lost or repeated: the daemon's log was rotated before it was copied; raise max-size in logging"
+    )]
+    Overrun,
+    /// The daemon did not deliver it.
+    #[error("Output may be lost: the daemon's log could not be read to its end")]
+    Unreadable,
+    /// The log files did not take it.
+    #[error("Output was lost: the task's log files could not be written")]
+    Unwritable,
+}
+
 /// The isolation of a task from the host's file system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FsIsolation {
@@ -208,6 +224,12 @@ pub trait Driver: Send + Sync {
     /// # Errors
     /// [`TaskError::NotFound`] for an id that the driver does not hold.
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>>;
+
+    /// Waits for a gap in a task's output that no earlier call has returned. Gaps between two calls count as one, and all
+    /// are known when [`Driver::wait`] returns. Safe to cancel.
+    fn output_gap<'a>(&'a self, _id: &'a TaskId) -> BoxFuture<'a, OutputGap> {
+        Box::pin(std::future::pending())
+    }
 
     /// Returns the network that the driver has given to a running task; `None` when it has that of its allocation or host.
     fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {

@@ -20,8 +20,8 @@ mod task;
 mod task_name;
 
 pub use contract::{
-    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, ImagePull, KeepAlloc, Leftovers, PortTarget,
-    PullObserver, StopRequest,
+    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, ImagePull, KeepAlloc, Leftovers, OutputGap,
+    PortTarget, PullObserver, StopRequest,
 };
 pub use dns::DnsOverrides;
 pub use driver_config as config;

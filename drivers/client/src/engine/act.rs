@@ -93,7 +93,7 @@ impl Engine {
         slot.run = slot.run.wrapping_add(1);
         let (run, name, sender) = (slot.run, Name::clone(task), self.sender.clone());
         let watching = async move {
-            let exit = operate::wait(&*driver, &task_id).await;
+            let exit = operate::watch(&*driver, &task_id, &Notes::new(sender.clone(), id, &name)).await;
             // The engine is gone only when the client is.
             let _ = sender.send(Message::Exited { id, task: name, run, exit }).await;
         };

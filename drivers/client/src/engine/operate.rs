@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{ConfigMap, Driver, ExitResult, StopRequest, TaskError, TaskId};
+use driver::{ConfigMap, Driver, ExitResult, OutputGap, StopRequest, TaskError, TaskId};
 use futures::FutureExt as _;
 use lifecycle::alloc::{Event, Pause};
 use lifecycle::task::{self, Exit, Step};
@@ -29,6 +29,8 @@ const DAEMON_TIMEOUT: Duration = Duration::from_mins(5);
 const DAEMON_POLL: Duration = Duration::from_millis(500);
 /// The longest wait at the start gate, since an earlier job may need the one that is held.
 const TURN_TIMEOUT: Duration = Duration::from_mins(2);
+/// The pause between two events about gaps in a task's output, which would otherwise push out all others.
+const GAP_PAUSE: Duration = Duration::from_mins(10);
 
 /// Makes the directory of an allocation, with the data of the one that it replaces where its group wants that.
 pub(super) async fn prepare_alloc(
@@ -250,6 +252,33 @@ pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task:
     if is_advertised {
         shared.allocs.show_address(context.id, task, network);
     }
+}
+
+/// Waits for the end of a task, and records the gaps in its output.
+pub(super) async fn watch(driver: &dyn Driver, id: &TaskId, notes: &Notes) -> task::Event {
+    let mut end = std::pin::pin!(wait(driver, id));
+    let exit = loop {
+        tokio::select! {
+            exit = &mut end => break exit,
+            gap = driver.output_gap(id) => notes.tell(gap_event(gap)).await,
+        }
+        if let Ok(exit) = tokio::time::timeout(GAP_PAUSE, &mut end).await {
+            break exit;
+        }
+    };
+    if let Some(event) = untold_gap(driver, id) {
+        notes.tell(event).await;
+    }
+    exit
+}
+
+/// Returns the event of a gap in a task's output, if its driver has one to tell.
+pub(super) fn untold_gap(driver: &dyn Driver, id: &TaskId) -> Option<task::Event> {
+    driver.output_gap(id).now_or_never().map(gap_event)
+}
+
+fn gap_event(gap: OutputGap) -> task::Event {
+    task::Event::Note(TaskEventKind::Driver { message: gap.to_string().into() })
 }
 
 /// Waits for the end of a task.

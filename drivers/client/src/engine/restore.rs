@@ -12,7 +12,7 @@ use model::link::Assignment;
 use model::{AllocId, Name, Nanos, Now, Task, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
 
-use super::operate::{learn_address, wait};
+use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
 use crate::shared::Shared;
@@ -171,6 +171,10 @@ impl Engine {
         // What the watcher says is outdated then.
         let slot = runner.slot(&task);
         slot.run = slot.run.wrapping_add(1);
+        let gap = untold_gap(&*driver, &runner.context.task_id(&task));
+        if let Some(event) = gap {
+            self.tell(id, Event::Task { task: Name::clone(&task), event });
+        }
         self.exited(id, task, exit);
     }
 

@@ -8,8 +8,9 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
-    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, PortTarget, PullObserver, RecoverError,
-    Resources, SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    Fingerprint, FsIsolation, Health, KeepAlloc, Leftovers, OutputGap, PortTarget, PullObserver,
+    RecoverError, Resources, SharedCores, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId,
+    TaskStats,
 };
 use executor::link::Program;
 use futures::future::join_all;
@@ -211,6 +212,10 @@ impl Driver for Podman {
                 }
             }
         })
+    }
+
+    fn output_gap<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, OutputGap> {
+        Box::pin(self.tasks_of(id).gaps(id).take())
     }
 
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
