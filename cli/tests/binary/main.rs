@@ -66,6 +66,7 @@ mod recorded_agent;
 mod recovery;
 mod regions;
 mod reload;
+mod restored_ca;
 mod restores;
 mod returns;
 mod rollout;
@@ -299,8 +300,11 @@ const WITH_NETWORKS: &[Test] = &[
     ("servers_without_a_tls_block_are_not_called_away", open::nobody_is_called_away),
     ("regions_without_a_tls_block_are_told_of_each_other", open::regions_are_told_of_each_other),
     ("a_region_without_a_tls_block_gets_a_new_authority", open::a_region_gets_a_new_authority),
-    ("clients_without_a_tls_block_know_a_restored_cluster", open::clients_know_a_restored_cluster::<false>),
-    ("tasks_outlive_the_restore_of_a_retired_ca", open::clients_know_a_restored_cluster::<true>),
+    (
+        "clients_without_a_tls_block_know_a_restored_cluster",
+        restored_ca::clients_know_a_restored_cluster::<false>,
+    ),
+    ("tasks_outlive_the_restore_of_a_retired_ca", restored_ca::clients_know_a_restored_cluster::<true>),
     ("usual_configurations_form_clusters", open::usual_configurations_form_clusters),
     ("strangers_hear_what_lets_them_in", open::strangers_hear_what_helps),
     ("the_manual_says_who_gets_in", admission::the_table_of_the_manual_holds),

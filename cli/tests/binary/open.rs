@@ -26,7 +26,7 @@ const THREE: &str = r#"server {
     retry_join = ["10.77.0.11", "10.77.0.12", "10.77.0.13"]
   }
 }"#;
-const CLIENT: &str = r#"client {
+pub(crate) const CLIENT: &str = r#"client {
   enabled = true
   servers = ["10.77.0.11", "10.77.0.12:4647"]
 }
@@ -42,7 +42,7 @@ impl Open {
     }
 
     /// Adds a host at 10.77.0.`last` and starts an agent there.
-    fn host(&mut self, name: &'static str, last: u8, part: &str) {
+    pub(crate) fn host(&mut self, name: &'static str, last: u8, part: &str) {
         self.wires.host(name, 0, last);
         self.start(name, part);
     }
@@ -66,7 +66,7 @@ impl Open {
         self.agents.get_mut(name).unwrap()
     }
 
-    fn stop(&mut self, name: &str) {
+    pub(crate) fn stop(&mut self, name: &str) {
         self.agents.remove(name).unwrap().kill();
     }
 
@@ -81,7 +81,7 @@ impl Open {
     }
 
     /// Waits until a server's group has so many voters and somebody leads.
-    fn await_voters(&self, host: &str, count: usize) {
+    pub(crate) fn await_voters(&self, host: &str, count: usize) {
         eventually(SETTLE, || {
             let servers = self.get(host, "/v1/operator/raft/configuration")["Servers"].as_array()?.clone();
             let votes = servers.iter().filter(|one| one["Voter"] == true).count();
@@ -89,7 +89,7 @@ impl Open {
         });
     }
 
-    fn await_ready(&self, host: &str, count: usize) {
+    pub(crate) fn await_ready(&self, host: &str, count: usize) {
         eventually(SETTLE, || {
             let nodes = self.get(host, "/v1/nodes");
             let ready = nodes.as_array()?.iter().filter(|node| node["Status"] == "ready").count();
@@ -333,7 +333,7 @@ fn regions_of_one_host_join(open: &mut Open) {
 
 impl Open {
     /// Fingerprints of the authorities that an agent trusts.
-    fn authorities(&self, name: &str) -> Vec<String> {
+    pub(crate) fn authorities(&self, name: &str) -> Vec<String> {
         let text =
             std::fs::read_to_string(self.dir.path().join(name).join("region.json")).unwrap_or_default();
         let kept: Value = serde_json::from_str(&text).unwrap_or_default();
@@ -342,7 +342,7 @@ impl Open {
     }
 
     /// Runs a job of one task, which does nothing, and returns its allocation and process.
-    fn sleeper(&self, host: &str) -> (String, Vec<u32>) {
+    pub(crate) fn sleeper(&self, host: &str) -> (String, Vec<u32>) {
         let file = self.dir.write("sleep.nomad.hcl", &sleep_job(1));
         self.nomadctl(host, &["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
         let alloc = eventually(SETTLE, || {
@@ -407,52 +407,6 @@ pub(crate) fn a_region_gets_a_new_authority() {
     open.start("c2", CLIENT);
     open.await_ready("s1", 2);
     assert_eq!(open.authorities("c2"), open.authorities("s1"));
-    open.nomadctl("s1", &["job", "stop", "-purge", "-detach", "sleep"]).expect(0);
-    eventually(SETTLE, || task_pids(&alloc).is_empty().then_some(()));
-}
-
-/// A cluster that was founded anew from a saved state with a key is the one that its clients know.
-/// If the CA was rotated after the save, they have to join the new servers first.
-pub(crate) fn clients_know_a_restored_cluster<const ROTATED: bool>() {
-    let mut open = Open::new(if ROTATED { "retired-authority" } else { "restored-authority" });
-    let server = "server {\n  enabled          = true\n  bootstrap_expect = 1\n}";
-    open.host("s1", 11, server);
-    open.host("c1", 21, CLIENT);
-    open.await_ready("s1", 1);
-    let (alloc, pids) = open.sleeper("s1");
-    let path = |name: &str| open.dir.path().join(name).to_string_lossy().into_owned();
-    let (key, saved) = (format!("-key-file={}", path("key")), path("saved.snap"));
-    open.nomadctl("s1", &["operator", "snapshot", "key", &path("key")]).expect(0);
-    open.nomadctl("s1", &["operator", "snapshot", "save", &key, &saved]).expect(0);
-    let original = open.authorities("c1");
-    if ROTATED {
-        open.nomadctl("s1", &["tls", "ca", "rotate"]).expect(0);
-        let is_due =
-            || open.get("s1", "/v1/agent/conditions").to_string().contains("no snapshot has the new CA");
-        open.nomadctl("s1", &["operator", "snapshot", "save", &path("bare.snap")]).expect(0);
-        eventually(SETTLE, || is_due().then_some(()));
-        open.nomadctl("s1", &["operator", "snapshot", "save", &key, &path("fresh.snap")]).expect(0);
-        eventually(SETTLE, || (!is_due()).then_some(()));
-    }
-    open.stop("s1");
-    std::fs::remove_dir_all(open.dir.path().join("s1")).unwrap();
-    open.start("s1", server);
-    open.await_voters("s1", 1);
-    assert_ne!(open.authorities("s1"), open.authorities("c1"));
-    if ROTATED {
-        open.stop("c1");
-        std::fs::remove_file(open.dir.path().join("c1/region.json")).unwrap();
-        open.start("c1", CLIENT);
-        open.await_ready("s1", 1);
-    }
-    open.nomadctl("s1", &["operator", "snapshot", "restore", &key, &saved]).expect(0);
-    open.await_ready("s1", 1);
-    assert_eq!(task_pids(&alloc), pids, "the task goes on");
-    open.nomadctl("s1", &["tls", "ca", "rotate"]).expect(0);
-    eventually(SETTLE, || (open.authorities("c1").len() == 1).then_some(()));
-    assert_ne!(open.authorities("c1"), original, "the restored CA is retired");
-    assert_eq!(task_pids(&alloc), pids);
-    eventually(SETTLE, || (open.authorities("s1") == open.authorities("c1")).then_some(()));
     open.nomadctl("s1", &["job", "stop", "-purge", "-detach", "sleep"]).expect(0);
     eventually(SETTLE, || task_pids(&alloc).is_empty().then_some(()));
 }
