@@ -227,12 +227,18 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     }
     drop(starting);
     learn_address(shared, context, task, &*driver).await;
+    confirm_start(shared, context, task).await
+}
+
+/// Waits until the handle of a started task is on disk, and ends the task if that fails.
+async fn confirm_start(shared: &Shared, context: &AllocContext, task: &Name) -> task::Event {
+    let failed = |message: String| task::Event::StartFailed { message: message.into(), recoverable: true };
     match unless_hung(&shared.node.shortage, shared.db.synced()).await {
         // On a hung disk it runs all the same, and the next agent would find it through its driver.
         Ok(Ok(())) | Err(_) => task::Event::Started,
         Ok(Err(error)) => match forget(shared, context, task).await {
-            Ok(()) => failed(error.to_string(), true),
-            Err(left) => failed(format!("{error}; {}", with_causes(&left)), true),
+            Ok(()) => failed(error.to_string()),
+            Err(left) => failed(format!("{error}; {}", with_causes(&left))),
         },
     }
 }

@@ -8,13 +8,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::Name;
 use tokio::sync::mpsc;
 
 use crate::message::Message;
 use crate::node_record::Shortage;
 use crate::shared::Shared;
-use crate::state_db::report_hang;
+use crate::state_db::{WriteProblem, report_hang};
 
 /// Time between two looks.
 const EVERY: Duration = Duration::from_secs(2);
@@ -67,7 +66,11 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 
 /// Returns the reason why the node cannot work, given the previous reason and any error from writing its state.
 /// Does not return while a disk hangs, so that probes do not pile up, and reports that itself.
-async fn shortage(shared: &Shared, before: Option<Shortage>, problem: Option<Name>) -> Option<Shortage> {
+async fn shortage(
+    shared: &Shared,
+    before: Option<Shortage>,
+    problem: Option<WriteProblem>,
+) -> Option<Shortage> {
     let was_full = matches!(before, Some(Shortage::Full(_)));
     for dir in [&shared.config.alloc_dir, &shared.config.state_dir] {
         let path = dir.clone();
@@ -78,10 +81,11 @@ async fn shortage(shared: &Shared, before: Option<Shortage>, problem: Option<Nam
             return Some(Shortage::Full(dir.clone()));
         }
     }
-    match problem {
+    match problem? {
+        WriteProblem::Hung => Some(Shortage::Hung(shared.config.state_dir.clone())),
         // It is about to be written anew.
-        Some(_) if was_full => before,
-        problem => problem.map(Shortage::Unwritable),
+        WriteProblem::Failed(_) if was_full => before,
+        WriteProblem::Failed(error) => Some(Shortage::Unwritable(error)),
     }
 }
 

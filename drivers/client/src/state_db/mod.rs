@@ -26,7 +26,7 @@ pub(crate) use mount::{MountArguments, MountProgress, MountRecord};
 pub(crate) use network::{Config, DevNetwork, Made, Network, PortMap, Subject};
 pub use open::StateError;
 pub(crate) use read::Recorded;
-pub(crate) use run::report_hang;
+pub(crate) use run::{WriteProblem, report_hang};
 pub(crate) use show::as_json;
 pub use volume::NodeVolume;
 pub(crate) use write::StateDb;

@@ -23,6 +23,13 @@ const RETRY: Duration = Duration::from_secs(2);
 /// The time after which a disk that has not answered counts as hung.
 const HUNG: Duration = Duration::from_secs(30);
 
+/// The reason why the state is not being written.
+#[derive(Clone, Debug)]
+pub(crate) enum WriteProblem {
+    Hung,
+    Failed(Name),
+}
+
 impl StateDb {
     /// Commits what is written, for ever; to be aborted after a last [`StateDb::synced`].
     pub(crate) async fn run(self) {
@@ -60,7 +67,7 @@ impl Inner {
         let file = Arc::clone(&self.file);
         let written = tokio::task::spawn_blocking(move || file.lock().write(&writes));
         let written = report_hang(written, || {
-            self.problem.send_replace(Some(Name::from("its disk does not respond")));
+            self.problem.send_replace(Some(WriteProblem::Hung));
         });
         let problem = match written.await {
             Ok(written) => written.err().map(|error| error.to_string()),
@@ -68,9 +75,9 @@ impl Inner {
         };
         // The first failure says why; later ones may only say that there was one.
         self.problem.send_if_modified(|known| {
-            let is_new = known.is_some() != problem.is_some();
+            let is_new = known.is_some() != problem.is_some() || matches!(known, Some(WriteProblem::Hung));
             if is_new {
-                *known = problem.as_deref().map(Name::from);
+                *known = problem.as_deref().map(|text| WriteProblem::Failed(text.into()));
             }
             is_new
         });

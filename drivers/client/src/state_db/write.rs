@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, oneshot, watch};
 
-use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
+use super::{IssuedIdentity, MountRecord, Network, NodeVolume, WriteProblem};
 use crate::node_record::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
@@ -42,7 +42,7 @@ pub(super) struct Inner {
     pub(super) lazy: Notify,
     pub(super) starts: Starts,
     /// The error that currently prevents writing.
-    pub(super) problem: watch::Sender<Option<Name>>,
+    pub(super) problem: watch::Sender<Option<WriteProblem>>,
 }
 
 /// Bounded by the keys there are: nine per task, three per allocation and one per waiting writer.
@@ -86,7 +86,7 @@ impl StateDb {
     }
 
     /// Follows why nothing can be written; none while all is well.
-    pub(crate) fn problem(&self) -> watch::Receiver<Option<Name>> {
+    pub(crate) fn problem(&self) -> watch::Receiver<Option<WriteProblem>> {
         match &self.0 {
             Some(inner) => inner.problem.subscribe(),
             None => watch::channel(None).1,
@@ -478,7 +478,8 @@ mod tests {
             db.put_alloc(&assignment(id), &job);
         }
         assert_eq!(db.synced().await, Err(NotRecorded));
-        assert!(problem.borrow_and_update().as_deref().is_some_and(|text| text.contains("No space left")));
+        let found = problem.borrow_and_update().clone();
+        assert!(matches!(found, Some(WriteProblem::Failed(text)) if text.contains("No space left")));
         db.remove_alloc(AllocId(1), std::iter::empty(), None);
         assert_eq!(db.synced().await, Err(NotRecorded), "said at once, and not only after the next try");
 
