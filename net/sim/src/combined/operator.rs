@@ -153,8 +153,10 @@ impl World {
     }
 
     pub(super) fn restore(&mut self) -> Option<Hit> {
-        let commands =
-            self.backup.take()?.restore_commands(self.random.number().into()).expect("the state is small");
+        let mut saved = Arc::unwrap_or_clone(self.backup.take()?);
+        // This world has no variables, so no key is missing and nothing has to be sealed.
+        saved.inherit(&self.servers.state, |_| true, |_| None);
+        let commands = saved.restore_commands(self.random.number().into()).expect("the state is small");
         self.servers.propose_in_turn(commands);
         Some(Hit::Cluster)
     }
