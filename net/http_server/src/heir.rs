@@ -10,6 +10,8 @@ pub const HEIR: HeaderName = HeaderName::from_static("x-nomad-heir");
 pub const DATA_NODE: HeaderName = HeaderName::from_static("x-nomad-data-node");
 /// Tells an heir the directory that has the data, percent-encoded.
 pub const DATA_PATH: HeaderName = HeaderName::from_static("x-nomad-data-path");
+/// Tells an heir that it has to wait because the node with the data cannot be reached.
+pub const DATA_UNREACHABLE: HeaderName = HeaderName::from_static("x-nomad-data-unreachable");
 
 /// Returns the value of [`HEIR`] by which the node with this secret asks for the data of `previous`.
 #[must_use]

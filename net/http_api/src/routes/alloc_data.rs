@@ -3,7 +3,7 @@
 //! Whoever may read its files may ask, and so may the node of the allocation that replaces it: it proves by its secret
 //! which node it is. The proof is made for one allocation, so that it is of no use to those who pass it on.
 //!
-//! Such an heir is told where the data is, and whether a node that cannot be reached is worth waiting for (503) or not (410).
+//! Such an heir is told where the data is, and whether a node that cannot be reached is worth waiting for (409) or not (410).
 
 use http::{HeaderName, HeaderValue, StatusCode};
 use model::{AllocId, Node, NodeStatus};
@@ -14,7 +14,9 @@ use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, DATA_NODE, DATA_PATH, HEIR, Position, Reply, Route, heir_proof};
+use crate::{
+    ApiError, Call, DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, Position, Reply, Route, heir_proof,
+};
 
 /// The endpoint.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -50,7 +52,10 @@ async fn answer_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Repl
         Ok(target) => archive(target, id, true).await?,
         Err(error) if is_own_node => return Err(error),
         Err(_) if state.node(alloc.node).is_some_and(|node| is_expected_back(node)) => {
-            Reply::empty().with_status(StatusCode::SERVICE_UNAVAILABLE)
+            // After ten seconds of any other status, clients of 0.2 and 0.3 start without the data.
+            Reply::empty()
+                .with_status(StatusCode::CONFLICT)
+                .with_header(DATA_UNREACHABLE, HeaderValue::from_static("true"))
         }
         Err(_) => Reply::empty().with_status(StatusCode::GONE),
     };

@@ -1,5 +1,6 @@
 //! Routes of nodes and node pools.
 
+use http_api::{DATA_UNREACHABLE, Watch};
 use serde_json::json;
 
 use super::populate::World;
@@ -40,4 +41,27 @@ async fn pools_have_an_algorithm_and_a_score_of_their_own() {
     }
     let refused = put(json!({ "SchedulerAlgorithm": "best" })).await;
     assert_eq!(refused.status, 400, "{}", refused.text);
+}
+
+#[tokio::test]
+async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
+    let world = World::one_node();
+    let task = json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "/bin/true" } });
+    let group =
+        json!({ "Name": "db", "EphemeralDisk": { "Sticky": true, "Migrate": true }, "Tasks": [task] });
+    let registered =
+        world.put("/v1/jobs", &json!({ "Job": { "ID": "db", "Name": "db", "TaskGroups": [group] } })).await;
+    assert_eq!(registered.status, 200, "{}", registered.text);
+    world.settle();
+
+    let holder = world.fake.snapshot().allocs().next().unwrap().id;
+    let stopped = world.ask("PUT", &format!("/v1/allocation/{holder}/stop"), None).await;
+    assert_eq!(stopped.status, 200, "{}", stopped.text);
+    world.schedule();
+
+    let state = world.fake.snapshot();
+    let heir = state.allocs().find(|alloc| alloc.previous == holder).unwrap();
+    let answer = world.open_as_heir(heir).await;
+    assert_eq!(answer.status().as_u16(), 409, "the only status at which 0.2 and 0.3 keep waiting");
+    assert!(answer.headers().contains_key(DATA_UNREACHABLE));
 }

@@ -7,7 +7,7 @@ use axum::extract::Request;
 use http_api::access::AclSettings;
 use http_api::cluster::Cluster;
 use http_api::routes;
-use http_api::{Api, ApiConfig, Watch};
+use http_api::{Api, ApiConfig, HEIR, Watch, heir_proof};
 use http_body_util::BodyExt;
 use model::{
     Alloc, AllocUpdate, ClientStatus, EvalStatus, JobKind, Name, Nanos, NetworkStatus, Node, RunState,
@@ -155,6 +155,15 @@ impl World {
     ) -> axum::response::Response {
         let mut request = request(method, path, body);
         request.headers_mut().insert("x-nomad-token", token.parse().unwrap());
+        self.api.clone().oneshot(request).await.unwrap()
+    }
+
+    /// Asks for the data of an allocation's predecessor, as its client does.
+    pub(super) async fn open_as_heir(&self, heir: &Alloc) -> axum::response::Response {
+        let secret = self.fake.snapshot().node(heir.node).unwrap().secret;
+        let proof = heir_proof(heir.id, heir.previous, secret);
+        let mut request = request("GET", &format!("/v1/client/allocation/{}/snapshot", heir.previous), None);
+        request.headers_mut().insert(HEIR, proof.parse().unwrap());
         self.api.clone().oneshot(request).await.unwrap()
     }
 
