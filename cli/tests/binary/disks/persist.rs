@@ -16,8 +16,12 @@ const KEPT: [&str; 4] = ["-persist", "kept", "-config", "agent.hcl"];
 /// Starts a persistent cluster in which one group fills a client. `launcher` ends with the program.
 fn start(dir: WorkDir, launcher: &[&str], flags: &[&str]) -> DevCluster {
     dir.write("agent.hcl", "client { memory_total_mb = 1000 }");
+    launch(dir, launcher, &[&KEPT, flags].concat())
+}
+
+fn launch(dir: WorkDir, launcher: &[&str], flags: &[&str]) -> DevCluster {
     let port = free_port().to_string();
-    let args = [&launcher[1..], &["dev", "-http-port", &port], &KEPT, flags].concat();
+    let args = [&launcher[1..], &["dev", "-http-port", &port], flags].concat();
     let mut process = Running::start_program(Path::new(launcher[0]), dir.path(), &args);
     process.await_line(READY_LINE, SETTLE);
     DevCluster { process, address: format!("http://127.0.0.1:{port}"), dir }
@@ -127,12 +131,14 @@ pub(crate) fn changes_of_the_cluster() {
 
 pub(crate) fn directory_of_the_last_release() {
     let released = crate::process::released_binary().unwrap();
-    let mut cluster = start(WorkDir::new("kept-release"), &[released.to_str().unwrap()], &["-servers", "1"]);
+    // Before 0.3, `dev` has no `-config`.
+    let flags = ["-persist", "kept", "-servers", "1"];
+    let mut cluster = launch(WorkDir::new("kept-release"), &[released.to_str().unwrap()], &flags);
     assert_eq!(run(&cluster, &counting_job(cluster.dir.path(), &on_client(2))), [1, 1]);
     cluster.nomadctl(&["job", "stop", "app"]).expect(0);
     cluster.interrupt();
 
-    cluster.start_again(&[&KEPT[..], &["-clients", "1"]].concat());
+    cluster.start_again(&["-persist", "kept", "-clients", "1"]);
     purge(&cluster, "app");
     assert_eq!(run(&cluster, &counting_job(cluster.dir.path(), "")), [2, 2]);
     cluster.interrupt();
