@@ -136,6 +136,9 @@ impl CommandError {
             api::ApiError::Status { status: 400, text, .. } if text.contains("to an HTTPS server") => {
                 failed.hint("Begin -address or NOMAD_ADDR with https://.")
             }
+            api::ApiError::Status { .. } if error.is_unknown_route() => {
+                failed.hint("The agent or its servers may be too old for this command.")
+            }
             api::ApiError::Alert { is_expired: true, .. } => failed.hint(
                 "The command line's certificate has expired: 'nomadctl tls cert renew' on the first server renews it.",
             ).hint("If its dates are right, check the clock of the agent's host."),
@@ -184,6 +187,16 @@ impl CommandError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_unknown_route_hints_at_an_old_agent() {
+        let hints = |text: &str| {
+            let error = api::ApiError::Status { status: 404, kind: None, text: text.to_owned() };
+            CommandError::request("asking", &error).hints
+        };
+        assert!(hints("")[0].contains("too old"));
+        assert!(hints("job not found").is_empty());
+    }
 
     #[test]
     fn only_an_agent_gets_hints_about_the_certificates_of_agents() {

@@ -102,6 +102,12 @@ impl ApiError {
         self.body() == Some("No path to node")
     }
 
+    /// Tells whether the agent has no such route. Any other 404 names what is missing.
+    #[must_use]
+    pub fn is_unknown_route(&self) -> bool {
+        matches!(self, ApiError::Status { status: 404, text, .. } if text.is_empty())
+    }
+
     /// Tells whether nobody listens at the address.
     #[must_use]
     pub fn is_refused(&self) -> bool {
