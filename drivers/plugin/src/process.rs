@@ -45,12 +45,12 @@ pub(crate) struct Identity {
 }
 
 impl Process {
-    pub(crate) fn spawn(config: &PluginConfig, host: &Host, dir: &Path) -> io::Result<Self> {
+    pub(crate) fn spawn(program: &Path, config: &PluginConfig, host: &Host, dir: &Path) -> io::Result<Self> {
         if !os::IS_LINUX {
             return Err(os::needs_linux("an external plugin"));
         }
         fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
-        let mut command = Command::new(&config.path);
+        let mut command = Command::new(program);
         for name in &host.denied_environment {
             command.env_remove(name);
         }

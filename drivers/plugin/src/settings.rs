@@ -12,12 +12,23 @@ use primitives::Core;
 pub struct PluginConfig {
     /// Label of the block.
     pub name: String,
-    /// The program.
+    /// The program, with or without its extension. It may be missing for now.
     pub path: PathBuf,
     /// Its arguments.
     pub args: Vec<String>,
     /// The `config` block.
     pub config: ConfigMap,
+}
+
+impl PluginConfig {
+    /// Finds the executable as it is installed now.
+    ///
+    /// # Errors
+    /// A message for the operator.
+    pub fn program(&self) -> Result<PathBuf, String> {
+        let name = self.path.file_name().unwrap_or_default().to_string_lossy();
+        find_program(self.path.parent().unwrap_or(&self.path), &name)
+    }
 }
 
 /// The node that plugins run on.

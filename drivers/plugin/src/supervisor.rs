@@ -154,9 +154,13 @@ impl Plugin {
 
     /// Runs one process. Returns why it failed, or `None` when the agent stops.
     async fn run_once(&self) -> Option<String> {
-        let mut process = match Process::spawn(&self.config, &self.context.host, &self.dir) {
+        let program = match self.config.program() {
+            Ok(program) => program,
+            Err(failure) => return Some(failure),
+        };
+        let mut process = match Process::spawn(&program, &self.config, &self.context.host, &self.dir) {
             Ok(process) => process,
-            Err(error) => return Some(format!("cannot run {}: {error}", self.config.path.display())),
+            Err(error) => return Some(format!("cannot run {}: {error}", program.display())),
         };
         let failure = tokio::select! {
             failure = self.attend(&mut process) => Some(failure),

@@ -272,8 +272,8 @@ fn numbers(text: &str) -> Option<Vec<u16>> {
     Some(numbers)
 }
 
-/// The settings of the drivers. A driver whose block is wrong is left out with the reason, and so is a plugin without a
-/// program: what concerns one driver keeps nobody from starting.
+/// The settings of the drivers. A driver whose block is wrong is left out with the reason: what concerns one driver keeps
+/// nobody from starting. A plugin whose program is missing stays configured, or its tasks would be killed.
 fn drivers(config: &AgentConfig) -> DriverSettings {
     let mut settings = DriverSettings::default();
     let mut plugins = config.plugins.clone();
@@ -324,7 +324,8 @@ fn set_driver(
         return (row.configure)(settings, block).map_err(|errors| errors.to_string());
     }
     let dir = config.plugin_dir.clone().or_else(|| Some(config.data_dir.as_ref()?.join("plugins")));
-    let path = plugin::find_program(&dir.ok_or("it is not built in, and there is no plugin_dir")?, name)?;
+    let path = dir.ok_or("it is not built in, and there is no plugin_dir")?.join(name);
+    path.file_name().filter(|file| *file == name).ok_or("its label is not a file name")?;
     let args = config.plugin_args.get(name).cloned().unwrap_or_default();
     settings.external.push(PluginConfig { name: name.to_owned(), path, args, config: block.clone() });
     Ok(())

@@ -28,7 +28,11 @@ impl AgentConfig {
         }
         if self.client.enabled {
             let client = client_config(self, self.data_dir.as_deref().unwrap_or(Path::new("")));
-            let left_out = client.map(|client| client.drivers.left_out).unwrap_or_default();
+            let drivers = client.map(|client| client.drivers).unwrap_or_default();
+            let mut left_out = drivers.left_out;
+            for plugin in drivers.external {
+                left_out.extend(plugin.program().err().map(|why| (plugin.name, why)));
+            }
             warnings
                 .extend(left_out.iter().map(|(name, why)| format!("the plugin {name:?} is left out: {why}")));
         }
@@ -165,5 +169,24 @@ impl AgentConfig {
             warnings
                 .push(format!("this agent does not look for servers in Consul: name the servers in {key}"));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plugin_without_a_program_stays_configured_with_a_warning() {
+        let dir = tempfile::tempdir().expect("directory");
+        let mut config = AgentConfig { plugin_dir: Some(dir.path().to_owned()), ..AgentConfig::default() };
+        config.client.enabled = true;
+        for label in ["lxc", "../lxc"] {
+            config.plugins.insert(label.to_owned(), serde_json::json!({}));
+        }
+        let drivers = client_config(&config, dir.path()).expect("settings").drivers;
+        assert_eq!(Vec::from_iter(drivers.external.iter().map(|plugin| plugin.name.as_str())), ["lxc"]);
+        assert_eq!(Vec::from_iter(drivers.left_out.keys()), ["../lxc"]);
+        assert!(config.warnings().iter().any(|warning| warning.contains("has no program of that name")));
     }
 }
