@@ -1,4 +1,4 @@
-//! Making and removing networks, one at a time.
+//! Making and removing networks: one at a time, except for the calls of plugins.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -11,6 +11,7 @@ use driver::TaskNetwork;
 use model::{AllocId, NetworkStatus};
 use sandbox::network::{self as host, Attachment, Attachment6};
 use serde_json::json;
+use tokio::sync::MutexGuard;
 
 use super::error::MakeError;
 use super::plan::plan;
@@ -36,8 +37,8 @@ pub(super) fn outer(alloc: AllocId) -> String {
 }
 
 /// Returns the host name of an allocation's containers.
-fn hostname(alloc: AllocId, network: &Network) -> String {
-    network.hostname.clone().unwrap_or_else(|| TaskNetwork::default_hostname(&alloc.to_string()))
+fn hostname(alloc: AllocId, given: Option<&str>) -> String {
+    given.map_or_else(|| TaskNetwork::default_hostname(&alloc.to_string()), str::to_owned)
 }
 
 /// Makes the network that an allocation asks for; `None` when that is the host's.
@@ -53,22 +54,33 @@ pub(crate) async fn prepare(
     if in_docker.is_none() && wanted.is_of_host() && !(wanted.takes_resolver && shared.dns.is_offered) {
         return Ok(None);
     }
-    let _one_at_a_time = shared.networks.changing.lock().await;
+    let _busy = shared.networks.lock(alloc).await;
     if let Some(begun) = shared.networks.of(alloc).and_then(|network| network.cni) {
         // By an agent that was killed meanwhile.
         cni::remove(settings, &begun).await;
     }
-    let mut network = in_docker.map_or_else(|| plan(shared, context, &wanted), Ok)?;
-    let drivers = group.tasks.iter().map(|task| task.driver.as_str()).collect();
-    if network.namespace.is_some()
-        && let Some(made) = shared
-            .drivers
-            .make_network(drivers, alloc, Some(&hostname(alloc, &network)))
-            .await
-            .map_err(MakeError::Driver)?
-    {
-        network.namespace = Some(made);
-    }
+    let (has_namespace, name) = match &in_docker {
+        Some(network) => (network.namespace.is_some(), network.hostname.as_deref()),
+        None => (wanted.mode != Mode::Host, wanted.hostname.as_deref()),
+    };
+    let of_driver = if has_namespace {
+        let drivers = group.tasks.iter().map(|task| task.driver.as_str()).collect();
+        let name = hostname(alloc, name);
+        shared.drivers.make_network(drivers, alloc, Some(&name)).await.map_err(MakeError::Driver)?
+    } else {
+        None
+    };
+
+    let changing = shared.networks.changing.lock().await;
+    let mut network = match in_docker.map_or_else(|| plan(shared, context, &wanted), Ok) {
+        Ok(network) => network,
+        Err(error) => {
+            drop(changing);
+            remove_of_driver(shared, alloc).await;
+            return Err(error);
+        }
+    };
+    network.namespace = of_driver.or(network.namespace);
     keep(shared, alloc, &network);
     if network.resolves
         && let Err(error) = dns::publish(shared).await
@@ -77,21 +89,11 @@ pub(crate) async fn prepare(
         network.resolves = false;
         keep(shared, alloc, &network);
     }
-    let recorded = shared.db.synced().await.map_err(|_| MakeError::NotRecorded);
-    let made = match recorded {
-        Ok(()) => make(shared, context, wanted, network).await,
-        Err(error) => Err(error),
-    };
-    match made {
-        Ok(network) => {
-            keep(shared, alloc, &network);
-            Ok(network.status)
-        }
-        Err(error) => {
-            tear_down(shared, alloc).await;
-            Err(error)
-        }
+    let made = make(shared, context, wanted, network, changing).await;
+    if made.is_err() {
+        tear_down(shared, alloc).await;
     }
+    made
 }
 
 fn keep(shared: &Shared, alloc: AllocId, network: &Network) {
@@ -100,17 +102,21 @@ fn keep(shared: &Shared, alloc: AllocId, network: &Network) {
     shared.db.put_network(alloc, Some(network));
 }
 
-/// Makes what was planned.
+/// Makes what was planned, and records the result.
 async fn make(
     shared: &Arc<Shared>,
     context: &AllocContext,
     wanted: NetworkRequest,
     mut network: Network,
-) -> Result<Network, MakeError> {
+    changing: MutexGuard<'_, ()>,
+) -> Result<Option<NetworkStatus>, MakeError> {
+    shared.db.synced().await.map_err(|_| MakeError::NotRecorded)?;
     let settings = &shared.config.network;
     let (owned, alloc) = (Arc::clone(shared), context.id);
     network = shared.block(move || wire(&owned, alloc, network)).await.ok_or(MakeError::NotRecorded)??;
     if let (Mode::Cni(name), Some(namespace)) = (&wanted.mode, &network.namespace) {
+        // It has no address on the bridge, so the rest concerns no other network.
+        drop(changing);
         let config = cni::configs(&settings.cni_config_dir).remove(name);
         let config = config.ok_or_else(|| MakeError::NoConfig(name.clone()))?;
         let port = |(host, port, to): &(Option<IpAddr>, u16, u16)| {
@@ -140,10 +146,12 @@ async fn make(
     }
     let owned = Arc::clone(shared);
     let written = shared.block(move || write_files(&owned, alloc, &wanted, network));
-    written
+    let network = written
         .await
         .ok_or(MakeError::NotRecorded)?
-        .map_err(|source| MakeError::Io { step: "write files", source })
+        .map_err(|source| MakeError::Io { step: "write files", source })?;
+    keep(shared, alloc, &network);
+    Ok(network.status)
 }
 
 /// Makes the namespace and its link. Blocks.
@@ -229,7 +237,8 @@ fn write_files(
     };
     if network.namespace.is_some() || network.hostname.is_some() {
         let address = network.status.as_ref().map_or("127.0.1.1", |status| &*status.address);
-        network.hosts = Some(write("hosts", files::hosts(address, &hostname(alloc, &network)))?);
+        network.hosts =
+            Some(write("hosts", files::hosts(address, &hostname(alloc, network.hostname.as_deref())))?);
     }
     let resolvers = resolv_conf(settings, wanted, &network);
     network.resolv_conf = resolvers.map(|text| write("resolv", text)).transpose()?;
@@ -255,7 +264,7 @@ pub(super) fn resolv_conf(
 /// Removes the network of an allocation whose tasks have ended; one that has none is fine.
 pub(crate) async fn release(shared: &Arc<Shared>, alloc: AllocId) {
     if shared.networks.of(alloc).is_some() {
-        let _one_at_a_time = shared.networks.changing.lock().await;
+        let _busy = shared.networks.lock(alloc).await;
         return tear_down(shared, alloc).await;
     }
     // Of one whose record was lost with the client's state.
@@ -286,22 +295,34 @@ pub(crate) fn has_vanished(shared: &Shared, alloc: AllocId) -> bool {
         .is_some_and(|network| network.namespace.is_some() && matches!(network.open_namespace(), Ok(None)))
 }
 
+/// Removes a network. The caller holds the allocation's lock.
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
+    if let Some(made) = shared.networks.of(alloc).and_then(|network| network.cni) {
+        cni::remove(&shared.config.network, &made).await;
+    }
+
+    let changing = shared.networks.changing.lock().await;
     let Some(network) = shared.networks.known.lock().remove(&alloc) else { return };
     shared.networks.guards.lock().remove(&alloc);
     shared.networks.changes.send_replace(());
-    if let Some(made) = &network.cni {
-        cni::remove(&shared.config.network, made).await;
-    }
+    let (namespace, inode) = (network.namespace.clone(), network.inode);
     let owned = Arc::clone(shared);
     let undone = shared.block(move || undo(&owned, alloc, &network)).await;
     if let Some(Err(error)) = undone {
         tracing::warn!(%alloc, %error, "a network was not removed cleanly");
     }
+    // Its address and ports may be recorded for another before the driver answers.
+    shared.db.put_network(alloc, Some(&Network { namespace, inode, ..Network::default() }));
+    drop(changing);
+
+    remove_of_driver(shared, alloc).await;
+    shared.db.put_network(alloc, None);
+}
+
+async fn remove_of_driver(shared: &Shared, alloc: AllocId) {
     if let Err(error) = shared.drivers.remove_network(alloc).await {
         tracing::warn!(%alloc, %error, "a driver cannot remove its network yet");
     }
-    shared.db.put_network(alloc, None);
 }
 
 /// Removes link, rules, namespace and files, each whatever became of the one before. Blocks.

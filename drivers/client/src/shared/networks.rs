@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use model::AllocId;
@@ -17,8 +18,10 @@ use crate::state_db::{Network, StateDb};
 pub(crate) struct Networks {
     pub(crate) dir: PathBuf,
     pub(crate) known: Mutex<BTreeMap<AllocId, Network>>,
-    /// Held to keep others from changing networks meanwhile.
+    /// Held to keep others from changing networks meanwhile. Never held while a plugin is called, which may hang.
     pub(crate) changing: tokio::sync::Mutex<()>,
+    /// The locks of the allocations whose networks are being made or removed.
+    busy: Mutex<BTreeMap<AllocId, Weak<tokio::sync::Mutex<()>>>>,
     /// Marked whenever a network or a container's address comes or goes.
     pub(crate) changes: watch::Sender<()>,
     /// The guard that this agent has put into each network, and when.
@@ -103,6 +106,7 @@ impl Networks {
             known,
             dev,
             changing: tokio::sync::Mutex::default(),
+            busy: Mutex::default(),
             changes: watch::Sender::default(),
             guards: Mutex::default(),
             written: Mutex::default(),
@@ -110,6 +114,18 @@ impl Networks {
             fetchers: Mutex::default(),
             fetcher_search: tokio::sync::Mutex::default(),
         }
+    }
+
+    /// Keeps others from making or removing the network of one allocation. Taken before `changing`.
+    pub(crate) async fn lock(&self, alloc: AllocId) -> tokio::sync::OwnedMutexGuard<()> {
+        let lock = {
+            let mut busy = self.busy.lock();
+            busy.retain(|_, lock| lock.strong_count() > 0);
+            let lock = busy.get(&alloc).and_then(Weak::upgrade).unwrap_or_default();
+            busy.insert(alloc, Arc::downgrade(&lock));
+            lock
+        };
+        lock.lock_owned().await
     }
 
     /// The network of an allocation; `None` when it has the host's as it is.

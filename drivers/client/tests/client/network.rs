@@ -17,6 +17,7 @@ use crate::fixture::{Host, alive, block_on, eventually, id, shell, text};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("who_sends_by_udp_finds_the_next_owner_of_a_port", udp_port_changes_hands),
     ("what_a_plugin_had_begun_is_removed_by_the_next_agent", begun_by_a_plugin),
+    ("a_hanging_plugin_delays_no_other_network", hanging_plugin),
     ("the_resolvers_of_a_plugin_count_unless_the_group_names_its_own", resolvers_of_a_plugin),
     ("a_network_of_mode_none_has_only_loopback", none),
     ("a_task_whose_network_is_lost_does_not_start_in_that_of_the_host", lost),
@@ -208,6 +209,18 @@ fn begun_by_a_plugin() {
         // The allocation may begin anew before the client has heard that nobody wants it.
         let removed = format!("ADD {alloc}\nDEL {alloc}\n");
         eventually(|| calls().starts_with(&removed), || format!("calls: {}", calls())).await;
+    });
+}
+
+fn hanging_plugin() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client_with(with_plugin(&host, PLUGIN)).await;
+        let job = asking(shell("service", 0, "exec sleep 60"), |ask| ask.mode = "cni/net".to_owned());
+        host.servers.assign(&job, &[id(), id()]);
+        let calls = || std::fs::read_to_string(host.dir.path().join("own.calls")).unwrap_or_default();
+        eventually(|| calls().lines().count() >= 2, || format!("calls: {}", calls())).await;
+        assert!(calls().lines().take(2).all(|call| call.starts_with("ADD")), "{}", calls());
     });
 }
 
