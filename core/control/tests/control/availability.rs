@@ -1,10 +1,15 @@
 //! Deployments, drains and rolling restarts beside instances that are down already, and beside each other.
 
+use std::sync::Arc;
+
 use control::request::{self, RequestError, RestartJob};
-use model::{Alloc, Nanos};
-use state::FEATURE_LEVEL;
+use model::{
+    Alloc, AllocUpdate, CheckReport, ClientStatus, Nanos, NodeStatus, ServiceHealth, ServiceInstance,
+    TaskEvent, TaskEventKind, TaskState,
+};
 use state::availability::Condition;
 use state::tables::{RestartStatus, RollingRestart};
+use state::{Command, FEATURE_LEVEL};
 
 use crate::servers::counted;
 use crate::twins::Twins;
@@ -212,4 +217,76 @@ fn an_update_in_place_does_not_make_healthy_instances_unproven() {
 
     twins.drain(before[1].node, true);
     assert_eq!(twins.live()[1].id, before[1].id);
+}
+
+/// Has an instance report these results for the checks of its service `db`.
+fn report_checks(twins: &mut Twins, alloc: &Alloc, results: &[(&str, ServiceHealth)]) {
+    let checks = results.iter().map(|&(name, health)| CheckReport { name: name.into(), health }).collect();
+    let id = format!("_nomad-task-{}-group-web-db-", alloc.id).into();
+    let services = vec![ServiceInstance { id, name: "db".into(), checks, ..ServiceInstance::default() }];
+    let tasks = Arc::clone(&alloc.tasks);
+    twins.report(alloc, AllocUpdate { tasks, services, ..testkit::update(alloc.id, ClientStatus::Running) });
+}
+
+fn stays(twins: &Twins, alloc: &Alloc) -> bool {
+    twins.live().iter().any(|live| live.id == alloc.id && !live.transition().should_migrate())
+}
+
+/// Drains two nodes. Returns the instance that waits while the other moves.
+fn drain_two() -> (Twins, Arc<Alloc>) {
+    let mut twins = service();
+    let mut before = twins.live();
+    twins.drain(before[0].node, true);
+    twins.drain(before[1].node, true);
+    twins.cluster.pass(Nanos::from_mins(1));
+    (twins, before.remove(1))
+}
+
+#[test]
+fn only_a_lasting_failure_of_checks_exempts_from_the_limit_of_a_drain() {
+    for health in [ServiceHealth::Pending, ServiceHealth::Critical] {
+        let (mut twins, waiting) = drain_two();
+        report_checks(&mut twins, &waiting, &[("alive", health)]);
+        twins.cluster.pass(Nanos::from_secs(10));
+        assert!(stays(&twins, &waiting));
+        twins.cluster.pass(Nanos::from_secs(30));
+        assert!(!stays(&twins, &waiting));
+    }
+}
+
+#[test]
+fn a_drain_keeps_an_instance_that_a_template_restarts() {
+    let (mut twins, waiting) = drain_two();
+    let kind = TaskEventKind::RestartSignal { reason: "a template has changed".into() };
+    let events = vec![TaskEvent { time: twins.cluster.now, kind }];
+    let task = TaskState { events, ..waiting.tasks.get("web").unwrap().clone() };
+    let tasks = Arc::new([("web".into(), task)].into_iter().collect());
+    twins.report(&waiting, AllocUpdate { tasks, ..testkit::update(waiting.id, ClientStatus::Running) });
+    twins.cluster.pass(Nanos::from_secs(5));
+    assert!(stays(&twins, &waiting));
+}
+
+#[test]
+fn a_drain_keeps_an_instance_whose_client_may_still_come_back() {
+    let (mut twins, waiting) = drain_two();
+    let (id, status) = (waiting.node, NodeStatus::Disconnected);
+    twins.cluster.commit(Command::SetNodeStatus {
+        id,
+        status,
+        awaited: true,
+        event: None,
+        evals: Vec::new(),
+    });
+    twins.cluster.pass(Nanos::from_secs(2));
+    assert!(stays(&twins, &waiting));
+}
+
+#[test]
+fn a_deployment_begins_at_once_when_all_instances_fail_their_checks() {
+    let mut twins = service();
+    for alloc in twins.live() {
+        report_checks(&mut twins, &alloc, &[("alive", ServiceHealth::Critical)]);
+    }
+    twins.edit();
+    assert_eq!(updated(&twins).len(), 1);
 }

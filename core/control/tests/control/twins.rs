@@ -132,7 +132,7 @@ impl Twins {
         self.report(alloc, AllocUpdate { tasks: ended.tasks, ..testkit::update(alloc.id, ended.client) });
     }
 
-    fn report(&mut self, alloc: &Alloc, update: AllocUpdate) {
+    pub(crate) fn report(&mut self, alloc: &Alloc, update: AllocUpdate) {
         let (id, node) = (self.cluster.call(), alloc.node);
         self.cluster.send(Event::Call {
             id,

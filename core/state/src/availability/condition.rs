@@ -69,7 +69,7 @@ impl Condition {
         }
     }
 
-    /// Whether it may be answering requests, so that stopping it costs something.
+    /// Whether its tasks run and its checks pass.
     #[must_use]
     pub const fn is_serving(self) -> bool {
         matches!(self, Self::Unhealthy | Self::Unproven | Self::Available)
@@ -99,7 +99,7 @@ impl fmt::Display for Condition {
 }
 
 /// Returns the states of the main tasks and sidecars.
-fn lasting_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
+pub(super) fn lasting_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks
         .filter(|task| {
@@ -138,12 +138,16 @@ fn awaits_verdict(state: &State, alloc: &Alloc) -> bool {
     update.is_some_and(|update| deployment.status.is_active() || update.health_check != UpdateHealth::Manual)
 }
 
+pub(super) fn was_updated_in_place(alloc: &Alloc) -> bool {
+    alloc.create_index < alloc.job.job_modify_index
+}
+
 /// Whether it was updated in place, which clears its verdict, and has run for `min_healthy_time`. Its creation bounds the start
 /// that a client with a slow clock reports.
 fn has_run_through_update(now: Timestamp, alloc: &Alloc) -> bool {
     let update = alloc.task_group().and_then(|group| group.update.as_ref());
     let started = || lasting_tasks(alloc).map(|task| task.started_at).fold(alloc.create_time, Ord::max);
-    alloc.create_index < alloc.job.job_modify_index
+    was_updated_in_place(alloc)
         && update.is_some_and(|update| now.since(started()) >= update.min_healthy_time)
 }
 

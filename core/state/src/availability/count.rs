@@ -1,10 +1,11 @@
 //! The instances of one group by their condition.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, Job, JobKind, Name, NodeStatus, TaskState, Timestamp};
 
+use super::doubt::is_in_doubt;
 use super::{Condition, Wait};
 use crate::State;
 use crate::tables::RestartStatus;
@@ -16,6 +17,8 @@ pub struct Availability<'a> {
     wanted: usize,
     serving: usize,
     available: usize,
+    in_doubt: BTreeSet<AllocId>,
+    broken_in_doubt: usize,
 }
 
 impl<'a> Availability<'a> {
@@ -32,7 +35,17 @@ impl<'a> Availability<'a> {
             .collect();
 
         let conditions = || instances.values().map(|(_, condition)| *condition);
+        let in_doubt: BTreeSet<AllocId> = instances
+            .values()
+            .filter(|(alloc, condition)| is_in_doubt(state, now, alloc, *condition))
+            .map(|(alloc, _)| alloc.id)
+            .collect();
         Self {
+            broken_in_doubt: instances
+                .values()
+                .filter(|(alloc, condition)| condition.is_broken() && in_doubt.contains(&alloc.id))
+                .count(),
+            in_doubt,
             wanted: count.max(instances.len()),
             serving: conditions().filter(|condition| condition.is_serving()).count(),
             available: conditions().filter(|condition| *condition == Condition::Available).count(),
@@ -93,10 +106,14 @@ impl<'a> Availability<'a> {
     /// Whether an operation under which `limit` instances may be unavailable may stop this one.
     ///
     /// One that is down may always go. One that runs without being healthy counts as unavailable already, so only those that are
-    /// down can keep it.
+    /// down can keep it. One in doubt is kept as if it were healthy, but broken ones do not keep each other from being repaired.
     #[must_use]
     pub fn allows(&self, id: AllocId, limit: usize) -> bool {
         let condition = self.condition(id);
+        if self.in_doubt.contains(&id) {
+            let presumed_up = if condition.is_broken() { self.broken_in_doubt } else { 1 };
+            return self.wanted - self.available - presumed_up < limit;
+        }
         let others = if condition == Condition::Available { self.available } else { self.serving };
         !condition.is_serving() || self.wanted - others < limit
     }
@@ -133,6 +150,8 @@ impl<'a> Availability<'a> {
 
     fn set(&mut self, alloc: &'a Alloc, condition: Condition) {
         if let Some((_, before)) = self.instances.insert(alloc.id, (alloc, condition)) {
+            let was_in_doubt = self.in_doubt.remove(&alloc.id);
+            self.broken_in_doubt -= usize::from(was_in_doubt && before.is_broken());
             self.serving -= usize::from(before.is_serving());
             self.available -= usize::from(before == Condition::Available);
         }

@@ -5,6 +5,7 @@
 
 mod condition;
 mod count;
+mod doubt;
 mod failed_rollout;
 mod victims;
 mod wait;

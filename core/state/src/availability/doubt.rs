@@ -1,0 +1,42 @@
+//! Instances in doubt: unavailable, but possibly still at work or about to be back. Stopping them together would turn a stall of
+//! seconds into an outage.
+//!
+//! Limits: check results carry no time, so a fault is dated by the last change of its allocation.
+
+use model::{Alloc, Incident, Nanos, RunState, TaskState, Timestamp};
+
+use super::Condition;
+use super::condition::{lasting_tasks, was_updated_in_place};
+use crate::State;
+
+/// The time after which an instance that has not recovered counts as down.
+const GRACE: Nanos = Nanos::from_secs(30);
+
+/// Whether it is too early to treat an instance in this condition as down.
+pub(super) fn is_in_doubt(state: &State, now: Timestamp, alloc: &Alloc, condition: Condition) -> bool {
+    let is_recent = now.since(alloc.modify_time) < GRACE;
+    match condition {
+        Condition::Unreachable => state.node(alloc.node).is_some_and(|node| node.awaited),
+        Condition::Restarting => is_recent,
+        Condition::Crashed => is_recent && may_work(alloc) && !lasting_tasks(alloc).any(keeps_failing),
+        Condition::FailingChecks | Condition::Starting => is_recent && may_work(alloc),
+        Condition::Leaving | Condition::Unhealthy | Condition::Unproven | Condition::Available => false,
+    }
+}
+
+/// Whether it has been up, and a main task still runs.
+fn may_work(alloc: &Alloc) -> bool {
+    let verdict = alloc.health.and_then(|health| health.healthy);
+    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+    let mut main =
+        tasks.filter(|task| task.lifecycle.is_none()).filter_map(|task| alloc.tasks.get(task.name.as_str()));
+    verdict.unwrap_or_else(|| was_updated_in_place(alloc))
+        && !alloc.client_terminal()
+        && main.any(|task| task.state == RunState::Running)
+}
+
+/// A crash loop changes its allocation all the time, so it would never outlast [`GRACE`].
+fn keeps_failing(task: &TaskState) -> bool {
+    task.failed
+        || task.incidents().filter(|(_, incident)| matches!(incident, Incident::Failed(_))).count() > 1
+}
