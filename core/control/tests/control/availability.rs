@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use control::request::{self, RequestError, RestartJob};
 use model::{
-    Alloc, AllocUpdate, CheckReport, ClientStatus, Nanos, NodeStatus, ServiceHealth, ServiceInstance,
-    TaskEvent, TaskEventKind, TaskState,
+    Alloc, AllocUpdate, Check, CheckReport, ClientStatus, Nanos, NodeStatus, OnUpdate, Service,
+    ServiceHealth, ServiceInstance, TaskEvent, TaskEventKind, TaskState,
 };
 use state::availability::Condition;
 use state::tables::{RestartStatus, RollingRestart};
@@ -289,4 +289,28 @@ fn a_deployment_begins_at_once_when_all_instances_fail_their_checks() {
     }
     twins.edit();
     assert_eq!(updated(&twins).len(), 1);
+}
+
+#[test]
+fn an_ignored_check_with_a_variable_in_its_name_hides_no_other() {
+    use ServiceHealth::{Critical, Passing};
+
+    let check = |name: &str, rule: OnUpdate| Check {
+        name: name.to_owned(),
+        on_update: rule.into(),
+        ..Check::default()
+    };
+    let checks =
+        vec![check("alive", OnUpdate::RequireHealthy), check("${NOMAD_ALLOC_INDEX}", OnUpdate::Ignore)];
+    let mut twins = service();
+    let mut alloc = Alloc::clone(&twins.live()[0]);
+    Arc::make_mut(&mut alloc.job).task_groups[0].services =
+        vec![Service { name: "db".to_owned(), checks, ..Service::default() }];
+
+    for (alive, ignored, expected) in
+        [(Passing, Critical, Condition::Available), (Critical, Passing, Condition::FailingChecks)]
+    {
+        report_checks(&mut twins, &alloc, &[("alive", alive), ("0", ignored)]);
+        assert_eq!(Condition::of(&twins.cluster.state, twins.cluster.now, &alloc), expected);
+    }
 }

@@ -3,10 +3,11 @@
 use std::fmt;
 
 use model::{
-    Alloc, ClientStatus, JobKind, LifecycleHook, Nanos, NodeStatus, OnUpdate, RunState, TaskGroup, TaskState,
-    Timestamp, UpdateHealth,
+    Alloc, ClientStatus, JobKind, LifecycleHook, Nanos, NodeStatus, RunState, TaskState, Timestamp,
+    UpdateHealth,
 };
 
+use super::checks::fails_checks;
 use crate::State;
 
 /// The condition of an allocation, the worst first. That is the order in which operations take them.
@@ -110,22 +111,6 @@ pub(super) fn lasting_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
 
 fn awaits_restart(task: &TaskState) -> bool {
     task.state != RunState::Dead && task.awaits_restart()
-}
-
-/// Checks count as in the group's deployments.
-fn fails_checks(state: &State, alloc: &Alloc) -> bool {
-    let counts = |group: &TaskGroup, name: &str| {
-        let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
-        let mut ignored =
-            services.flat_map(|service| &service.checks).filter(|check| check.on_update == OnUpdate::Ignore);
-        // The client reports names with their variables filled in.
-        group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks)
-            && !ignored.any(|check| check.name == name || check.name.is_empty() || check.name.contains("${"))
-    };
-    let checks = state.services_of_alloc(alloc.id).iter().flat_map(|service| service.instance.checks.iter());
-    checks
-        .filter(|check| !check.health.gets_traffic())
-        .any(|check| alloc.task_group().is_some_and(|group| counts(group, &check.name)))
 }
 
 /// Whether to wait for its client or an operator to say if it is healthy: in a deployment, or as a replacement in a settled service.

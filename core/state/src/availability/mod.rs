@@ -3,6 +3,7 @@
 //! Each of them has a limit of its own, and asks [`Availability::take`] before it stops an instance. `apply` must not ask: the rules
 //! would then be part of what old logs mean.
 
+mod checks;
 mod condition;
 mod count;
 mod doubt;

@@ -1,0 +1,42 @@
+//! The check results that count towards the availability of an instance.
+//!
+//! Limits: clients report names with their variables filled in. A result that may belong to several checks counts unless all are ignored.
+
+use model::{Alloc, OnUpdate, ServiceInstance, TaskGroup, UpdateHealth};
+
+use crate::State;
+
+/// Whether a check that counts keeps traffic away from an allocation.
+pub(super) fn fails_checks(state: &State, alloc: &Alloc) -> bool {
+    let Some(group) = alloc.task_group() else { return false };
+    let fails =
+        |instance: &ServiceInstance| {
+            instance.checks.iter().enumerate().any(|(position, check)| {
+                !check.health.gets_traffic() && !is_ignored(group, instance, position)
+            })
+        };
+    let uses_checks = group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks);
+    uses_checks && state.services_of_alloc(alloc.id).iter().any(|service| fails(&service.instance))
+}
+
+/// Whether the result at `position` is that of a check with `on_update = "ignore"`.
+fn is_ignored(group: &TaskGroup, instance: &ServiceInstance, position: usize) -> bool {
+    let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
+    let mut candidates = services
+        .filter(|service| may_expand_to(&service.name, &instance.name))
+        .flat_map(|service| {
+            // Results come in the order of the job, but without the checks that the client cannot run.
+            let is_complete = service.checks.len() == instance.checks.len();
+            if is_complete { &service.checks[position..=position] } else { service.checks.as_slice() }
+        })
+        .filter(|check| may_expand_to(&check.name, &instance.checks[position].name))
+        .peekable();
+    candidates.peek().is_some() && candidates.all(|check| check.on_update == OnUpdate::Ignore)
+}
+
+/// Compares the text before the first variable and after the last.
+fn may_expand_to(declared: &str, reported: &str) -> bool {
+    let Some((prefix, rest)) = declared.split_once("${") else { return declared == reported };
+    let suffix = rest.rsplit_once('}').map_or("", |(_, suffix)| suffix);
+    reported.strip_prefix(prefix).is_some_and(|rest| rest.ends_with(suffix))
+}
