@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use model::{Alloc, JobKey, Name, Nanos, Plan, StopReason, Timestamp};
 use state::State;
-use state::availability::Availability;
+use state::availability::{Availability, HealthBlock};
 
 /// Instances also become available by the passing of time, so whoever waits for one looks this often.
 const POLL: Nanos = Nanos::from_secs(1);
@@ -19,7 +19,7 @@ pub struct Disruptions<'a> {
     pub(crate) state: &'a State,
     pub(crate) now: Timestamp,
     in_flight: &'a [Plan],
-    jobs: BTreeMap<JobKey, BTreeMap<Name, Availability<'a>>>,
+    jobs: BTreeMap<JobKey, (HealthBlock, BTreeMap<Name, Availability<'a>>)>,
 }
 
 impl<'a> Disruptions<'a> {
@@ -29,17 +29,25 @@ impl<'a> Disruptions<'a> {
         Self { state, now, in_flight, jobs: BTreeMap::new() }
     }
 
-    /// Returns the group of an allocation. Its job is counted when it is first needed.
-    pub(crate) fn group_of(&mut self, alloc: &Alloc) -> &mut Availability<'a> {
+    /// Returns the group of an allocation. Its job is counted when it is first needed, and again for another `block`.
+    pub(crate) fn group_of(&mut self, block: HealthBlock, alloc: &Alloc) -> &mut Availability<'a> {
         let Self { state, now, in_flight, .. } = *self;
-        let groups = self.jobs.entry(alloc.job_key()).or_insert_with_key(|key| {
-            let mut groups = Availability::of_job(state, now, state.job(key).unwrap_or(&alloc.job));
+        let count =
+            || Availability::of_job(block, state, now, state.job(&alloc.job_key()).unwrap_or(&alloc.job));
+        let (counted_by, groups) = self.jobs.entry(alloc.job_key()).or_insert_with_key(|key| {
+            let mut groups = count();
             let stops = in_flight.iter().filter(|plan| plan.job == *key).flat_map(|plan| &plan.stops);
             for stopped in stops.filter_map(|stop| state.alloc(stop.id)) {
                 groups.entry(Name::clone(&stopped.group)).or_default().stop(stopped.id);
             }
-            groups
+            (block, groups)
         });
+        if *counted_by != block {
+            *counted_by = block;
+            for (name, earlier) in std::mem::replace(groups, count()) {
+                groups.entry(name).or_default().inherit_stops(&earlier);
+            }
+        }
         groups.entry(Name::clone(&alloc.group)).or_default()
     }
 }

@@ -24,7 +24,7 @@ use model::{
     Alloc, AllocTransition, DateTrust, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind, Name,
     Nanos, Node, NodeEvent, NodeId, NodeStatus, Timestamp,
 };
-use state::availability::{Condition, Wait};
+use state::availability::{Condition, HealthBlock, Wait};
 use state::storage::Retention;
 use state::{Command, State};
 
@@ -118,7 +118,10 @@ impl Drainer {
 
         for alloc in moves.pace(disruptions) {
             if !waits.contains_key(&alloc.node)
-                && let Some(wait) = disruptions.group_of(alloc).wait().filter(|wait| !wait.is_routine(now))
+                && let Some(wait) = disruptions
+                    .group_of(HealthBlock::Migrate, alloc)
+                    .wait()
+                    .filter(|wait| !wait.is_routine(now))
             {
                 waits.insert(alloc.node, without_names(alloc, wait));
             }
@@ -142,12 +145,14 @@ impl<'a> Moves<'a> {
     /// Returns one that has to wait for each node and group.
     fn pace(&mut self, disruptions: &mut Disruptions<'_>) -> Vec<&'a Alloc> {
         let (state, now) = (disruptions.state, disruptions.now);
-        self.leaving.iter().for_each(|alloc| disruptions.group_of(alloc).stop(alloc.id));
-        self.candidates.sort_by_cached_key(|alloc| Condition::of(state, now, alloc));
+        self.leaving
+            .iter()
+            .for_each(|alloc| disruptions.group_of(HealthBlock::Migrate, alloc).stop(alloc.id));
+        self.candidates.sort_by_cached_key(|alloc| Condition::under(HealthBlock::Migrate, state, now, alloc));
 
         let mut waiting = BTreeMap::new();
         for alloc in self.candidates.drain(..) {
-            if disruptions.group_of(alloc).take(alloc.id, max_parallel(state, alloc)) {
+            if disruptions.group_of(HealthBlock::Migrate, alloc).take(alloc.id, max_parallel(state, alloc)) {
                 self.leaving.push(alloc);
             } else {
                 waiting.entry((alloc.node, alloc.job_key(), &alloc.group)).or_insert(alloc);

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use model::{Alloc, JobKey, Nanos, StopReason, Timestamp};
 use state::Command;
 use state::apply::{RestartCommand, RestartStep};
-use state::availability::{Condition, Wait};
+use state::availability::{Condition, HealthBlock, Wait};
 use state::tables::RollingRestart;
 
 use crate::disruptions::Disruptions;
@@ -69,7 +69,7 @@ fn next_step(
     let Some(&(condition, first)) = remaining.first() else { return finish(disruptions, restart, since) };
 
     let allowed = remaining.iter().filter(|(condition, alloc)| {
-        let group = disruptions.group_of(alloc);
+        let group = disruptions.group_of(HealthBlock::Update, alloc);
         let has_just_left = group.condition(alloc.id) == Condition::Leaving && !alloc.is_canary();
         // A silent client would begin its turn whenever it is back.
         *condition != Condition::Unreachable && !has_just_left && group.take(alloc.id, restart.batch_size)
@@ -79,7 +79,8 @@ fn next_step(
         return Some(RestartStep::Batch(batch));
     }
 
-    let cause = disruptions.group_of(first).wait().unwrap_or(Wait::Instance(first, condition));
+    let cause =
+        disruptions.group_of(HealthBlock::Update, first).wait().unwrap_or(Wait::Instance(first, condition));
     wait(restart, first, cause, disruptions.now.since(since))
 }
 
@@ -98,7 +99,7 @@ fn finish(
     });
     let by_group: BTreeMap<_, _> = replaced.map(|alloc| (&alloc.group, alloc)).collect();
     for alloc in by_group.into_values().filter(|alloc| is_wanted(alloc)) {
-        if let Some(cause) = disruptions.group_of(alloc).wait() {
+        if let Some(cause) = disruptions.group_of(HealthBlock::Update, alloc).wait() {
             return wait(restart, alloc, cause, disruptions.now.since(since));
         }
     }

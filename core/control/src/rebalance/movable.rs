@@ -2,7 +2,7 @@
 
 use model::{Alloc, JobKind, TaskGroup, Timestamp, VolumeType};
 use state::State;
-use state::availability::Condition;
+use state::availability::{Condition, HealthBlock};
 
 /// The reason why an allocation stays where it is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,7 +73,9 @@ impl Movable {
             Some(Pin::Gang)
         } else if !self.batch && kind.is_batch() {
             Some(Pin::Batch)
-        } else if is_taken(state, alloc) || Condition::of(state, now, alloc) != Condition::Available {
+        } else if is_taken(state, alloc)
+            || Condition::under(HealthBlock::Migrate, state, now, alloc) != Condition::Available
+        {
             Some(Pin::Busy)
         } else {
             None

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, EvalTrigger, JobKey, Name, Nanos, NodeId, Timestamp};
 use state::apply::{RebalanceCommand, RebalanceStep};
-use state::availability::Condition;
+use state::availability::{Condition, HealthBlock};
 use state::tables::{MovePhase, PlannedMove, Rebalance, RebalanceStatus};
 use state::{Command, State};
 
@@ -123,7 +123,11 @@ impl<'a> Look<'a, '_> {
 
         let has_finished =
             new.job.kind().is_batch() && new.client == ClientStatus::Complete && !new.desired.is_terminal();
-        let condition = if has_finished { Condition::Available } else { Condition::of(state, now, new) };
+        let condition = if has_finished {
+            Condition::Available
+        } else {
+            Condition::under(HealthBlock::Migrate, state, now, new)
+        };
         let phase = match condition {
             Condition::Leaving if state.node(planned.to).is_some_and(|node| !node.eligible) => {
                 Err(Failure::NoRoom { old: old.id, node: planned.to })
@@ -207,7 +211,7 @@ impl<'a> Look<'a, '_> {
 
         for (planned, alloc) in batch.iter().zip(&allocs) {
             let limit = if alloc.job.kind().is_batch() { MAX_MOVING } else { max_parallel(state, alloc) };
-            let group = self.disruptions.group_of(alloc);
+            let group = self.disruptions.group_of(HealthBlock::Migrate, alloc);
             if group.condition(alloc.id) != Condition::Available || !group.allows(alloc.id, limit) {
                 // Finding the cause walks the whole group, so it is done once.
                 let is_first = self.held_up.insert((&planned.job, &planned.group));
@@ -229,7 +233,7 @@ impl<'a> Look<'a, '_> {
         }
 
         self.being_filled.extend(batch.iter().map(|planned| planned.to));
-        allocs.iter().for_each(|alloc| self.disruptions.group_of(alloc).stop(alloc.id));
+        allocs.iter().for_each(|alloc| self.disruptions.group_of(HealthBlock::Migrate, alloc).stop(alloc.id));
         Ok(MovePhase::Moving)
     }
 

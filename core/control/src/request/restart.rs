@@ -2,7 +2,7 @@
 
 use model::{Alloc, ClientStatus, JobKey, Name, ROLLING_RESTART_ATTRIBUTE, TaskState};
 use state::apply::RestartCommand;
-use state::availability::{Availability, Condition, Wait};
+use state::availability::{Availability, Condition, HealthBlock, Wait};
 use state::{Command, State};
 
 use super::RequestError;
@@ -76,7 +76,7 @@ pub fn restart_job(state: &State, request: RestartJob) -> Result<Command, Reques
         return Ok(paced);
     }
 
-    let availability = Availability::of_job(state, state.now, job);
+    let availability = Availability::of_job(HealthBlock::Update, state, state.now, job);
     let chosen = availability.iter().filter(|(group, _)| allocs.iter().any(|alloc| alloc.group == **group));
     let goes_first =
         |wait: &Wait<'_>| matches!(wait, Wait::Instance(alloc, _) if alloc.client == ClientStatus::Running);

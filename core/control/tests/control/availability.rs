@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use control::request::{self, RequestError, RestartJob};
 use model::{
-    Alloc, AllocUpdate, Check, CheckReport, ClientStatus, Nanos, NodeStatus, OnUpdate, Service,
-    ServiceHealth, ServiceInstance, TaskEvent, TaskEventKind, TaskState,
+    Alloc, AllocUpdate, Check, CheckReport, ClientStatus, MigrateHealth, Nanos, NodeStatus, OnUpdate,
+    Service, ServiceHealth, ServiceInstance, TaskEvent, TaskEventKind, TaskState, UpdateHealth,
 };
 use state::availability::Condition;
 use state::tables::{RestartStatus, RollingRestart};
@@ -312,5 +312,22 @@ fn an_ignored_check_with_a_variable_in_its_name_hides_no_other() {
     {
         report_checks(&mut twins, &alloc, &[("alive", alive), ("0", ignored)]);
         assert_eq!(Condition::of(&twins.cluster.state, twins.cluster.now, &alloc), expected);
+    }
+}
+
+#[test]
+fn a_drain_follows_the_health_check_of_migrate() {
+    for (update, migrate, waits) in [
+        (UpdateHealth::TaskStates, MigrateHealth::Checks, true),
+        (UpdateHealth::Checks, MigrateHealth::TaskStates, false),
+    ] {
+        let mut job = service().job;
+        job.task_groups[0].update.as_mut().unwrap().health_check = update.into();
+        job.task_groups[0].migrate.as_mut().unwrap().health_check = migrate.into();
+        let mut twins = Twins::run(4, job);
+        let before = twins.live();
+        report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Critical)]);
+        twins.drain(before[0].node, true);
+        assert_eq!(stays(&twins, &before[0]), waits);
     }
 }

@@ -9,7 +9,7 @@ use model::{
     needs_replacement,
 };
 use state::Snapshot;
-use state::availability::Availability;
+use state::availability::{Availability, HealthBlock};
 
 use super::generic::{self, FOLLOWUP_SALT};
 use super::give_way::give_way_on_nodes;
@@ -193,8 +193,11 @@ impl SystemWriter<'_, '_> {
         let mut unproven = count_unproven(self.snapshot, &self.builder.plan, self.deployment);
         self.retry(failed, &mut unproven);
         let replaces = sorted.iter().any(|(_, replaced, _)| !replaced.is_empty());
-        let mut groups =
-            if replaces { Availability::of_job(self.snapshot, self.now, &job) } else { BTreeMap::new() };
+        let mut groups = if replaces {
+            Availability::of_job(HealthBlock::Update, self.snapshot, self.now, &job)
+        } else {
+            BTreeMap::new()
+        };
         for (name, replaced, in_place) in sorted {
             self.builder.desired_of(&name).in_place_update += in_place.len() as u64;
             for alloc in &in_place {

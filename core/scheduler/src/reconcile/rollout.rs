@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, Job, TaskGroup, Update, needs_replacement};
-use state::availability::Availability;
+use state::availability::{Availability, HealthBlock};
 
 use super::doubles::Bearers;
 use super::outcome::GroupOutcome;
@@ -122,7 +122,13 @@ impl Step<'_> {
         }
 
         let limit = max_parallel.filter(|_| !scope.batch).unwrap_or(usize::MAX);
-        let mut availability = Availability::new(scope.snapshot, scope.now, self.count, self.staying.iter());
+        let mut availability = Availability::new(
+            HealthBlock::Update,
+            scope.snapshot,
+            scope.now,
+            self.count,
+            self.staying.iter(),
+        );
         let doubles = updates.doubles.iter().map(|alloc| (alloc, None));
         let mut outdated: Vec<_> =
             doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();

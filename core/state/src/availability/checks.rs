@@ -2,12 +2,21 @@
 //!
 //! Limits: clients report names with their variables filled in. A result that may belong to several checks counts unless all are ignored.
 
-use model::{Alloc, OnUpdate, ServiceInstance, TaskGroup, UpdateHealth};
+use model::{Alloc, MigrateHealth, OnUpdate, ServiceInstance, TaskGroup, UpdateHealth};
 
 use crate::State;
 
+/// The block of a group whose `health_check` says whether checks count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HealthBlock {
+    /// `update`, for deployments and rolling restarts.
+    Update,
+    /// `migrate`, for drains and rebalances. A group without one follows `update`.
+    Migrate,
+}
+
 /// Whether a check that counts keeps traffic away from an allocation.
-pub(super) fn fails_checks(state: &State, alloc: &Alloc) -> bool {
+pub(super) fn fails_checks(state: &State, alloc: &Alloc, block: HealthBlock) -> bool {
     let Some(group) = alloc.task_group() else { return false };
     let fails =
         |instance: &ServiceInstance| {
@@ -15,7 +24,12 @@ pub(super) fn fails_checks(state: &State, alloc: &Alloc) -> bool {
                 !check.health.gets_traffic() && !is_ignored(group, instance, position)
             })
         };
-    let uses_checks = group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks);
+    let uses_checks = match (block, &group.migrate) {
+        (HealthBlock::Migrate, Some(migrate)) => migrate.health_check != MigrateHealth::TaskStates,
+        (HealthBlock::Migrate, None) | (HealthBlock::Update, _) => {
+            group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks)
+        }
+    };
     uses_checks && state.services_of_alloc(alloc.id).iter().any(|service| fails(&service.instance))
 }
 

@@ -7,7 +7,7 @@ use model::{
     UpdateHealth,
 };
 
-use super::checks::fails_checks;
+use super::checks::{HealthBlock, fails_checks};
 use crate::State;
 
 /// The condition of an allocation, the worst first. That is the order in which operations take them.
@@ -34,9 +34,15 @@ pub enum Condition {
 }
 
 impl Condition {
-    /// Judges an allocation.
+    /// Judges an allocation as a deployment does.
     #[must_use]
     pub fn of(state: &State, now: Timestamp, alloc: &Alloc) -> Self {
+        Self::under(HealthBlock::Update, state, now, alloc)
+    }
+
+    /// Judges an allocation by the `health_check` of `block`.
+    #[must_use]
+    pub fn under(block: HealthBlock, state: &State, now: Timestamp, alloc: &Alloc) -> Self {
         let verdict = alloc.health.and_then(|health| health.healthy);
         let is_down = |task: &TaskState| task.state == RunState::Pending || task.failed;
         let is_silent = |status| matches!(status, NodeStatus::Disconnected | NodeStatus::Down);
@@ -57,7 +63,7 @@ impl Condition {
             Self::Restarting
         } else if alloc.client == ClientStatus::Pending || lasting_tasks(alloc).any(is_down) {
             Self::Starting
-        } else if fails_checks(state, alloc) {
+        } else if fails_checks(state, alloc, block) {
             if verdict.is_some() { Self::FailingChecks } else { Self::Starting }
         } else if verdict == Some(false) {
             Self::Unhealthy

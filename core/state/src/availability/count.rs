@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, ClientStatus, Job, JobKind, Name, NodeStatus, TaskState, Timestamp};
 
 use super::doubt::is_in_doubt;
-use super::{Condition, Wait};
+use super::{Condition, HealthBlock, Wait};
 use crate::State;
 use crate::tables::RestartStatus;
 
@@ -24,6 +24,7 @@ pub struct Availability<'a> {
 impl<'a> Availability<'a> {
     /// Counts the allocations of a group that should have `count` instances. If it has more, all of them are wanted.
     pub fn new(
+        block: HealthBlock,
         state: &State,
         now: Timestamp,
         count: usize,
@@ -31,7 +32,7 @@ impl<'a> Availability<'a> {
     ) -> Self {
         let instances: BTreeMap<_, _> = allocs
             .filter(|alloc| is_instance(state, alloc))
-            .map(|alloc| (alloc.id, (&**alloc, Condition::of(state, now, alloc))))
+            .map(|alloc| (alloc.id, (&**alloc, Condition::under(block, state, now, alloc))))
             .collect();
 
         let conditions = || instances.values().map(|(_, condition)| *condition);
@@ -55,7 +56,7 @@ impl<'a> Availability<'a> {
 
     /// Counts every group of a job that has allocations.
     #[must_use]
-    pub fn of_job(state: &'a State, now: Timestamp, job: &Job) -> BTreeMap<Name, Self> {
+    pub fn of_job(block: HealthBlock, state: &'a State, now: Timestamp, job: &Job) -> BTreeMap<Name, Self> {
         let key = job.key();
         let mut by_group: BTreeMap<Name, Vec<&Arc<Alloc>>> = BTreeMap::new();
         for alloc in state.allocs_of_job(&key) {
@@ -75,7 +76,7 @@ impl<'a> Availability<'a> {
         let mut groups: BTreeMap<Name, Self> = by_group
             .into_iter()
             .map(|(name, allocs)| {
-                (Name::clone(&name), Self::new(state, now, count(&name, &allocs), allocs.into_iter()))
+                (Name::clone(&name), Self::new(block, state, now, count(&name, &allocs), allocs.into_iter()))
             })
             .collect();
 
@@ -131,6 +132,15 @@ impl<'a> Availability<'a> {
     pub fn stop(&mut self, id: AllocId) {
         if let Some(&(alloc, _)) = self.instances.get(&id) {
             self.set(alloc, Condition::Leaving);
+        }
+    }
+
+    /// Takes over the stops of an earlier count of the same group.
+    pub fn inherit_stops(&mut self, earlier: &Self) {
+        for (id, (_, condition)) in &earlier.instances {
+            if *condition == Condition::Leaving {
+                self.stop(*id);
+            }
         }
     }
 

@@ -11,6 +11,7 @@ mod failed_rollout;
 mod victims;
 mod wait;
 
+pub use checks::HealthBlock;
 pub use condition::Condition;
 pub use count::Availability;
 pub use wait::Wait;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use model::{Alloc, Deployment, DeploymentStatus, EvalTrigger, Nanos, Timestamp};
 
-use super::{Availability, Condition};
+use super::{Availability, Condition, HealthBlock};
 use crate::State;
 
 /// The time for which an instance may start or settle before that is worth a message.
@@ -65,7 +65,7 @@ impl State {
         // The scheduler polls while it waits. Otherwise the next step is on its way, and the job need not be counted.
         self.open_evals_of_job(&deployment.job).find(|eval| eval.trigger == EvalTrigger::RollingUpdate)?;
 
-        let groups = Availability::of_job(self, self.now, self.job(&deployment.job)?);
+        let groups = Availability::of_job(HealthBlock::Update, self, self.now, self.job(&deployment.job)?);
         idle.filter_map(|(name, _)| groups.get(name)?.wait()).find(|wait| match wait {
             Wait::Instance(alloc, _) => alloc.health.is_some_and(|health| health.healthy == Some(true)),
             // The evaluation reports what it could not place.
