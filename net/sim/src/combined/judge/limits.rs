@@ -2,12 +2,14 @@
 //!
 //! The servers cannot know of a fault at once, so an instance counts as up for [`LAG`] longer, and for as long as they have not
 //! noticed the silence of its host or heard its first report. What these operations took themselves is down at once.
+//! An instance that was healthy within [`LAG`] and still runs is protected like a healthy one.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, ClientStatus, EvalTrigger, JobKind, Nanos, NodeId, NodeStatus, StopReason, Timestamp,
+    Alloc, AllocId, ClientStatus, EvalTrigger, JobKind, Nanos, NodeId, NodeStatus, RunState, StopReason,
+    TaskState, Timestamp,
 };
 use state::{Change, Command, Snapshot, State};
 
@@ -25,6 +27,8 @@ const PROVEN: Nanos = Nanos::from_secs(20);
 pub(super) struct Limits {
     /// The first and last moment of each allocation's latest stretch of answering.
     up: BTreeMap<AllocId, (Timestamp, Timestamp)>,
+    /// The last moment, within [`LAG`], at which each had been answering for [`PROVEN`].
+    proven: BTreeMap<AllocId, Timestamp>,
     /// The last moment at which the servers could take each for up.
     presumed_up: BTreeMap<AllocId, Timestamp>,
     /// The states of the last [`LAG`].
@@ -73,6 +77,9 @@ impl Limits {
             }
         }
         self.up.retain(|_, (_, last)| *last == now);
+        let proven = self.up.iter().filter(|(_, (since, _))| now.since(*since) >= PROVEN);
+        self.proven.extend(proven.map(|(id, _)| (*id, now)));
+        self.proven.retain(|_, at| now.since(*at) <= LAG);
     }
 
     pub(super) fn check(&mut self, commit: &Commit) -> Verdict {
@@ -80,6 +87,7 @@ impl Limits {
         // After a restore, the servers know nothing until the clients have reported.
         if self.recent.iter().any(|(_, recent)| recent.restored != state.restored) {
             self.up.clear();
+            self.proven.clear();
         }
 
         let forced = state
@@ -94,8 +102,14 @@ impl Limits {
             let Some((operation, limit)) = taken_by(commit, alloc, was_forced) else { continue };
             self.presumed_up.remove(&alloc.id);
             let was_healthy = self.up.remove(&alloc.id).is_some_and(|(since, _)| now.since(since) >= PROVEN);
+            let may_work =
+                self.proven.remove(&alloc.id).is_some() && may_still_work(&commit.before, alloc.id);
             // A gang is replaced as a whole.
-            if !was_healthy || alloc.gang().is_some() || alloc.is_canary() || alloc.job.kind().is_batch() {
+            if !(was_healthy || may_work)
+                || alloc.gang().is_some()
+                || alloc.is_canary()
+                || alloc.job.kind().is_batch()
+            {
                 continue;
             }
 
@@ -138,6 +152,31 @@ impl Limits {
         }
         Ok(())
     }
+}
+
+/// Whether the servers have no reason yet to give up on an instance that was healthy a moment ago.
+fn may_still_work(state: &State, id: AllocId) -> bool {
+    let Some(alloc) = state.alloc(id) else { return false };
+    let has_crashed = |one: &Alloc| one.tasks.values().any(TaskState::has_crashed);
+    let is_broken = |one: &Alloc| {
+        has_crashed(one)
+            || state.services_of_alloc(one.id).iter().any(|service| !service.instance.health().gets_traffic())
+    };
+    // Of several broken instances, one has to be the first to be repaired.
+    let is_repair = is_broken(alloc)
+        && state
+            .allocs_of_job(&alloc.job_key())
+            .any(|other| other.id != id && !other.is_terminal() && is_broken(other));
+    let verdict = alloc.health.and_then(|health| health.healthy);
+    let mut main = alloc.job.task_groups[0].tasks.iter().filter(|task| task.lifecycle.is_none());
+
+    main.all(|task| alloc.tasks.get(task.name.as_str()).is_some_and(|task| task.state == RunState::Running))
+        && verdict.unwrap_or(alloc.create_index < alloc.job.job_modify_index)
+        && state.node(alloc.node).is_some_and(|node| node.status == NodeStatus::Ready || node.awaited)
+        && alloc.client != ClientStatus::Unknown
+        && !alloc.transition().should_migrate()
+        && !has_crashed(alloc)
+        && !is_repair
 }
 
 /// Returns the operation by which an entry takes an allocation, with its limit.
