@@ -78,8 +78,10 @@ pub(crate) struct RestartArgs {
     #[arg(long, requires = "rolling")]
     detach: bool,
 
-    /// With -rolling: end the restart that is in progress
-    #[arg(long, requires = "rolling", conflicts_with_all = ["detach", "groups", "batch_size"])]
+    /// End the rolling restart that is in progress
+    #[arg(long, conflicts_with_all = [
+        "detach", "groups", "batch_size", "all_tasks", "batch_wait", "tasks", "on_error", "reschedule", "no_shutdown_delay",
+    ])]
     cancel: bool,
 
     /// Answer every question with yes
