@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use control::request::{self, RequestError, RestartJob};
 use model::{
-    Alloc, AllocUpdate, Check, CheckReport, ClientStatus, MigrateHealth, Nanos, NodeStatus, OnUpdate,
-    Service, ServiceHealth, ServiceInstance, TaskEvent, TaskEventKind, TaskState, UpdateHealth,
+    Alloc, AllocUpdate, Check, CheckReport, ClientStatus, Migrate, MigrateHealth, Nanos, NodeStatus,
+    OnUpdate, Service, ServiceHealth, ServiceInstance, TaskEvent, TaskEventKind, TaskState, UpdateHealth,
 };
 use state::availability::Condition;
 use state::tables::{RestartStatus, RollingRestart};
@@ -323,7 +323,8 @@ fn a_drain_follows_the_health_check_of_migrate() {
     ] {
         let mut job = service().job;
         job.task_groups[0].update.as_mut().unwrap().health_check = update.into();
-        job.task_groups[0].migrate.as_mut().unwrap().health_check = migrate.into();
+        job.task_groups[0].migrate =
+            Some(Migrate { max_parallel: 1, health_check: migrate.into(), ..Migrate::default() });
         let mut twins = Twins::run(4, job);
         let before = twins.live();
         report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Critical)]);
