@@ -219,7 +219,8 @@ impl Client {
     /// # Errors
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
-        volumes::delete(&self.shared.volumes, &self.shared.node, volume).await
+        let is_in_use = |name: &str| self.shared.allocs.uses_host_volume(name);
+        volumes::delete(&self.shared.volumes, &self.shared.node, volume, is_in_use).await
     }
 
     /// Passes a request of the servers to a CSI plugin of this node.

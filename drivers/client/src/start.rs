@@ -194,12 +194,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
 }
 
 async fn keep_volumes(shared: Arc<Shared>) {
-    let is_in_use = |name: &str| {
-        shared.allocs.running().iter().any(|(context, _)| {
-            let mut requests = context.task_group().into_iter().flat_map(|group| group.volumes.values());
-            requests.any(|request| *request.source_of(context.index) == *name)
-        })
-    };
+    let is_in_use = |name: &str| shared.allocs.uses_host_volume(name);
     volumes::restore(&shared.volumes, &shared.node, &shared.conditions, is_in_use).await;
 }
 

@@ -48,9 +48,13 @@ async fn await_host_volume(shared: &Shared, name: &str, notes: &Notes) -> Result
             }
             tokio::time::sleep(PAUSE).await;
         }
+        noted.is_some()
     };
-    tokio::time::timeout(DEADLINE, waiting).await.map_err(|_| {
-        let message = format!("host volume {name} is still unavailable").into();
-        SetupError { kind: TaskEventKind::SetupFailure { message }, recoverable: true }
-    })
+    let (problem, recoverable) = match tokio::time::timeout(DEADLINE, waiting).await {
+        Ok(has_waited) if has_waited && !shared.volumes.has(name) => ("has been deleted", false),
+        Ok(_) => return Ok(()),
+        Err(_) => ("is still unavailable", true),
+    };
+    let message = format!("host volume {name} {problem}").into();
+    Err(SetupError { kind: TaskEventKind::SetupFailure { message }, recoverable })
 }

@@ -120,6 +120,16 @@ impl AllocViews {
         running
     }
 
+    /// Whether the group of a running task asks for the host volume of this name.
+    pub(crate) fn uses_host_volume(&self, name: &str) -> bool {
+        self.running().iter().any(|(context, _)| {
+            let mut requests = context.task_group().into_iter().flat_map(|group| group.volumes.values());
+            requests.any(|request| {
+                request.volume_type != model::VolumeType::Csi && *request.source_of(context.index) == *name
+            })
+        })
+    }
+
     /// Shows what an allocation waits for.
     pub(crate) fn show_wait(&self, alloc: AllocId, wait: Option<AllocWait>) {
         if let Some(view) = self.views.lock().get_mut(&alloc) {

@@ -35,6 +35,9 @@ pub enum VolumeError {
         /// Its value on this node.
         actual: String,
     },
+    /// A task has started on it since the servers checked.
+    #[error("the volume is in use by a running task")]
+    InUse,
     /// There are too many.
     #[error("this node has {MAX_VOLUMES} volumes already")]
     TooMany,
@@ -122,18 +125,52 @@ pub(crate) async fn delete(
     volumes: &Volumes,
     record: &NodeRecord,
     volume: &DynamicVolume,
+    is_in_use: impl Fn(&str) -> bool,
 ) -> Result<(), VolumeError> {
     let _one_at_a_time = volumes.changing.write().await;
+    let _withdrawal = Withdrawal::begin(volumes, record, &volume.id);
     let known = volumes.get(&volume.id);
     let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
     // One without a plugin was here before, and stays.
     if !volume.plugin_id.is_empty() && !path.is_empty() {
+        if known.as_ref().is_some_and(|known| is_in_use(&known.name)) {
+            return Err(VolumeError::InUse);
+        }
         Plugin::find(&volumes.settings, &volume.plugin_id)?.delete(&volumes.settings, volume, path).await?;
     }
     volumes.known.lock().remove(&volume.id);
     volumes.db.put_volume(&volume.id, None);
     volumes.announce(record);
     volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
+}
+
+/// Keeps placements and task starts off a volume until its deletion ends, fails or is cancelled.
+struct Withdrawal<'a> {
+    volumes: &'a Volumes,
+    record: &'a NodeRecord,
+    id: &'a str,
+}
+
+impl<'a> Withdrawal<'a> {
+    fn begin(volumes: &'a Volumes, record: &'a NodeRecord, id: &'a str) -> Self {
+        let withdrawal = Self { volumes, record, id };
+        withdrawal.mark(true);
+        withdrawal
+    }
+
+    fn mark(&self, deleting: bool) {
+        let mut known = self.volumes.known.lock();
+        let Some(entry) = known.get_mut(self.id) else { return };
+        entry.deleting = deleting;
+        drop(known);
+        self.volumes.announce(self.record);
+    }
+}
+
+impl Drop for Withdrawal<'_> {
+    fn drop(&mut self) {
+        self.mark(false);
+    }
 }
 
 /// Whether this is the servers' own record of a volume, which they send to undo an update.
@@ -193,7 +230,10 @@ async fn keep(
         volumes.db.put_volume(&wanted.id, before.as_ref());
         return Err(VolumeError::NotRecorded);
     }
-    volumes.known.lock().insert(wanted.id.clone(), Entry { volume: volume.clone(), absence: None });
+    volumes
+        .known
+        .lock()
+        .insert(wanted.id.clone(), Entry { volume: volume.clone(), absence: None, deleting: false });
     volumes.announce(record);
     Ok(())
 }

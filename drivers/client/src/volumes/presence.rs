@@ -29,6 +29,9 @@ pub(crate) async fn check(volumes: &Volumes, record: &NodeRecord, name: &str) ->
         return Ok(());
     }
     let Some((id, entry)) = volumes.named(name) else { return Ok(()) };
+    if entry.deleting {
+        return Err(Absence::Deleting);
+    }
     let awaits_restore = request_to_repeat(&entry.volume).is_some()
         || (volumes.settings.follows_dir && matches!(entry.absence, Some(Absence::Unverified)));
     if let Some(absence) = entry.absence.filter(|_| awaits_restore) {
@@ -153,7 +156,9 @@ pub(super) async fn is_mount_point(path: &str) -> Result<bool, Absence> {
 /// Notes what was found of `volume`, unless it has been changed or deleted meanwhile.
 fn note(volumes: &Volumes, record: &NodeRecord, id: &str, volume: &NodeVolume, absence: Option<Absence>) {
     let mut known = volumes.known.lock();
-    let Some(entry) = known.get_mut(id).filter(|entry| entry.volume == *volume) else { return };
+    let Some(entry) = known.get_mut(id).filter(|entry| entry.volume == *volume && !entry.deleting) else {
+        return;
+    };
     let was_offered = entry.is_offered();
     entry.absence.clone_from(&absence);
     drop(known);

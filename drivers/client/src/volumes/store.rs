@@ -19,6 +19,8 @@ pub(crate) enum Absence {
     /// An earlier agent recorded it. It is offered meanwhile, so that a restart does not disturb placement.
     #[error("it is being restored")]
     Unverified,
+    #[error("it is being deleted")]
+    Deleting,
     #[error("{path}: {error}")]
     Path { path: String, error: Arc<std::io::Error> },
     #[error("nothing is mounted at {0}")]
@@ -31,11 +33,12 @@ pub(crate) enum Absence {
 pub(super) struct Entry {
     pub(super) volume: NodeVolume,
     pub(super) absence: Option<Absence>,
+    pub(super) deleting: bool,
 }
 
 impl Entry {
     pub(super) const fn is_offered(&self) -> bool {
-        matches!(self.absence, None | Some(Absence::Unverified))
+        !self.deleting && matches!(self.absence, None | Some(Absence::Unverified))
     }
 }
 
@@ -54,7 +57,8 @@ pub(crate) struct Volumes {
 impl Volumes {
     /// Those that an earlier agent recorded.
     pub(crate) fn read(settings: &VolumeSettings, db: &StateDb) -> Self {
-        let unverified = |(id, volume)| (id, Entry { volume, absence: Some(Absence::Unverified) });
+        let unverified =
+            |(id, volume)| (id, Entry { volume, absence: Some(Absence::Unverified), deleting: false });
         Self {
             settings: settings.clone(),
             db: db.clone(),
@@ -66,6 +70,10 @@ impl Volumes {
 
     pub(super) fn get(&self, id: &str) -> Option<NodeVolume> {
         self.known.lock().get(id).map(|entry| entry.volume.clone())
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.named(name).is_some()
     }
 
     pub(super) fn named(&self, name: &str) -> Option<(String, Entry)> {

@@ -19,18 +19,37 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_may_create_the_path_of_a_configured_volume", configured),
     ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
+    ("no_task_starts_on_a_volume_that_is_being_deleted", deleting),
 ];
 
 pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_for_its_volume", unmounted)];
 
 /// Fills its volume with the request's parameters, unless the file `broken` lies beside it.
-const PLUGIN: &str = r#"#!/bin/sh
+const PLUGIN: &str = r#"
 [ $1 = fingerprint ] && exec echo '{"version": "1.0.0"}'
 [ -e $DHV_PLUGIN_DIR/broken ] && { echo no disk at $DHV_CREATED_PATH >&2; exit 1; }
 mkdir -p $DHV_VOLUMES_DIR/disk
 printf %s $DHV_PARAMETERS >$DHV_VOLUMES_DIR/disk/table
 echo "{\"path\": \"$DHV_VOLUMES_DIR/disk\"}"
 "#;
+
+/// Installs [`PLUGIN`] with a line of its own at the top, and returns a request for it.
+fn install(host: &Host, first: &str) -> DynamicVolume {
+    let plugins = host.config().volumes.plugin_dir;
+    fs::create_dir_all(&plugins).expect("directory");
+    fs::write(plugins.join("disk"), format!("#!/bin/sh\n{first}\n{PLUGIN}")).expect("plugin");
+    fs::set_permissions(plugins.join("disk"), fs::Permissions::from_mode(0o755)).expect("mode");
+    DynamicVolume { plugin_id: "disk".to_owned(), ..wanted("v-1", "data") }
+}
+
+/// Installs a plugin that hangs in one operation until [`release`].
+fn install_hanging(host: &Host, operation: &str) -> DynamicVolume {
+    install(host, &format!("while [ $1 = {operation} -a -e $0 -a ! -e $0.go ]; do sleep 0.1; done"))
+}
+
+fn release(host: &Host) {
+    fs::write(host.config().volumes.plugin_dir.join("disk.go"), "").expect("file");
+}
 
 /// Assigns a task whose group asks for the volume `data`.
 fn assign(host: &Host, script: &str) -> AllocId {
@@ -64,10 +83,7 @@ fn restored() {
     block_on(async {
         let host = Host::new();
         let plugins = host.config().volumes.plugin_dir;
-        fs::create_dir_all(&plugins).expect("directory");
-        fs::write(plugins.join("disk"), PLUGIN).expect("plugin");
-        fs::set_permissions(plugins.join("disk"), fs::Permissions::from_mode(0o755)).expect("mode");
-        let volume = DynamicVolume { plugin_id: "disk".to_owned(), ..wanted("v-1", "data") };
+        let volume = install(&host, "");
         let path = host.client().await.create_volume(&volume).await.expect("made").path;
 
         fs::remove_file(format!("{path}/table")).expect("table");
@@ -177,5 +193,23 @@ fn adopted() {
         }
         assert_eq!(client.register_volume(&same).await.expect("adopted"), made);
         assert_eq!(client.create_volume(&volume).await.expect("adopted"), made);
+    });
+}
+
+fn deleting() {
+    block_on(async {
+        let host = Host::new();
+        let volume = install_hanging(&host, "delete");
+        let client = host.client().await;
+        let path = client.create_volume(&volume).await.expect("made").path;
+        let meanwhile = async {
+            eventually(|| offered(&client).is_empty(), || "the volume is offered".to_owned()).await;
+            let alloc = waiting_reader(&host, &path, "being deleted").await;
+            release(&host);
+            alloc
+        };
+        let (deleted, alloc) = tokio::join!(client.delete_volume(&volume), meanwhile);
+        deleted.expect("deleted");
+        assert!(!host.reach(alloc, ClientStatus::Failed).await.contains("Started"));
     });
 }
