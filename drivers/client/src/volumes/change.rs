@@ -61,7 +61,7 @@ pub(crate) async fn create(
     record: &NodeRecord,
     wanted: &DynamicVolume,
 ) -> Result<NodeVolume, VolumeError> {
-    let _one_at_a_time = volumes.changing.write().await;
+    let _lock = volumes.lock(&wanted.id, &wanted.name).await;
     let before = admit(volumes, wanted)?;
     let plugin = Plugin::find(&volumes.settings, &wanted.plugin_id)?;
     let made = plugin.create(&volumes.settings, wanted, None).await?;
@@ -94,7 +94,7 @@ pub(crate) async fn register(
     record: &NodeRecord,
     wanted: &DynamicVolume,
 ) -> Result<NodeVolume, VolumeError> {
-    let _one_at_a_time = volumes.changing.write().await;
+    let _lock = volumes.lock(&wanted.id, &wanted.name).await;
     let before = admit(volumes, wanted)?;
     let path = Path::new(&wanted.host_path);
     if !path.is_absolute() || !path.is_dir() {
@@ -127,7 +127,7 @@ pub(crate) async fn delete(
     volume: &DynamicVolume,
     is_in_use: impl Fn(&str) -> bool,
 ) -> Result<(), VolumeError> {
-    let _one_at_a_time = volumes.changing.write().await;
+    let _lock = volumes.lock(&volume.id, &volume.name).await;
     let _withdrawal = Withdrawal::begin(volumes, record, &volume.id);
     let known = volumes.get(&volume.id);
     let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());

@@ -2,16 +2,19 @@
 //!
 //! A volume is verified when the agent starts and before each start of a task. A missing one is not offered. `mkdir` is never
 //! repeated: it could only put an empty directory in the place of the data. Limits: [`AT_ONCE`] plugins run at a time, and
-//! rounds are up to [`MAX_PAUSE`] apart, until every volume is back or deleted.
+//! the attempts for a volume are up to [`MAX_PAUSE`] apart, until it is back or deleted.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use conditions::{ConditionKind, Conditions};
-use futures::{FutureExt as _, StreamExt as _};
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
 use model::DynamicVolume;
+use tokio::sync::Semaphore;
 
 use super::plugin::{MKDIR, Plugin};
 use super::store::{Absence, Volumes};
@@ -50,34 +53,70 @@ pub(crate) async fn restore(
     is_in_use: impl Fn(&str) -> bool,
 ) {
     let mut ids: Vec<String> = volumes.known.lock().keys().cloned().collect();
-    let mut pause = FIRST_PAUSE;
+    let slots = Semaphore::new(AT_ONCE);
+    let mut restoring = BTreeSet::new();
+    let mut restorations = FuturesUnordered::new();
     loop {
-        futures::stream::iter(ids)
-            .for_each_concurrent(AT_ONCE, |id| restore_one(volumes, record, id))
-            .boxed()
-            .await;
-        let failure = volumes.known.lock().iter().find_map(|(id, entry)| {
-            Some(format!("host volume {id} is unavailable: {}", entry.absence.as_ref()?))
-        });
-        conditions.report(ConditionKind::Volume, "host-volumes", failure.as_ref());
-        if failure.is_none() {
-            volumes.recheck.notified().await;
-            // A task has a mount of its own, beneath which the plugin must not create the volume again.
-            let names: Vec<String> =
-                volumes.known.lock().values().map(|entry| entry.volume.name.clone()).collect();
-            let _unchanged = volumes.changing.read().await;
-            for name in names {
-                if !is_in_use(&name) {
-                    check(volumes, record, &name).await.ok();
-                }
+        for id in std::mem::take(&mut ids) {
+            if restoring.insert(id.clone()) {
+                restorations.push(restore_until_back(volumes, record, conditions, &slots, id));
             }
-            pause = FIRST_PAUSE;
-        } else {
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(MAX_PAUSE);
+        }
+        tokio::select! {
+            Some(id) = restorations.next() => {
+                restoring.remove(&id);
+                continue;
+            }
+            () = volumes.recheck.notified() => {}
+        }
+        let names: Vec<(String, String)> =
+            volumes.known.lock().iter().map(|(id, entry)| (id.clone(), entry.volume.name.clone())).collect();
+        for (id, name) in names {
+            // A task has a mount of its own, beneath which the plugin must not create the volume again.
+            if restoring.contains(&id) || is_in_use(&name) {
+                continue;
+            }
+            if let Some(_lock) = volumes.try_lock(&id, &name) {
+                check(volumes, record, &name).await.ok();
+            }
         }
         ids = absent(volumes);
     }
+}
+
+/// Retries one volume until it is back or deleted, and returns its id.
+async fn restore_until_back(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    conditions: &Conditions,
+    slots: &Semaphore,
+    id: String,
+) -> String {
+    let is_absent = || volumes.known.lock().get(&id).is_some_and(|entry| entry.absence.is_some());
+    let mut pause = FIRST_PAUSE;
+    loop {
+        let slot = slots.acquire().await;
+        restore_one(volumes, record, id.clone()).await;
+        drop(slot);
+        if is_absent() {
+            report(volumes, conditions);
+            tokio::time::sleep(pause).await;
+            pause = (pause * 2).min(MAX_PAUSE);
+        }
+        if !is_absent() {
+            break;
+        }
+    }
+    report(volumes, conditions);
+    id
+}
+
+fn report(volumes: &Volumes, conditions: &Conditions) {
+    let failure =
+        volumes.known.lock().iter().filter(|(_, entry)| !entry.is_offered()).find_map(|(id, entry)| {
+            Some(format!("host volume {id} is unavailable: {}", entry.absence.as_ref()?))
+        });
+    conditions.report(ConditionKind::Volume, "host-volumes", failure);
 }
 
 fn absent(volumes: &Volumes) -> Vec<String> {
@@ -91,7 +130,8 @@ fn absent(volumes: &Volumes) -> Vec<String> {
 }
 
 async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
-    let _unchanged = volumes.changing.read().await;
+    let Some(NodeVolume { name, .. }) = volumes.get(&id) else { return };
+    let _lock = volumes.lock(&id, &name).await;
     let Some(before) = volumes.get(&id) else { return };
     let restored = match recreate(volumes, &id, before.clone()).await {
         Ok(restored) => restored,

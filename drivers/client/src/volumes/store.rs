@@ -6,12 +6,15 @@ use std::sync::Arc;
 use model::{HostVolume, Name, Node};
 use parking_lot::Mutex;
 use text::with_causes;
-use tokio::sync::{Notify, RwLock};
+use tokio::sync::Notify;
 
 use super::plugin::{self, PluginError};
 use crate::node_record::NodeRecord;
 use crate::state_db::{NodeVolume, StateDb};
 use crate::{Config, VolumeSettings};
+
+/// Volumes that are changed or restored at a time.
+const MAX_LOCKED: usize = 64;
 
 /// The reason why tasks cannot use a volume.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -48,10 +51,24 @@ pub(crate) struct Volumes {
     pub(super) settings: VolumeSettings,
     pub(super) db: StateDb,
     pub(super) known: Mutex<BTreeMap<String, Entry>>,
-    /// Changes take turns, so that a name is never given twice. Restorations share the lock.
-    pub(super) changing: RwLock<()>,
+    /// Ids and names of the volumes that are being changed or restored.
+    locked: Mutex<BTreeMap<String, String>>,
+    unlocked: Notify,
     /// Notified when a volume may be missing.
     pub(crate) recheck: Notify,
+}
+
+/// The exclusive right to change one volume.
+pub(super) struct VolumeLock<'a> {
+    volumes: &'a Volumes,
+    id: String,
+}
+
+impl Drop for VolumeLock<'_> {
+    fn drop(&mut self) {
+        self.volumes.locked.lock().remove(&self.id);
+        self.volumes.unlocked.notify_waiters();
+    }
 }
 
 impl Volumes {
@@ -63,9 +80,31 @@ impl Volumes {
             settings: settings.clone(),
             db: db.clone(),
             known: Mutex::new(db.read_volumes().into_iter().map(unverified).collect()),
-            changing: RwLock::default(),
+            locked: Mutex::default(),
+            unlocked: Notify::new(),
             recheck: Notify::new(),
         }
+    }
+
+    /// Locks a volume. The lock also covers its name, so that a name is never given twice.
+    pub(super) async fn lock(&self, id: &str, name: &str) -> VolumeLock<'_> {
+        loop {
+            let unlocked = self.unlocked.notified();
+            if let Some(lock) = self.try_lock(id, name) {
+                return lock;
+            }
+            unlocked.await;
+        }
+    }
+
+    pub(super) fn try_lock(&self, id: &str, name: &str) -> Option<VolumeLock<'_>> {
+        let mut locked = self.locked.lock();
+        if locked.len() >= MAX_LOCKED || locked.contains_key(id) || locked.values().any(|other| other == name)
+        {
+            return None;
+        }
+        locked.insert(id.to_owned(), name.to_owned());
+        Some(VolumeLock { volumes: self, id: id.to_owned() })
     }
 
     pub(super) fn get(&self, id: &str) -> Option<NodeVolume> {

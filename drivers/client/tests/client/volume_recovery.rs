@@ -20,6 +20,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
     ("no_task_starts_on_a_volume_that_is_being_deleted", deleting),
+    ("a_hanging_create_holds_up_only_its_own_name", hanging),
 ];
 
 pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_for_its_volume", unmounted)];
@@ -211,5 +212,22 @@ fn deleting() {
         let (deleted, alloc) = tokio::join!(client.delete_volume(&volume), meanwhile);
         deleted.expect("deleted");
         assert!(!host.reach(alloc, ClientStatus::Failed).await.contains("Started"));
+    });
+}
+
+fn hanging() {
+    block_on(async {
+        let host = Host::new();
+        let (volume, namesake) = (install_hanging(&host, "create"), wanted("v-2", "data"));
+        let client = host.client().await;
+        let other = async {
+            client.create_volume(&wanted("v-3", "other")).await.expect("made");
+            release(&host);
+        };
+        let (slow, taken, ()) =
+            futures::future::join3(client.create_volume(&volume), client.create_volume(&namesake), other)
+                .await;
+        slow.expect("made");
+        assert!(matches!(taken, Err(VolumeError::NameTaken(_))), "{taken:?}");
     });
 }

@@ -24,6 +24,11 @@ impl VolumeLocks {
         lock.lock_owned().await
     }
 
+    /// Serializes the requests that create, update or adopt one host volume.
+    pub(crate) async fn lock_host_volume(&self, id: &str) -> OwnedMutexGuard<()> {
+        self.lock(&(NO_NAMESPACE.into(), format!("host/{id}").into())).await
+    }
+
     /// Serializes claims to CSI storage, so that two namespaces cannot both find it unowned.
     pub(crate) async fn lock_claims(&self) -> OwnedMutexGuard<()> {
         self.lock(&(NO_NAMESPACE.into(), "claims".into())).await

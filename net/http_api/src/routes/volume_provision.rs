@@ -47,12 +47,15 @@ pub(super) async fn provision<C: Cluster>(
     volume: &mut DynamicVolume,
     before: &Before,
 ) -> Result<u64, ApiError> {
+    // A plugin may hang, so it runs before the node's paths are locked.
+    let created = if action == Action::Register { None } else { Some(ask(call, action, volume).await?) };
+    let _node_lock = call.backend.volume_locks().lock_node(volume.node()).await;
     let state = call.backend.snapshot();
-    let made = if action == Action::Register {
+    let made = if let Some(made) = created {
+        made
+    } else {
         before.check_path(&volume.host_path)?;
         register(call, volume, ForeignPaths::new(&state, volume, &volume.host_path)).await?
-    } else {
-        ask(call, action, volume).await?
     };
     volume.host_path = made.path;
     volume.capacity_bytes = made.bytes;

@@ -120,7 +120,7 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Stored, A
     volume.node_id = node.id.to_string();
     volume.node_pool = node.pool.to_string();
 
-    let _node_lock = call.backend.volume_locks().lock_node(node.id).await;
+    let _lock = call.backend.volume_locks().lock_host_volume(&volume.id).await;
     let stored = call.backend.snapshot().volume(&volume.id).cloned();
     let before = match (stored, orphan) {
         (Some(stored), None) => Before::Stored(stored),
