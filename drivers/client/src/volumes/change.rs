@@ -47,6 +47,17 @@ pub enum VolumeError {
         /// The path.
         path: PathBuf,
     },
+    /// Its plugin answered with a path that tasks cannot use.
+    #[error("the plugin returned {0:?}, which is not an existing absolute path")]
+    BadPath(String),
+    /// A plugin program failed to create a new volume.
+    #[error("volume {id} was not created, and its plugin may have left storage behind")]
+    Unfinished {
+        /// The id that the plugin was given.
+        id: String,
+        /// The failure.
+        source: Box<Self>,
+    },
     /// Its plugin failed.
     #[error(transparent)]
     Plugin(#[from] PluginError),
@@ -64,19 +75,23 @@ pub(crate) async fn create(
     let _lock = volumes.lock(&wanted.id, &wanted.name).await;
     let before = admit(volumes, wanted)?;
     let plugin = Plugin::find(&volumes.settings, &wanted.plugin_id)?;
-    let made = plugin.create(&volumes.settings, wanted, None).await?;
-    let volume = NodeVolume {
-        name: wanted.name.clone(),
-        mounted: is_mount_point(&made.path).await.unwrap_or(false),
-        path: made.path,
-        bytes: made.bytes,
-        namespace: wanted.namespace.clone(),
-        request: Some(Box::new(wanted.clone())),
+    // Either side may have lost its state, so only a volume that neither knew is certain to be empty.
+    let is_first = before.is_none() && is_new_to_servers(wanted);
+    tracing::info!(
+        volume = wanted.id,
+        name = wanted.name,
+        plugin = wanted.plugin_id,
+        "creating a host volume"
+    );
+    let volume = match make(volumes, &plugin, wanted).await {
+        // No `delete` follows: it would have no path, and the plugin may have failed because other data is in the way.
+        Err(error) if is_first && matches!(plugin, Plugin::Program { .. }) => {
+            return Err(VolumeError::Unfinished { id: wanted.id.clone(), source: Box::new(error) });
+        }
+        made => made?,
     };
     let Err(error) = keep(volumes, record, wanted, &volume).await else { return Ok(volume) };
 
-    // Either side may have lost its state, so only a volume that neither knew is certain to be empty.
-    let is_first = before.is_none() && is_new_to_servers(wanted);
     let is_shared =
         volumes.known.lock().values().any(|other| Path::new(&other.volume.path).starts_with(&volume.path));
     if is_first
@@ -86,6 +101,25 @@ pub(crate) async fn create(
         tracing::warn!(volume = wanted.id, path = volume.path, error = %left, "left behind");
     }
     Err(error)
+}
+
+/// Calls the plugin's `create`, and checks its answer.
+async fn make(volumes: &Volumes, plugin: &Plugin, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
+    let made = plugin.create(&volumes.settings, wanted, None).await?;
+    let path = Path::new(&made.path);
+    // The configured directory may itself be relative.
+    let is_anchored = path.is_absolute() || path.starts_with(&volumes.settings.dir);
+    if !is_anchored || tokio::fs::metadata(path).await.is_err() {
+        return Err(VolumeError::BadPath(made.path));
+    }
+    Ok(NodeVolume {
+        name: wanted.name.clone(),
+        mounted: is_mount_point(&made.path).await.unwrap_or(false),
+        path: made.path,
+        bytes: made.bytes,
+        namespace: wanted.namespace.clone(),
+        request: Some(Box::new(wanted.clone())),
+    })
 }
 
 /// Offers a directory that is there.
@@ -132,7 +166,7 @@ pub(crate) async fn delete(
     let known = volumes.get(&volume.id);
     let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
     // One without a plugin was here before, and stays.
-    if !volume.plugin_id.is_empty() && !path.is_empty() {
+    if !volume.plugin_id.is_empty() && (known.is_some() || !path.is_empty()) {
         if known.as_ref().is_some_and(|known| is_in_use(&known.name)) {
             return Err(VolumeError::InUse);
         }

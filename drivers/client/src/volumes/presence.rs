@@ -137,6 +137,9 @@ async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
         Ok(restored) => restored,
         Err(absence) => return note(volumes, record, &id, &before, Some(absence)),
     };
+    if restored.path != before.path {
+        tracing::info!(volume = id, from = before.path, to = restored.path, "a host volume has moved");
+    }
     if restored != before {
         volumes.db.put_volume(&id, Some(&restored));
         volumes.known.lock().entry(id.clone()).and_modify(|entry| entry.volume.clone_from(&restored));

@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
     ("no_task_starts_on_a_volume_that_is_being_deleted", deleting),
     ("a_hanging_create_holds_up_only_its_own_name", hanging),
+    ("an_unusable_path_from_a_plugin_is_refused", unusable),
 ];
 
 pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_for_its_volume", unmounted)];
@@ -229,5 +230,21 @@ fn hanging() {
                 .await;
         slow.expect("made");
         assert!(matches!(taken, Err(VolumeError::NameTaken(_))), "{taken:?}");
+    });
+}
+
+fn unusable() {
+    block_on(async {
+        let host = Host::new();
+        let volume = install(&host, "[ $1 = create ] && exec cat $0.answer");
+        let client = host.client().await;
+        for path in ["", ".", "/no/such"] {
+            let answer = serde_json::json!({ "path": path }).to_string();
+            fs::write(host.config().volumes.plugin_dir.join("disk.answer"), answer).expect("file");
+            let error = client.create_volume(&volume).await.expect_err(path);
+            let VolumeError::Unfinished { id, source } = error else { panic!("{error:?}") };
+            assert!(id == "v-1" && matches!(*source, VolumeError::BadPath(_)), "{source:?}");
+            assert!(offered(&client).is_empty());
+        }
     });
 }
