@@ -29,7 +29,7 @@ use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::{
     Config, ServerLink, ShutdownMode, credentials, csi, dns, external, gc, host, network, node, permissions,
-    remains, session, usage, volumes,
+    plugin_versions, remains, session, usage, volumes,
 };
 
 /// An error from starting a client.
@@ -131,8 +131,9 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
         node.drivers.extend(drivers.fingerprint_plugins().await);
         node.attributes.extend(node::host::of_drivers(&node.drivers));
         devices.describe(drivers.plugins(), &mut node).await;
-        volumes::describe(&config, &opened.db, &mut node).await;
-        credentials::describe_providers(&config, &mut node).await;
+        volumes::describe(&opened.db, &mut node);
+        credentials::describe_providers(&config, &mut node);
+        plugin_versions::describe(&config, &mut node).await;
         networks.describe(&config.network, &config.fingerprints, &mut node).await;
         node.attributes.insert(model::USAGE_HISTORY_ATTRIBUTE.into(), "true".into());
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
@@ -176,6 +177,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
         tasks.spawn(csi::run(Arc::clone(shared)).boxed());
         tasks.spawn(remove_postponed(Arc::clone(shared)).boxed());
         tasks.spawn(remains::run(Arc::clone(shared)).boxed());
+        tasks.spawn(plugin_versions::add_late(Arc::clone(shared)).boxed());
         tasks.spawn(keep_volumes(Arc::clone(shared)).boxed());
         tasks.spawn(node::devices::run(Arc::clone(shared)).boxed());
         tasks.spawn(external::record_events(Arc::clone(shared), inbox.clone()).boxed());

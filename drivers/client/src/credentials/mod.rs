@@ -19,7 +19,9 @@ mod tokens;
 mod vault_outages;
 
 pub(crate) use identities::fetch as fetch_identities;
-pub(crate) use plugins::describe as describe_providers;
+pub(crate) use plugins::{
+    PluginError as ProviderError, describe as describe_providers, version as provider_version,
+};
 pub(crate) use renew::{follow, is_followed};
 pub(crate) use secrets::fetch as fetch_secrets;
 pub(crate) use socket::{bind as bind_socket, serve as serve_socket};

@@ -42,7 +42,7 @@ const RESERVED: [&str; 17] = [
 
 /// An error from a secrets plugin.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum PluginError {
+pub(crate) enum PluginError {
     #[error("this client has no secrets plugin {0:?}")]
     Unknown(String),
     #[error("a job may not set {0} for a plugin")]
@@ -57,34 +57,20 @@ pub(super) enum PluginError {
     Failed(String),
 }
 
-/// Adds the node's secret providers to its attributes.
-pub(crate) async fn describe(config: &Config, node: &mut Node) {
+/// Adds the node's built-in secret providers to its attributes.
+pub(crate) fn describe(config: &Config, node: &mut Node) {
     if config.vault.is_some() {
         node.attributes.extend([
             (Name::from("vault.enabled"), Name::from("true")),
-            (attribute("vault"), Name::from("1.0.0")),
+            (Name::from("plugins.secrets.vault.version"), Name::from("1.0.0")),
         ]);
-    }
-    if !config.fingerprints.allows("secrets_plugins") {
-        return;
-    }
-    let Ok(mut entries) = tokio::fs::read_dir(&config.secret_plugin_dir).await else { return };
-    while let Ok(Some(entry)) = entries.next_entry().await {
-        let plugin = entry.file_name().to_string_lossy().into_owned();
-        let response = run(&entry.path(), &["fingerprint"], BTreeMap::new()).await;
-        match response
-            .and_then(|response| response["version"].as_str().map(Name::from).ok_or(PluginError::Output))
-        {
-            Ok(version) => node.attributes.extend([(attribute(&plugin), version)]),
-            Err(error) => {
-                tracing::warn!(plugin, error = text::with_causes(&error), "a secrets plugin is left out")
-            }
-        }
     }
 }
 
-fn attribute(provider: &str) -> Name {
-    Name::from(format!("plugins.secrets.{provider}.version"))
+/// Asks a program for its version.
+pub(crate) async fn version(program: &Path) -> Result<String, PluginError> {
+    let response = run(program, &["fingerprint"], BTreeMap::new()).await?;
+    response["version"].as_str().map(str::to_owned).ok_or(PluginError::Output)
 }
 
 /// Has a plugin fetch a path, and returns its `result`.

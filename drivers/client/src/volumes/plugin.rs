@@ -1,10 +1,8 @@
 //! Plugins that make and delete volumes: `mkdir`, which is built in, and programs of the operator.
 //!
 //! A program is called with one word, `fingerprint`, `create` or `delete`, and everything else in variables that begin
-//! with `DHV_`; it answers with JSON. Bounds: [`PLUGIN_TIMEOUT`] a call, [`MAX_ANSWER`] bytes an answer, [`MAX_PLUGINS`]
-//! programs.
+//! with `DHV_`; it answers with JSON. Bounds: [`PLUGIN_TIMEOUT`] a call, [`MAX_ANSWER`] bytes an answer.
 
-use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
@@ -21,13 +19,11 @@ use crate::VolumeSettings;
 /// Name of the plugin that is built in.
 pub(super) const MKDIR: &str = "mkdir";
 /// Its version, as the job language's clients know it.
-const MKDIR_VERSION: &str = "0.0.1";
+pub(super) const MKDIR_VERSION: &str = "0.0.1";
 /// The timeout of a plugin program.
 const PLUGIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest answer of a program, in bytes.
 const MAX_ANSWER: usize = 64 << 10;
-/// Programs that are looked at.
-const MAX_PLUGINS: usize = 64;
 
 /// An error from a volume plugin.
 #[derive(Debug, thiserror::Error)]
@@ -79,25 +75,16 @@ struct Version {
     version: String,
 }
 
-/// Returns the plugins that answer, with their versions.
-pub(super) async fn versions(settings: &VolumeSettings) -> BTreeMap<String, String> {
-    let mut versions = BTreeMap::from([(MKDIR.to_owned(), MKDIR_VERSION.to_owned())]);
-    for path in programs(&settings.plugin_dir) {
-        let Some(name) = path.file_name().and_then(|name| name.to_str()).map(str::to_owned) else { continue };
-        match run::<Version>(settings, &name, &path, "fingerprint", Vec::new()).await {
-            Ok(Version { version }) => drop(versions.insert(name, version)),
-            Err(error) => tracing::warn!(%error, "a plugin is left out"),
-        }
-    }
-    versions
+/// Asks a program for its version.
+pub(crate) async fn version(
+    settings: &VolumeSettings,
+    name: &str,
+    path: &Path,
+) -> Result<String, PluginError> {
+    Ok(run::<Version>(settings, name, path, "fingerprint", Vec::new()).await?.version)
 }
 
-fn programs(dir: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
-    entries.take(MAX_PLUGINS).map(|entry| entry.path()).filter(|path| is_program(path)).collect()
-}
-
-fn is_program(path: &Path) -> bool {
+pub(crate) fn is_program(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
 }
 
@@ -305,8 +292,7 @@ mod tests {
         fs::write(&program, script).expect("program");
         assert!(Plugin::find(&settings, "own").is_err(), "it is not executable yet");
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).expect("mode");
-        let versions = versions(&settings).await;
-        assert_eq!(versions.get("own").map(String::as_str), Some("1.2.3"));
+        assert_eq!(version(&settings, "own", &program).await.expect("version"), "1.2.3");
         let plugin = Plugin::find(&settings, "own").expect("plugin");
         let made = plugin.create(&settings, &volume("b", &[]), None).await.expect("made");
         assert_eq!((Path::new(&made.path).is_dir(), made.bytes), (true, 7));

@@ -8,10 +8,10 @@ use parking_lot::Mutex;
 use text::with_causes;
 use tokio::sync::Notify;
 
-use super::plugin::{self, PluginError};
+use super::plugin::{MKDIR_VERSION, PluginError};
+use crate::VolumeSettings;
 use crate::node_record::NodeRecord;
 use crate::state_db::{NodeVolume, StateDb};
-use crate::{Config, VolumeSettings};
 
 /// Volumes that are changed or restored at a time.
 const MAX_LOCKED: usize = 64;
@@ -134,14 +134,9 @@ impl Volumes {
     }
 }
 
-/// Adds the recorded volumes to a node, and the versions of the plugins that make them.
-pub(crate) async fn describe(config: &Config, db: &StateDb, node: &mut Node) {
-    if config.fingerprints.allows("host_volume_plugins") {
-        for (name, version) in plugin::versions(&config.volumes).await {
-            let key = format!("plugins.host_volume.{name}.version");
-            node.attributes.insert(Name::from(key), Name::from(version));
-        }
-    }
+/// Adds the recorded volumes to a node, and the version of the built-in plugin.
+pub(crate) fn describe(db: &StateDb, node: &mut Node) {
+    node.attributes.insert(Name::from("plugins.host_volume.mkdir.version"), Name::from(MKDIR_VERSION));
     for (id, volume) in db.read_volumes() {
         offer(node, &id, &volume);
     }

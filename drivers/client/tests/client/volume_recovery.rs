@@ -22,6 +22,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("no_task_starts_on_a_volume_that_is_being_deleted", deleting),
     ("a_hanging_create_holds_up_only_its_own_name", hanging),
     ("an_unusable_path_from_a_plugin_is_refused", unusable),
+    ("a_plugin_whose_fingerprint_hangs_joins_later", late),
 ];
 
 pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_for_its_volume", unmounted)];
@@ -246,5 +247,17 @@ fn unusable() {
             assert!(id == "v-1" && matches!(*source, VolumeError::BadPath(_)), "{source:?}");
             assert!(offered(&client).is_empty());
         }
+    });
+}
+
+fn late() {
+    block_on(async {
+        let host = Host::new();
+        install_hanging(&host, "fingerprint");
+        let client = host.client().await;
+        let has_joined = || client.node().attributes.contains_key("plugins.host_volume.disk.version");
+        assert!(!has_joined());
+        release(&host);
+        eventually(has_joined, || "the plugin is left out".to_owned()).await;
     });
 }
