@@ -50,6 +50,7 @@ mod node_record;
 mod notes;
 mod outage;
 mod permissions;
+mod plugin_call;
 mod plugin_versions;
 mod postponed;
 mod progress;

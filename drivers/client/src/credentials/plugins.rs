@@ -5,19 +5,17 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
 use model::{Job, Name, Node};
-use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
-use tokio::io::AsyncReadExt;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
 use crate::Config;
+use crate::plugin_call::{CallError, call};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
-const MAX_OUTPUT: u64 = 1 << 20;
+const MAX_OUTPUT: usize = 1 << 20;
 const MAX_ERROR: usize = 500;
 /// Variables by which a job could have the loader or an interpreter run its own code as the agent's user.
 const RESERVED: [&str; 17] = [
@@ -99,32 +97,21 @@ pub(super) async fn fetch(
 
 async fn run(program: &Path, args: &[&str], env: BTreeMap<String, String>) -> Result<Value, PluginError> {
     let mut command = Command::new(program);
-    command.args(args).envs(env).env("CPI_OPERATION", args[0]).process_group(0);
-    let mut group = Group(command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
-    let mut output = Vec::new();
-    let finish = async {
-        if let Some(stdout) = group.0.stdout.take() {
-            stdout.take(MAX_OUTPUT).read_to_end(&mut output).await?;
-        }
-        group.0.wait().await
+    command.args(args).envs(env).env("CPI_OPERATION", args[0]);
+    let output = call(&mut command, &[], TIMEOUT, MAX_OUTPUT).await.map_err(|error| match error {
+        CallError::Io(error) => PluginError::Run(error),
+        CallError::Timeout(_) => PluginError::Timeout,
+        CallError::TooLong(_) => PluginError::Output,
+    })?;
+    let response: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    let error = match &response["error"] {
+        Value::String(error) => error.clone(),
+        error @ Value::Object(fields) if !fields.is_empty() => error.to_string(),
+        _ => String::new(),
     };
-    let status = tokio::time::timeout(TIMEOUT, finish).await.map_err(|_| PluginError::Timeout)??;
-    let response: Value = serde_json::from_slice(&output).unwrap_or_default();
-    match response["error"].as_str().unwrap_or_default() {
-        "" if status.success() => Ok(response),
-        "" => Err(PluginError::Failed(status.to_string())),
+    match error.as_str() {
+        "" if output.status.success() => Ok(response),
+        "" => Err(PluginError::Failed(output.status.to_string())),
         error => Err(PluginError::Failed(error.chars().take(MAX_ERROR).collect())),
-    }
-}
-
-/// A plugin that is killed with its children if it is given up.
-struct Group(Child);
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        // It has an id only until it is reaped, so the group cannot be somebody else's.
-        if let Some(leader) = self.0.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
-            let _ = kill_process_group(leader, Signal::KILL);
-        }
     }
 }

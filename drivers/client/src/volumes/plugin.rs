@@ -7,7 +7,6 @@ use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::time::Duration;
 
 use model::DynamicVolume;
@@ -15,6 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::VolumeSettings;
+use crate::plugin_call::call;
 
 /// Name of the plugin that is built in.
 pub(super) const MKDIR: &str = "mkdir";
@@ -226,17 +226,15 @@ async fn execute(
     command.arg(operation).env("DHV_OPERATION", operation).envs(variables);
     command.env("DHV_VOLUMES_DIR", &settings.dir);
     command.env("DHV_PLUGIN_DIR", &settings.plugin_dir);
-    let output = command.stdin(Stdio::null()).kill_on_drop(true).output();
-    let output = tokio::time::timeout(PLUGIN_TIMEOUT, output).await;
-    let output = output.map_err(|_| failed(format!("timeout: no answer within {PLUGIN_TIMEOUT:?}")))?;
+    let output = call(&mut command, &[], PLUGIN_TIMEOUT, MAX_ANSWER).await;
     let output = output.map_err(|error| failed(error.to_string()))?;
     if !output.status.success() {
-        let text = String::from_utf8_lossy(&output.stderr);
-        let text: String = text.trim().chars().take(1_024).collect();
-        return Err(failed(format!("{}: {text}", output.status)));
-    }
-    if output.stdout.len() > MAX_ANSWER {
-        return Err(failed(format!("its answer is longer than {MAX_ANSWER} bytes")));
+        let answer: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        let error: String = answer["error"].as_str().unwrap_or_default().chars().take(1_024).collect();
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+        let mut reasons = vec![output.status.to_string(), error, stderr];
+        reasons.retain(|reason| !reason.is_empty());
+        return Err(failed(reasons.join(": ")));
     }
     Ok(output.stdout)
 }
