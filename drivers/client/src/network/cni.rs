@@ -1,24 +1,28 @@
 //! CNI plugins: programs that make a network, called one after another by their protocol.
 //!
 //! Each gets its configuration and the result of the one before as JSON, and answers with its own result. Bounds:
-//! [`PLUGIN_TIMEOUT`] a call, [`MAX_FILES`] configurations and programs, [`MAX_PLUGINS`] in one network.
+//! [`PLUGIN_TIMEOUT`] and [`MAX_ANSWER`] bytes a call, [`MAX_FILES`] configurations and programs, [`MAX_PLUGINS`] in one network.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::Output;
 use std::time::Duration;
 
 use model::{Dns, Name, NetworkStatus};
 use sandbox::network::INNER;
 use serde_json::{Map, Value, json};
-use tokio::io::AsyncWriteExt;
+use tokio::process::Command;
 
 use super::error::MakeError;
-use crate::NetworkSettings;
 use crate::state_db::{Config, Made, Subject};
+use crate::{NetworkSettings, plugin_call};
 
 const PLUGIN_TIMEOUT: Duration = Duration::from_secs(30);
+/// The longest that all plugins together delay the client's start.
+const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
+const MAX_ANSWER: usize = 1 << 20;
+const MAX_REASON: usize = 1_024;
 const MAX_FILES: usize = 256;
 const MAX_PLUGINS: usize = 32;
 
@@ -61,17 +65,20 @@ fn config(mut file: Map<String, Value>) -> Option<Config> {
 /// Returns the plugins that are installed, with their versions.
 pub(super) async fn versions(settings: &NetworkSettings) -> BTreeMap<String, String> {
     let mut versions = BTreeMap::new();
-    for path in programs(settings) {
-        let mut command = tokio::process::Command::new(&path);
-        let output = command.arg("--version").stdin(Stdio::null()).kill_on_drop(true).output();
-        let Ok(Ok(output)) = tokio::time::timeout(PLUGIN_TIMEOUT, output).await else { continue };
-        let said = [output.stdout, output.stderr].concat();
-        let version = version(&String::from_utf8_lossy(&said));
+    let paths = programs(settings);
+    let answers = futures::future::join_all(paths.iter().cloned().map(ask_version)).await;
+    for (path, version) in paths.iter().zip(answers) {
         if let (Some(name), Some(version)) = (path.file_name().and_then(|name| name.to_str()), version) {
             versions.entry(name.to_owned()).or_insert(version);
         }
     }
     versions
+}
+
+async fn ask_version(program: PathBuf) -> Option<String> {
+    let mut command = Command::new(program);
+    let output = plugin_call::call(command.arg("--version"), &[], VERSION_TIMEOUT, MAX_ANSWER).await.ok()?;
+    version(&String::from_utf8_lossy(&[output.stdout, output.stderr].concat()))
 }
 
 fn programs(settings: &NetworkSettings) -> Vec<PathBuf> {
@@ -164,37 +171,28 @@ async fn call(
     let own = subject.arguments.iter().map(|(key, value)| format!("{key}={value}"));
     let arguments: Vec<String> = std::iter::once("IgnoreUnknown=true".to_owned()).chain(own).collect();
     let path = std::env::join_paths(&settings.cni_path).map_err(|error| failed(error.to_string()))?;
-    let mut child = tokio::process::Command::new(program)
+    let mut command = Command::new(program);
+    command
         .env("CNI_COMMAND", operation)
         .env("CNI_CONTAINERID", &subject.id)
         .env("CNI_NETNS", &subject.namespace)
         .env("CNI_IFNAME", INNER)
         .env("CNI_ARGS", arguments.join(";"))
-        .env("CNI_PATH", path)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .kill_on_drop(true)
-        .spawn()
-        .map_err(|error| failed(error.to_string()))?;
+        .env("CNI_PATH", path);
     let input = input(made, plugin).to_string();
-    let answered = async {
-        if let Some(mut stdin) = child.stdin.take() {
-            stdin.write_all(input.as_bytes()).await?;
-        }
-        child.wait_with_output().await
-    };
-    let output = tokio::time::timeout(PLUGIN_TIMEOUT, answered).await;
-    let output = output.map_err(|_| failed(format!("timeout: no answer within {PLUGIN_TIMEOUT:?}")))?;
+    let output = plugin_call::call(&mut command, input.as_bytes(), PLUGIN_TIMEOUT, MAX_ANSWER).await;
     let output = output.map_err(|error| failed(error.to_string()))?;
     let answer: Value = serde_json::from_slice(&output.stdout).unwrap_or(Value::Null);
-    if output.status.success() {
-        return Ok(answer);
-    }
-    let said = answer.get("msg").and_then(Value::as_str).map(str::to_owned);
-    Err(failed(said.unwrap_or_else(|| {
-        String::from_utf8_lossy(&output.stderr).trim().chars().take(512).collect::<String>()
-    })))
+    if output.status.success() { Ok(answer) } else { Err(failed(reason(&answer, &output))) }
+}
+
+/// Says why a plugin failed: by its answer, or else its stderr, or else its exit status.
+fn reason(answer: &Value, output: &Output) -> String {
+    let parts = ["msg", "details"].into_iter().filter_map(|key| answer.get(key)?.as_str());
+    let said = Vec::from_iter(parts.filter(|part| !part.is_empty())).join(": ");
+    let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    let text = [said, stderr].into_iter().find(|text| !text.is_empty());
+    text.map_or_else(|| output.status.to_string(), |text| text.chars().take(MAX_REASON).collect())
 }
 
 /// Builds the JSON input of a plugin.
@@ -234,6 +232,13 @@ echo '{"cniVersion":"1.0.0","ips":[{"address":"fd00::5/64"},{"address":"10.9.0.5
         assert_eq!(of("version unknown").as_deref(), Some("1.0.0"));
         assert_eq!(of("1.4.0-rc1").as_deref(), Some("1.4.0-rc1"));
         assert_eq!(version("usage: tool -v"), None);
+    }
+
+    #[tokio::test]
+    async fn a_failure_always_has_a_reason() {
+        let killed = Command::new("sh").args(["-c", "kill -9 $$"]).output().await.expect("shell");
+        assert!(reason(&Value::Null, &killed).contains("signal: 9"));
+        assert_eq!(reason(&json!({ "msg": "full", "details": "pool a" }), &killed), "full: pool a");
     }
 
     #[tokio::test]
