@@ -23,6 +23,8 @@ const PLUGIN_TIMEOUT: Duration = Duration::from_secs(30);
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_ANSWER: usize = 1 << 20;
 const MAX_REASON: usize = 1_024;
+/// Lines of output that are tried as the start of the answer.
+const MAX_LINES: usize = 256;
 const MAX_FILES: usize = 256;
 const MAX_PLUGINS: usize = 32;
 
@@ -124,7 +126,9 @@ pub(super) async fn add(
 ) -> Result<(Made, NetworkStatus), MakeError> {
     for plugin in &made.config.plugins {
         match call(settings, &made, "ADD", plugin).await {
-            Ok(result) => made.result = result,
+            Ok(Some(result)) => made.result = result,
+            // A script in a chain may print nothing, which must not discard the addresses.
+            Ok(None) => tracing::warn!(alloc = made.subject.id, "a CNI plugin printed no result"),
             Err(error) => {
                 remove(settings, &made).await;
                 return Err(error);
@@ -157,7 +161,7 @@ async fn call(
     made: &Made,
     operation: &str,
     plugin: &Map<String, Value>,
-) -> Result<Value, MakeError> {
+) -> Result<Option<Value>, MakeError> {
     let kind = plugin.get("type").and_then(Value::as_str).unwrap_or_default();
     let failed = |reason: String| MakeError::Plugin {
         plugin: kind.to_owned(),
@@ -182,8 +186,27 @@ async fn call(
     let input = input(made, plugin).to_string();
     let output = plugin_call::call(&mut command, input.as_bytes(), PLUGIN_TIMEOUT, MAX_ANSWER).await;
     let output = output.map_err(|error| failed(error.to_string()))?;
-    let answer: Value = serde_json::from_slice(&output.stdout).unwrap_or(Value::Null);
-    if output.status.success() { Ok(answer) } else { Err(failed(reason(&answer, &output))) }
+    let answer = find_answer(&output.stdout);
+    if output.status.success() {
+        Ok(answer)
+    } else {
+        Err(failed(reason(&answer.unwrap_or_default(), &output)))
+    }
+}
+
+/// Returns the last JSON object that begins a line, since scripts also pass on the output of their commands.
+fn find_answer(mut output: &[u8]) -> Option<Value> {
+    let mut answer = None;
+    for _ in 0..MAX_LINES {
+        let mut objects = serde_json::Deserializer::from_slice(output).into_iter::<Map<String, Value>>();
+        if let Some(Ok(object)) = objects.next() {
+            answer = Some(Value::Object(object));
+            output = &output[objects.byte_offset()..];
+        }
+        let Some(end) = output.iter().position(|byte| *byte == b'\n') else { break };
+        output = &output[end + 1..];
+    }
+    answer
 }
 
 /// Says why a plugin failed: by its answer, or else its stderr, or else its exit status.
@@ -239,6 +262,12 @@ echo '{"cniVersion":"1.0.0","ips":[{"address":"fd00::5/64"},{"address":"10.9.0.5
         let killed = Command::new("sh").args(["-c", "kill -9 $$"]).output().await.expect("shell");
         assert!(reason(&Value::Null, &killed).contains("signal: 9"));
         assert_eq!(reason(&json!({ "msg": "full", "details": "pool a" }), &killed), "full: pool a");
+    }
+
+    #[test]
+    fn an_answer_is_found_among_other_output() {
+        assert_eq!(find_answer(b"debug\n{\"ips\": [\n{}\n]}\ndone"), Some(json!({ "ips": [{}] })));
+        assert_eq!(find_answer(b"debug\n"), None);
     }
 
     #[tokio::test]
