@@ -149,8 +149,17 @@ pub(super) async fn remove(settings: &NetworkSettings, made: &Made) {
 }
 
 fn status(result: &Value) -> NetworkStatus {
-    let addresses = result.get("ips").and_then(Value::as_array).into_iter().flatten();
-    let addresses = addresses.filter_map(|ip| ip.get("address")?.as_str()?.split('/').next());
+    let is_of_host = |ip: &Value| {
+        let index = ip["interface"].as_u64().and_then(|index| usize::try_from(index).ok());
+        let interface = index.and_then(|index| result["interfaces"].get(index));
+        interface.is_some_and(|interface| interface["sandbox"].as_str().is_none_or(str::is_empty))
+    };
+    let mut ips = Vec::from_iter(result["ips"].as_array().into_iter().flatten());
+    // Some plugins do not mark the sandbox's interface.
+    if !ips.iter().copied().all(is_of_host) {
+        ips.retain(|&ip| !is_of_host(ip));
+    }
+    let addresses = ips.into_iter().filter_map(|ip| ip.get("address")?.as_str()?.split('/').next());
     let (v6, v4): (Vec<&str>, Vec<&str>) = addresses.partition(|address| address.contains(':'));
     let first = |addresses: &[&str]| Name::from(addresses.first().copied().unwrap_or_default());
     NetworkStatus { interface: Name::from(INNER), address: first(&v4), address_v6: first(&v6) }
@@ -268,6 +277,19 @@ echo '{"cniVersion":"1.0.0","ips":[{"address":"fd00::5/64"},{"address":"10.9.0.5
     fn an_answer_is_found_among_other_output() {
         assert_eq!(find_answer(b"debug\n{\"ips\": [\n{}\n]}\ndone"), Some(json!({ "ips": [{}] })));
         assert_eq!(find_answer(b"debug\n"), None);
+    }
+
+    #[test]
+    fn addresses_of_the_host_are_not_the_allocations() {
+        let found = status(&json!({
+            "interfaces": [{ "name": "br0" }, { "name": "eth0", "sandbox": "/ns" }],
+            "ips": [
+                { "address": "10.9.0.1/24", "interface": 0 },
+                { "address": "fd00::1/64", "interface": 0 },
+                { "address": "10.9.0.7/24", "interface": 1 },
+            ],
+        }));
+        assert_eq!((&*found.address, &*found.address_v6), ("10.9.0.7", ""));
     }
 
     #[tokio::test]
