@@ -35,17 +35,23 @@ pub(crate) struct Folder {
     pub(crate) rows: Vec<Record>,
     /// The oldest row of each kind.
     open: BTreeMap<Key, usize>,
+    /// The oldest row in which each subject was removed. Earlier records are about another object of the same name.
+    removed: BTreeMap<Subject, usize>,
 }
 
 impl Folder {
     pub(crate) fn new(likeness: Likeness) -> Self {
-        Self { likeness, rows: Vec::new(), open: BTreeMap::new() }
+        Self { likeness, rows: Vec::new(), open: BTreeMap::new(), removed: BTreeMap::new() }
     }
 
     /// Adds a record to the row that it repeats, or as a new row. Returns false if that would be one more than `limit`.
     pub(crate) fn add(&mut self, record: Record, limit: usize) -> bool {
         let key = can_repeat(record.action).then(|| self.key(&record));
-        let row = key.as_ref().and_then(|key| self.rows.get_mut(*self.open.get(key)?));
+        let open = key.as_ref().and_then(|key| {
+            let at = *self.open.get(key)?;
+            self.removed.get(&key.subject).is_none_or(|removed| *removed < at).then_some(at)
+        });
+        let row = open.and_then(|at| self.rows.get_mut(at));
         let is_near = |row: &&mut Record| match self.likeness {
             Likeness::Exact => row.time.since(record.began()) <= WINDOW,
             Likeness::AcrossAllocs => row.began().since(record.time) <= WINDOW,
@@ -55,6 +61,9 @@ impl Folder {
             absorb(row, record);
         } else if self.rows.len() < limit {
             self.open.extend(key.map(|key| (key, self.rows.len())));
+            if matches!(record.action, Action::Deleted | Action::JobPurged) {
+                self.removed.insert(record.subject.clone(), self.rows.len());
+            }
             self.rows.push(record);
         } else {
             return false;

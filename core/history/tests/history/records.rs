@@ -1,7 +1,7 @@
 //! Records of crashes and outages, the folding of repeats, and the chain of causes.
 
 use expect_test::expect;
-use history::{About, Query, Record, Viewer, chain_of_causes};
+use history::{About, Action, Query, Record, Viewer, chain_of_causes, fold_repeats};
 use model::TaskEventKind::Started;
 use model::{
     AllocId, AllocStop, ClientStatus, DesiredStatus, EvalId, Name, Nanos, NodeStatus, PlacementRare,
@@ -172,4 +172,17 @@ fn a_change_to_a_stopped_job_is_an_update() {
     let text = lines(&cluster.records);
     assert_eq!(text.matches("stopped").count(), 1, "{text}");
     assert!(text.contains("updated to version 2: job priority"), "{text}");
+}
+
+#[test]
+fn a_deletion_ends_a_fold() {
+    let mut cluster = Cluster::new();
+    let pool = model::NodePool { name: "edge".to_owned(), ..model::NodePool::default() };
+    let write = || Command::UpsertNodePool(Box::new(pool.clone()));
+    for command in [write(), write(), Command::DeleteNodePool("edge".into()), write()] {
+        cluster.apply(command);
+    }
+
+    let rows: Vec<_> = fold_repeats(cluster.records).iter().map(|row| (row.action, row.repeats)).collect();
+    assert_eq!(rows, [(Action::Written, 1), (Action::Deleted, 0), (Action::Written, 0)]);
 }
