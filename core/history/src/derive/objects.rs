@@ -4,7 +4,7 @@ use model::Name;
 use state::apply::{
     AclCommand, CsiCommand, IntentionCommand, KeyringCommand, QuotaCommand, VariableCommand, VolumeCommand,
 };
-use state::{Command, Reply, State};
+use state::{Applied, Command, Reply, State};
 
 use super::Records;
 use crate::SubjectKind::{
@@ -20,7 +20,7 @@ impl Records<'_> {
             return;
         }
 
-        for (subject, message) in written(self.command()) {
+        for (subject, message) in written(self.command(), self.applied) {
             self.add_requested(subject, Action::Written, message);
         }
         for subject in deleted {
@@ -29,7 +29,7 @@ impl Records<'_> {
     }
 }
 
-fn written(command: &Command) -> Vec<(Subject, &'static str)> {
+fn written(command: &Command, applied: &Applied) -> Vec<(Subject, &'static str)> {
     let subject = match command {
         Command::Acl(command) => {
             return written_acls(command).into_iter().map(|subject| (subject, "written")).collect();
@@ -55,7 +55,15 @@ fn written(command: &Command) -> Vec<(Subject, &'static str)> {
         },
         Command::Variables(command) => match &**command {
             VariableCommand::Write { key, .. } => Subject::within(Variable, &*key.namespace, &*key.path),
-            _ => return Vec::new(),
+            VariableCommand::Acquire { key, keep_items, .. } if !*keep_items || created_variable(applied) => {
+                Subject::within(Variable, &*key.namespace, &*key.path)
+            }
+            VariableCommand::Acquire { .. }
+            | VariableCommand::Delete { .. }
+            | VariableCommand::Renew { .. }
+            | VariableCommand::Release { .. }
+            | VariableCommand::Expire { .. }
+            | VariableCommand::Reseal(_) => return Vec::new(),
         },
         Command::UpsertNamespace(namespace) => Subject::within(Namespace, &*namespace.name, &*namespace.name),
         Command::UpsertNodePool(pool) => Subject::new(NodePool, &*pool.name),
@@ -68,6 +76,10 @@ fn written(command: &Command) -> Vec<(Subject, &'static str)> {
         _ => return Vec::new(),
     };
     vec![(subject, "written")]
+}
+
+fn created_variable(applied: &Applied) -> bool {
+    matches!(&applied.reply, Ok(Reply::Variable(variable)) if variable.create_index == applied.index)
 }
 
 fn written_acls(command: &AclCommand) -> Vec<Subject> {

@@ -8,7 +8,7 @@ use model::{
     ServiceHealth, StopReason, TaskEventKind,
 };
 use state::Command;
-use state::apply::{JobRegistration, RegisteredBy};
+use state::apply::{JobRegistration, RegisteredBy, VariableCommand};
 
 use crate::cluster::Cluster;
 
@@ -185,4 +185,19 @@ fn a_deletion_ends_a_fold() {
 
     let rows: Vec<_> = fold_repeats(cluster.records).iter().map(|row| (row.action, row.repeats)).collect();
     assert_eq!(rows, [(Action::Written, 1), (Action::Deleted, 0), (Action::Written, 0)]);
+}
+
+#[test]
+fn acquiring_a_lock_is_recorded_if_it_creates_or_overwrites_the_variable() {
+    let mut cluster = Cluster::new();
+    let (key, id) = (model::VariableKey::new("default", "a"), model::LockId(1));
+    for (keep_items, records) in [(true, 1), (true, 1), (false, 2)] {
+        let items = model::Sealed { key: model::RootKeyId(1), data: Vec::<u8>::new().into() };
+        let lock = model::VariableLock::new(id, None, None).unwrap();
+        let acquire = VariableCommand::Acquire { key: key.clone(), items, keep_items, lock };
+        for command in [acquire, VariableCommand::Release { key: key.clone(), lock: id }] {
+            cluster.apply(Command::Variables(Box::new(command)));
+        }
+        assert_eq!(cluster.records.len(), records);
+    }
 }
