@@ -21,7 +21,7 @@ use tower::Service;
 use wire::http::ListenerKind;
 
 use crate::answer::{AnswerBudget, Charge, ResponseFormat, SharedAnswers, render, render_error};
-use crate::audit::{Audit, Recording};
+use crate::audit::{Audit, CheckedNamespace, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::body::BodyMemory;
 use crate::fair_pool::Owner;
@@ -145,7 +145,7 @@ impl<B: Backend + ?Sized> Api<B> {
 
     /// Answers a request. What a blocking query keeps during its wait is out of the processor's cache when it is woken,
     /// so this future is small: the steps before and after the handler are on the heap, each for a moment.
-    pub(crate) fn answer(&self, request: Request) -> ResponseFuture {
+    pub(crate) fn answer(&self, mut request: Request) -> ResponseFuture {
         let (start, method) = (Instant::now(), request.method().clone());
         let target = Target::new(request.uri().path_and_query().map_or("", PathAndQuery::as_str));
         let is_events = request.uri().path() == EVENT_STREAM;
@@ -155,17 +155,20 @@ impl<B: Backend + ?Sized> Api<B> {
         let follows = request.uri().query().is_some_and(|query| query.contains("follow=true"));
         let streams_to_browser = follows && crate::guard::may_be_browser(request.headers());
         let sharing = cors::Sharing::of(&request);
+        let namespace = CheckedNamespace::attach(&mut request, self.0.config.audit.is_some());
         let api = self.clone();
         Box::pin(async move {
             let mut recording: Option<Box<Recording>> = None;
             let mut charge = Charge::default();
             let routed = Box::pin(api.route_request(request, &mut recording)).await;
-            let outcome = match routed {
+            let mut outcome = match routed {
                 Ok(Routed::Running(running, measured)) => api.finish(running, &mut charge, measured).await,
                 Ok(Routed::Replied(reply)) => Ok(reply),
                 Err(error) => Err(error),
             };
+            namespace.take_from(&mut outcome);
             let mut response = Box::pin(respond(outcome, recording, format, charge)).await;
+            namespace.report(&mut response);
             if let Some(sharing) = sharing {
                 sharing.put(&mut response);
             }
@@ -343,7 +346,7 @@ impl<B: Backend + ?Sized> Api<B> {
             backend: Arc::clone(&self.0.backend),
             params: asked.params,
             query: asked.query,
-            authorized,
+            authorized: authorized.noting(CheckedNamespace::of(&asked.parts.extensions)),
             parts: asked.parts,
             body: body.into(),
             account: self.0.answer_budget.account(owner.clone()),

@@ -17,6 +17,8 @@ use crate::{ApiError, ErrorKind};
 const INTERNAL: &str = "x-nomadctl-";
 const HOPS: HeaderName = HeaderName::from_static("x-nomadctl-hops");
 const ORIGIN: HeaderName = HeaderName::from_static("x-nomadctl-origin");
+/// Asks for the namespace that the handler checked, and names it in the answer.
+pub(crate) const CHECKED_NAMESPACE: HeaderName = HeaderName::from_static("x-nomadctl-namespace");
 /// The origin of what an agent asks for itself.
 pub(crate) const AGENT: &str = "agent";
 /// The most times that a request is forwarded: to its region, to the leader there, to a client, and one to spare.
@@ -93,6 +95,7 @@ fn seal(request: &mut Request) -> Result<(), ApiError> {
     }
     let headers = request.headers_mut();
     headers.insert(HOPS, HeaderValue::from(u16::from(hops)));
+    headers.insert(CHECKED_NAMESPACE, HeaderValue::from_static("1"));
     if let Ok(origin) = HeaderValue::try_from(origin) {
         headers.insert(ORIGIN, origin);
     }

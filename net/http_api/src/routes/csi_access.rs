@@ -36,7 +36,7 @@ impl<'a> StorageOwners<'a> {
 
     /// Whether the storage is unowned, or the caller has the route's capability in a namespace that owns it.
     pub(super) fn admits(&self, caller: &Authorized, plugin: &str, storage: &str) -> bool {
-        let is_allowed = |namespace: &&str| caller.require(On::Namespace(namespace)).is_ok();
+        let is_allowed = |namespace: &&str| caller.allows_wanted(On::Namespace(namespace));
         self.0.get(&(plugin, storage)).is_none_or(|owners| owners.iter().any(is_allowed))
     }
 
@@ -142,7 +142,7 @@ fn untraceable(snapshot: &str) -> ApiError {
 }
 
 fn is_allowed_everywhere(caller: &Authorized, state: &State) -> bool {
-    state.namespaces().all(|namespace| caller.require(On::Namespace(&namespace.name)).is_ok())
+    state.namespaces().all(|namespace| caller.allows_wanted(On::Namespace(&namespace.name)))
 }
 
 /// Asks the plugin which storage a snapshot was taken of; none if it cannot say or that storage is not registered.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::Request;
 use axum::response::Response;
 use futures::future::BoxFuture;
-use http_api::authorize::Scope;
+use http_api::authorize::{On, Scope};
 use http_api::query::Consistency;
 use http_api::route::{Filter, Method, Reach, handler};
 use http_api::{
@@ -60,6 +60,9 @@ impl Backend for Agent {
 
 /// Says through which listener the request came, from where, and with which body.
 async fn who(mut call: Call<Agent>) -> Result<Reply, ApiError> {
+    if let Some(namespace) = call.query.raw.get("object_in") {
+        call.authorized.require(On::Namespace(namespace))?;
+    }
     let caller = call.authorized.caller();
     let via = match &caller.via {
         ListenerKind::Tcp { .. } => "tcp".to_owned(),

@@ -72,3 +72,13 @@ async fn a_request_that_cannot_be_recorded_is_refused_if_it_has_to_be() {
     let filter = AuditFilter { endpoints: all("/v1/*"), stages: all("*"), operations: all("GET") };
     assert_eq!(ask(full, true, vec![filter], "/v1/who").await, 200);
 }
+
+#[tokio::test]
+async fn the_completed_request_has_the_namespace_of_its_object() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("audit.log");
+    assert_eq!(ask(&file, true, Vec::new(), "/v1/who?namespace=blue&object_in=red").await, 403);
+    let text = std::fs::read_to_string(&file).unwrap();
+    let complete: Value = serde_json::from_str(text.lines().nth(1).unwrap()).unwrap();
+    assert_eq!(complete["payload"]["request"]["namespace"]["id"], "red");
+}

@@ -10,8 +10,10 @@
 
 mod event;
 mod filter;
+mod namespace;
 mod record;
 
 pub use filter::{AuditFilter, Stage};
+pub(crate) use namespace::CheckedNamespace;
 pub(crate) use record::Recording;
 pub use record::{Audit, AuditSettings};

@@ -13,7 +13,7 @@ use telemetry::log::{FileSettings, LogFile};
 use wire::http::ListenerKind;
 
 use super::event::{self, Event};
-use super::{AuditFilter, Stage};
+use super::{AuditFilter, CheckedNamespace, Stage};
 use crate::answer::ReplyBody;
 use crate::authorize::Permit;
 use crate::{ApiError, Reply};
@@ -67,7 +67,7 @@ impl Audit {
             agent: agent.unwrap_or_default().to_owned(),
             auth: serde_json::Value::Null,
         };
-        Recording { audit: Arc::clone(self), event }
+        Recording { audit: Arc::clone(self), event, namespace: CheckedNamespace::of(request.extensions()) }
     }
 }
 
@@ -76,6 +76,7 @@ impl Audit {
 pub(crate) struct Recording {
     audit: Arc<Audit>,
     event: Event,
+    namespace: CheckedNamespace,
 }
 
 impl Recording {
@@ -93,7 +94,10 @@ impl Recording {
     ///
     /// # Errors
     /// That of the request; or its line cannot be written, and has to be.
-    pub(crate) fn complete(&self, outcome: Result<Reply, ApiError>) -> Result<Reply, ApiError> {
+    pub(crate) fn complete(mut self, outcome: Result<Reply, ApiError>) -> Result<Reply, ApiError> {
+        if let Some(namespace) = self.namespace.name() {
+            self.event.namespace = namespace;
+        }
         let response = match &outcome {
             Ok(reply) => json!({ "status_code": status_of(reply).as_u16() }),
             Err(error) => json!({ "status_code": error.status().as_u16(), "error": error.text() }),

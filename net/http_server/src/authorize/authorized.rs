@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::{Access, Caller, Capability, On, Permit, Scope};
+use crate::audit::CheckedNamespace;
 use crate::{ApiError, Meta, Query};
 
 /// A checked request: who asks, and what else they may do.
@@ -14,6 +15,7 @@ pub struct Authorized {
     caller: Caller,
     permit: Arc<dyn Permit>,
     wanted: &'static [Capability],
+    namespace: CheckedNamespace,
 }
 
 /// Entries that the caller may see.
@@ -54,8 +56,11 @@ impl Authorized {
         self.permit.is_management()
     }
 
-    /// Checks the route's capabilities on an object that the handler has found.
+    /// Checks the route's capabilities on an object that the handler has found. The audit log names its namespace.
     pub fn require(&self, on: On<'_>) -> Result<(), ApiError> {
+        if let On::Namespace(namespace) | On::Variables { namespace, .. } = on {
+            self.namespace.note(namespace);
+        }
         if self.allows_wanted(on) { Ok(()) } else { Err(ApiError::permission_denied()) }
     }
 
@@ -84,10 +89,17 @@ impl Authorized {
 
     /// The same request with what its caller may do now.
     pub(super) fn renewed(&self, caller: Caller, permit: Arc<dyn Permit>) -> Authorized {
-        Authorized { caller, permit, wanted: self.wanted }
+        Authorized { caller, permit, wanted: self.wanted, namespace: self.namespace.clone() }
     }
 
-    fn allows_wanted(&self, on: On<'_>) -> bool {
+    /// Has the handler's checks noted for the audit log.
+    pub(crate) fn noting(self, namespace: CheckedNamespace) -> Authorized {
+        Authorized { namespace, ..self }
+    }
+
+    /// Tells whether the caller has one of the route's capabilities there.
+    #[must_use]
+    pub fn allows_wanted(&self, on: On<'_>) -> bool {
         self.wanted.iter().any(|capability| self.permit.allows(*capability, on))
     }
 }
@@ -146,7 +158,7 @@ pub(crate) fn authorize(
     scope: Scope,
     query: &Query,
 ) -> Result<Authorized, ApiError> {
-    let authorized = Authorized { caller, permit, wanted };
+    let authorized = Authorized { caller, permit, wanted, namespace: CheckedNamespace::default() };
     match scope {
         Scope::Open | Scope::Object => {}
         Scope::Cluster => authorized.require(On::Cluster)?,
