@@ -6,6 +6,7 @@
 //! also ends when its server has lost the leader.
 
 use std::collections::{HashMap, HashSet, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -16,8 +17,10 @@ use futures::future::BoxFuture;
 use http::{HeaderValue, header};
 use schemars::JsonSchema;
 use serde::Serialize;
+use state::State;
 use wire::http::ERROR_KIND;
 
+use super::history::first_visible_index;
 use crate::answer::{AnswerAccount, Pace, ReplyBody};
 use crate::authorize::{Authorized, Capability, On, Scope};
 use crate::cluster::{Cluster, Events};
@@ -107,6 +110,7 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let (authorized, namespace) = (call.authorized.clone(), call.query.namespace.clone());
     let (backend, consistency) = (call.backend, call.query.consistency);
     let feed = Feed {
+        backend: Arc::clone(&backend),
         subscription: Subscription { authorized, namespace, wanted },
         entries: events,
         cut_off: Box::pin(async move { cut_off(&*backend, consistency).await }),
@@ -205,7 +209,8 @@ fn encode(view: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(view).expect("the keys of a view are strings")
 }
 
-struct Feed {
+struct Feed<C> {
+    backend: Arc<C>,
     subscription: Subscription,
     entries: Events,
     cut_off: BoxFuture<'static, ()>,
@@ -216,7 +221,7 @@ struct Feed {
     lines: VecDeque<Bytes>,
 }
 
-impl Feed {
+impl<C: Cluster> Feed<C> {
     /// The next line.
     async fn next(&mut self) -> Result<Bytes, StreamEnd> {
         let silent = tokio::time::sleep(SILENCE);
@@ -238,7 +243,9 @@ impl Feed {
             let Some(next) = next else { return std::future::pending().await };
             let logged = next.map_err(|missed| StreamEnd::Missed { resume: missed.last + 1 })?;
 
-            let Ok(lines) = self.subscription.lines(&logged, self.account.pace()).await else {
+            let encoded =
+                self.subscription.lines(&self.backend.snapshot(), &logged, self.account.pace()).await;
+            let Ok(lines) = encoded else {
                 self.postponed = Some(logged);
                 return Ok(HEARTBEAT);
             };
@@ -268,7 +275,12 @@ struct Subscription {
 
 impl Subscription {
     /// Encodes the events of an entry.
-    async fn lines(&self, logged: &LoggedEvent, mut pace: Pace<'_>) -> Result<Vec<Bytes>, ApiError> {
+    async fn lines(
+        &self,
+        state: &State,
+        logged: &LoggedEvent,
+        mut pace: Pace<'_>,
+    ) -> Result<Vec<Bytes>, ApiError> {
         let lock_ids = LockIds::for_reader(&self.authorized);
         // An entry may write an object several times. Readers get it once, as it was written last.
         let (mut newest_first, mut seen) = (Vec::new(), HashSet::new());
@@ -277,6 +289,8 @@ impl Subscription {
             if let Some(event) = Event::of(change, logged, lock_ids)
                 && self.is_wanted(&event)
                 && self.may_see(&event)
+                && (event.namespace.is_empty()
+                    || logged.applied.index >= first_visible_index(&self.authorized, state, event.namespace))
                 && seen.insert((event.topic, event.kind, event.namespace, event.key.clone()))
             {
                 newest_first.push((event.topic == "Evaluation", encode(&event)));

@@ -98,6 +98,13 @@ async fn a_namespace_does_not_inherit_the_history_of_its_name() {
     move_in("later-team").await;
     assert_eq!(sees(&token).await, [false, true]);
     assert_eq!(sees(&cluster.root).await, [true, true]);
+
+    let uri = "/v1/event/stream?namespace=lab&topic=Variable&index=1";
+    for (token, sees_earlier) in [(&token, false), (&cluster.root, true)] {
+        let text = first_of(cluster.world.open_as(token, "GET", uri, None).await).await;
+        assert!(text.contains("-team"), "{text}");
+        assert_eq!(text.contains("earlier-team"), sees_earlier, "{text}");
+    }
 }
 
 #[tokio::test]
