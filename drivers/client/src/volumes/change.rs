@@ -164,9 +164,7 @@ pub(crate) async fn delete(
     let _lock = volumes.lock(&volume.id, &volume.name).await;
     let _withdrawal = Withdrawal::begin(volumes, record, &volume.id);
     let known = volumes.get(&volume.id);
-    let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
-    // One without a plugin was here before, and stays.
-    if !volume.plugin_id.is_empty() && (known.is_some() || !path.is_empty()) {
+    if let Some(path) = path_to_delete(volume, known.as_ref().map(|known| known.path.as_str())) {
         if known.as_ref().is_some_and(|known| is_in_use(&known.name)) {
             return Err(VolumeError::InUse);
         }
@@ -176,6 +174,21 @@ pub(crate) async fn delete(
     volumes.db.put_volume(&volume.id, None);
     volumes.announce(record);
     volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
+}
+
+/// Returns the path for the plugin's `delete`, unless the volume is only to be forgotten.
+fn path_to_delete<'a>(volume: &'a DynamicVolume, recorded: Option<&'a str>) -> Option<&'a str> {
+    // One without a plugin was here before, and stays.
+    if volume.plugin_id.is_empty() {
+        return None;
+    }
+    let path = recorded.unwrap_or(&volume.host_path);
+    // Versions up to 0.3.0 recorded any answer, and a script would expand `$DHV_CREATED_PATH/*` to `/*`.
+    if path.is_empty() {
+        tracing::warn!(volume = volume.id, "a host volume has no path, so its storage is not deleted");
+        return None;
+    }
+    Some(path)
 }
 
 /// Keeps placements and task starts off a volume until its deletion ends, fails or is cancelled.
@@ -270,4 +283,17 @@ async fn keep(
         .insert(wanted.id.clone(), Entry { volume: volume.clone(), absence: None, deleting: false });
     volumes.announce(record);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plugin_never_deletes_an_empty_path() {
+        let volume = DynamicVolume { plugin_id: "disk".to_owned(), ..DynamicVolume::default() };
+        assert_eq!(path_to_delete(&volume, None), None);
+        assert_eq!(path_to_delete(&volume, Some("")), None);
+        assert_eq!(path_to_delete(&volume, Some("/v")), Some("/v"));
+    }
 }
