@@ -1,6 +1,6 @@
-//! Fingerprints of host volume plugins and secret providers, as attributes of the node.
+//! Fingerprints of host volume plugins, secret providers and CNI plugins, as attributes of the node.
 //!
-//! Limits: [`MAX_PLUGINS`] programs of each kind. The client's start waits [`START_WAIT`] for them; the others are asked again,
+//! Limits: [`MAX_PLUGINS`] programs of each kind. The client's start waits [`Kind::start_wait`] for them; the others are asked again,
 //! up to [`MAX_PAUSE`] apart, until they answer or are removed.
 
 use std::path::PathBuf;
@@ -10,12 +10,12 @@ use std::time::Duration;
 use futures::future::join_all;
 use model::{Name, Node};
 
+use crate::plugin_call::CallError;
 use crate::shared::Shared;
 use crate::volumes::is_program;
-use crate::{Config, credentials, volumes};
+use crate::{Config, credentials, network, volumes};
 
-const MAX_PLUGINS: usize = 64;
-const START_WAIT: Duration = Duration::from_secs(3);
+const MAX_PLUGINS: usize = 256;
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
 
@@ -23,6 +23,25 @@ const MAX_PAUSE: Duration = Duration::from_secs(60);
 enum Kind {
     Volume,
     Secrets,
+    Cni,
+}
+
+impl Kind {
+    const fn start_wait(self) -> Duration {
+        match self {
+            Self::Volume => Duration::from_secs(3),
+            // Jobs that run here have constraints on these, so a busy host should not register without them.
+            Self::Secrets | Self::Cni => Duration::from_secs(10),
+        }
+    }
+
+    fn attribute(self, plugin: &str) -> Name {
+        Name::from(match self {
+            Self::Volume => format!("plugins.host_volume.{plugin}.version"),
+            Self::Secrets => format!("plugins.secrets.{plugin}.version"),
+            Self::Cni => format!("plugins.cni.version.{plugin}"),
+        })
+    }
 }
 
 struct Program {
@@ -38,6 +57,8 @@ enum FingerprintError {
     Volume(#[from] volumes::PluginError),
     #[error(transparent)]
     Secrets(#[from] credentials::ProviderError),
+    #[error(transparent)]
+    Cni(#[from] CallError),
 }
 
 /// Adds the plugins that answer promptly.
@@ -45,10 +66,10 @@ pub(crate) async fn describe(config: &Config, node: &mut Node) {
     let programs = programs(config);
     let mut calls = Vec::new();
     for program in &programs {
-        calls.push(tokio::time::timeout(START_WAIT, fingerprint(config, program)));
+        calls.push(tokio::time::timeout(program.kind.start_wait(), fingerprint(config, program)));
     }
     let answers = join_all(calls).await;
-    node.attributes.extend(answers.into_iter().flatten().flatten());
+    node.attributes.extend(answers.into_iter().filter_map(|answer| answer.ok()?.ok()?));
 }
 
 /// Adds each of the other plugins once it answers.
@@ -66,7 +87,7 @@ async fn retry(shared: &Shared, program: Program) {
     let mut pause = FIRST_PAUSE;
     while is_program(&program.path) {
         match fingerprint(&shared.config, &program).await {
-            Ok(attribute) => return shared.node.set_attributes(vec![attribute]),
+            Ok(attribute) => return shared.node.set_attributes(Vec::from_iter(attribute)),
             Err(error) if pause == FIRST_PAUSE => {
                 let error = text::with_causes(&error);
                 tracing::warn!(plugin = program.name, error, "a plugin is left out until it answers");
@@ -78,28 +99,34 @@ async fn retry(shared: &Shared, program: Program) {
     }
 }
 
-async fn fingerprint(config: &Config, program: &Program) -> Result<(Name, Name), FingerprintError> {
+/// Returns a program's attribute; `None` if it has no version.
+async fn fingerprint(config: &Config, program: &Program) -> Result<Option<(Name, Name)>, FingerprintError> {
     let version = match program.kind {
-        Kind::Volume => volumes::plugin_version(&config.volumes, &program.name, &program.path).await?,
-        Kind::Secrets => credentials::provider_version(&program.path).await?,
+        Kind::Volume => Some(volumes::plugin_version(&config.volumes, &program.name, &program.path).await?),
+        Kind::Secrets => Some(credentials::provider_version(&program.path).await?),
+        Kind::Cni => network::cni_version(&program.path).await?,
     };
-    Ok((Name::clone(&program.attribute), Name::from(version)))
+    Ok(version.map(|version| (Name::clone(&program.attribute), Name::from(version))))
 }
 
 fn programs(config: &Config) -> Vec<Program> {
-    let mut programs = Vec::new();
-    for (kind, word, dir) in [
-        (Kind::Volume, "host_volume", &config.volumes.plugin_dir),
-        (Kind::Secrets, "secrets", &config.secret_plugin_dir),
+    let mut programs: Vec<Program> = Vec::new();
+    for (kind, fingerprinter, dirs) in [
+        (Kind::Volume, "host_volume_plugins", std::slice::from_ref(&config.volumes.plugin_dir)),
+        (Kind::Secrets, "secrets_plugins", std::slice::from_ref(&config.secret_plugin_dir)),
+        (Kind::Cni, "plugins_cni", config.network.cni_path.as_slice()),
     ] {
-        if !config.fingerprints.allows(&format!("{word}_plugins")) {
+        if !config.fingerprints.allows(fingerprinter) {
             continue;
         }
-        let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+        let entries = dirs.iter().filter_map(|dir| std::fs::read_dir(dir).ok()).flatten().flatten();
         for entry in entries.filter(|entry| is_program(&entry.path())).take(MAX_PLUGINS) {
             let Ok(name) = entry.file_name().into_string() else { continue };
-            let attribute = Name::from(format!("plugins.{word}.{name}.version"));
-            programs.push(Program { kind, name, path: entry.path(), attribute });
+            let attribute = kind.attribute(&name);
+            // Of two with one name, only the first is ever called.
+            if programs.iter().all(|earlier| earlier.attribute != attribute) {
+                programs.push(Program { kind, name, path: entry.path(), attribute });
+            }
         }
     }
     programs

@@ -134,7 +134,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
         volumes::describe(&opened.db, &mut node);
         credentials::describe_providers(&config, &mut node);
         plugin_versions::describe(&config, &mut node).await;
-        networks.describe(&config.network, &config.fingerprints, &mut node).await;
+        networks.describe(&config.network, &mut node);
         node.attributes.insert(model::USAGE_HISTORY_ATTRIBUTE.into(), "true".into());
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }

@@ -19,18 +19,8 @@ pub(crate) fn can_bridge() -> bool {
 }
 
 impl Networks {
-    /// Adds to a node the modes that its allocations can ask for, and the plugins that are installed.
-    pub(crate) async fn describe(
-        &self,
-        settings: &NetworkSettings,
-        fingerprints: &crate::NameFilter,
-        node: &mut Node,
-    ) {
-        if fingerprints.allows("plugins_cni") {
-            for (plugin, version) in cni::versions(settings).await {
-                node.attributes.insert(format!("plugins.cni.version.{plugin}").into(), version.into());
-            }
-        }
+    /// Adds to a node the modes that its allocations can ask for.
+    pub(crate) fn describe(&self, settings: &NetworkSettings, node: &mut Node) {
         let hairpin = Name::from(settings.hairpin.to_string());
         node.attributes.insert(Name::from("nomad.bridge.hairpin_mode"), hairpin);
         let mut modes = Vec::new();

@@ -1,7 +1,7 @@
 //! CNI plugins: programs that make a network, called one after another by their protocol.
 //!
 //! Each gets its configuration and the result of the one before as JSON, and answers with its own result. Bounds:
-//! [`PLUGIN_TIMEOUT`] and [`MAX_ANSWER`] bytes a call, [`MAX_FILES`] configurations and programs, [`MAX_PLUGINS`] in one network.
+//! [`PLUGIN_TIMEOUT`] and [`MAX_ANSWER`] bytes a call, [`MAX_FILES`] configurations, [`MAX_PLUGINS`] in one network.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,8 +19,6 @@ use crate::state_db::{Config, Made, Subject};
 use crate::{NetworkSettings, plugin_call};
 
 const PLUGIN_TIMEOUT: Duration = Duration::from_secs(30);
-/// The longest that all plugins together delay the client's start.
-const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_ANSWER: usize = 1 << 20;
 const MAX_REASON: usize = 1_024;
 /// Lines of output that are tried as the start of the answer.
@@ -64,28 +62,11 @@ fn config(mut file: Map<String, Value>) -> Option<Config> {
     (all_named && (1..=MAX_PLUGINS).contains(&plugins.len())).then_some(Config { name, version, plugins })
 }
 
-/// Returns the plugins that are installed, with their versions.
-pub(super) async fn versions(settings: &NetworkSettings) -> BTreeMap<String, String> {
-    let mut versions = BTreeMap::new();
-    let paths = programs(settings);
-    let answers = futures::future::join_all(paths.iter().cloned().map(ask_version)).await;
-    for (path, version) in paths.iter().zip(answers) {
-        if let (Some(name), Some(version)) = (path.file_name().and_then(|name| name.to_str()), version) {
-            versions.entry(name.to_owned()).or_insert(version);
-        }
-    }
-    versions
-}
-
-async fn ask_version(program: PathBuf) -> Option<String> {
+/// Asks a program for its version, which it need not have.
+pub(crate) async fn ask_version(program: &Path) -> Result<Option<String>, plugin_call::CallError> {
     let mut command = Command::new(program);
-    let output = plugin_call::call(command.arg("--version"), &[], VERSION_TIMEOUT, MAX_ANSWER).await.ok()?;
-    version(&String::from_utf8_lossy(&[output.stdout, output.stderr].concat()))
-}
-
-fn programs(settings: &NetworkSettings) -> Vec<PathBuf> {
-    let entries = settings.cni_path.iter().filter_map(|dir| fs::read_dir(dir).ok()).flatten().flatten();
-    entries.take(MAX_FILES).map(|entry| entry.path()).filter(|path| path.is_file()).collect()
+    let output = plugin_call::call(command.arg("--version"), &[], PLUGIN_TIMEOUT, MAX_ANSWER).await?;
+    Ok(version(&String::from_utf8_lossy(&[output.stdout, output.stderr].concat())))
 }
 
 /// Returns the first word that is a version, as in `CNI bridge plugin v1.3.0`. For a plugin built without one, such as Debian's,
@@ -310,7 +291,8 @@ echo '{"cniVersion":"1.0.0","ips":[{"address":"fd00::5/64"},{"address":"10.9.0.5
         fs::write(conf.join("20-bad.conf"), "{}").expect("file");
         fs::write(conf.join("30-one.conf"), r#"{"name":"broken","type":"own"}"#).expect("file");
         let settings = NetworkSettings { cni_path: vec![bin], ..NetworkSettings::default() };
-        assert_eq!(versions(&settings).await["own"], "v1.2.3");
+        let found = ask_version(&settings.cni_path[0].join("own")).await.expect("answer");
+        assert_eq!(found.as_deref(), Some("v1.2.3"));
         let mut configs = configs(&conf);
         assert_eq!(configs.keys().collect::<Vec<_>>(), ["broken", "net"]);
         let subject = Subject {

@@ -31,6 +31,7 @@ mod tenants;
 mod tools;
 
 pub(crate) use bridge::can_bridge;
+pub(crate) use cni::ask_version as cni_version;
 pub(crate) use dns_path::check_dns_path;
 pub(crate) use fetchers::{confine_fetchers, fetcher_directories, find_fetchers};
 pub(crate) use files::host_directories;

@@ -23,6 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_hanging_create_holds_up_only_its_own_name", hanging),
     ("an_unusable_path_from_a_plugin_is_refused", unusable),
     ("a_plugin_whose_fingerprint_hangs_joins_later", late),
+    ("a_cni_plugin_whose_version_probe_fails_joins_later", late_cni),
 ];
 
 pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_bare_mount_point_is_not_taken_for_its_volume", unmounted)];
@@ -256,6 +257,20 @@ fn late() {
         install_hanging(&host, "fingerprint");
         let client = host.client().await;
         let has_joined = || client.node().attributes.contains_key("plugins.host_volume.disk.version");
+        assert!(!has_joined());
+        release(&host);
+        eventually(has_joined, || "the plugin is left out".to_owned()).await;
+    });
+}
+
+fn late_cni() {
+    block_on(async {
+        let host = Host::new();
+        install(&host, "[ $1 = --version ] && { [ -e $0.go ] || exec yes; exec echo v1.2.3; }");
+        let mut config = host.config();
+        config.network.cni_path = vec![config.volumes.plugin_dir.clone()];
+        let client = host.client_with(config).await;
+        let has_joined = || client.node().attributes.contains_key("plugins.cni.version.disk");
         assert!(!has_joined());
         release(&host);
         eventually(has_joined, || "the plugin is left out".to_owned()).await;
