@@ -100,7 +100,7 @@ pub use inspect::kept_state;
 pub use integrations::{ConsulSettings, KeptConnection, RemoteError, RetryPolicy, VaultSettings};
 pub use message::ControlError;
 pub use node::metadata::Metadata;
-pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
+pub use plugin::{DeviceStats, PluginConfig};
 pub use progress::{AllocWait, TaskCounts};
 pub use sandbox::cgroup::GroupName as CgroupName;
 pub use sandbox::mount_table::remove_tree;

@@ -22,4 +22,4 @@ mod tasks;
 
 pub use devices::{DeviceStats, Reservation};
 pub use registry::{Plugins, TaskEvent, remove_leftovers};
-pub use settings::{Host, PluginConfig, find_program};
+pub use settings::{Host, PluginConfig};

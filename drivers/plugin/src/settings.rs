@@ -29,6 +29,11 @@ impl PluginConfig {
         let name = self.path.file_name().unwrap_or_default().to_string_lossy();
         find_program(self.path.parent().unwrap_or(&self.path), &name)
     }
+
+    /// Returns the file to launch after `last`. Other extensions no longer count: during an upgrade they are backups or downloads.
+    pub(crate) fn program_after(&self, last: &Path) -> PathBuf {
+        if self.path.is_file() { self.path.clone() } else { last.to_owned() }
+    }
 }
 
 /// The node that plugins run on.
@@ -47,10 +52,7 @@ pub struct Host {
 }
 
 /// Finds the executable whose file name, with or without its extension, is `name`.
-///
-/// # Errors
-/// A message for the operator.
-pub fn find_program(dir: &Path, name: &str) -> Result<PathBuf, String> {
+fn find_program(dir: &Path, name: &str) -> Result<PathBuf, String> {
     let paths = std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let named = |path: &PathBuf| [path.file_name(), path.file_stem()].contains(&Some(name.as_ref()));
     let found = paths.filter(|path| named(path) && path.is_file()).min();
@@ -59,5 +61,23 @@ pub fn find_program(dir: &Path, name: &str) -> Result<PathBuf, String> {
     match path.metadata() {
         Ok(file) if file.permissions().mode() & 0o111 != 0 => Ok(path),
         _ => Err(format!("{} is not executable", path.display())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_relaunch_does_not_fall_back_to_a_backup() {
+        let dir = tempfile::tempdir().expect("directory");
+        let [path, script, backup] = ["sd", "sd.sh", "sd.bak"].map(|name| dir.path().join(name));
+        let config =
+            PluginConfig { name: "sd".to_owned(), path, args: Vec::new(), config: ConfigMap::default() };
+        std::fs::write(&backup, "").expect("file");
+        assert_eq!(config.program_after(&config.path), config.path);
+        assert_eq!(config.program_after(&script), script);
+        std::fs::write(&config.path, "").expect("file");
+        assert_eq!(config.program_after(&backup), config.path);
     }
 }

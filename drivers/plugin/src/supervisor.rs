@@ -116,10 +116,11 @@ impl Plugin {
     /// Runs the plugin until the agent stops.
     pub(crate) async fn supervise(self: Arc<Self>) {
         let mut pause = FIRST_PAUSE;
+        let mut program = None;
         loop {
             let launched = Instant::now();
             let failure = match self.end_earlier().await {
-                Ok(()) => self.run_once().await,
+                Ok(()) => self.run_once(&mut program).await,
                 Err(error) => Some(format!("cannot end its earlier process: {error}")),
             };
             let Some(failure) = failure else { return };
@@ -153,12 +154,13 @@ impl Plugin {
     }
 
     /// Runs one process. Returns why it failed, or `None` when the agent stops.
-    async fn run_once(&self) -> Option<String> {
-        let program = match self.config.program() {
-            Ok(program) => program,
+    async fn run_once(&self, last: &mut Option<PathBuf>) -> Option<String> {
+        let again = last.as_deref().map(|last| self.config.program_after(last));
+        let program = match again.map_or_else(|| self.config.program(), Ok) {
+            Ok(program) => last.insert(program).as_path(),
             Err(failure) => return Some(failure),
         };
-        let mut process = match Process::spawn(&program, &self.config, &self.context.host, &self.dir) {
+        let mut process = match Process::spawn(program, &self.config, &self.context.host, &self.dir) {
             Ok(process) => process,
             Err(error) => return Some(format!("cannot run {}: {error}", program.display())),
         };
