@@ -63,10 +63,11 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
 /// Looks for a task that has no recorded handle. If its driver cannot tell, the task is in doubt until its start.
 pub(super) fn find_unrecorded(shared: &Shared, context: &AllocContext, task: &Task) -> Option<TaskHandle> {
     shared.drivers.find(&task.driver, &context.task_id(&task.name)).unwrap_or_else(|error| {
-tracing::warn!(alloc = %context.id, task = %task.name, %error, "cannot tell whether the task already runs");
-shared.allocs.show_doubt(context.id, &task.name);
-None
-})
+        let alloc = context.id;
+        tracing::warn!(%alloc, task = %task.name, %error, "cannot tell whether the task already runs");
+        shared.allocs.show_doubt(context.id, &task.name);
+        None
+    })
 }
 
 /// Asks a driver for one task.
