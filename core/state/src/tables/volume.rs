@@ -20,6 +20,15 @@ impl State {
         self.volumes.values()
     }
 
+    /// The path of a volume as its node offers it: a plugin's volume may have moved since it was stored.
+    #[must_use]
+    pub fn volume_path<'a>(&'a self, volume: &'a DynamicVolume) -> &'a str {
+        let offered = self.node(volume.node()).and_then(|node| node.host_volumes.get(volume.name.as_str()));
+        offered
+            .filter(|offered| *offered.id == *volume.id && !volume.plugin_id.is_empty())
+            .map_or(volume.host_path.as_str(), |offered| &*offered.path)
+    }
+
     /// Every claim on a volume, by id.
     pub fn volume_claims(&self) -> impl Iterator<Item = &Arc<VolumeClaim>> {
         self.volume_claims.values()

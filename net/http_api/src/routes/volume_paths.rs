@@ -20,12 +20,10 @@ impl ForeignPaths {
             return Self(Vec::new());
         }
 
-        let others = state.volumes().filter(|other| {
-            other.node_id == volume.node_id
-                && other.namespace != volume.namespace
-                && !other.host_path.is_empty()
-        });
-        Self(others.map(|other| other.host_path.clone()).collect())
+        let others = state
+            .volumes()
+            .filter(|other| other.node_id == volume.node_id && other.namespace != volume.namespace);
+        Self(others.flat_map(|other| paths_of(state, other)).map(str::to_owned).collect())
     }
 
     /// Refuses a path that equals, contains or lies within a foreign one.
@@ -55,6 +53,13 @@ impl ForeignPaths {
         }
         Ok(())
     }
+}
+
+/// Returns the stored path of a volume, and the current one if it has moved.
+pub(super) fn paths_of<'a>(state: &'a State, volume: &'a DynamicVolume) -> impl Iterator<Item = &'a str> {
+    let stored = volume.host_path.as_str();
+    let moved = Some(state.volume_path(volume)).filter(|path| *path != stored);
+    std::iter::once(stored).chain(moved).filter(|path| !path.is_empty())
 }
 
 /// Whether `inner` equals or lies within `outer`, as they are written.

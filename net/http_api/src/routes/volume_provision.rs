@@ -12,7 +12,7 @@ use state::apply::VolumeCommand;
 
 use super::errors::not_applied;
 use super::node_volumes::{Action, ask, register};
-use super::volume_paths::{ForeignPaths, contains};
+use super::volume_paths::{ForeignPaths, contains, paths_of};
 use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::{ApiError, Call, ErrorKind};
@@ -90,10 +90,12 @@ async fn undo<C: Cluster>(
     let without_plugin = DynamicVolume { plugin_id: String::new(), ..volume.clone() };
     let earlier = match before {
         Before::Nothing => {
+            let state = call.backend.snapshot();
             let is_inside = |other: &Arc<DynamicVolume>| {
-                other.node_id == volume.node_id && contains(&volume.host_path, &other.host_path)
+                other.node_id == volume.node_id
+                    && paths_of(&state, other).any(|path| contains(&volume.host_path, path))
             };
-            let is_own = action == Action::Create && !call.backend.snapshot().volumes().any(is_inside);
+            let is_own = action == Action::Create && !state.volumes().any(is_inside);
             return ask(call, Action::Delete, if is_own { volume } else { &without_plugin }).await.map(drop);
         }
         Before::Stored(stored) => DynamicVolume::clone(stored),

@@ -83,6 +83,7 @@ impl<'a> From<&'a DynamicVolume> for HostVolumeStub<'a> {
 impl<'a> HostVolumeStatus<'a> {
     pub(crate) fn new(state: &'a State, volume: &'a DynamicVolume) -> Self {
         let allocs = state.allocs_of_volume(volume).map(|alloc| AllocationStub::new(alloc, StubParts::USUAL));
-        Self { volume: Doc::Borrowed(volume), allocations: allocs.collect() }
+        let shown = DynamicVolume { host_path: state.volume_path(volume).to_owned(), ..volume.clone() };
+        Self { volume: Doc::Owned(Box::new(shown)), allocations: allocs.collect() }
     }
 }

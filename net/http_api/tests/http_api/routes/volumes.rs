@@ -126,6 +126,22 @@ async fn a_volume_that_only_its_node_knows_is_adopted() {
 }
 
 #[tokio::test]
+async fn a_moved_volume_is_shown_and_guarded_at_its_new_path() {
+    let world = world().await;
+    let body = json!({ "Volume": { "Name": "db", "Parameters": { "path": "/old" } } });
+    let made = world.put("/v1/volume/host/create", &body).await.json();
+    let id = made["Volume"]["ID"].as_str().unwrap();
+    offer(&world, "db", id);
+    assert_eq!(world.get(&format!("/v1/volume/host/{id}")).await.json()["HostPath"], "/v/1");
+
+    world.put("/v1/namespace/rival", &json!({ "Name": "rival" })).await;
+    let node = &made["Volume"]["NodeID"];
+    let body = json!({ "Volume": { "Name": "b", "Namespace": "rival", "NodeID": node, "HostPath": "/v/1" } });
+    let refused = world.put("/v1/volume/host/register", &body).await.text;
+    assert!(refused.contains("overlaps"), "{refused}");
+}
+
+#[tokio::test]
 async fn a_refused_adoption_puts_the_path_back_and_deletes_nothing() {
     let world = world().await;
     offer(&world, "db", "old");
