@@ -72,21 +72,6 @@ fn is_refused(job: &Value) -> bool {
         || ["ledger-", "gate-in-"].iter().any(|name| job["ID"].as_str().unwrap().starts_with(name))
 }
 
-/// Whether a job that runs there arrives stopped, for its batch work or sticky data.
-fn waits(job: &Value) -> bool {
-    let has_data = |group: &Value| {
-        let mut volumes = group["Volumes"].as_object().into_iter().flatten();
-        group["EphemeralDisk"]["Sticky"] == true
-            || group["EphemeralDisk"]["Migrate"] == true
-            || volumes.any(|(_, volume)| volume["Sticky"] == true && volume["Type"] != "csi")
-    };
-    let is_batch = job["Type"] == "batch" || job["Type"] == "sysbatch";
-    job["Status"] != "dead"
-        && job["Periodic"].is_null()
-        && job["ParameterizedJob"].is_null()
-        && (is_batch || job["TaskGroups"].as_array().into_iter().flatten().any(has_data))
-}
-
 /// The other cluster's answers.
 struct Nomad {
     jobs: Vec<Value>,
@@ -259,10 +244,9 @@ pub(crate) fn a_nomad_is_taken_over() {
         let (id, namespace) = (job["ID"].as_str().unwrap(), job["Namespace"].as_str().unwrap());
         let path = format!("/v1/job/{}", id.replace('/', "%2F"));
         let here = new.get(&format!("{path}?namespace={namespace}"));
-        let is_stopped = job["Status"] == "dead" || waits(job);
-        assert_eq!((&here["Stop"], &here["Region"]), (&json!(is_stopped), &json!("eu")), "{id}");
-        let tag = job["VersionTag"]["Name"].as_str().or_else(|| waits(job).then_some("imported"));
-        assert_eq!(here["VersionTag"]["Name"].as_str(), tag, "{id}");
+        let has_ended = job["Status"] == "dead";
+        assert_eq!((&here["Stop"], &here["Region"]), (&json!(has_ended), &json!("eu")), "{id}");
+        assert_eq!(here["VersionTag"]["Name"], job["VersionTag"]["Name"], "{id}");
         let source = new.get(&format!("{path}/submission?version=0&namespace={namespace}"));
         assert_eq!(source["VariableFlags"], json!({ "greeting": "hello" }), "{id}");
     }

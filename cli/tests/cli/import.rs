@@ -358,11 +358,11 @@ fn the_plan_warns_of_repeated_batch_work_and_empty_disks() {
 }
 
 #[test]
-fn a_job_that_could_miss_its_data_or_repeat_its_work_arrives_stopped() {
+fn a_job_that_could_miss_its_data_or_repeat_its_work_runs_as_asked_with_a_note() {
     let volumes =
         |sticky: bool| json!({ "d": { "Name": "d", "Type": "host", "Source": "data", "Sticky": sticky } });
 
-    for (kind, periodic, field, value, waits) in [
+    for (kind, periodic, field, value, has_note) in [
         ("batch", Value::Null, "Count", json!(1), true),
         ("batch", json!({ "Spec": "@daily" }), "EphemeralDisk", json!({ "Sticky": true }), false),
         ("service", Value::Null, "EphemeralDisk", json!({ "Migrate": true }), true),
@@ -381,8 +381,9 @@ fn a_job_that_could_miss_its_data_or_repeat_its_work_arrives_stopped() {
         let ran = import(&cluster_with(&job), &new, &["-yes"], "");
 
         assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
-        assert_eq!(body_sent_to(&new, "/v1/jobs")["Job"]["Stop"], waits, "{job}");
-        assert_eq!(ran.err.contains("1 job waits for 'job start'"), waits, "{}", ran.err);
+        assert_eq!(body_sent_to(&new, "/v1/jobs")["Job"]["Stop"], false, "{job}");
+        let notes = ["repeats its work", "starts empty here", "sticky volumes anew"];
+        assert_eq!(notes.iter().any(|note| ran.out.contains(note)), has_note, "{}", ran.out);
     }
 }
 

@@ -69,8 +69,6 @@ pub(crate) struct Item {
     pub(crate) lacks: Option<String>,
     /// Whether it does work in both clusters from then on.
     pub(crate) runs_twice: bool,
-    /// Whether it arrives stopped although it runs there.
-    pub(crate) waits: bool,
     /// The error, if the step was tried and failed.
     pub(crate) failure: Option<String>,
 }
@@ -145,7 +143,6 @@ impl Item {
             requests: Vec::new(),
             lacks: None,
             runs_twice: false,
-            waits: false,
             failure: None,
         }
     }
@@ -155,7 +152,6 @@ impl Item {
         self.step = Step::Refuse(reason.into());
         self.requests.clear();
         self.runs_twice = false;
-        self.waits = false;
         self.lacks = None;
         self
     }

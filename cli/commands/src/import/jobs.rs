@@ -68,7 +68,7 @@ async fn item(survey: &Survey<'_>, places: &Places, mut pair: Pair) -> Result<It
             protect_from_gc(&mut item, &pair);
         }
         if pair.here.as_ref().is_none_or(|here| here["Stop"] == true) {
-            item.notes.extend(start_risks(&job, arrival == Arrival::Waits));
+            item.notes.extend(start_risks(&job, matches!(arrival, Arrival::Waits | Arrival::Runs)));
         }
     }
     Ok(item)
@@ -221,7 +221,6 @@ async fn register(
     }
     item.notes.extend(arrival.note().map(str::to_owned));
     item.notes.extend(wanted.unsupported().iter().map(|what| format!("will not run: {what}")));
-    item.waits = arrival == Arrival::Waits;
     // Dispatched jobs run where somebody dispatches them.
     item.runs_twice = arrival == Arrival::Runs && !wanted.is_parameterized();
     item.lacks = places.lacks(wanted).filter(|_| item.runs_twice);
@@ -250,7 +249,7 @@ fn arrival(there: &Value, job: &Job, options: &ImportOptions) -> Arrival {
         Arrival::Stopped
     } else if is_dead && job.kind().is_batch() && !job.is_parent() {
         Arrival::Ended
-    } else if options.jobs_stopped || !start_risks(job, true).is_empty() {
+    } else if options.jobs_stopped {
         Arrival::Waits
     } else {
         Arrival::Runs

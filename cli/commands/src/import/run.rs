@@ -89,9 +89,6 @@ impl ImportArgs {
             context.ui.print(&format!("From {from}\nto   {to}\n"));
             self.show(context, &items);
         }
-        if !self.jobs_stopped {
-            warn_of_waiting_jobs(context, &items);
-        }
         let count = items.iter().filter(|item| item.is_to_do()).count();
         let may_ask = !self.json || context.ui.is_json();
         let may = count > 0
@@ -173,18 +170,6 @@ impl ImportArgs {
                 jobs(twice, "run")
             ));
         }
-    }
-}
-
-/// Names the jobs that arrive stopped, so that nobody shuts down the other cluster believing that they run here.
-fn warn_of_waiting_jobs(context: &Context<'_>, items: &[Item]) {
-    let names: Vec<String> = items.iter().filter(|item| item.waits).map(Item::full_name).collect();
-    if !names.is_empty() {
-        context.ui.warn(&format!(
-            "\n{} for 'job start', because of sticky data or unfinished batch work: {}",
-            jobs(names.len(), "wait"),
-            names.join(", ")
-        ));
     }
 }
 
