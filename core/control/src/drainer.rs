@@ -14,15 +14,15 @@
 //!
 //! Storage plugins stay until the node has released its volumes, for at most [`RELEASE_GRACE`] beyond the deadline.
 //!
-//! Limits: one entry per draining node; [`BATCH`] transitions in one command.
+//! Limits: one entry per draining node and per instance in doubt on it; [`BATCH`] transitions in one command.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::link::DiskNeed;
 use model::{
-    Alloc, AllocTransition, DateTrust, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind, Name,
-    Nanos, Node, NodeEvent, NodeId, NodeStatus, Timestamp,
+    Alloc, AllocId, AllocTransition, DateTrust, DesiredStatus, DrainStrategy, EvalTrigger, JobKey, JobKind,
+    Name, Nanos, Node, NodeEvent, NodeId, NodeStatus, Timestamp,
 };
 use state::availability::{Condition, HealthBlock, Wait};
 use state::storage::Retention;
@@ -41,10 +41,16 @@ pub const RELEASE_GRACE: Nanos = Nanos::from_mins(3);
 /// The time after which the wait for a disk is worth an event.
 const SLOW_FETCH: Nanos = Nanos::from_secs(10);
 
+/// The longest time for which an instance that does not serve is kept. Each of its reports renews the doubt that protects it,
+/// and a drain may have no deadline.
+const MAX_DOUBT: Nanos = Nanos::from_mins(2);
+
 /// The machine.
 #[derive(Debug, Default)]
 pub struct Drainer {
     draining: BTreeMap<NodeId, Timestamp>,
+    /// The time since which each waiting instance has not been serving.
+    in_doubt: BTreeMap<AllocId, Timestamp>,
     trust: DateTrust,
 }
 
@@ -52,7 +58,7 @@ impl Drainer {
     /// A drainer that lets no jump of the date cut a deadline short.
     #[must_use]
     pub const fn new(trust: DateTrust) -> Self {
-        Self { draining: BTreeMap::new(), trust }
+        Self { draining: BTreeMap::new(), in_doubt: BTreeMap::new(), trust }
     }
 
     /// Returns a node with the deadline that is in force.
@@ -76,6 +82,10 @@ impl Drainer {
             }
             None => {
                 self.draining.remove(&id);
+                // An idle drainer does not look, so it would miss recoveries.
+                if self.is_idle() {
+                    self.in_doubt.clear();
+                }
             }
         }
     }
@@ -94,7 +104,7 @@ impl Drainer {
     }
 
     /// Looks at all draining nodes; returns what to propose.
-    pub fn look(&self, disruptions: &mut Disruptions<'_>, ids: &mut EvalIds) -> Vec<Command> {
+    pub fn look(&mut self, disruptions: &mut Disruptions<'_>, ids: &mut EvalIds) -> Vec<Command> {
         let (state, now) = (disruptions.state, disruptions.now);
         let nodes = || self.draining.keys().filter_map(|id| state.node(*id));
         let mut commands = Vec::new();
@@ -116,7 +126,7 @@ impl Drainer {
             }
         }
 
-        for alloc in moves.pace(disruptions) {
+        for alloc in moves.pace(disruptions, &mut self.in_doubt) {
             if !waits.contains_key(&alloc.node)
                 && let Some(wait) = disruptions
                     .group_of(HealthBlock::Migrate, alloc)
@@ -143,18 +153,31 @@ struct Moves<'a> {
 impl<'a> Moves<'a> {
     /// Has candidates leave, the broken ones first, while fewer than `migrate.max_parallel` of their group are unavailable.
     /// Returns one that has to wait for each node and group.
-    fn pace(&mut self, disruptions: &mut Disruptions<'_>) -> Vec<&'a Alloc> {
+    fn pace(
+        &mut self,
+        disruptions: &mut Disruptions<'_>,
+        in_doubt: &mut BTreeMap<AllocId, Timestamp>,
+    ) -> Vec<&'a Alloc> {
         let (state, now) = (disruptions.state, disruptions.now);
         self.leaving
             .iter()
             .for_each(|alloc| disruptions.group_of(HealthBlock::Migrate, alloc).stop(alloc.id));
         self.candidates.sort_by_cached_key(|alloc| Condition::under(HealthBlock::Migrate, state, now, alloc));
 
+        let earlier = std::mem::take(in_doubt);
         let mut waiting = BTreeMap::new();
         for alloc in self.candidates.drain(..) {
-            if disruptions.group_of(HealthBlock::Migrate, alloc).take(alloc.id, max_parallel(state, alloc)) {
+            let group = disruptions.group_of(HealthBlock::Migrate, alloc);
+            let condition = group.condition(alloc.id);
+            // The wait for a silent client has a bound of its own.
+            let since = (!condition.is_serving() && condition != Condition::Unreachable)
+                .then(|| earlier.get(&alloc.id).copied().unwrap_or(now));
+            let is_overdue = since.is_some_and(|since| now.since(since) >= MAX_DOUBT);
+            if is_overdue || group.allows(alloc.id, max_parallel(state, alloc)) {
+                group.stop(alloc.id);
                 self.leaving.push(alloc);
             } else {
+                in_doubt.extend(since.map(|since| (alloc.id, since)));
                 waiting.entry((alloc.node, alloc.job_key(), &alloc.group)).or_insert(alloc);
             }
         }

@@ -255,6 +255,23 @@ fn only_a_lasting_failure_of_checks_exempts_from_the_limit_of_a_drain() {
 }
 
 #[test]
+fn a_failing_instance_that_keeps_reporting_holds_a_drain_for_a_limited_time() {
+    use ServiceHealth::{Critical, Passing};
+
+    let (mut twins, waiting) = drain_two();
+    // A recovery starts the time anew.
+    for (alive, rounds, is_kept) in
+        [(Critical, 4, true), (Passing, 1, true), (Critical, 4, true), (Critical, 2, false)]
+    {
+        for flapping in [Critical, Passing].repeat(rounds) {
+            report_checks(&mut twins, &waiting, &[("alive", alive), ("flapping", flapping)]);
+            twins.cluster.pass(Nanos::from_secs(10));
+        }
+        assert_eq!(stays(&twins, &waiting), is_kept);
+    }
+}
+
+#[test]
 fn a_drain_keeps_an_instance_that_a_template_restarts() {
     let (mut twins, waiting) = drain_two();
     let kind = TaskEventKind::RestartSignal { reason: "a template has changed".into() };

@@ -141,7 +141,8 @@ fn a_forced_drain_keeps_plugins_until_volumes_are_released_but_not_forever() {
     .unwrap();
     let mut drainer = Drainer::default();
     drainer.note(id, state.node(id).map(Arc::as_ref));
-    let leaving = |state: &State, now| match drainer
+    let deadline = drainer.next_deadline(NOW);
+    let mut leaving = |state: &State, now| match drainer
         .look(&mut Disruptions::new(state, now, &[]), &mut EvalIds::new(1))
         .pop()
     {
@@ -153,7 +154,7 @@ fn a_forced_drain_keeps_plugins_until_volumes_are_released_but_not_forever() {
     assert_eq!(leaving(&state, NOW), [1]);
     end(&mut state, &writer);
     assert!(leaving(&state, NOW).is_empty());
-    assert_eq!(drainer.next_deadline(NOW), Some(NOW + RELEASE_GRACE));
+    assert_eq!(deadline, Some(NOW + RELEASE_GRACE));
     assert_eq!(leaving(&state, NOW + RELEASE_GRACE), [99]);
     settle(&mut state);
     assert_eq!(leaving(&state, NOW), [99]);

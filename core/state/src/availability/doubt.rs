@@ -1,7 +1,8 @@
 //! Instances in doubt: unavailable, but possibly still at work or about to be back. Stopping them together would turn a stall of
 //! seconds into an outage.
 //!
-//! Limits: check results carry no time, so a fault is dated by the last change of its allocation.
+//! Limits: check results carry no time, so a fault is dated by the last change of its allocation. One that keeps changing
+//! stays in doubt, so whoever waits for it needs a bound.
 
 use model::{Alloc, Incident, Nanos, RunState, TaskState, Timestamp};
 
