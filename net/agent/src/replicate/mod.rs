@@ -42,7 +42,7 @@ const WHOLE: usize = 256;
 const AT_ONCE: usize = 16;
 /// The subject of the condition about a rebuilt region. Those of the lists go on telling of its outage for minutes.
 const CLUSTER: &str = "cluster";
-/// The reason for not following a region without a cluster ID that has lost its state, which would erase the copies here.
+/// The reason for not following a region without a known cluster ID that has lost its state, which would erase the copies here.
 const REBUILT: &str = "that region was bootstrapped again with the secret of acl.replication_token. Restore its snapshot, \
     or set a new token to replace this region's ACLs, namespaces, node pools and quotas with its present ones";
 
@@ -107,9 +107,12 @@ fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture
         if identify(backend).await? != source {
             return Err("that region was replaced while it was read".to_owned());
         }
-        match source {
-            Some(source) => remember(backend, kind, source).await?,
-            None => check_accessor(backend).await?,
+        let accepted = &backend.config.server.authoritative_cluster_id;
+        if !source::is_verified(backend.snapshot().replication_source.as_deref(), source.as_ref(), accepted) {
+            check_accessor(backend).await?;
+        }
+        if let Some(source) = source {
+            remember(backend, kind, source).await?;
         }
         let Differences { removed, stored } = differences(kind, &backend.snapshot(), &there);
         // What is gone first: something else may have its name.
@@ -160,7 +163,7 @@ async fn remember(backend: &AgentBackend, kind: &Kind, source: ReplicationSource
     propose(backend, kind, Command::InitCluster { id, holds: false, source: Some(Box::new(source)) }).await
 }
 
-/// Recognizes a rebuilt region that names no cluster ID, if it has reused the secret of the replication token.
+/// Recognizes a rebuilt region whose cluster ID tells nothing, if it has reused the secret of the replication token.
 async fn check_accessor(backend: &AgentBackend) -> Result<(), String> {
     let known = replicated_accessor(&backend.snapshot(), backend.config.acl.replication_token.reveal());
     let Some(known) = known else { return Ok(()) };

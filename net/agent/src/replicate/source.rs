@@ -31,9 +31,27 @@ pub(super) fn check(
     }
 }
 
+/// Whether the ID shows that this is the right cluster. The first one that a server sees may be that of a rebuilt region already.
+pub(super) fn is_verified(
+    known: Option<&ReplicationSource>,
+    found: Option<&ReplicationSource>,
+    accepted: &str,
+) -> bool {
+    found.is_some_and(|found| known == Some(found) || *found.cluster_id == *accepted)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_id_that_is_seen_for_the_first_time_verifies_nothing() {
+        let found = ReplicationSource { region: "east".into(), cluster_id: "new".into() };
+        assert!(!is_verified(None, Some(&found), ""));
+        assert!(!is_verified(Some(&found), None, ""));
+        assert!(is_verified(None, Some(&found), "new"));
+        assert!(is_verified(Some(&found), Some(&found), ""));
+    }
 
     #[test]
     fn another_cluster_is_followed_only_by_the_operators_choice() {
