@@ -101,3 +101,13 @@ fn a_job_with_only_failed_allocations_gets_a_remedy() {
     assert_eq!((ran.code, ran.out.trim()), (0, "No allocations to restart"));
     assert!(ran.err.contains("job eval -force-reschedule quick"), "{}", ran.err);
 }
+
+#[test]
+fn cancel_restarts_nothing_with_or_without_rolling() {
+    for flags in [&["-cancel"][..], &["-rolling", "-cancel"]] {
+        let agent = Agent::start(&[QUICK, ("DELETE /v1/jobs/restart", 400, "none in progress")]);
+        let ran = run(&[&["job", "restart", "-address", &agent.address], flags, &["quick"]].concat());
+        assert!(ran.code == 1 && ran.err.contains("none in progress"), "{}", ran.err);
+        assert!(agent.asked().iter().all(|asked| !asked.starts_with("PUT")));
+    }
+}
