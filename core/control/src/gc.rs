@@ -296,7 +296,7 @@ fn awaits_room(state: &State, alloc: &Alloc) -> bool {
 }
 
 /// The state keeps whatever an allocation refers to, so allocations come first and jobs last.
-fn split(batch: &GcBatch) -> Vec<(usize, Command)> {
+pub(crate) fn split(batch: &GcBatch) -> Vec<(usize, Command)> {
     let mut commands = Vec::new();
     let mut push = |count: usize, batch: GcBatch| commands.push((count, Command::Gc(batch)));
     for allocs in batch.allocs.chunks(BATCH) {

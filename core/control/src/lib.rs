@@ -35,6 +35,7 @@ pub mod levels;
 pub mod locks;
 pub mod login_claims;
 pub mod mesh_identity;
+pub mod namespace_purge;
 pub mod notice;
 pub mod plan_apply;
 pub mod plan_queue;

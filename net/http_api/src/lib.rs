@@ -13,6 +13,7 @@ mod diagnostics;
 mod job_growth;
 mod job_parser;
 mod lane;
+pub mod namespace_purge;
 mod operations;
 mod propose;
 mod read;

@@ -20,7 +20,7 @@ use futures::{FutureExt as _, StreamExt, TryStreamExt};
 use http::StatusCode;
 use http::response::Parts;
 use http_api::cluster::Cluster as _;
-use http_api::{Backend as _, Destination, Watch as _};
+use http_api::{Backend as _, Destination, Watch as _, namespace_purge};
 use model::{ConditionKind, Quota, ReplicationSource};
 use serde_json::Value;
 use state::apply::QuotaCommand;
@@ -175,7 +175,15 @@ async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> R
     if let Command::Quota(QuotaCommand::Upsert(quota)) = &mut command {
         **quota = Quota::in_region(std::mem::take(&mut quota.spec), backend.region());
     }
+    if let Command::UpsertNamespace(namespace) = &command {
+        namespace_purge::before_write(backend, &namespace.name).await.map_err(|error| error.to_string())?;
+    }
+    let deleted = if let Command::DeleteNamespace(name) = &command { Some(Arc::clone(name)) } else { None };
+
     let applied = backend.propose(None, command).await.map_err(|error| error.to_string())?;
+    if let Some(name) = deleted {
+        namespace_purge::after_delete(backend, &name).await;
+    }
     if let Err(missing @ ApplyError::QuotaNotFound(_)) = &applied.reply {
         // Quotas are followed apart from the namespaces that are held to them, and come soon.
         return Err(missing.to_string());

@@ -16,7 +16,7 @@ use crate::propose::Propose as _;
 use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::views::{HashedNamespace, Sent};
-use crate::{ApiError, Call, ErrorKind, Json, Meta, PageKey, Reply, Route};
+use crate::{ApiError, Call, ErrorKind, Json, Meta, PageKey, Reply, Route, namespace_purge};
 
 /// The endpoints of namespaces.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -113,6 +113,7 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 /// Answers without a body, as Nomad does, unless there is something to warn of.
 async fn store<C: Cluster>(call: &Call<C>, namespace: Namespace) -> Result<Reply, ApiError> {
     const NAMED: usize = 20;
+    namespace_purge::before_write(&*call.backend, &namespace.name).await?;
     let meta = commit(call, Command::UpsertNamespace(Box::new(namespace))).await?;
 
     let state = call.backend.snapshot();
@@ -176,7 +177,10 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if !uses.is_empty() {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
-    Ok(Reply::empty().with_meta(commit(&call, Command::DeleteNamespace(Name::from(name))).await?))
+
+    let meta = commit(&call, Command::DeleteNamespace(Name::from(name))).await?;
+    namespace_purge::after_delete(&*call.backend, name).await;
+    Ok(Reply::empty().with_meta(meta))
 }
 
 /// Asks the other regions, which would keep the namespace for their jobs with no way to delete it.

@@ -137,3 +137,26 @@ async fn volumes_are_followed_with_the_right_to_read_them() {
         assert_eq!(refused.headers()["x-nomad-error-kind"], "permission_denied");
     }
 }
+
+#[tokio::test]
+async fn a_namespace_does_not_inherit_the_jobs_of_its_name() {
+    let task = serde_json::json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "/bin/true" } });
+    let job = serde_json::json!({ "Job": {
+        "ID": "old", "Namespace": "lab", "Type": "batch", "ParameterizedJob": { "Payload": "optional" },
+        "TaskGroups": [{ "Name": "g", "Tasks": [task] }],
+    } });
+    for by_older_release in [false, true] {
+        let cluster = Cluster::new().await;
+        cluster.manage(r#"PUT /v1/namespace {"Name":"lab"}"#).await;
+        cluster.manage(&format!("PUT /v1/jobs?namespace=lab {job}")).await;
+        cluster.manage("DELETE /v1/job/old?namespace=lab").await;
+
+        if by_older_release {
+            assert!(cluster.world.fake.apply(state::Command::DeleteNamespace("lab".into())).reply.is_ok());
+            cluster.manage(r#"PUT /v1/namespace {"Name":"lab"}"#).await;
+        } else {
+            cluster.manage("DELETE /v1/namespace/lab").await;
+        }
+        assert_eq!(cluster.send(&cluster.root, "GET /v1/job/old?namespace=lab").await.status, 404);
+    }
+}
