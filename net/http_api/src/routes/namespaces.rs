@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use api::view::NamespaceApplied;
 use control::request::unconfined_jobs;
-use model::{Name, Namespace, errors_occurred};
-use state::{Command, State, Table};
+use model::{AclPolicy, Name, Namespace, errors_occurred};
+use state::apply::AclCommand;
+use state::{ApplyError, Command, State, Table};
 
 use super::errors::not_applied;
 use super::other_regions::{self, IfUnknown};
@@ -15,7 +16,7 @@ use crate::cluster::Cluster;
 use crate::propose::Propose as _;
 use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::views::{HashedNamespace, Sent};
+use crate::views::{HashedNamespace, Sent, hash};
 use crate::{ApiError, Call, ErrorKind, Json, Meta, PageKey, Reply, Route, namespace_purge};
 
 /// The endpoints of namespaces.
@@ -177,10 +178,31 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if !uses.is_empty() {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
+    // The log would refuse this too, but only after the policies were detached.
+    if state.csi().volumes().any(|volume| volume.namespace == name) {
+        return Err(not_applied(&ApplyError::NamespaceHasCsiVolumes(Name::from(name))));
+    }
 
+    // First, since a request that fails halfway can be repeated only while the namespace exists.
+    detach_policies(&call, name).await?;
     let meta = commit(&call, Command::DeleteNamespace(Name::from(name))).await?;
     namespace_purge::after_delete(&*call.backend, name).await;
     Ok(Reply::empty().with_meta(meta))
+}
+
+/// Detaches policies from the jobs of a namespace. The policies stay, since tokens and roles may have them too.
+async fn detach_policies<C: Cluster>(call: &Call<C>, namespace: &str) -> Result<(), ApiError> {
+    let state = call.backend.snapshot();
+    let detached: Vec<AclPolicy> = state
+        .acl_policies()
+        .filter(|stored| stored.policy.job_acl.as_ref().is_some_and(|job| job.namespace == namespace))
+        .map(|stored| AclPolicy { job_acl: None, ..stored.policy.clone() })
+        .collect();
+    for mut policy in detached {
+        policy.hash = hash(policy.to_json());
+        commit(call, Command::Acl(AclCommand::UpsertPolicies(vec![policy]))).await?;
+    }
+    Ok(())
 }
 
 /// Asks the other regions, which would keep the namespace for their jobs with no way to delete it.

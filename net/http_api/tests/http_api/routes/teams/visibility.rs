@@ -160,3 +160,24 @@ async fn a_namespace_does_not_inherit_the_jobs_of_its_name() {
         assert_eq!(cluster.send(&cluster.root, "GET /v1/job/old?namespace=lab").await.status, 404);
     }
 }
+
+#[tokio::test]
+async fn policies_are_detached_from_the_jobs_of_a_deleted_namespace() {
+    let cluster = Cluster::new().await;
+    cluster.manage(r#"PUT /v1/namespace {"Name":"lab"}"#).await;
+    for namespace in ["lab", "alpha"] {
+        let policy = serde_json::json!({
+            "Name": format!("web-of-{namespace}"), "Rules": r#"node { policy = "read" }"#,
+            "JobACL": { "Namespace": namespace, "JobID": "web" },
+        });
+        cluster.manage(&format!("PUT /v1/acl/policy/web-of-{namespace} {policy}")).await;
+    }
+    let before = cluster.manage("GET /v1/acl/policy/web-of-lab").await.json();
+
+    cluster.manage("DELETE /v1/namespace/lab").await;
+    let after = cluster.manage("GET /v1/acl/policy/web-of-lab").await.json();
+    assert!(after["JobACL"].is_null(), "{after}");
+    assert_eq!(after["Rules"], before["Rules"]);
+    assert_ne!(after["Hash"], before["Hash"], "other regions compare the hash");
+    assert_eq!(cluster.manage("GET /v1/acl/policy/web-of-alpha").await.json()["JobACL"]["JobID"], "web");
+}
