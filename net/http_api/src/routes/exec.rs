@@ -10,7 +10,6 @@ use futures::future::BoxFuture;
 use http::header::{self, HeaderValue};
 use http::{HeaderName, Uri};
 use model::{Alloc, AllocId, ClientStatus, DriverInfo};
-use state::State;
 use text::percent_encode;
 
 use super::locate::{CallTarget, alloc_id, namespace_of, place, unknown_alloc};
@@ -259,21 +258,22 @@ async fn prepare<C: Cluster>(
     find: Find<C>,
 ) -> Result<(SessionRequest, CallTarget), ApiError> {
     let wanted = find(call)?;
-    check_on_host(call, &call.backend.snapshot(), &wanted)?;
+    check_on_host(call, &wanted)?;
     point_at(call, &wanted)?;
     let place = place(call, wanted.alloc).await?;
     Ok((wanted, place))
 }
 
 /// Refuses a command in a task that sees the whole host, unless the caller has the right to that.
-fn check_on_host<C: Cluster>(call: &Call<C>, state: &State, wanted: &SessionRequest) -> Result<(), ApiError> {
+fn check_on_host<C: Cluster>(call: &mut Call<C>, wanted: &SessionRequest) -> Result<(), ApiError> {
+    let state = call.backend.snapshot();
     let Some(alloc) = state.alloc(wanted.alloc) else { return Ok(()) };
     let reported = |driver: &str| state.node(alloc.node).and_then(|node| node.drivers.get(driver));
     let tasks = alloc.job.task_groups.iter().flat_map(|group| &group.tasks);
     let mut drivers = tasks.filter(|task| task.name == wanted.task).map(|task| task.driver.as_str());
     let on_host = drivers.any(|driver| DriverInfo::is_unconfined(driver, reported(driver)));
-    if on_host && !call.authorized.allows(ON_HOST, On::Namespace(&alloc.job.namespace)) {
-        return Err(ApiError::permission_denied());
+    if on_host {
+        call.authorized.also_require(ON_HOST, On::Namespace(&alloc.job.namespace))?;
     }
     Ok(())
 }

@@ -15,6 +15,8 @@ pub struct Authorized {
     caller: Caller,
     permit: Arc<dyn Permit>,
     wanted: &'static [Capability],
+    /// Capabilities that the request needs besides one of the route's.
+    further: Vec<Capability>,
     namespace: CheckedNamespace,
 }
 
@@ -64,6 +66,12 @@ impl Authorized {
         if self.allows_wanted(on) { Ok(()) } else { Err(ApiError::permission_denied()) }
     }
 
+    /// Requires a further capability, now and in every later check, so that a session ends with its loss.
+    pub fn also_require(&mut self, capability: Capability, on: On<'_>) -> Result<(), ApiError> {
+        self.further.push(capability);
+        self.require(on)
+    }
+
     /// Refuses a caller for whom [`Authorized::require`] would fail on every object.
     pub(crate) fn require_anywhere(&self) -> Result<(), ApiError> {
         let Some(access) = self.access() else { return Ok(()) };
@@ -89,7 +97,13 @@ impl Authorized {
 
     /// The same request with what its caller may do now.
     pub(super) fn renewed(&self, caller: Caller, permit: Arc<dyn Permit>) -> Authorized {
-        Authorized { caller, permit, wanted: self.wanted, namespace: self.namespace.clone() }
+        Authorized {
+            caller,
+            permit,
+            wanted: self.wanted,
+            further: self.further.clone(),
+            namespace: self.namespace.clone(),
+        }
     }
 
     /// Has the handler's checks noted for the audit log.
@@ -101,6 +115,7 @@ impl Authorized {
     #[must_use]
     pub fn allows_wanted(&self, on: On<'_>) -> bool {
         self.wanted.iter().any(|capability| self.permit.allows(*capability, on))
+            && self.further.iter().all(|capability| self.permit.allows(*capability, on))
     }
 }
 
@@ -158,7 +173,8 @@ pub(crate) fn authorize(
     scope: Scope,
     query: &Query,
 ) -> Result<Authorized, ApiError> {
-    let authorized = Authorized { caller, permit, wanted, namespace: CheckedNamespace::default() };
+    let authorized =
+        Authorized { caller, permit, wanted, further: Vec::new(), namespace: CheckedNamespace::default() };
     match scope {
         Scope::Open | Scope::Object => {}
         Scope::Cluster => authorized.require(On::Cluster)?,
@@ -206,6 +222,17 @@ mod tests {
         assert!(authorized.require(On::Namespace("web")).is_ok());
         assert_eq!(authorized.require(On::Namespace("db")).unwrap_err().status(), 403);
         assert!(!authorized.is_management());
+    }
+
+    #[test]
+    fn a_further_capability_is_part_of_every_later_check() {
+        let web = On::Namespace("web");
+        let reader = check(Scope::Object, "").unwrap();
+        let mut session = reader.renewed(reader.caller.clone(), Arc::new(crate::authorize::Management));
+        session.also_require(Capability::Namespace("alloc-node-exec"), web).unwrap();
+
+        assert!(reader.require(web).is_ok());
+        assert!(session.renewed(reader.caller, reader.permit).require(web).is_err());
     }
 
     #[test]

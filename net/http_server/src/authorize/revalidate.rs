@@ -23,7 +23,7 @@ impl Authorized {
         Ok(self.renewed(caller, permit))
     }
 
-    /// Completes once the caller has none of the route's capabilities in a namespace any more.
+    /// Completes once the caller has lost a right that the request needs in a namespace.
     pub async fn revoked<B: Backend + ?Sized>(&self, backend: &B, namespace: &str) {
         loop {
             tokio::time::sleep(LOOK).await;
