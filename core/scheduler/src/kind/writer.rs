@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
-    PlacementRare, StopReason, TaskGroup,
+    PlacementRare, RescheduleTracker, StopReason, TaskGroup,
 };
 use state::{Snapshot, State};
 
@@ -118,6 +118,7 @@ impl Writer<'_, '_> {
             reschedule: false,
             stop_previous: false,
             lost: false,
+            inherited: Vec::new(),
             canary: false,
             job: Arc::clone(self.job),
         };
@@ -381,8 +382,12 @@ impl Writer<'_, '_> {
     }
 
     fn rare(&self, place: &PendingPlacement) -> PlacementRare {
-        let Some(previous) = &place.previous else { return PlacementRare::default() };
-        let reschedule = place.reschedule.then(|| next_tracker(previous, self.now));
+        let inherited = (!place.inherited.is_empty())
+            .then(|| RescheduleTracker { events: place.inherited.clone(), last_failed: false });
+        let Some(previous) = &place.previous else {
+            return PlacementRare { reschedule: inherited, ..PlacementRare::default() };
+        };
+        let reschedule = place.reschedule.then(|| next_tracker(previous, self.now)).or(inherited);
         PlacementRare { previous: previous.id, reschedule, preempted: Vec::new() }
     }
 }

@@ -246,6 +246,7 @@ impl<'a> Reconciler<'a> {
                     reschedule: false,
                     stop_previous: false,
                     lost: false,
+                    inherited: Vec::new(),
                     canary: false,
                     job,
                 },

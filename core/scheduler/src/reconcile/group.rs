@@ -415,6 +415,7 @@ fn migrate(
             reschedule: false,
             stop_previous: false,
             lost: false,
+            inherited: Vec::new(),
             canary,
             job: version(scope, &outcome.group, Some(alloc), canarying && !canary),
         });

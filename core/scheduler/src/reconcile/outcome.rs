@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocState, ClientStatus, DeploymentGroup, DesiredUpdates, EvalId, Job, Name, NodeId, StopReason,
+    Alloc, AllocState, ClientStatus, DeploymentGroup, DesiredUpdates, EvalId, Job, Name, NodeId,
+    RescheduleEvent, StopReason,
 };
 
 /// An allocation to stop.
@@ -45,6 +46,8 @@ pub(crate) struct PendingPlacement {
     /// The previous one is stopped when this one finds a node.
     pub(crate) stop_previous: bool,
     pub(crate) lost: bool,
+    /// The reschedule attempts of the lost allocation whose place it takes.
+    pub(crate) inherited: Vec<RescheduleEvent>,
     pub(crate) canary: bool,
     /// Version of the job that it runs.
     pub(crate) job: Arc<Job>,
@@ -60,6 +63,7 @@ impl PendingPlacement {
             reschedule: false,
             stop_previous: false,
             lost: false,
+            inherited: Vec::new(),
             canary: false,
             job,
         }

@@ -42,7 +42,7 @@ impl PlacementSources<'_> {
         self.rename_doubles(&mut place, names);
         if (scope.paused() || scope.failed()) && !self.canarying {
             self.bring_back(scope, group, &mut place);
-            return place;
+            return inherit_attempts(scope, group, place);
         }
 
         let job = version(scope, group, None, self.canarying);
@@ -68,7 +68,7 @@ impl PlacementSources<'_> {
             let own = departed.get(&index).and_then(|alloc| older_version(scope, alloc));
             PendingPlacement::new(index, own.unwrap_or(&job))
         }));
-        place
+        inherit_attempts(scope, group, place)
     }
 
     /// Completes the moves that found no room at first. A deployment that has come to a halt adds no other instances.
@@ -108,6 +108,7 @@ impl PlacementSources<'_> {
             reschedule: !lost,
             stop_previous: !lost && (alloc.client_terminal() || runs_here(scope, alloc)),
             lost,
+            inherited: Vec::new(),
             canary,
             job: version(scope, group, Some(alloc), self.canarying && !canary),
         }
@@ -143,6 +144,32 @@ pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, 
     let promoted =
         deployments.max_by_key(|deployment| deployment.job_version).map(|deployment| deployment.job_version);
     promoted.and_then(stored).unwrap_or_else(|| Arc::clone(scope.job))
+}
+
+/// Carries attempts and back-off over the loss of a node, also to a replacement that had to wait for room. A new version begins anew.
+fn inherit_attempts(
+    scope: &Scope<'_>,
+    group: &str,
+    mut placements: Vec<PendingPlacement>,
+) -> Vec<PendingPlacement> {
+    let was_lost = |alloc: &Alloc| alloc.client == ClientStatus::Lost && alloc.reschedule().is_some();
+    let may_return = placements.iter().any(|place| place.previous.is_none())
+        && scope.snapshot.allocs_of_job(&scope.eval.job).any(|alloc| was_lost(alloc));
+    let departed = if may_return { departed(scope, group) } else { BTreeMap::new() };
+
+    for place in &mut placements {
+        let lost = match &place.previous {
+            Some(previous) => place.lost.then_some(previous),
+            None => departed.get(&place.index).copied().filter(|alloc| was_lost(alloc)),
+        };
+        if let Some(alloc) = lost
+            && (alloc.job.create_index, alloc.job.version) == (place.job.create_index, place.job.version)
+            && let Some(tracker) = alloc.reschedule()
+        {
+            place.inherited.clone_from(&tracker.events);
+        }
+    }
+    placements
 }
 
 fn is_stateful(scope: &Scope<'_>, group: &str) -> bool {

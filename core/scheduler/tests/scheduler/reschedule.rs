@@ -364,3 +364,30 @@ fn an_update_in_place_does_not_wait_for_an_allocation_that_has_failed_for_good()
         "#]],
     );
 }
+
+#[test]
+fn attempts_outlast_the_loss_of_a_node() {
+    let world = |status: &str| {
+        format!(
+            "now 1000
+            node a status=down
+            node b
+            job web service
+            alloc web 0 a {status} moves=900:10
+            eval web node-update"
+        )
+    };
+    check(
+        &world("running"),
+        &expect![[r#"
+            place g[0] on b after web/0 moved@900+10
+            stop web/0 as lost "alloc is lost since its node is down"
+        "#]],
+    );
+    check(
+        &world("lost desired=stop"),
+        &expect![[r#"
+            place g[0] on b moved@900+10
+        "#]],
+    );
+}
