@@ -11,7 +11,7 @@ use super::find::{PrefixMatch, look_for};
 
 /// Stop an allocation
 ///
-/// The scheduler replaces it with a new allocation.
+/// The scheduler replaces it with a new allocation. To replace one that has failed, use `job eval -force-reschedule`.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StopArgs {
     #[command(flatten)]
