@@ -8,6 +8,7 @@ use crate::spec;
 /// Create or change an ACL policy
 ///
 /// With -job, the policy applies to the workload identities of that job's tasks, which then need no token.
+/// The policy is replaced as a whole: without -job, it is detached from its job.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
