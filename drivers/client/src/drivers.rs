@@ -24,6 +24,8 @@ const SIMULATED: [&str; 3] = ["mock_driver", "exec", "docker"];
 #[derive(Default)]
 pub(crate) struct Drivers {
     by_name: BTreeMap<&'static str, Arc<dyn Driver>>,
+    /// Drivers that are switched off or denied, but have tasks of an earlier agent. They manage those, and start none.
+    retired: BTreeMap<String, Arc<dyn Driver>>,
     /// The drivers that are configured but unavailable, each with the reason.
     left_out: BTreeMap<String, String>,
     /// A driver that the node does not list unless it is detected.
@@ -50,6 +52,7 @@ impl Drivers {
         let unasked = podman.is_some_and(|podman| !podman.configured);
         Self {
             by_name: made.collect(),
+            retired: BTreeMap::new(),
             left_out,
             optional: unasked.then_some(docker::podman::KEYS.driver),
             plugins: None,
@@ -72,6 +75,24 @@ impl Drivers {
         self.plugins = Some(plugins);
     }
 
+    /// Keeps a driver for the tasks that it has, even if it is off: they would otherwise count as lost while they run on.
+    pub(crate) fn keep_for_tasks(&mut self, config: &Config, name: &str) {
+        if self.get(name).is_some() {
+            return;
+        }
+        let driver = if let Some(row) = DRIVERS.iter().find(|row| row.keys.driver == name) {
+            let mut config = config.clone();
+            config.drivers.switch_on(name);
+            (row.make)(&config)
+        } else {
+            self.plugins().into_iter().flat_map(Plugins::drivers).find(|driver| driver.name() == name)
+        };
+        if let Some(driver) = driver {
+            tracing::warn!(driver = name, "a disabled driver still has tasks; they cannot restart");
+            self.retired.insert(name.to_owned(), driver);
+        }
+    }
+
     /// Returns the external plugins.
     pub(crate) fn plugins(&self) -> Option<&Plugins> {
         self.plugins.as_deref()
@@ -89,11 +110,16 @@ impl Drivers {
     }
 
     fn all(&self) -> Vec<Arc<dyn Driver>> {
-        self.by_name.values().cloned().chain(self.external()).collect()
+        self.by_name.values().chain(self.retired.values()).cloned().chain(self.external()).collect()
     }
 
-    /// Returns the driver of that name.
+    /// Returns the driver of that name, even a retired one.
     pub(crate) fn get(&self, name: &str) -> Option<Arc<dyn Driver>> {
+        self.enabled(name).or_else(|| self.retired.get(name).cloned())
+    }
+
+    /// Returns the driver of that name if it may start tasks.
+    pub(crate) fn enabled(&self, name: &str) -> Option<Arc<dyn Driver>> {
         self.by_name
             .get(name)
             .cloned()
@@ -182,7 +208,7 @@ impl Drivers {
         alloc: AllocId,
         hostname: Option<&str>,
     ) -> Result<Option<PathBuf>, String> {
-        for driver in names.into_iter().filter_map(|name| self.get(name)) {
+        for driver in names.into_iter().filter_map(|name| self.enabled(name)) {
             let made =
                 driver.make_network(&alloc.to_string(), hostname).await.map_err(|error| error.to_string())?;
             if made.is_some() {

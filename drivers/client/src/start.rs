@@ -127,6 +127,9 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
     let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
         drivers.add_plugins(external::start(&config, &node).await);
+        for handle in recorded.iter().flat_map(|alloc| alloc.handles.values()) {
+            drivers.keep_for_tasks(&config, &handle.driver);
+        }
         permissions::close_directories(&config, &drivers, &recorded);
         node.drivers.extend(drivers.fingerprint_plugins().await);
         node.attributes.extend(node::host::of_drivers(&node.drivers));

@@ -3,7 +3,7 @@
 //! Those of a built-in driver are kept by its name; its row in `DRIVERS` knows their type.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use plugin::PluginConfig;
@@ -13,8 +13,10 @@ use super::NameFilter;
 /// The settings that select and configure the drivers.
 #[derive(Clone, Debug)]
 pub struct DriverSettings {
-    /// The built-in drivers that were set, and with `None` those that were switched off.
-    built_in: BTreeMap<String, Option<Arc<dyn Any + Send + Sync>>>,
+    /// The built-in drivers that were set.
+    built_in: BTreeMap<String, Arc<dyn Any + Send + Sync>>,
+    /// Those that were switched off. They keep their settings, which lead to the tasks that they still have.
+    off: BTreeSet<String>,
     /// Driver and device plugins that are separate programs.
     pub external: Vec<PluginConfig>,
     /// The drivers that may be used. Plugins reveal their names only when they run.
@@ -32,24 +34,34 @@ pub struct DriverSettings {
 impl DriverSettings {
     /// Switches a built-in driver on, with settings of the type that its row reads.
     pub fn set(&mut self, driver: &str, settings: impl Any + Send + Sync) {
-        self.built_in.insert(driver.to_owned(), Some(Arc::new(settings)));
+        self.built_in.insert(driver.to_owned(), Arc::new(settings));
+        self.switch_on(driver);
+    }
+
+    /// Undoes [`Self::switch_off`].
+    pub(crate) fn switch_on(&mut self, driver: &str) {
+        self.off.remove(driver);
     }
 
     /// Switches a built-in driver off.
     pub fn switch_off(&mut self, driver: &str) {
-        self.built_in.insert(driver.to_owned(), None);
+        self.off.insert(driver.to_owned());
     }
 
     /// Returns the settings of a driver that is off unless it was set.
     #[must_use]
     pub fn if_set<T: Any + Clone>(&self, driver: &str) -> Option<T> {
-        self.built_in.get(driver)?.as_deref()?.downcast_ref::<T>().cloned()
+        self.built_in.get(driver).filter(|_| !self.off.contains(driver))?.downcast_ref::<T>().cloned()
     }
 
     /// Returns the settings of a driver that is on unless it was switched off.
     #[must_use]
     pub fn unless_off<T: Any + Clone + Default>(&self, driver: &str) -> Option<T> {
-        if self.built_in.contains_key(driver) { self.if_set(driver) } else { Some(T::default()) }
+        if self.off.contains(driver) || self.built_in.contains_key(driver) {
+            self.if_set(driver)
+        } else {
+            Some(T::default())
+        }
     }
 
     /// Changes the settings of such a driver, unless it was switched off.
@@ -69,6 +81,7 @@ impl Default for DriverSettings {
     fn default() -> Self {
         Self {
             built_in: BTreeMap::new(),
+            off: BTreeSet::new(),
             external: Vec::new(),
             filter: NameFilter::default(),
             chroot_env: BTreeMap::new(),

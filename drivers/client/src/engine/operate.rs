@@ -170,7 +170,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     let failed =
         |message: String, recoverable| task::Event::StartFailed { message: Name::from(message), recoverable };
     let wanted = context.task(task).map_or("", |task| task.driver.as_str());
-    let Some(driver) = shared.drivers.get(wanted) else {
+    let Some(driver) = shared.drivers.enabled(wanted) else {
         return failed(format!("driver {wanted:?} is not available on this node"), false);
     };
     if network::is_lost(shared, context) {

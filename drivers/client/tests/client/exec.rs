@@ -16,6 +16,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[("a_command_runs_in_a_task_of_an_all
 pub(crate) const ISOLATED: &[(&str, fn())] = &[
     ("an_exec_task_finds_its_directories_and_nothing_of_the_host", directories),
     ("an_exec_task_outlives_an_agent_killed_with_sigkill", killed),
+    ("a_disabled_driver_manages_its_tasks_and_starts_no_others", disabled),
     ("the_default_of_users_that_exec_denies_is_root", root_is_denied),
 ];
 
@@ -76,6 +77,30 @@ fn killed() {
         let events = host.reach(alloc, ClientStatus::Failed).await;
         assert!(events.contains("exit_code: 7"), "{events}");
         assert!(!alive(task));
+    });
+}
+
+fn disabled() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let (job, old, new) = (reattach::long_job("exec"), id(), id());
+        host.servers.assign(&job, &[old]);
+        host.reach(old, ClientStatus::Running).await;
+        client.shutdown(client::ShutdownMode::Detach { back_in: std::time::Duration::ZERO }).await;
+        drop(client);
+
+        let mut config = host.config();
+        config.drivers.switch_off("exec");
+        let client = host.client_with(config).await;
+        assert!(!client.node().drivers["exec"].detected);
+        std::fs::write(host.path(old, "web/local/end"), "").expect("file");
+        let events = host.reach(old, ClientStatus::Failed).await;
+        assert!(events.contains("exit_code: 7"), "{events}");
+
+        host.servers.assign(&job, &[new]);
+        let events = host.reach(new, ClientStatus::Failed).await;
+        assert!(events.contains("is not available on this node"), "{events}");
     });
 }
 
