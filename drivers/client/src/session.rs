@@ -40,7 +40,12 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         let outcome = register(&shared).await;
         let is_refused = matches!(outcome, Err(LinkError::Refused(_)));
         if !shared.is_simulated() {
-            shared.conditions.report(ConditionKind::Servers, "", outcome.as_ref().err());
+            match outcome.as_ref().err() {
+                Some(error) if is_refused => {
+                    shared.conditions.report_lasting(ConditionKind::Servers, "", error);
+                }
+                failure => shared.conditions.report(ConditionKind::Servers, "", failure),
+            }
         }
         let wait = match outcome {
             Ok(registered) => {

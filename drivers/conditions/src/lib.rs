@@ -61,6 +61,11 @@ impl Conditions {
         }
     }
 
+    /// Notes a failure that no prompt retry will mend, and lists it at once.
+    pub fn report_lasting(&self, kind: ConditionKind, subject: &str, failure: &dyn Display) {
+        self.fail_after(Duration::ZERO, Instant::now(), kind, subject, failure);
+    }
+
     /// Ends the failures of a kind, except for the subjects to `keep`.
     pub fn retain(&self, kind: ConditionKind, keep: impl Fn(&str) -> bool) {
         let mut failures = self.failures.lock();
@@ -89,6 +94,17 @@ impl Conditions {
     }
 
     fn fail(&self, now: Instant, kind: ConditionKind, subject: &str, message: &dyn Display) {
+        self.fail_after(grace(kind), now, kind, subject, message);
+    }
+
+    fn fail_after(
+        &self,
+        grace: Duration,
+        now: Instant,
+        kind: ConditionKind,
+        subject: &str,
+        message: &dyn Display,
+    ) {
         let mut failures = self.failures.lock();
         let of_kind = failures.entry(kind).or_default();
         if of_kind.len() >= MAX_OF_KIND && !of_kind.contains_key(subject) {
@@ -96,7 +112,7 @@ impl Conditions {
         }
         let first = || Failure { began: now, since: SystemTime::now().into(), logged: None };
         let failure = of_kind.entry(subject.into()).or_insert_with(first);
-        if now < failure.logged.map_or(failure.began + grace(kind), |logged| logged + REMINDER) {
+        if now < failure.logged.map_or(failure.began + grace, |logged| logged + REMINDER) {
             return;
         }
 
@@ -160,6 +176,13 @@ fn clock_difference(own: Timestamp, other: Timestamp) -> Option<String> {
 mod tests {
     use super::ConditionKind::{Dns, Firewall};
     use super::*;
+
+    #[test]
+    fn a_lasting_failure_is_listed_at_once() {
+        let conditions = Conditions::default();
+        conditions.report_lasting(Dns, "", &"refused");
+        assert_eq!(conditions.list().len(), 1);
+    }
 
     #[test]
     fn a_failure_is_listed_once_it_has_lasted_and_until_the_next_success() {

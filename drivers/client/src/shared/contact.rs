@@ -69,8 +69,7 @@ impl Contact {
     /// Returns the node's status, and whether it is eligible.
     pub(crate) fn standing(&self) -> (NodeStatus, bool) {
         let is_registered = matches!(*self.registration.borrow(), Registration::Registered(_));
-        let is_cut_off = !is_registered && self.last_heard().is_some();
-        let status = if is_cut_off { NodeStatus::Disconnected } else { NodeStatus::Ready };
+        let status = if is_registered { NodeStatus::Ready } else { NodeStatus::Disconnected };
         (status, !self.ineligible.load(Ordering::Relaxed))
     }
 
@@ -88,6 +87,14 @@ impl Contact {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_client_that_no_server_has_accepted_is_not_ready() {
+        let contact = Contact::default();
+        assert_eq!(contact.standing().0, NodeStatus::Disconnected);
+        contact.registration.send_replace(Registration::Refused("a clone".into()));
+        assert_eq!(contact.standing().0, NodeStatus::Disconnected);
+    }
 
     #[test]
     fn a_client_that_lost_its_servers_is_disconnected_and_keeps_its_eligibility() {
