@@ -219,7 +219,7 @@ impl Client {
     /// # Errors
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
-        let is_in_use = |name: &str| self.shared.allocs.uses_host_volume(name);
+        let is_in_use = |name: &str| self.shared.allocs.host_volumes().contains(name);
         volumes::delete(&self.shared.volumes, &self.shared.node, volume, is_in_use).await
     }
 

@@ -199,7 +199,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
 }
 
 async fn keep_volumes(shared: Arc<Shared>) {
-    let is_in_use = |name: &str| shared.allocs.uses_host_volume(name);
+    let is_in_use = |name: &str| shared.allocs.host_volumes().contains(name);
     volumes::restore(&shared.volumes, &shared.node, &shared.conditions, is_in_use).await;
 }
 

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::ConditionKind;
 use sandbox::cgroup::Hierarchies;
 use sandbox::host_events::HostEvents;
 use tokio::sync::mpsc;
@@ -42,6 +43,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             shared.volumes.recheck.notify_one();
         }
 
+        report_removed_volumes(&shared);
         let mut is_in_order = true;
         if has_network_changed {
             network::find_fetchers(&shared).await;
@@ -67,6 +69,24 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             () = sleep_until(due) => true,
         };
         sleep(SETTLE).await;
+    }
+}
+
+/// Reports a host volume that has left the configuration while a task uses it.
+fn report_removed_volumes(shared: &Shared) {
+    const SUBJECT: &str = "removed-host-volumes";
+
+    let node = shared.node.current();
+    let mut used = shared.allocs.host_volumes().into_iter();
+    if let Some(name) =
+        used.find(|name| !node.host_volumes.contains_key(name.as_str()) && !shared.volumes.has(name))
+    {
+        let message = format!(
+            "host volume {name} is in use but no longer configured, so tasks that mount it cannot restart"
+        );
+        shared.conditions.report_lasting(ConditionKind::Volume, SUBJECT, &message);
+    } else {
+        shared.conditions.retain(ConditionKind::Volume, |subject| subject != SUBJECT);
     }
 }
 

@@ -120,14 +120,15 @@ impl AllocViews {
         running
     }
 
-    /// Whether the group of a running task asks for the host volume of this name.
-    pub(crate) fn uses_host_volume(&self, name: &str) -> bool {
-        self.running().iter().any(|(context, _)| {
-            let mut requests = context.task_group().into_iter().flat_map(|group| group.volumes.values());
-            requests.any(|request| {
-                request.volume_type != model::VolumeType::Csi && *request.source_of(context.index) == *name
-            })
-        })
+    /// Returns the names of the host volumes that the groups of running tasks ask for.
+    pub(crate) fn host_volumes(&self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for (context, _) in self.running() {
+            let requests = context.task_group().into_iter().flat_map(|group| group.volumes.values());
+            let of_host = requests.filter(|request| request.volume_type != model::VolumeType::Csi);
+            names.extend(of_host.map(|request| request.source_of(context.index).into_owned()));
+        }
+        names
     }
 
     /// Shows what an allocation waits for.

@@ -7,7 +7,10 @@ use model::{ClientStatus, DynamicVolume, HostVolume, Job, VolumeMount, VolumeReq
 
 use crate::fixture::{Host, block_on, eventually, id, shell, text};
 
-pub(crate) const TESTS: &[(&str, fn())] = &[("a_dynamic_volume_is_offered_until_it_is_deleted", dynamic)];
+pub(crate) const TESTS: &[(&str, fn())] = &[
+    ("a_dynamic_volume_is_offered_until_it_is_deleted", dynamic),
+    ("a_volume_in_use_that_leaves_the_configuration_is_a_condition", removed),
+];
 
 pub(crate) const ISOLATED: &[(&str, fn())] =
     &[("tasks_mount_volumes_and_write_only_where_they_may", mounted)];
@@ -76,6 +79,28 @@ fn job(driver: &str, script: &str) -> Job {
     }
     group.tasks[0].driver = driver.to_owned();
     job
+}
+
+fn removed() {
+    block_on(async {
+        let host = Host::new();
+        let mut config = host.config();
+        let volume =
+            HostVolume { path: host.dir.path().to_str().expect("a path").into(), ..HostVolume::default() };
+        config.volumes.configured = ["config", "data"].map(|name| (name.to_owned(), volume.clone())).into();
+        let client = host.client_with(config.clone()).await;
+        let (mut job, alloc) = (job("raw_exec", "sleep 600"), id());
+        job.task_groups[0].tasks[0].volume_mounts.clear();
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+        client.shutdown(client::ShutdownMode::Detach { back_in: std::time::Duration::ZERO }).await;
+        drop(client);
+
+        config.volumes.configured.remove("data");
+        let client = host.client_with(config).await;
+        let listed = || format!("{:?}", client.conditions().list());
+        eventually(|| listed().contains("host volume data is in use"), listed).await;
+    });
 }
 
 fn mounted() {
