@@ -4,13 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::link::DiskNeed;
 use model::{
-    Alloc, AllocId, ClientStatus, DeploymentStatus, Job, JobKey, JobKind, JobStatus, Name, StopReason,
+    Alloc, AllocId, ClientStatus, DeploymentStatus, Job, JobKey, JobKind, JobStatus, Name, Nanos, StopReason,
     TaskGroup,
 };
 
 use super::disks::{may_be_unclaimed, unclaimed_disks};
 use super::volumes::VolumeOwners;
 use crate::State;
+
+/// The time for which a system job keeps its disk on a node that was purged or no longer suits it. Either may be a mistake.
+const NODE_RETURN: Nanos = Nanos::from_mins(24 * 60);
 
 /// Answers for one state. A job's allocations are walked only for one that may hold data, and then once.
 #[derive(Debug)]
@@ -78,10 +81,14 @@ impl<'a> Retention<'a> {
         match job.kind() {
             JobKind::Sysbatch => false,
             JobKind::Batch if job.status == JobStatus::Dead.as_str() => false,
-            JobKind::System => state.node(alloc.node).is_some_and(|node| {
-                let may_return = || !node.is_ready() || state.open_evals_of_job(&key).next().is_some();
-                alloc.next.is_none() && (alloc.reason != StopReason::NotNeeded || may_return())
-            }),
+            JobKind::System => {
+                let is_awaited = state.node(alloc.node).is_some_and(|node| {
+                    alloc.reason != StopReason::NotNeeded
+                        || !node.is_ready()
+                        || state.open_evals_of_job(&key).next().is_some()
+                });
+                alloc.next.is_none() && (is_awaited || state.now.since(alloc.modify_time) < NODE_RETURN)
+            }
             JobKind::Service | JobKind::Batch => self.awaits_heir(job, alloc),
         }
     }
@@ -127,4 +134,30 @@ impl<'a> Retention<'a> {
 /// A launched or dispatched job never runs again, and the instances of a system job cannot change their nodes.
 fn returns_to_volumes(job: &Job) -> bool {
     job.parent_id.is_empty() && !job.kind().is_system()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use model::{DesiredStatus, EphemeralDisk, Timestamp};
+
+    use super::*;
+
+    #[test]
+    fn a_system_job_keeps_its_disk_for_a_day_on_a_node_that_is_excluded_or_purged() {
+        let mut job = testkit::system_job("logs");
+        job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, ..EphemeralDisk::default() });
+        let (job, ended) = (Arc::new(job), Timestamp(1));
+        let mut state = crate::Builder::new().node(testkit::node(1)).job(Arc::clone(&job)).build();
+        for node in [1, 2].map(testkit::node) {
+            let mut alloc = testkit::finished(testkit::alloc(&job, 0, &node), false, ended);
+            (alloc.desired, alloc.reason, alloc.modify_time) =
+                (DesiredStatus::Stop, StopReason::NotNeeded, ended);
+            for (age, is_kept) in [(Nanos::from_mins(60), true), (NODE_RETURN, false)] {
+                state.now = ended + age;
+                assert_eq!(Retention::new(&state).keeps_record(&alloc), is_kept);
+            }
+        }
+    }
 }
