@@ -50,6 +50,12 @@ impl State {
         self.allocs_on_node(volume.node()).filter(|alloc| !self.is_released(alloc)).filter(uses)
     }
 
+    /// Returns the pool of a volume's node, which may have changed since the volume was stored.
+    #[must_use]
+    pub fn volume_pool<'a>(&'a self, volume: &'a DynamicVolume) -> &'a str {
+        self.node(volume.node()).map_or(volume.node_pool.as_str(), |node| &*node.pool)
+    }
+
     pub(crate) fn put_volume(&mut self, volume: DynamicVolume) {
         self.volumes.insert(Name::from(volume.id.as_str()), Arc::new(volume));
         self.indexes.set(Table::Volumes, self.index);

@@ -41,6 +41,13 @@ fn delete() -> Command {
 }
 
 #[test]
+fn a_volume_is_in_the_pool_that_its_node_is_in_now() {
+    let volume = DynamicVolume { node_pool: "old".to_owned(), ..volume() };
+    assert_eq!(World::with_nodes(1).state.volume_pool(&volume), "default");
+    assert_eq!(World::with_nodes(0).state.volume_pool(&volume), "old");
+}
+
+#[test]
 fn a_volume_is_ready_while_its_node_has_it() {
     for before in [false, true] {
         let mut world = World::with_nodes(2);

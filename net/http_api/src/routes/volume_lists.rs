@@ -54,18 +54,18 @@ impl List for HostVolumes {
         seek.query.all_namespaces()
     }
 
-    fn includes(&self, _: &State, seek: Seek<'_>, volume: &Self::Record) -> bool {
+    fn includes(&self, state: &State, seek: Seek<'_>, volume: &Self::Record) -> bool {
         seek.has_namespace(&volume.namespace)
             && self.caller.allows(READ[0], Self::scope(volume))
-            && fits(seek, &[("node_id", &volume.node_id), ("node_pool", &volume.node_pool)])
+            && fits(seek, &[("node_id", volume.node_id.as_str()), ("node_pool", state.volume_pool(volume))])
     }
 
     fn scope(volume: &Self::Record) -> On<'_> {
         On::Namespace(&volume.namespace)
     }
 
-    fn entry<'a>(&self, _: &State, volume: &'a Self::Record) -> VolumeStub<'a> {
-        VolumeStub::Host(volume.as_ref().into())
+    fn entry<'a>(&self, state: &'a State, volume: &'a Self::Record) -> VolumeStub<'a> {
+        VolumeStub::host(state, volume)
     }
 }
 
@@ -74,8 +74,8 @@ impl Paged for HostVolumes {
         PageKey::Namespaced { namespace: volume.namespace.clone(), id: volume.id.clone() }
     }
 
-    fn matches(&self, _: &State, volume: &Self::Record, filter: &Filter) -> Result<bool, EvaluateError> {
-        filter.matches(&Doc::Borrowed(&**volume))
+    fn matches(&self, state: &State, volume: &Self::Record, filter: &Filter) -> Result<bool, EvaluateError> {
+        filter.matches(&Doc::host_volume(state, volume))
     }
 }
 

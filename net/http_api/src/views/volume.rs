@@ -61,14 +61,20 @@ pub(crate) struct VolumeRemoved {
     pub(crate) index: u64,
 }
 
-impl<'a> From<&'a DynamicVolume> for HostVolumeStub<'a> {
-    fn from(volume: &'a DynamicVolume) -> Self {
+impl<'a> VolumeStub<'a> {
+    pub(crate) fn host(state: &'a State, volume: &'a DynamicVolume) -> Self {
+        Self::Host(HostVolumeStub::new(state, volume))
+    }
+}
+
+impl<'a> HostVolumeStub<'a> {
+    fn new(state: &'a State, volume: &'a DynamicVolume) -> Self {
         Self {
             id: &volume.id,
             name: &volume.name,
             namespace: &volume.namespace,
             plugin_id: &volume.plugin_id,
-            node_pool: &volume.node_pool,
+            node_pool: state.volume_pool(volume),
             node_id: &volume.node_id,
             capacity_bytes: volume.capacity_bytes,
             state: &volume.state,
@@ -83,7 +89,18 @@ impl<'a> From<&'a DynamicVolume> for HostVolumeStub<'a> {
 impl<'a> HostVolumeStatus<'a> {
     pub(crate) fn new(state: &'a State, volume: &'a DynamicVolume) -> Self {
         let allocs = state.allocs_of_volume(volume).map(|alloc| AllocationStub::new(alloc, StubParts::USUAL));
-        let shown = DynamicVolume { host_path: state.volume_path(volume).to_owned(), ..volume.clone() };
-        Self { volume: Doc::Owned(Box::new(shown)), allocations: allocs.collect() }
+        Self { volume: Doc::host_volume(state, volume), allocations: allocs.collect() }
+    }
+}
+
+impl Doc<'_, DynamicVolume> {
+    /// Shows a volume with the pool and path that its node reports now.
+    pub(crate) fn host_volume(state: &State, volume: &DynamicVolume) -> Self {
+        let node_pool = state.volume_pool(volume).to_owned();
+        Self::Owned(Box::new(DynamicVolume {
+            node_pool,
+            host_path: state.volume_path(volume).to_owned(),
+            ..volume.clone()
+        }))
     }
 }
