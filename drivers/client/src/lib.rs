@@ -92,6 +92,7 @@ pub use docker::dev::{context_endpoint as docker_context_endpoint, remove_networ
 pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
 pub use driver::{BoxFuture, ExecExit, ExecRequest, ExecSession, TerminalSize};
+pub use engine::MoveError;
 pub use files::LockError;
 pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use fingerprint::is_container_bridge;

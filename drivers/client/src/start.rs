@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use crate::client::{Client, Loops};
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::engine::{Engine, INBOX, recover};
+use crate::engine::{Engine, INBOX, MoveError, follow_moves, recover};
 use crate::identity::{Identity, IdentityError};
 use crate::message::Message;
 use crate::node_record::NodeRecord;
@@ -25,7 +25,7 @@ use crate::services::consul;
 use crate::shared::dns::Dns;
 use crate::shared::networks::{DevDocker, Networks};
 use crate::shared::{Parts, Shared};
-use crate::state_db::{StateDb, StateError};
+use crate::state_db::{Recorded, StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::{
     Config, ServerLink, ShutdownMode, credentials, csi, dns, external, gc, host, network, node, permissions,
@@ -55,6 +55,9 @@ pub enum StartError {
     /// The state of the earlier agent cannot be read.
     #[error(transparent)]
     State(#[from] StateError),
+    /// The directories have changed in a way that would lose data.
+    #[error(transparent)]
+    Moved(#[from] MoveError),
     /// The host cannot be fingerprinted.
     #[error("cannot fingerprint this host")]
     Fingerprint(#[from] fingerprint::FingerprintError),
@@ -155,7 +158,20 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
         may_remove_leftovers: !opened.identity.fresh,
         rebooted: opened.rebooted,
     }));
+    resume(shared, recorded, opened.lock, purpose).await
+}
+
+/// Takes over what an earlier agent ran, and starts the loops.
+async fn resume(
+    shared: Arc<Shared>,
+    recorded: Vec<Recorded>,
+    lock: Option<DirLock>,
+    purpose: Purpose,
+) -> Result<Client, StartError> {
     let restored = recover(&shared, recorded).await;
+    if purpose == Purpose::Serve {
+        follow_moves(&shared).await?;
+    }
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut tasks = JoinSet::new();
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
@@ -168,7 +184,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
         }
         spawn_loops(&mut tasks, &shared, &inbox);
     }
-    Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))
+    Ok(Client::new(shared, inbox, Loops { tasks, _lock: lock }))
 }
 
 /// Spawns the loops beside the engine.

@@ -11,6 +11,7 @@ mod foreign;
 mod garbage;
 mod handover;
 mod in_doubt;
+mod moved;
 mod operate;
 mod overdue;
 mod push;
@@ -20,5 +21,7 @@ mod run;
 mod runner;
 mod watchdog;
 
+pub use moved::MoveError;
+pub(crate) use moved::follow_moves;
 pub(crate) use restore::recover;
 pub(crate) use run::{Engine, INBOX};

@@ -1,12 +1,40 @@
-//! Records about the host: the node's address, and by its clocks when allocations arrived and servers last answered.
+//! Records about the host: the node's address, where allocations have their directories, and by its clocks when allocations arrived and servers last answered.
 
 use std::net::IpAddr;
+use std::path::{Path, PathBuf};
 
 use model::{AllocId, Nanos, Now};
+use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
 
+/// The directory that an allocation's tasks were given.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Location {
+    pub(crate) path: PathBuf,
+    /// Device and inode, which a rename, a link and a bind mount keep, and a copy does not.
+    pub(crate) identity: (u64, u64),
+    /// Device numbers hold for one boot.
+    pub(crate) boot: String,
+}
+
+impl Location {
+    /// Blocks.
+    pub(crate) fn of(path: &Path) -> std::io::Result<Self> {
+        let identity = os::fs::identity(&path.metadata()?);
+        Ok(Self { path: path.canonicalize()?, identity, boot: sandbox::pidfd::boot_id()? })
+    }
+}
+
 impl StateDb {
+    pub(crate) fn put_location(&self, alloc: AllocId, location: &Location) {
+        self.put(format!("location/{alloc}"), encode(location));
+    }
+
+    pub(crate) fn location(&self, alloc: AllocId) -> Option<Location> {
+        self.get(&format!("location/{alloc}"))
+    }
+
     pub(crate) fn put_address(&self, address: IpAddr) {
         self.put("address".to_owned(), encode(&address.to_string()));
     }

@@ -21,6 +21,7 @@ mod show;
 mod volume;
 mod write;
 
+pub(crate) use host::Location;
 pub(crate) use identity::IssuedIdentity;
 pub(crate) use mount::{MountArguments, MountProgress, MountRecord};
 pub(crate) use network::{Config, DevNetwork, Made, Network, PortMap, Subject};

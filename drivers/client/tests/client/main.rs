@@ -14,6 +14,7 @@ mod leave;
 mod lives;
 mod metadata;
 mod migrate;
+mod moved;
 mod network;
 mod outage;
 mod permissions;
@@ -56,6 +57,7 @@ const GROUPS: &[Group] = &[
     (&[EVERY_DRIVER, BRIDGES], lives::TESTS),
     (&[], metadata::TESTS),
     (&[], migrate::TESTS),
+    (&[], moved::TESTS),
     (&[BRIDGES], network::TESTS),
     (&[BRIDGES, IPV6], network::WITH_IPV6),
     (&[BRIDGES, Isolation], network::ISOLATED),

@@ -1,0 +1,89 @@
+//! The check at start that recorded allocations still have their files under the configured `alloc_dir`.
+//!
+//! Limits: it knows nothing about an allocation that only version 0.3.0 or an older one has seen.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use model::AllocId;
+
+use super::push::context;
+use crate::alloc_dir::{AllocPaths, has_disk};
+use crate::shared::Shared;
+use crate::state_db::Location;
+use crate::task::AllocContext;
+
+/// The time that a driver gets to say that a task has ended.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A change of directories that would lose data.
+#[derive(Debug, thiserror::Error)]
+pub enum MoveError {
+    /// A task would lose its latest writes at its next start.
+    #[error(
+        "allocation {alloc} still runs in the directory that it had at {}, and alloc_dir no longer leads there; \
+         undo the change, and end the node's tasks before you move its directories (see 'nomadctl help troubleshooting')",
+        .old.display()
+    )]
+    InUse {
+        /// The allocation.
+        alloc: AllocId,
+        /// Its recorded directory.
+        old: PathBuf,
+    },
+    /// A replacement would start empty.
+    #[error(
+        "the sticky disk in {} is missing from alloc_dir; undo the change, move it to {}, or delete it",
+        .old.display(), .new.display()
+    )]
+    LeftBehind {
+        /// The allocation's recorded directory.
+        old: PathBuf,
+        /// Its directory according to the configuration.
+        new: PathBuf,
+    },
+}
+
+/// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
+pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
+    let mut found = Vec::new();
+    for recorded in shared.db.read() {
+        let context = context(shared, &recorded.assignment, &recorded.job);
+        let Some(paths) = &context.paths else { continue };
+        let current = Location::of(&paths.root).ok();
+        if let Some(old) = shared.db.location(context.id) {
+            let is_elsewhere = match &current {
+                Some(new) => new.boot == old.boot && new.identity != old.identity,
+                // One that was only deleted leaves nothing to protect.
+                None => shared.config.alloc_dir.canonicalize().ok().as_deref() != old.path.parent(),
+            };
+            if is_elsewhere && !shared.rebooted && has_running_task(shared, &context).await {
+                return Err(MoveError::InUse { alloc: context.id, old: old.path });
+            }
+
+            let old = AllocPaths { root: old.path };
+            let is_sticky = context.task_group().is_some_and(|group| group.sticky_disk().is_some());
+            // An unreadable old disk may be the reason for the change.
+            if is_elsewhere && current.is_none() && is_sticky && has_disk(&old).unwrap_or(false) {
+                return Err(MoveError::LeftBehind { old: old.root, new: paths.root.clone() });
+            }
+        }
+        found.extend(current.map(|location| (context.id, location)));
+    }
+    for (id, location) in found {
+        shared.db.put_location(id, &location);
+    }
+    Ok(())
+}
+
+async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
+    let Some(group) = context.task_group() else { return false };
+    for task in &group.tasks {
+        let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
+        let id = context.task_id(&task.name);
+        if tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.is_err() {
+            return true;
+        }
+    }
+    false
+}

@@ -1,0 +1,77 @@
+//! A client whose directories were copied, moved or mistyped.
+
+use std::fs;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use client::{Client, Config, MoveError, ShutdownMode, StartError};
+use model::{AllocId, ClientStatus, EphemeralDisk};
+
+use crate::fixture::{Host, alive, block_on, eventually, id, shell};
+
+pub(crate) const TESTS: &[(&str, fn())] = &[
+    ("a_running_task_follows_a_link_but_not_a_copy", in_use),
+    ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
+];
+
+/// Has a client bring an allocation with a sticky disk to a status, and detach.
+async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
+    let (client, alloc) = (host.client().await, id());
+    let mut job = shell("batch", 0, script);
+    job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, ..EphemeralDisk::default() });
+    host.servers.assign(&Arc::new(job), &[alloc]);
+    host.reach(alloc, status).await;
+    client.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(60) }).await;
+    alloc
+}
+
+fn with_alloc_dir(host: &Host, name: &str) -> Config {
+    let mut config = host.config();
+    config.alloc_dir = host.dir.path().join(name);
+    config
+}
+
+async fn refusal(host: &Host, name: &str) -> MoveError {
+    let began = Instant::now();
+    loop {
+        match Client::start(with_alloc_dir(host, name), host.servers.clone()).await {
+            Ok(_) => panic!("it starts in {name}"),
+            Err(StartError::Moved(error)) => return error,
+            // The client before it may still hold its files.
+            Err(error) => assert!(began.elapsed() < Duration::from_secs(50), "{error:?}"),
+        }
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+}
+
+fn copy(host: &Host, alloc: AllocId) {
+    fs::create_dir_all(host.dir.path().join(format!("copy/{alloc}/alloc/data"))).expect("copy");
+}
+
+fn in_use() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "echo $$; exec sleep 900", ClientStatus::Running).await;
+        let pid = host.pid(alloc).await;
+        copy(&host, alloc);
+        for name in ["copy", "typo"] {
+            assert!(matches!(refusal(&host, name).await, MoveError::InUse { .. }));
+        }
+
+        std::os::unix::fs::symlink("allocs", host.dir.path().join("link")).expect("link");
+        let client = host.client_with(with_alloc_dir(&host, "link")).await;
+        eventually(|| client.is_running(alloc, "web") == Some(true), || host.events(alloc)).await;
+        assert!(alive(pid));
+    });
+}
+
+fn idle() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "touch $NOMAD_ALLOC_DIR/data/file", ClientStatus::Complete).await;
+        assert!(matches!(refusal(&host, "typo").await, MoveError::LeftBehind { .. }));
+
+        copy(&host, alloc);
+        assert!(host.client_with(with_alloc_dir(&host, "copy")).await.knows(alloc));
+    });
+}
