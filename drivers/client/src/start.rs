@@ -200,6 +200,7 @@ fn spawn_loops(tasks: &mut JoinSet<()>, shared: &Arc<Shared>, inbox: &mpsc::Send
         tasks.spawn(keep_volumes(Arc::clone(shared)).boxed());
         tasks.spawn(node::devices::run(Arc::clone(shared)).boxed());
         tasks.spawn(external::record_events(Arc::clone(shared), inbox.clone()).boxed());
+        tasks.spawn(host::strays::report(Arc::clone(shared)).boxed());
         tasks.spawn(host::run(Arc::clone(shared), inbox.clone()).boxed());
         tasks.spawn(node::refresh::announce_conditions(Arc::clone(shared)).boxed());
         tasks.spawn(network::keep_guards(Arc::clone(shared)).boxed());

@@ -14,6 +14,7 @@ use tokio::sync::oneshot;
 
 use super::handover::Handover;
 use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets};
+use crate::host::strays::runs_unmanaged;
 use crate::node_record::unless_hung;
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
@@ -221,6 +222,9 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
         && let Err(error) = forget(shared, context, task).await
     {
         return failed(format!("cannot remove the task's previous run: {}", with_causes(&error)), true);
+    }
+    if runs_unmanaged(shared, &*driver, &config.id) {
+        return failed("the task already runs from another data_dir or state_dir".to_owned(), true);
     }
     let starting = shared.db.starting();
     match downloads::start_task(&*driver, config, notes).await {

@@ -6,6 +6,7 @@ mod addresses;
 mod halt;
 mod limits;
 mod reconcile;
+pub(crate) mod strays;
 
 pub(crate) use halt::{NoServers, halt};
 pub(crate) use reconcile::run;

@@ -58,6 +58,7 @@ const GROUPS: &[Group] = &[
     (&[], metadata::TESTS),
     (&[], migrate::TESTS),
     (&[], moved::TESTS),
+    (&[Isolation], moved::WITH_CGROUPS),
     (&[BRIDGES], network::TESTS),
     (&[BRIDGES, IPV6], network::WITH_IPV6),
     (&[BRIDGES, Isolation], network::ISOLATED),

@@ -7,12 +7,15 @@ use std::time::{Duration, Instant};
 use client::{Client, Config, MoveError, ShutdownMode, StartError};
 use model::{AllocId, ClientStatus, EphemeralDisk};
 
-use crate::fixture::{Host, alive, block_on, eventually, id, shell};
+use crate::fixture::{Host, alive, block_on, eventually, id, shell, within};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
 ];
+
+pub(crate) const WITH_CGROUPS: &[(&str, fn())] =
+    &[("a_task_of_another_state_dir_is_reported_and_not_started_twice", stray)];
 
 /// Has a client bring an allocation with a sticky disk to a status, and detach.
 async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
@@ -73,5 +76,26 @@ fn idle() {
 
         copy(&host, alloc);
         assert!(host.client_with(with_alloc_dir(&host, "copy")).await.knows(alloc));
+    });
+}
+
+fn stray() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "echo $$; exec sleep 900", ClientStatus::Running).await;
+        let pid = host.pid(alloc).await;
+
+        let other = Host::new();
+        let mut config = other.config();
+        config.cgroup_parent = Some(host.cgroup());
+        let client = other.client_with(config).await;
+        other.servers.assign(&Arc::new(shell("batch", 0, "true")), &[alloc]);
+        let events = other.reach(alloc, ClientStatus::Failed).await;
+        assert!(events.contains("already runs"), "{events}");
+
+        let is_reported =
+            || client.conditions().list().iter().any(|one| one.message.contains(&alloc.to_string()));
+        within(Duration::from_secs(90), is_reported, || "no condition".to_owned()).await;
+        assert!(alive(pid));
     });
 }

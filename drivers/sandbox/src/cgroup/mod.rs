@@ -25,4 +25,4 @@ pub use limits::{CpuQuota, Limits};
 pub use mode::{Controller, Hierarchies, Mode};
 pub use name::GroupName;
 pub use stats::{Events, Stats};
-pub use sweep::{SweepReport, sweep};
+pub use sweep::{SweepReport, children, sweep};

@@ -56,7 +56,9 @@ pub fn sweep(
     report
 }
 
-fn children(hierarchies: &Hierarchies, owner: &GroupName) -> BTreeSet<String> {
+/// Returns the names of the groups directly below `owner`.
+#[must_use]
+pub fn children(hierarchies: &Hierarchies, owner: &GroupName) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for root in hierarchies.roots() {
         let Ok(entries) = fs::read_dir(root.join(owner.as_str())) else { continue };
