@@ -5,7 +5,7 @@ use model::{Job, TaskStates};
 use testkit::Names;
 
 use super::read::{StoredAlloc, StoredRestarts};
-use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
+use super::{IssuedIdentity, Location, MountRecord, Network, NodeVolume};
 use crate::node_record::Dynamic;
 
 #[test]
@@ -21,5 +21,6 @@ fn the_state_of_every_released_client_can_be_read() {
         .of::<Network>()
         .of::<MountRecord>()
         .of::<Dynamic>()
+        .of::<Location>()
         .check("client");
 }
