@@ -48,7 +48,7 @@ pub enum VolumeError {
         path: PathBuf,
     },
     /// Its plugin answered with a path that tasks cannot use.
-    #[error("the plugin returned {0:?}, which is not an existing absolute path")]
+    #[error("the plugin returned {0:?}, which is not an existing path")]
     BadPath(String),
     /// A plugin program failed to create a new volume.
     #[error("volume {id} was not created, and its plugin may have left storage behind")]
@@ -106,10 +106,7 @@ pub(crate) async fn create(
 /// Calls the plugin's `create`, and checks its answer.
 async fn make(volumes: &Volumes, plugin: &Plugin, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
     let made = plugin.create(&volumes.settings, wanted, None).await?;
-    let path = Path::new(&made.path);
-    // The configured directory may itself be relative.
-    let is_anchored = path.is_absolute() || path.starts_with(&volumes.settings.dir);
-    if !is_anchored || tokio::fs::metadata(path).await.is_err() {
+    if tokio::fs::metadata(&made.path).await.is_err() {
         return Err(VolumeError::BadPath(made.path));
     }
     Ok(NodeVolume {

@@ -240,7 +240,7 @@ fn unusable() {
         let host = Host::new();
         let volume = install(&host, "[ $1 = create ] && exec cat $0.answer");
         let client = host.client().await;
-        for path in ["", ".", "/no/such"] {
+        for path in ["", "no/such", "/no/such"] {
             let answer = serde_json::json!({ "path": path }).to_string();
             fs::write(host.config().volumes.plugin_dir.join("disk.answer"), answer).expect("file");
             let error = client.create_volume(&volume).await.expect_err(path);
@@ -248,6 +248,9 @@ fn unusable() {
             assert!(id == "v-1" && matches!(*source, VolumeError::BadPath(_)), "{source:?}");
             assert!(offered(&client).is_empty());
         }
+
+        fs::write(host.config().volumes.plugin_dir.join("disk.answer"), r#"{"path": "."}"#).expect("file");
+        assert_eq!(client.create_volume(&volume).await.expect("a relative path").path, ".");
     });
 }
 
