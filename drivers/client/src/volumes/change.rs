@@ -105,7 +105,18 @@ pub(crate) async fn create(
 
 /// Calls the plugin's `create`, and checks its answer.
 async fn make(volumes: &Volumes, plugin: &Plugin, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-    let made = plugin.create(&volumes.settings, wanted, None).await?;
+    let mut settings = volumes.settings.clone();
+    // After a change of `host_volumes_dir`, an update must not swap the data for an empty directory.
+    if matches!(plugin, Plugin::Mkdir)
+        && !settings.follows_dir
+        && let Some(mut path) = volumes.get(&wanted.id).map(|known| PathBuf::from(known.path))
+        && path.ends_with(&wanted.id)
+        && tokio::fs::try_exists(&path).await.unwrap_or(true)
+    {
+        path.pop();
+        settings.dir = path;
+    }
+    let made = plugin.create(&settings, wanted, None).await?;
     if tokio::fs::metadata(&made.path).await.is_err() {
         return Err(VolumeError::BadPath(made.path));
     }

@@ -16,6 +16,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_waits_until_the_plugin_has_restored_its_volume", restored),
     ("a_missing_directory_is_awaited_and_not_replaced_by_an_empty_one", missing),
     ("a_copy_of_a_dev_client_uses_its_own_volumes", copied),
+    ("an_update_leaves_a_volume_in_its_old_directory", updated),
     ("a_task_may_create_the_path_of_a_configured_volume", configured),
     ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
@@ -112,6 +113,18 @@ fn copied() {
         let uses_copy =
             || client.node().host_volumes.values().any(|volume| volume.path.ends_with("copy/v-1"));
         eventually(uses_copy, || "it offers the original".to_owned()).await;
+    });
+}
+
+fn updated() {
+    block_on(async {
+        let (host, volume) = (Host::new(), wanted("v-1", "data"));
+        let path = host.client().await.create_volume(&volume).await.expect("made").path;
+        let mut config = host.config();
+        config.volumes.dir = host.dir.path().join("new");
+
+        let client = host.client_with(config).await;
+        assert_eq!(client.create_volume(&volume).await.expect("updated").path, path);
     });
 }
 
