@@ -1,4 +1,4 @@
-//! The check at start that recorded allocations still have their files under the configured `alloc_dir`.
+//! The check at start that recorded allocations and volumes lose no data by a change of the configured directories.
 //!
 //! Limits: it knows nothing about an allocation that only version 0.3.0 or an older one has seen.
 
@@ -12,6 +12,7 @@ use crate::alloc_dir::{AllocPaths, has_disk};
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::AllocContext;
+use crate::volumes::copies;
 
 /// The time that a driver gets to say that a task has ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -42,6 +43,18 @@ pub enum MoveError {
         /// Its directory according to the configuration.
         new: PathBuf,
     },
+    /// Tasks would write to the original of a host volume, and get the outdated copy once that is deleted.
+    #[error(
+        "a host volume is both at {} and at {}; undo the change, or rename the one that is not to be used \
+         while no task uses it (see 'nomadctl help troubleshooting')",
+        .old.display(), .new.display()
+    )]
+    VolumeCopied {
+        /// The volume's recorded directory.
+        old: PathBuf,
+        /// The copy.
+        new: PathBuf,
+    },
 }
 
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
@@ -70,9 +83,24 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
         }
         found.extend(current.map(|location| (context.id, location)));
     }
+    follow_volumes_dir(shared)?;
     for (id, location) in found {
         shared.db.put_location(id, &location);
     }
+    Ok(())
+}
+
+fn follow_volumes_dir(shared: &Shared) -> Result<(), MoveError> {
+    let dir = &shared.config.volumes.dir;
+    let has_changed = shared.db.volumes_dir().is_some_and(|before| before != *dir);
+    for (old, new) in copies(&shared.volumes) {
+        if has_changed {
+            return Err(MoveError::VolumeCopied { old, new });
+        }
+        // A reboot or an upgrade must not fail over a copy that was made long ago.
+        tracing::warn!(path = %old.display(), copy = %new.display(), "a host volume has an unused copy");
+    }
+    shared.db.put_volumes_dir(dir);
     Ok(())
 }
 

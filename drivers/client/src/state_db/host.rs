@@ -35,6 +35,14 @@ impl StateDb {
         self.get(&format!("location/{alloc}"))
     }
 
+    pub(crate) fn put_volumes_dir(&self, dir: &Path) {
+        self.put("volumes_dir".to_owned(), encode(&dir));
+    }
+
+    pub(crate) fn volumes_dir(&self) -> Option<PathBuf> {
+        self.get("volumes_dir")
+    }
+
     pub(crate) fn put_address(&self, address: IpAddr) {
         self.put("address".to_owned(), encode(&address.to_string()));
     }

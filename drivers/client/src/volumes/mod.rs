@@ -11,5 +11,5 @@ pub use change::VolumeError;
 pub(crate) use change::{create, delete, register};
 pub use plugin::PluginError;
 pub(crate) use plugin::{is_program, version as plugin_version};
-pub(crate) use presence::{check, restore};
+pub(crate) use presence::{check, copies, restore};
 pub(crate) use store::{Absence, Volumes, describe};

@@ -175,6 +175,24 @@ async fn moved_path(volumes: &Volumes, id: &str, recorded: &Path) -> Option<Stri
     has_moved.then(|| current.to_string_lossy().into_owned())
 }
 
+/// Returns the recorded path and the copy of each volume that also has a separate directory in `host_volumes_dir`. Blocks.
+pub(crate) fn copies(volumes: &Volumes) -> Vec<(PathBuf, PathBuf)> {
+    let identity = |path: &Path| path.metadata().ok().map(|found| os::fs::identity(&found));
+    let mut copies = Vec::new();
+    for (id, volume) in volumes.db.read_volumes() {
+        let (old, new) = (PathBuf::from(&volume.path), volumes.settings.dir.join(&id));
+        if !volumes.settings.follows_dir
+            && request_to_repeat(&volume).is_none()
+            && old.ends_with(&id)
+            && old != new
+            && identity(&new).is_some_and(|copy| identity(&old).is_some_and(|original| original != copy))
+        {
+            copies.push((old, new));
+        }
+    }
+    copies
+}
+
 fn request_to_repeat(volume: &NodeVolume) -> Option<&DynamicVolume> {
     volume.request.as_deref().filter(|request| request.plugin_id != MKDIR)
 }

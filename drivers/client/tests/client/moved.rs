@@ -8,10 +8,12 @@ use client::{Client, Config, MoveError, ShutdownMode, StartError};
 use model::{AllocId, ClientStatus, EphemeralDisk};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, within};
+use crate::volumes::wanted;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
+    ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
 ];
 
 pub(crate) const WITH_CGROUPS: &[(&str, fn())] =
@@ -28,16 +30,17 @@ async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
     alloc
 }
 
-fn with_alloc_dir(host: &Host, name: &str) -> Config {
+fn with_dirs(host: &Host, name: &str) -> Config {
     let mut config = host.config();
     config.alloc_dir = host.dir.path().join(name);
+    config.volumes.dir = host.dir.path().join(format!("{name}-volumes"));
     config
 }
 
 async fn refusal(host: &Host, name: &str) -> MoveError {
     let began = Instant::now();
     loop {
-        match Client::start(with_alloc_dir(host, name), host.servers.clone()).await {
+        match Client::start(with_dirs(host, name), host.servers.clone()).await {
             Ok(_) => panic!("it starts in {name}"),
             Err(StartError::Moved(error)) => return error,
             // The client before it may still hold its files.
@@ -62,7 +65,7 @@ fn in_use() {
         }
 
         std::os::unix::fs::symlink("allocs", host.dir.path().join("link")).expect("link");
-        let client = host.client_with(with_alloc_dir(&host, "link")).await;
+        let client = host.client_with(with_dirs(&host, "link")).await;
         eventually(|| client.is_running(alloc, "web") == Some(true), || host.events(alloc)).await;
         assert!(alive(pid));
     });
@@ -75,7 +78,23 @@ fn idle() {
         assert!(matches!(refusal(&host, "typo").await, MoveError::LeftBehind { .. }));
 
         copy(&host, alloc);
-        assert!(host.client_with(with_alloc_dir(&host, "copy")).await.knows(alloc));
+        assert!(host.client_with(with_dirs(&host, "copy")).await.knows(alloc));
+    });
+}
+
+fn copied_volume() {
+    block_on(async {
+        let host = Host::new();
+        let old = host.client().await.create_volume(&wanted("v-1", "data")).await.expect("made").path;
+        let config = with_dirs(&host, "copy");
+        fs::create_dir_all(config.volumes.dir.join("v-1")).expect("copy");
+        assert!(matches!(refusal(&host, "copy").await, MoveError::VolumeCopied { .. }));
+
+        fs::rename(old, host.dir.path().join("backup")).expect("renamed");
+        let client = host.client_with(config).await;
+        let uses_copy =
+            || client.node().host_volumes.values().any(|one| one.path.ends_with("copy-volumes/v-1"));
+        eventually(uses_copy, || "it offers the original".to_owned()).await;
     });
 }
 
