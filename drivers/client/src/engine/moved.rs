@@ -59,6 +59,11 @@ pub enum MoveError {
 
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
 pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
+    // A dev cluster's directory may be moved or copied freely, and has its own store of sticky disks.
+    if shared.config.disks.is_some() {
+        return Ok(());
+    }
+
     let mut found = Vec::new();
     for recorded in shared.db.read() {
         let context = context(shared, &recorded.assignment, &recorded.job);
@@ -66,7 +71,8 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
         let current = Location::of(&paths.root).ok();
         if let Some(old) = shared.db.location(context.id) {
             let is_elsewhere = match &current {
-                Some(new) => new.boot == old.boot && new.identity != old.identity,
+                // A remount or a restore changes the identity in place, and leaves nothing to undo.
+                Some(new) => new.path != old.path && new.boot == old.boot && new.identity != old.identity,
                 // One that was only deleted leaves nothing to protect.
                 None => shared.config.alloc_dir.canonicalize().ok().as_deref() != old.path.parent(),
             };

@@ -13,6 +13,7 @@ use crate::volumes::wanted;
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
+    ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
 ];
 
@@ -68,6 +69,21 @@ fn in_use() {
         let client = host.client_with(with_dirs(&host, "link")).await;
         eventually(|| client.is_running(alloc, "web") == Some(true), || host.events(alloc)).await;
         assert!(alive(pid));
+    });
+}
+
+fn restored() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "exec sleep 900", ClientStatus::Running).await;
+        let root = host.config().alloc_dir.join(alloc.to_string());
+        let before = host.dir.path().join("before");
+        fs::rename(&root, &before).expect("renamed");
+        fs::create_dir_all(&root).expect("directory");
+        for name in ["alloc", "web"] {
+            fs::rename(before.join(name), root.join(name)).expect("restored");
+        }
+        assert!(host.client().await.knows(alloc));
     });
 }
 
