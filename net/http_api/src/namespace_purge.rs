@@ -1,8 +1,10 @@
 //! Purging of deleted namespaces, for requests and for replication: `control::namespace_purge` decides, this waits.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use control::namespace_purge::{commands, leftovers};
+use state::{Applied, Command};
 use tokio::time::Instant;
 
 use crate::cluster::Cluster;
@@ -13,7 +15,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Forgets the ended jobs of a namespace that has just been deleted. What remains is left to [`before_write`].
-pub async fn after_delete<C: Cluster>(cluster: &C, namespace: &str) {
+pub(crate) async fn after_delete<C: Cluster>(cluster: &C, namespace: &str) {
     if let Err(error) = purge(cluster, namespace).await {
         tracing::warn!(namespace, %error, "the jobs of a deleted namespace were not all purged");
     }
@@ -23,8 +25,31 @@ pub async fn after_delete<C: Cluster>(cluster: &C, namespace: &str) {
 ///
 /// # Errors
 /// Such a job does not end in time, or the log takes no entries.
-pub async fn before_write<C: Cluster>(cluster: &C, namespace: &str) -> Result<(), ApiError> {
-    let deadline = Instant::now() + STOP_TIMEOUT;
+pub(crate) async fn before_write<C: Cluster>(cluster: &C, namespace: &str) -> Result<(), ApiError> {
+    purge_all(cluster, namespace, STOP_TIMEOUT).await
+}
+
+/// Proposes a command that follows the authoritative region, with the purge that it needs.
+///
+/// # Errors
+/// A job of a deleted namespace is in the way, or the log takes no entries. Waiting would hold up other namespaces.
+pub async fn replicate<C: Cluster>(cluster: &C, command: Command) -> Result<Arc<Applied>, ApiError> {
+    if let Command::UpsertNamespace(namespace) = &command {
+        purge_all(cluster, &namespace.name, Duration::ZERO).await?;
+    }
+    let deleted = if let Command::DeleteNamespace(name) = &command { Some(Arc::clone(name)) } else { None };
+
+    let applied = cluster.propose(None, command).await?;
+    if let Some(name) = deleted
+        && applied.reply.is_ok()
+    {
+        after_delete(cluster, &name).await;
+    }
+    Ok(applied)
+}
+
+async fn purge_all<C: Cluster>(cluster: &C, namespace: &str, timeout: Duration) -> Result<(), ApiError> {
+    let deadline = Instant::now() + timeout;
     loop {
         purge(cluster, namespace).await?;
         let left = leftovers(&cluster.snapshot(), namespace).pop().cloned();
@@ -44,6 +69,10 @@ pub async fn before_write<C: Cluster>(cluster: &C, namespace: &str) -> Result<()
 async fn purge<C: Cluster>(cluster: &C, namespace: &str) -> Result<(), ApiError> {
     let commands = commands(&cluster.snapshot(), namespace);
     for command in commands {
+        // Another request may have finished the purge and created the namespace, whose jobs may have the same IDs.
+        if cluster.snapshot().namespace(namespace).is_some() {
+            break;
+        }
         cluster.propose(None, command).await?;
     }
     Ok(())

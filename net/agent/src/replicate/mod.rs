@@ -119,15 +119,23 @@ fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture
         for id in removed {
             propose(backend, kind, (kind.remove)(&id)).await?;
         }
+        let mut namespaces = Ok(());
         for some in stored.chunks(WHOLE) {
             let documents = match kind.one {
                 None => some.to_vec(),
                 Some(path) => whole(backend, kind, path, some).await?,
             };
             for command in (kind.store)(&documents) {
-                propose(backend, kind, command).await?;
+                if matches!(command, Command::UpsertNamespace(_)) {
+                    // One that waits for old tasks or for its quota must not hold up the others.
+                    let outcome = propose(backend, kind, command).await;
+                    namespaces = namespaces.and(outcome);
+                } else {
+                    propose(backend, kind, command).await?;
+                }
             }
         }
+        namespaces?;
         // Without an index the next query would not wait.
         seen.ok_or_else(|| "the list has no index".to_owned())
     })
@@ -175,15 +183,7 @@ async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> R
     if let Command::Quota(QuotaCommand::Upsert(quota)) = &mut command {
         **quota = Quota::in_region(std::mem::take(&mut quota.spec), backend.region());
     }
-    if let Command::UpsertNamespace(namespace) = &command {
-        namespace_purge::before_write(backend, &namespace.name).await.map_err(|error| error.to_string())?;
-    }
-    let deleted = if let Command::DeleteNamespace(name) = &command { Some(Arc::clone(name)) } else { None };
-
-    let applied = backend.propose(None, command).await.map_err(|error| error.to_string())?;
-    if let Some(name) = deleted {
-        namespace_purge::after_delete(backend, &name).await;
-    }
+    let applied = namespace_purge::replicate(backend, command).await.map_err(|error| error.to_string())?;
     if let Err(missing @ ApplyError::QuotaNotFound(_)) = &applied.reply {
         // Quotas are followed apart from the namespaces that are held to them, and come soon.
         return Err(missing.to_string());

@@ -1,0 +1,93 @@
+//! Deletion of a namespace, and the reuse of its name.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_api::Watch as _;
+use http_api::access::AclSettings;
+use http_api::namespace_purge::replicate;
+use model::{ClientStatus, DesiredStatus, Job, Namespace};
+use state::{Command, Snapshot};
+use tokio::time::{Instant, timeout};
+
+use super::cluster::Cluster;
+use crate::routes::populate::World;
+
+/// A stopped job of the deleted namespace `lab`, with one allocation.
+fn leftover(client: ClientStatus) -> Snapshot {
+    let job = Arc::new(Job {
+        namespace: "lab".to_owned(),
+        status: "dead".to_owned(),
+        stop: true,
+        ..testkit::job("web")
+    });
+    let node = testkit::node(1);
+    let mut alloc = testkit::alloc(&job, 0, &node);
+    (alloc.desired, alloc.client) = (DesiredStatus::Stop, client);
+    Arc::new(state::Builder::new().node(node).job(job).alloc(alloc).build())
+}
+
+fn still_stopping() -> World {
+    let world = World::with_acl(testkit::node(1), AclSettings::default());
+    world.fake.go_back_to(&leftover(ClientStatus::Running));
+    world
+}
+
+/// Returns whether `lab` exists, and the numbers of jobs and allocations.
+fn summary(world: &World) -> (bool, usize, usize) {
+    let state = world.fake.snapshot();
+    (state.namespace("lab").is_some(), state.job_count(), state.alloc_count())
+}
+
+fn create_lab() -> Command {
+    Command::UpsertNamespace(Box::new(Namespace { name: "lab".to_owned(), ..Namespace::default() }))
+}
+
+#[tokio::test(start_paused = true)]
+async fn creation_waits_a_limited_time_for_the_old_tasks() {
+    let world = still_stopping();
+    let create = || world.ask_as("", "PUT", "/v1/namespace", Some(r#"{"Name":"lab"}"#.to_owned()));
+    let refused = create().await;
+    assert!(refused.text.contains("has not ended yet"), "{}", refused.text);
+    assert_eq!(summary(&world), (false, 1, 1));
+
+    let mut waiting = Box::pin(create());
+    assert!(timeout(Duration::from_secs(10), &mut waiting).await.is_err());
+    world.fake.go_back_to(&leftover(ClientStatus::Complete));
+    tokio::time::resume();
+    assert_eq!(waiting.await.status, 200);
+    assert_eq!(summary(&world), (true, 0, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replicated_creation_fails_at_once_until_the_old_tasks_have_stopped() {
+    let (world, start) = (still_stopping(), Instant::now());
+    assert!(replicate(&*world.fake, create_lab()).await.is_err());
+    assert_eq!((summary(&world), start.elapsed()), ((false, 1, 1), Duration::ZERO));
+
+    world.fake.go_back_to(&leftover(ClientStatus::Complete));
+    replicate(&*world.fake, create_lab()).await.unwrap();
+    assert_eq!(summary(&world), (true, 0, 0));
+}
+
+#[tokio::test]
+async fn a_replicated_deletion_purges_but_an_update_does_not() {
+    let world = still_stopping();
+    world.fake.go_back_to(&leftover(ClientStatus::Complete));
+    world.fake.apply(create_lab());
+    replicate(&*world.fake, create_lab()).await.unwrap();
+    assert_eq!(summary(&world), (true, 1, 1));
+
+    replicate(&*world.fake, Command::DeleteNamespace("lab".into())).await.unwrap();
+    assert_eq!(summary(&world), (false, 0, 0));
+}
+
+#[tokio::test]
+async fn a_replicated_deletion_that_is_refused_purges_nothing() {
+    let cluster = Cluster::new().await;
+    cluster.manage("DELETE /v1/job/web-alpha?namespace=alpha").await;
+    let fake = &*cluster.world.fake;
+    let applied = replicate(fake, Command::DeleteNamespace("alpha".into())).await.unwrap();
+    assert!(applied.reply.is_err());
+    assert_eq!(fake.snapshot().index, applied.index);
+}
