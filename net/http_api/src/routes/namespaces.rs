@@ -6,7 +6,7 @@ use api::view::NamespaceApplied;
 use control::request::unconfined_jobs;
 use model::{AclPolicy, Name, Namespace, errors_occurred};
 use state::apply::AclCommand;
-use state::{ApplyError, Command, State, Table};
+use state::{Command, State, Table};
 
 use super::errors::not_applied;
 use super::other_regions::{self, IfUnknown};
@@ -178,31 +178,38 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if !uses.is_empty() {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
-    // The log would refuse this too, but only after the policies were detached.
-    if state.csi().volumes().any(|volume| volume.namespace == name) {
-        return Err(not_applied(&ApplyError::NamespaceHasCsiVolumes(Name::from(name))));
-    }
 
-    // First, since a request that fails halfway can be repeated only while the namespace exists.
-    detach_policies(&call, name).await?;
+    // First, since the log may still refuse, and jobs would then have lost their rights.
     let meta = commit(&call, Command::DeleteNamespace(Name::from(name))).await?;
+    detach_policies(&call, name).await.map_err(|error| {
+        ApiError::internal(format!(
+            "namespace {name:?} is deleted, but policies may still be attached to its jobs: {error}"
+        ))
+    })?;
     namespace_purge::after_delete(&*call.backend, name).await;
     Ok(Reply::empty().with_meta(meta))
 }
 
 /// Detaches policies from the jobs of a namespace. The policies stay, since tokens and roles may have them too.
 async fn detach_policies<C: Cluster>(call: &Call<C>, namespace: &str) -> Result<(), ApiError> {
-    let state = call.backend.snapshot();
-    let detached: Vec<AclPolicy> = state
-        .acl_policies()
-        .filter(|stored| stored.policy.job_acl.as_ref().is_some_and(|job| job.namespace == namespace))
-        .map(|stored| AclPolicy { job_acl: None, ..stored.policy.clone() })
-        .collect();
-    for mut policy in detached {
+    let count = attached_policies(&call.backend.snapshot(), namespace).len();
+    for _ in 0..count {
+        // Read again each time, so that a policy that was changed or deleted meanwhile does not come back.
+        let state = call.backend.snapshot();
+        if state.namespace(namespace).is_some() {
+            break;
+        }
+        let Some(mut policy) = attached_policies(&state, namespace).pop().cloned() else { break };
+        policy.job_acl = None;
         policy.hash = hash(policy.to_json());
         commit(call, Command::Acl(AclCommand::UpsertPolicies(vec![policy]))).await?;
     }
     Ok(())
+}
+
+fn attached_policies<'a>(state: &'a State, namespace: &str) -> Vec<&'a AclPolicy> {
+    let policies = state.acl_policies().map(|stored| &stored.policy);
+    policies.filter(|policy| policy.job_acl.as_ref().is_some_and(|job| job.namespace == namespace)).collect()
 }
 
 /// Asks the other regions, which would keep the namespace for their jobs with no way to delete it.

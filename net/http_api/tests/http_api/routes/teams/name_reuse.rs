@@ -91,3 +91,19 @@ async fn a_replicated_deletion_that_is_refused_purges_nothing() {
     assert!(applied.reply.is_err());
     assert_eq!(fake.snapshot().index, applied.index);
 }
+
+async fn attach_policy(cluster: &Cluster, namespace: &str) {
+    let policy = serde_json::json!({
+        "Name": "of-web", "Rules": r#"node { policy = "read" }"#,
+        "JobACL": { "Namespace": namespace, "JobID": "web" },
+    });
+    cluster.manage(&format!("PUT /v1/acl/policy/of-web {policy}")).await;
+}
+
+#[tokio::test]
+async fn a_deletion_that_the_log_refuses_detaches_no_policy() {
+    let cluster = Cluster::new().await;
+    attach_policy(&cluster, "default").await;
+    assert_ne!(cluster.send(&cluster.root, "DELETE /v1/namespace/default").await.status, 200);
+    assert_eq!(cluster.manage("GET /v1/acl/policy/of-web").await.json()["JobACL"]["JobID"], "web");
+}
