@@ -19,6 +19,9 @@ use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::views::{HashedNamespace, Sent, hash};
 use crate::{ApiError, Call, ErrorKind, Json, Meta, PageKey, Reply, Route, namespace_purge};
 
+/// The most objects that a warning names.
+const NAMED: usize = 20;
+
 /// The endpoints of namespaces.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let get = |path, scope, filter, handler: Handler<C>| Route {
@@ -113,23 +116,43 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 
 /// Answers without a body, as Nomad does, unless there is something to warn of.
 async fn store<C: Cluster>(call: &Call<C>, namespace: Namespace) -> Result<Reply, ApiError> {
-    const NAMED: usize = 20;
     namespace_purge::before_write(&*call.backend, &namespace.name).await?;
+    let mut warnings = inherited(&call.backend.snapshot(), &namespace.name);
     let meta = commit(call, Command::UpsertNamespace(Box::new(namespace))).await?;
 
     let state = call.backend.snapshot();
     let jobs = call.account.urgent_scan(|| Ok(unconfined_jobs(&state))).await?;
-    if jobs.is_empty() {
+    if !jobs.is_empty() {
+        let names: Vec<_> = jobs.iter().take(NAMED).map(|job| job.key().to_string()).collect();
+        warnings.push(format!(
+            "{} job(s) were registered before isolation held, and leave a way open into isolated namespaces \
+             until they are updated or stopped. Unchanged, they cannot be scaled up or started again: {}",
+            jobs.len(),
+            names.join(", ")
+        ));
+    }
+    if warnings.is_empty() {
         return Ok(Reply::empty().with_meta(meta));
     }
-    let names: Vec<_> = jobs.iter().take(NAMED).map(|job| job.key().to_string()).collect();
-    let warnings = format!(
-        "{} job(s) were registered before isolation held, and leave a way open into isolated namespaces \
-         until they are updated or stopped. Unchanged, they cannot be scaled up or started again: {}",
-        jobs.len(),
-        names.join(", ")
-    );
-    Ok(Json::new(&NamespaceApplied { warnings })?.with_meta(meta).into())
+    Ok(Json::new(&NamespaceApplied { warnings: warnings.join("\n") })?.with_meta(meta).into())
+}
+
+/// Returns warnings about what a new namespace finds under its name. It stays, since it may be meant for it.
+fn inherited(state: &State, name: &str) -> Vec<String> {
+    if state.namespace(name).is_some() {
+        return Vec::new();
+    }
+
+    let name = Name::from(name);
+    let variables: Vec<&str> =
+        state.variables_below(&name, "").take(NAMED).map(|variable| &*variable.key.path).collect();
+    let policies: Vec<&str> =
+        attached_policies(state, &name).into_iter().take(NAMED).map(|policy| policy.name.as_str()).collect();
+    [("variables", variables), ("policies attached to its jobs", policies)]
+        .into_iter()
+        .filter(|(_, names)| !names.is_empty())
+        .map(|(what, names)| format!("The new namespace already has {what}, including: {}", names.join(", ")))
+        .collect()
 }
 
 async fn take_namespace<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {

@@ -1,7 +1,7 @@
 //! `/v1/vars` and `/v1/var/*path`.
 //!
 //! Limits: paths, sizes and lifetimes of locks as [`model::check_path`] and its neighbours say; a namespace need not
-//! exist.
+//! exist for a management token.
 
 use std::sync::Arc;
 
@@ -197,6 +197,9 @@ async fn write<C: Cluster>(mut call: Call<C>) -> Result<Json<VariableDetails<'st
     }
     call.authorized.require(on(&key)).map_err(|error| error.with_meta(Meta::default()))?;
     check_path(&key.path).map_err(|error| refused(&error))?;
+    if matches!(operation, None | Some(LockOperation::Acquire)) {
+        check_namespace(&call, &key.namespace)?;
+    }
     let command = match operation {
         None => {
             let items = items
@@ -241,6 +244,14 @@ async fn write<C: Cluster>(mut call: Call<C>) -> Result<Json<VariableDetails<'st
     // A renewal changes nothing that could be waited for.
     let silent = operation == Some(LockOperation::Renew);
     Ok(if silent { reply } else { reply.with_meta(Meta::write(applied.index)) })
+}
+
+/// Only those who could create a namespace may write to it beforehand: its next owner gets the variables.
+fn check_namespace<C: Cluster>(call: &Call<C>, namespace: &str) -> Result<(), ApiError> {
+    if call.authorized.is_management() || call.backend.snapshot().namespace(namespace).is_some() {
+        return Ok(());
+    }
+    Err(ApiError::bad_request(format!("namespace {namespace:?} does not exist")))
 }
 
 /// `DELETE /v1/var/:path`

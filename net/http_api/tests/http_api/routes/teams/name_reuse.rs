@@ -107,3 +107,24 @@ async fn a_deletion_that_the_log_refuses_detaches_no_policy() {
     assert_ne!(cluster.send(&cluster.root, "DELETE /v1/namespace/default").await.status, 200);
     assert_eq!(cluster.manage("GET /v1/acl/policy/of-web").await.json()["JobACL"]["JobID"], "web");
 }
+
+#[tokio::test]
+async fn only_management_writes_to_a_missing_namespace_and_its_creation_warns() {
+    let cluster = Cluster::new().await;
+    let rules = r#"namespace "lab" {
+      variables { path "*" { capabilities = ["write"] } }
+    }"#;
+    let token = cluster.add_token("leaver", rules).await;
+    let write = |query: &str| format!(r#"PUT /v1/var/early?namespace=lab{query} {{"Items":{{"a":"b"}}}}"#);
+    for query in ["", "&lock-acquire"] {
+        assert_eq!(cluster.send(&token, &write(query)).await.status, 400);
+    }
+    cluster.manage(&write("")).await;
+    attach_policy(&cluster, "lab").await;
+
+    let create = r#"PUT /v1/namespace {"Name":"lab"}"#;
+    let text = cluster.manage(create).await.text;
+    assert!(text.contains("early") && text.contains("of-web"), "{text}");
+    assert!(!cluster.manage(create).await.text.contains("early"));
+    assert_eq!(cluster.send(&token, &write("")).await.status, 200);
+}
