@@ -19,7 +19,6 @@ use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt, TryStreamExt};
 use http::StatusCode;
 use http::response::Parts;
-use http_api::cluster::Cluster as _;
 use http_api::{Backend as _, Destination, Watch as _, namespace_purge};
 use model::{ConditionKind, Quota, ReplicationSource};
 use serde_json::Value;
