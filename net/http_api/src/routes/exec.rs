@@ -26,6 +26,8 @@ use crate::{ApiError, Call, ErrorKind, Reply, Route, body};
 const ON_HOST: Capability = Capability::Namespace("alloc-node-exec");
 /// Longest time that a client may take for its handshake.
 const HANDSHAKE_LIMIT: std::time::Duration = std::time::Duration::from_secs(10);
+/// The reason in the close frame of a session that its token no longer allows.
+const REVOKED: &str = "Permission denied: the token has expired, was deleted or has lost its rights";
 /// The media type of a session over plain HTTP.
 const FRAMES: &str = "application/x-ndjson";
 
@@ -208,25 +210,27 @@ async fn converse<C: Cluster>(mut call: Call<C>, mut socket: WebSocket, find: Fi
         Err(error) => return refuse(socket, &error).await,
     };
     let namespace = namespace_of(&call, wanted.alloc);
-    let session: BoxFuture<'_, Result<(), (WebSocket, ApiError)>> = match place {
+    let session: BoxFuture<'_, Result<(), ApiError>> = match place {
         CallTarget::Elsewhere(reply) => match reply.body {
-            ReplyBody::Response(response) => Box::pin(relay(socket, *response)),
+            ReplyBody::Response(response) => Box::pin(relay(&mut socket, *response)),
             _ => return refuse(socket, &ApiError::internal("the node gave no answer")).await,
         },
         CallTarget::Here(local) => {
             let (alloc, manner) = (wanted.alloc, wanted.manner);
             match local.exec(alloc, wanted.task, wanted.command, wanted.terminal).await {
-                Ok(command) if wanted.screen => Box::pin(attend(socket, emulate(command), manner)),
-                Ok(command) => Box::pin(attend(socket, command, manner)),
+                Ok(command) if wanted.screen => Box::pin(attend(&mut socket, emulate(command), manner)),
+                Ok(command) => Box::pin(attend(&mut socket, command, manner)),
                 Err(error) => return refuse(socket, &error).await,
             }
         }
     };
     let ended = tokio::select! {
         ended = session => ended,
-        () = call.authorized.revoked(&*call.backend, &namespace) => return,
+        () = call.authorized.revoked(&*call.backend, &namespace) => {
+            Err(ApiError::new(http::StatusCode::FORBIDDEN, REVOKED))
+        }
     };
-    if let Err((socket, error)) = ended {
+    if let Err(error) = ended {
         refuse(socket, &error).await;
     }
 }

@@ -18,7 +18,7 @@ const LINGER: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Discards what a client still sends. Closing over unread input resets the connection, which may cost the client the last frames.
-pub(super) async fn linger(from_client: &mut SplitStream<WebSocket>) {
+pub(super) async fn linger(from_client: &mut SplitStream<&mut WebSocket>) {
     let discard = async { while let Ok(Some(Ok(_))) = timeout(PAUSE, from_client.next()).await {} };
     // A client that goes on sending has had its time to read.
     let _ = timeout(LINGER, discard).await;
@@ -31,9 +31,9 @@ pub async fn refuse(mut socket: WebSocket, error: &ApiError) {
         _ => close_code::POLICY,
     };
     let reason = shortened(error.text()).into();
-    // A client that has gone needs no reason.
-    let _ = socket.send(Message::Close(Some(CloseFrame { code, reason }))).await;
-    let _ = socket.close().await;
+    // A client that has gone or reads nothing needs no reason.
+    let _ = timeout(LINGER, socket.send(Message::Close(Some(CloseFrame { code, reason })))).await;
+    let _ = timeout(LINGER, socket.close()).await;
 }
 
 /// Shortens a text to fit into a close frame; an ellipsis marks the cut.

@@ -45,23 +45,11 @@ type Received = Result<Message, axum::Error>;
 ///
 /// # Errors
 /// The client sent what is no frame, or the command's end cannot be told. The socket is then still open.
-pub async fn attend(
-    socket: WebSocket,
-    command: TaskCommand,
-    manner: Manner,
-) -> Result<(), (WebSocket, ApiError)> {
+pub async fn attend(socket: &mut WebSocket, command: TaskCommand, manner: Manner) -> Result<(), ApiError> {
     let (mut to_client, mut from_client) = socket.split();
-    let outcome = exchange(&mut to_client, &mut from_client, command, manner).await;
-    match outcome {
-        Ok(()) => {
-            linger(&mut from_client).await;
-            Ok(())
-        }
-        Err(text) => {
-            let socket = to_client.reunite(from_client).expect("both halves are of one socket");
-            Err((socket, ApiError::internal(text)))
-        }
-    }
+    exchange(&mut to_client, &mut from_client, command, manner).await.map_err(ApiError::internal)?;
+    linger(&mut from_client).await;
+    Ok(())
 }
 
 /// As [`attend`], whatever carries the frames.

@@ -20,16 +20,16 @@ const MAX_REFUSAL: usize = 4 << 10;
 ///
 /// # Errors
 /// The other agent refused, or its answer is no WebSocket. The socket is then still open.
-pub async fn relay(socket: WebSocket, mut response: Response) -> Result<(), (WebSocket, ApiError)> {
+pub async fn relay(socket: &mut WebSocket, mut response: Response) -> Result<(), ApiError> {
     if response.status() != http::StatusCode::SWITCHING_PROTOCOLS {
         let status = response.status();
         let body = Limited::new(response.into_body(), MAX_REFUSAL).collect().await;
         let text = body.map(|body| String::from_utf8_lossy(&body.to_bytes()).into_owned());
-        return Err((socket, ApiError::new(status, text.unwrap_or_default())));
+        return Err(ApiError::new(status, text.unwrap_or_default()));
     }
     let far = match hyper::upgrade::on(&mut response).await {
         Ok(upgraded) => TokioIo::new(upgraded),
-        Err(error) => return Err((socket, ApiError::internal(format!("rpc error: {error}")))),
+        Err(error) => return Err(ApiError::internal(format!("rpc error: {error}"))),
     };
     let config = WebSocketConfig::default().max_message_size(Some(MAX_MESSAGE));
     let far = WebSocketStream::from_raw_socket(far, Role::Client, Some(config)).await;
