@@ -1,0 +1,163 @@
+//! Tests of the writer of the client's state.
+
+use std::time::Duration;
+
+use super::*;
+
+fn assignment(id: u128) -> Assignment {
+    Assignment {
+        id: AllocId(id),
+        job: 0,
+        group: "web".into(),
+        index: 0,
+        desired: model::DesiredStatus::Run,
+        assigned: model::Assigned::default(),
+        previous: AllocId::NONE,
+        earlier: Vec::new(),
+        victims: Vec::new(),
+        roster: None,
+        deployment: None,
+        no_shutdown_delay: false,
+        alloc_modify_index: 3,
+        created: model::Timestamp(5),
+        waits: false,
+        missed: false,
+        isolated: false,
+        restart: None,
+    }
+}
+
+#[tokio::test]
+async fn what_is_synced_is_read_and_what_is_removed_is_not() {
+    let dir = tempfile::tempdir().expect("directory");
+    let db = StateDb::open(dir.path()).expect("database");
+    let writer = tokio::spawn(db.clone().run());
+    let job = testkit::job("j");
+    for id in [1, 2] {
+        db.put_alloc(&assignment(id), &job);
+    }
+    let id = driver::TaskId { alloc: "a".to_owned(), task: "web".to_owned() };
+    let handle = TaskHandle::new("raw_exec", id, 7, &1).expect("handle");
+    db.put_handle(AllocId(1), "web", &handle);
+    let window = RestartWindow { count: 2, since: model::Timestamp(7) };
+    db.put_restarts(AllocId(1), &BTreeMap::from([("web".into(), window)]));
+    db.put_cluster(Some(AllocId(1)), "one");
+    db.put_cluster(None, "two");
+    db.put_tasks(AllocId(1), &TaskStates::from([("web".into(), model::TaskState::pending())]));
+    db.synced().await.expect("recorded");
+    let read = db.read();
+    assert_eq!(read.iter().map(|alloc| alloc.assignment.id.0).collect::<Vec<_>>(), [1, 2]);
+    assert!(
+        read.iter().all(|alloc| *alloc.job == job && alloc.assignment == assignment(alloc.assignment.id.0))
+    );
+    assert_eq!(read[0].handles.get("web"), Some(&handle));
+    assert_eq!((read[0].restarts.get("web"), read[1].restarts.len()), (Some(&window), 0));
+    assert!(read[0].tasks.contains_key("web") && read[1].tasks.is_empty());
+
+    assert_eq!([&*read[0].cluster, &*read[1].cluster, &*db.last_cluster()], ["one", "", "two"]);
+
+    assert_eq!((db.swap_boot("one"), StateDb::none().read().len()), (None, 0));
+    db.remove_alloc(AllocId(1), ["web".into()].into_iter(), None);
+    db.synced().await.expect("recorded");
+    assert_eq!(db.swap_boot("two").as_deref(), Some("one"));
+    assert_eq!(db.read().len(), 1);
+    db.remove_alloc(AllocId(2), std::iter::empty(), Some(&job));
+    db.synced().await.expect("recorded");
+    assert_eq!(db.read().len(), 0);
+    writer.abort();
+}
+
+#[test]
+fn only_what_differs_is_written() {
+    let dir = tempfile::tempdir().expect("directory");
+    let db = StateDb::open(dir.path()).expect("database");
+    let changes = || match db.0.as_ref().expect("a file").take(false).0 {
+        Writes::Changes(changes) => changes.len(),
+        Writes::Everything(_) => panic!("only changes were asked for"),
+    };
+    for (puts, expected) in [(["one", "one"], 1), (["one", "one"], 0), (["one", "two"], 1)] {
+        for cluster in puts {
+            db.put_cluster(Some(AllocId(1)), cluster);
+        }
+        assert_eq!(changes(), expected, "{puts:?}");
+    }
+    db.remove_alloc(AllocId(1), ["web".into()].into_iter(), None);
+    assert_eq!(changes(), 1, "its other keys were never there");
+}
+
+#[tokio::test]
+async fn nobody_is_told_of_a_failure_because_the_client_ends() {
+    let dir = tempfile::tempdir().expect("directory");
+    let db = StateDb::open(dir.path()).expect("database");
+    let waiting = tokio::spawn({
+        let db = db.clone();
+        async move { db.synced().await }
+    });
+    tokio::task::yield_now().await;
+    let writer = tokio::spawn(db.clone().run());
+    // The commit begins, with the one who waits for it, and is never answered.
+    tokio::task::yield_now().await;
+    writer.abort();
+    assert!(writer.await.expect_err("aborted").is_cancelled());
+    tokio::time::timeout(Duration::from_millis(50), waiting).await.expect_err("still waiting");
+}
+
+/// A small file system of its own, gone with the value.
+struct SmallDisk(tempfile::TempDir);
+
+impl SmallDisk {
+    fn mount(megabytes: u32) -> Self {
+        let dir = tempfile::tempdir().expect("directory");
+        let mut mount = std::process::Command::new("mount");
+        mount.args(["-t", "tmpfs", "-o"]).arg(format!("size={megabytes}m")).arg("small").arg(dir.path());
+        assert!(mount.status().expect("mount").success());
+        Self(dir)
+    }
+}
+
+impl Drop for SmallDisk {
+    fn drop(&mut self) {
+        // Lazy, so that a failed test does not fail twice.
+        let _ = std::process::Command::new("umount").arg("--lazy").arg(self.0.path()).status();
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs root"]
+async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
+    let disk = SmallDisk::mount(8);
+    let state = disk.0.path().join("state");
+    std::fs::create_dir(&state).expect("directory");
+    let db = StateDb::open(&state).expect("database");
+    let writer = tokio::spawn(db.clone().run());
+    let job = testkit::job("j");
+    db.put_alloc(&assignment(1), &job);
+    db.synced().await.expect("recorded");
+
+    let filler = disk.0.path().join("filler");
+    let filled = std::fs::write(&filler, vec![1; 16 << 20]).expect_err("the disk is full");
+    assert_eq!(filled.kind(), std::io::ErrorKind::StorageFull);
+    let mut problem = db.problem();
+    for id in 2..2_000 {
+        db.put_alloc(&assignment(id), &job);
+    }
+    assert_eq!(db.synced().await, Err(NotRecorded));
+    let found = problem.borrow_and_update().clone();
+    assert!(matches!(found, Some(WriteProblem::Failed(text)) if text.contains("No space left")));
+    db.remove_alloc(AllocId(1), std::iter::empty(), None);
+    assert_eq!(db.synced().await, Err(NotRecorded), "said at once, and not only after the next try");
+
+    std::fs::remove_file(&filler).expect("room");
+    let well = problem.wait_for(Option::is_none);
+    tokio::time::timeout(Duration::from_secs(60), well).await.expect("in time").expect("the writer runs");
+    db.put_alloc(&assignment(2_000), &job);
+    db.synced().await.expect("recorded");
+    writer.abort();
+    assert!(writer.await.expect_err("aborted").is_cancelled());
+    drop(db);
+    let read = StateDb::open(&state).expect("the same format").read();
+    assert_eq!(
+        read.iter().map(|alloc| alloc.assignment.id.0).collect::<Vec<_>>(),
+        (2..=2_000).collect::<Vec<_>>()
+    );
+}
