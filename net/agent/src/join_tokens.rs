@@ -52,7 +52,7 @@ impl JoinTokens {
         now: SystemTime,
         valid: Duration,
     ) -> Result<(), ApiError> {
-        self.waiting.retain(|_, one| one.until > now);
+        self.waiting.retain(|_, entry| entry.until > now);
         if self.waiting.len() >= MAX_TOKENS {
             return Err(ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many join tokens wait to be used"));
         }
@@ -72,16 +72,16 @@ impl JoinTokens {
         now: SystemTime,
     ) -> Result<(JoinToken, Role), ApiError> {
         let refused = || ApiError::new(StatusCode::FORBIDDEN, "the join token is unknown, used or expired");
-        let one = self.waiting.get(&host.token).ok_or_else(refused)?.clone();
-        let token = one.token.parse::<JoinToken>().map_err(|_| refused())?;
+        let entry = self.waiting.get(&host.token).ok_or_else(refused)?.clone();
+        let token = entry.token.parse::<JoinToken>().map_err(|_| refused())?;
         let is_right = token.is_proof(&["request", &host.request], &host.proof);
-        let (role, has_expired, tries) = (one.role, one.until <= now, one.tries.saturating_add(1));
+        let (role, has_expired, tries) = (entry.role, entry.until <= now, entry.tries.saturating_add(1));
 
         let mut next = self.waiting.clone();
         if is_right || has_expired || tries >= MAX_TRIES {
             next.remove(&host.token);
         } else {
-            next.insert(host.token.clone(), Waiting { tries, ..one });
+            next.insert(host.token.clone(), Waiting { tries, ..entry });
         }
         self.store(next)?;
 

@@ -109,7 +109,7 @@ fn copied_volume() {
         fs::rename(old, host.dir.path().join("backup")).expect("renamed");
         let client = host.client_with(config).await;
         let uses_copy =
-            || client.node().host_volumes.values().any(|one| one.path.ends_with("copy-volumes/v-1"));
+            || client.node().host_volumes.values().any(|volume| volume.path.ends_with("copy-volumes/v-1"));
         eventually(uses_copy, || "it offers the original".to_owned()).await;
     });
 }
@@ -128,8 +128,9 @@ fn stray() {
         let events = other.reach(alloc, ClientStatus::Failed).await;
         assert!(events.contains("already runs"), "{events}");
 
-        let is_reported =
-            || client.conditions().list().iter().any(|one| one.message.contains(&alloc.to_string()));
+        let is_reported = || {
+            client.conditions().list().iter().any(|condition| condition.message.contains(&alloc.to_string()))
+        };
         within(Duration::from_secs(90), is_reported, || "no condition".to_owned()).await;
         assert!(alive(pid));
     });

@@ -58,7 +58,7 @@ pub(crate) fn awaiting_backup(server: &Server) -> Option<u64> {
 
 /// Records that a snapshot has this revision of the CA. After a failure the condition stays until the next snapshot.
 pub(crate) async fn record_backup(trust: &Trust, server: &Server, revision: u64) {
-    let _one = trust.lock_rollover().await;
+    let _lock = trust.lock_rollover().await;
     let has_quorum =
         tokio::time::timeout(QUORUM_WAIT, server.barrier(true)).await.is_ok_and(|passed| passed.is_ok());
     let saved = authority_of(server)
