@@ -29,6 +29,11 @@ impl VolumeLocks {
         self.lock(&(NO_NAMESPACE.into(), format!("host/{id}").into())).await
     }
 
+    /// Serializes the writes and the deletion of a namespace, so that none comes between a deletion and its purge.
+    pub(crate) async fn lock_namespace(&self, name: &str) -> OwnedMutexGuard<()> {
+        self.lock(&(NO_NAMESPACE.into(), format!("namespace/{name}").into())).await
+    }
+
     /// Serializes claims to CSI storage, so that two namespaces cannot both find it unowned.
     pub(crate) async fn lock_claims(&self) -> OwnedMutexGuard<()> {
         self.lock(&(NO_NAMESPACE.into(), "claims".into())).await

@@ -116,6 +116,7 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 
 /// Answers without a body, as Nomad does, unless there is something to warn of.
 async fn store<C: Cluster>(call: &Call<C>, namespace: Namespace) -> Result<Reply, ApiError> {
+    let _lock = call.backend.volume_locks().lock_namespace(&namespace.name).await;
     namespace_purge::before_write(&*call.backend, &namespace.name).await?;
     let mut warnings = inherited(&call.backend.snapshot(), &namespace.name);
     let meta = commit(call, Command::UpsertNamespace(Box::new(namespace))).await?;
@@ -202,6 +203,7 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         return Err(ApiError::internal(errors_occurred(&uses)).with_kind(ErrorKind::Conflict));
     }
 
+    let _lock = call.backend.volume_locks().lock_namespace(name).await;
     // First, since the log may still refuse, and jobs would then have lost their rights.
     let meta = commit(&call, Command::DeleteNamespace(Name::from(name))).await?;
     detach_policies(&call, name).await.map_err(|error| {

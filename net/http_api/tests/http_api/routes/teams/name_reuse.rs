@@ -60,6 +60,22 @@ async fn creation_waits_a_limited_time_for_the_old_tasks() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn requests_for_one_namespace_take_turns() {
+    let world = still_stopping();
+    let mut write = Box::pin(world.ask_as("", "PUT", "/v1/namespace", Some(r#"{"Name":"lab"}"#.to_owned())));
+    assert!(timeout(Duration::from_secs(1), &mut write).await.is_err());
+    world.fake.go_back_to(&leftover(ClientStatus::Complete));
+    world.fake.apply(create_lab());
+    tokio::time::resume();
+
+    let mut delete = Box::pin(world.ask_as("", "DELETE", "/v1/namespace/lab", None));
+    assert!(timeout(Duration::from_millis(200), &mut delete).await.is_err());
+    let (written, deleted) = tokio::join!(write, delete);
+    assert_eq!((written.status, deleted.status), (200, 200));
+    assert_eq!(summary(&world), (false, 0, 0));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_replicated_creation_fails_at_once_until_the_old_tasks_have_stopped() {
     let (world, start) = (still_stopping(), Instant::now());
     assert!(replicate(&*world.fake, create_lab()).await.is_err());
