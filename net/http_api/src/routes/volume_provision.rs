@@ -7,8 +7,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use model::DynamicVolume;
-use state::Command;
 use state::apply::VolumeCommand;
+use state::{Command, State};
 
 use super::errors::not_applied;
 use super::node_volumes::{Action, ask, register};
@@ -28,6 +28,17 @@ pub(super) enum Before {
 }
 
 impl Before {
+    /// Returns a stored volume at the path to which it may have moved, so that an undo leaves it there.
+    pub(super) fn stored(state: &State, volume: &DynamicVolume) -> Self {
+        let mut volume = volume.clone();
+        let path = state.volume_path(&volume).to_owned();
+        // The node may still report the path of an update that has just been refused.
+        if ForeignPaths::new(state, &volume, &path).check_created(&path).is_ok() {
+            volume.host_path = path;
+        }
+        Self::Stored(Arc::new(volume))
+    }
+
     /// Refuses an adoption that would leave the data behind. Clients up to version 0.3.0 do not check that themselves.
     fn check_path(&self, new: &str) -> Result<(), ApiError> {
         match self {

@@ -121,9 +121,9 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Stored, A
     volume.node_pool = node.pool.to_string();
 
     let _lock = call.backend.volume_locks().lock_host_volume(&volume.id).await;
-    let stored = call.backend.snapshot().volume(&volume.id).cloned();
-    let before = match (stored, orphan) {
-        (Some(stored), None) => Before::Stored(stored),
+    let current = call.backend.snapshot();
+    let before = match (current.volume(&volume.id), orphan) {
+        (Some(stored), None) => Before::stored(&current, stored),
         (None, Some((_, orphan))) => Before::Orphan { path: orphan.path.to_string() },
         (None, None) if known.is_none() => Before::Nothing,
         (Some(_), Some(_)) | (None, None) => {

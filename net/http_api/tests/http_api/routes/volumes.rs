@@ -142,6 +142,27 @@ async fn a_moved_volume_is_shown_and_guarded_at_its_new_path() {
 }
 
 #[tokio::test]
+async fn a_refused_update_leaves_a_moved_volume_at_its_new_path() {
+    let world = world().await;
+    let body = json!({ "Volume": { "Name": "db", "Parameters": { "path": "/old" } } });
+    let made = world.put("/v1/volume/host/create", &body).await.json();
+    let (id, node) = (made["Volume"]["ID"].as_str().unwrap(), &made["Volume"]["NodeID"]);
+    offer(&world, "db", id);
+    world.put("/v1/namespace/rival", &json!({ "Name": "rival" })).await;
+    let body =
+        json!({ "Volume": { "Name": "b", "Namespace": "rival", "NodeID": node, "HostPath": "/theirs" } });
+    world.put("/v1/volume/host/register", &body).await;
+
+    world.fake.take_node_calls();
+    let body = json!({ "Volume": { "ID": id, "Name": "db", "Parameters": { "path": "/theirs" } } });
+    let refused = world.put("/v1/volume/host/create", &body).await.text;
+    assert!(refused.contains("overlaps"), "{refused}");
+    let calls = world.fake.take_node_calls();
+    let (_, undone) = calls.split_once("/register").expect("the update is undone");
+    assert!(undone.contains(r#""HostPath":"/v/1""#), "{undone}");
+}
+
+#[tokio::test]
 async fn a_refused_adoption_puts_the_path_back_and_deletes_nothing() {
     let world = world().await;
     offer(&world, "db", "old");
