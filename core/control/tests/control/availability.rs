@@ -309,6 +309,17 @@ fn a_deployment_begins_at_once_when_all_instances_fail_their_checks() {
 }
 
 #[test]
+fn an_instance_in_doubt_does_not_keep_a_deployment_from_one_that_is_down() {
+    let mut twins = service();
+    let before = twins.live();
+    report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Critical)]);
+    twins.cluster.pass(Nanos::from_mins(1));
+    report_checks(&mut twins, &before[0], &[("alive", ServiceHealth::Critical)]);
+    twins.edit();
+    assert_eq!(updated(&twins), [2]);
+}
+
+#[test]
 fn an_ignored_check_with_a_variable_in_its_name_hides_no_other() {
     use ServiceHealth::{Critical, Passing};
 

@@ -1,6 +1,6 @@
 //! The plan of a system or sysbatch job: every node alone.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
@@ -235,8 +235,11 @@ impl SystemWriter<'_, '_> {
         let max_parallel =
             update.and_then(|update| usize::try_from(update.max_parallel).ok()).unwrap_or(usize::MAX);
         allocs.sort_by_cached_key(|alloc| availability.condition(alloc.id));
-        let now =
-            allocs.iter().take(limit).take_while(|alloc| availability.take(alloc.id, max_parallel)).count();
+        // One in doubt must not keep the repair from one that is down.
+        let allowed = allocs.iter().map(|alloc| alloc.id).filter(|id| availability.take(*id, max_parallel));
+        let taken: BTreeSet<_> = allowed.take(limit).collect();
+        allocs.sort_by_key(|alloc| !taken.contains(&alloc.id));
+        let now = taken.len();
         if now < allocs.len().min(limit)
             && let Some(cause) = availability.wait()
         {

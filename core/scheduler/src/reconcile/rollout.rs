@@ -134,6 +134,7 @@ impl Step<'_> {
             doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();
         outdated.sort_by_cached_key(|(alloc, _)| availability.condition(alloc.id));
 
+        let mut is_held = false;
         for (alloc, own_index) in outdated {
             // A placement that finds no room must not keep the repair from a broken instance.
             let reserved = if availability.condition(alloc.id).is_broken() { 0 } else { self.placed };
@@ -141,13 +142,17 @@ impl Step<'_> {
                 break;
             }
             if !availability.allows(alloc.id, limit) {
-                outcome.wait = availability.wait().map(|cause| cause.to_string());
-                break;
+                // One in doubt must not keep the repair from one that is down.
+                is_held = true;
+                continue;
             }
             if let Some(index) = bearers.renumber(alloc).or(own_index) {
                 availability.stop(alloc.id);
                 outcome.destructive.push((index, Arc::clone(alloc)));
             }
+        }
+        if is_held {
+            outcome.wait = availability.wait().map(|cause| cause.to_string());
         }
         outcome.destructive.sort_by_key(|(index, alloc)| (*index == alloc.index, alloc.index));
     }
