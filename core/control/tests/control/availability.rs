@@ -360,3 +360,26 @@ fn a_drain_follows_the_health_check_of_migrate() {
         assert_eq!(stays(&twins, &before[0]), waits);
     }
 }
+
+#[test]
+fn a_drain_paces_instances_whose_checks_only_migrate_counts() {
+    let mut job = service().job;
+    job.task_groups[0].update.as_mut().unwrap().health_check = UpdateHealth::TaskStates.into();
+    job.task_groups[0].migrate =
+        Some(Migrate { max_parallel: 1, health_check: MigrateHealth::Checks.into(), ..Migrate::default() });
+    let mut twins = Twins::run(5, job);
+    // The verdict of an earlier restart must not overrule the checks.
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    (0..3).for_each(|number| twins.recover(&twins.live()[number]));
+    let primary = twins.live().remove(0);
+    let standbys = twins.live().split_off(1);
+    for standby in &standbys {
+        report_checks(&mut twins, standby, &[("primary", ServiceHealth::Critical)]);
+    }
+    twins.cluster.pass(Nanos::from_mins(1));
+    let all = [&primary, &standbys[0], &standbys[1]];
+    for alloc in all {
+        twins.drain(alloc.node, true);
+    }
+    assert_eq!(all.map(|alloc| stays(&twins, alloc)), [true, false, true]);
+}

@@ -25,7 +25,7 @@ pub enum Condition {
     Restarting,
     /// It has ended, or was told to.
     Leaving,
-    /// It runs, but missed its `healthy_deadline`.
+    /// It runs, but missed its `healthy_deadline`, or fails checks that only `migrate` counts.
     Unhealthy,
     /// It runs, but not yet for `min_healthy_time`.
     Unproven,
@@ -64,7 +64,12 @@ impl Condition {
         } else if alloc.client == ClientStatus::Pending || lasting_tasks(alloc).any(is_down) {
             Self::Starting
         } else if fails_checks(state, alloc, block) {
-            if verdict.is_some() { Self::FailingChecks } else { Self::Starting }
+            match verdict {
+                None => Self::Starting,
+                Some(_) if fails_checks(state, alloc, HealthBlock::Update) => Self::FailingChecks,
+                // Its author has told `update` that checks do not show whether it works, as with a database's standbys.
+                Some(_) => Self::Unhealthy,
+            }
         } else if verdict == Some(false) {
             Self::Unhealthy
         } else if (verdict.is_none() && awaits_verdict(state, alloc) && !has_run_through_update(now, alloc))
@@ -76,7 +81,7 @@ impl Condition {
         }
     }
 
-    /// Whether its tasks run and its checks pass.
+    /// Whether it is taken to do its work.
     #[must_use]
     pub const fn is_serving(self) -> bool {
         matches!(self, Self::Unhealthy | Self::Unproven | Self::Available)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, Job, JobKind, Name, NodeStatus, TaskState, Timestamp};
 
+use super::checks::fails_checks;
 use super::doubt::is_in_doubt;
 use super::{Condition, HealthBlock, Wait};
 use crate::State;
@@ -91,6 +92,7 @@ impl<'a> Availability<'a> {
             if let Some(group) = groups.get_mut(&alloc.group)
                 && is_overruled(group.condition(alloc.id))
                 && !alloc.tasks.values().any(TaskState::has_crashed)
+                && !fails_checks(state, alloc, block)
             {
                 group.set(alloc, Condition::Available);
             }
