@@ -4,11 +4,20 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::Name;
 use crate::word::words;
+use crate::{AllocId, Name};
 
 /// First characters of the id of every registration; the id of its allocation follows.
 pub const SERVICE_ID_PREFIX: &str = "_nomad-task-";
+
+/// Returns the id of a registration. `task` is none for a service of the group.
+#[must_use]
+pub fn service_id(alloc: AllocId, group: &str, task: Option<&str>, name: &str, port_label: &str) -> String {
+    match task {
+        Some(task) => format!("{SERVICE_ID_PREFIX}{alloc}-{task}-{name}-{port_label}"),
+        None => format!("{SERVICE_ID_PREFIX}{alloc}-group-{group}-{name}-{port_label}"),
+    }
+}
 
 /// Services of one allocation that are kept at most.
 pub const MAX_SERVICES: usize = 256;

@@ -222,7 +222,7 @@ fn an_update_in_place_does_not_make_healthy_instances_unproven() {
 /// Has an instance report these results for the checks of its service `db`.
 fn report_checks(twins: &mut Twins, alloc: &Alloc, results: &[(&str, ServiceHealth)]) {
     let checks = results.iter().map(|&(name, health)| CheckReport { name: name.into(), health }).collect();
-    let id = format!("_nomad-task-{}-group-web-db-", alloc.id).into();
+    let id = format!("_nomad-task-{}-group-{}-db-", alloc.id, alloc.group).into();
     let services = vec![ServiceInstance { id, name: "db".into(), checks, ..ServiceInstance::default() }];
     let tasks = Arc::clone(&alloc.tasks);
     twins.report(alloc, AllocUpdate { tasks, services, ..testkit::update(alloc.id, ClientStatus::Running) });
@@ -341,6 +341,23 @@ fn an_ignored_check_with_a_variable_in_its_name_hides_no_other() {
         report_checks(&mut twins, &alloc, &[("alive", alive), ("0", ignored)]);
         assert_eq!(Condition::of(&twins.cluster.state, twins.cluster.now, &alloc), expected);
     }
+}
+
+#[test]
+fn an_ignored_check_is_told_from_that_of_a_namesake_on_another_port() {
+    let namesake = |port: &str, rule: OnUpdate| Service {
+        name: "db".to_owned(),
+        port_label: port.to_owned(),
+        checks: vec![Check { name: "alive".to_owned(), on_update: rule.into(), ..Check::default() }],
+        ..Service::default()
+    };
+    let mut twins = service();
+    let mut alloc = Alloc::clone(&twins.live()[0]);
+    Arc::make_mut(&mut alloc.job).task_groups[0].services =
+        vec![namesake("", OnUpdate::Ignore), namesake("admin", OnUpdate::RequireHealthy)];
+
+    report_checks(&mut twins, &alloc, &[("alive", ServiceHealth::Critical)]);
+    assert_eq!(Condition::of(&twins.cluster.state, twins.cluster.now, &alloc), Condition::Available);
 }
 
 #[test]

@@ -2,7 +2,9 @@
 //!
 //! Limits: clients report names with their variables filled in. A result that may belong to several checks counts unless all are ignored.
 
-use model::{Alloc, MigrateHealth, OnUpdate, ServiceInstance, TaskGroup, UpdateHealth};
+use model::{
+    Alloc, AllocId, MigrateHealth, OnUpdate, Service, ServiceInstance, TaskGroup, UpdateHealth, service_id,
+};
 
 use crate::State;
 
@@ -18,12 +20,11 @@ pub enum HealthBlock {
 /// Whether a check that counts keeps traffic away from an allocation.
 pub(super) fn fails_checks(state: &State, alloc: &Alloc, block: HealthBlock) -> bool {
     let Some(group) = alloc.task_group() else { return false };
-    let fails =
-        |instance: &ServiceInstance| {
-            instance.checks.iter().enumerate().any(|(position, check)| {
-                !check.health.gets_traffic() && !is_ignored(group, instance, position)
-            })
-        };
+    let fails = |instance: &ServiceInstance| {
+        instance.checks.iter().enumerate().any(|(position, check)| {
+            !check.health.gets_traffic() && !is_ignored(alloc.id, group, instance, position)
+        })
+    };
     let uses_checks = match (block, &group.migrate) {
         (HealthBlock::Migrate, Some(migrate)) => migrate.health_check != MigrateHealth::TaskStates,
         (HealthBlock::Migrate, None) | (HealthBlock::Update, _) => {
@@ -34,10 +35,8 @@ pub(super) fn fails_checks(state: &State, alloc: &Alloc, block: HealthBlock) -> 
 }
 
 /// Whether the result at `position` is that of a check with `on_update = "ignore"`.
-fn is_ignored(group: &TaskGroup, instance: &ServiceInstance, position: usize) -> bool {
-    let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
-    let mut candidates = services
-        .filter(|service| may_expand_to(&service.name, &instance.name))
+fn is_ignored(alloc: AllocId, group: &TaskGroup, instance: &ServiceInstance, position: usize) -> bool {
+    let mut candidates = services_behind(alloc, group, instance)
         .flat_map(|service| {
             // Results come in the order of the job, but without the checks that the client cannot run.
             let is_complete = service.checks.len() == instance.checks.len();
@@ -46,6 +45,23 @@ fn is_ignored(group: &TaskGroup, instance: &ServiceInstance, position: usize) ->
         .filter(|check| may_expand_to(&check.name, &instance.checks[position].name))
         .peekable();
     candidates.peek().is_some() && candidates.all(|check| check.on_update == OnUpdate::Ignore)
+}
+
+/// Returns the services of a group that may have made a registration.
+fn services_behind<'a>(
+    alloc: AllocId,
+    group: &'a TaskGroup,
+    instance: &ServiceInstance,
+) -> impl Iterator<Item = &'a Service> {
+    let of_group = group.services.iter().map(|service| (None, service));
+    let of_tasks = group
+        .tasks
+        .iter()
+        .flat_map(|task| task.services.iter().map(|service| (Some(task.name.as_str()), service)));
+    of_group.chain(of_tasks).filter_map(move |(task, service)| {
+        let id = service_id(alloc, &group.name, task, &service.name, &service.port_label);
+        (may_expand_to(&service.name, &instance.name) && may_expand_to(&id, &instance.id)).then_some(service)
+    })
 }
 
 /// Compares the text before the first variable and after the last.

@@ -7,8 +7,8 @@ use driver::DriverNetwork;
 use lifecycle::offer::{CheckRules, Offer};
 use model::document::{Choice, GoMap};
 use model::{
-    AddressMode, AssignedPort, IdentityName, MAX_SERVICES, Name, NetworkStatus, Node, SERVICE_ID_PREFIX,
-    Service, ServiceInstance, ServiceProvider, Task, TaskGroup,
+    AddressMode, AssignedPort, IdentityName, MAX_SERVICES, Name, NetworkStatus, Node, Service,
+    ServiceInstance, ServiceProvider, Task, TaskGroup, service_id,
 };
 
 use super::check::CheckSpec;
@@ -213,17 +213,19 @@ impl Owned<'_> {
         let is_drivers = service.address_mode.is_auto() && advertised && fixed.is_empty();
         let mode = if is_drivers { &AddressMode::Driver.into() } else { &service.address_mode };
         let (address, port) = self.address(&label, mode, &fixed)?;
-        let owner = match self.task {
-            Some(task) => task.to_owned(),
-            None => format!("group-{}", self.place.alloc.group),
-        };
         let tags = if self.place.canary && !service.canary_tags.is_empty() {
             &service.canary_tags
         } else {
             &service.tags
         };
         Ok(ServiceInstance {
-            id: Name::from(format!("{SERVICE_ID_PREFIX}{}-{owner}-{name}-{label}", self.place.alloc.id)),
+            id: Name::from(service_id(
+                self.place.alloc.id,
+                &self.place.alloc.group,
+                self.task,
+                &name,
+                &label,
+            )),
             name: Name::from(name),
             tags: tags.iter().map(|tag| Name::from(self.scope.text(tag))).collect(),
             address: Name::from(address),
