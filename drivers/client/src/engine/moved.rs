@@ -5,6 +5,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use executor::link::{self, Attached};
 use model::AllocId;
 
 use super::push::context;
@@ -115,7 +116,15 @@ async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
     for task in &group.tasks {
         let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
         let id = context.task_id(&task.name);
-        if tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.is_err() {
+        let is_running = match tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await {
+            Ok(Ok(_)) => false,
+            // Its handle names the executor's old directory if `state_dir` has moved as well.
+            Ok(Err(_)) => driver.shared_state_dir().is_some_and(|executors| {
+                matches!(link::attach(&executors.join(id.plain_name())), Ok(Attached::Running(_)))
+            }),
+            Err(_) => true,
+        };
+        if is_running {
             return true;
         }
     }

@@ -12,6 +12,7 @@ use crate::volumes::wanted;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
+    ("a_running_task_is_found_in_a_copy_of_the_whole_data_dir", all_copied),
     ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
     ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
@@ -38,11 +39,11 @@ fn with_dirs(host: &Host, name: &str) -> Config {
     config
 }
 
-async fn refusal(host: &Host, name: &str) -> MoveError {
+async fn refusal(host: &Host, config: &Config) -> MoveError {
     let began = Instant::now();
     loop {
-        match Client::start(with_dirs(host, name), host.servers.clone()).await {
-            Ok(_) => panic!("it starts in {name}"),
+        match Client::start(config.clone(), host.servers.clone()).await {
+            Ok(_) => panic!("it starts in {}", config.alloc_dir.display()),
             Err(StartError::Moved(error)) => return error,
             // The client before it may still hold its files.
             Err(error) => assert!(began.elapsed() < Duration::from_secs(50), "{error:?}"),
@@ -62,13 +63,30 @@ fn in_use() {
         let pid = host.pid(alloc).await;
         copy(&host, alloc);
         for name in ["copy", "typo"] {
-            assert!(matches!(refusal(&host, name).await, MoveError::InUse { .. }));
+            assert!(matches!(refusal(&host, &with_dirs(&host, name)).await, MoveError::InUse { .. }));
         }
 
         std::os::unix::fs::symlink("allocs", host.dir.path().join("link")).expect("link");
         let client = host.client_with(with_dirs(&host, "link")).await;
         eventually(|| client.is_running(alloc, "web") == Some(true), || host.events(alloc)).await;
         assert!(alive(pid));
+    });
+}
+
+fn all_copied() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "echo $$; exec sleep 900", ClientStatus::Running).await;
+        let pid = host.pid(alloc).await;
+        let (old, mut config) = (host.config(), with_dirs(&host, "copy"));
+        config.state_dir = host.dir.path().join("copy-state");
+        copy(&host, alloc);
+        // A rename is as good as a copy here: the task's handle leads nowhere.
+        fs::rename(&old.state_dir, &config.state_dir).expect("renamed");
+
+        let refused = refusal(&host, &config).await;
+        fs::rename(&config.state_dir, &old.state_dir).expect("undone");
+        assert!(matches!(refused, MoveError::InUse { .. }) && alive(pid));
     });
 }
 
@@ -91,7 +109,7 @@ fn idle() {
     block_on(async {
         let host = Host::new();
         let alloc = leave(&host, "touch $NOMAD_ALLOC_DIR/data/file", ClientStatus::Complete).await;
-        assert!(matches!(refusal(&host, "typo").await, MoveError::LeftBehind { .. }));
+        assert!(matches!(refusal(&host, &with_dirs(&host, "typo")).await, MoveError::LeftBehind { .. }));
 
         copy(&host, alloc);
         assert!(host.client_with(with_dirs(&host, "copy")).await.knows(alloc));
@@ -104,7 +122,7 @@ fn copied_volume() {
         let old = host.client().await.create_volume(&wanted("v-1", "data")).await.expect("made").path;
         let config = with_dirs(&host, "copy");
         fs::create_dir_all(config.volumes.dir.join("v-1")).expect("copy");
-        assert!(matches!(refusal(&host, "copy").await, MoveError::VolumeCopied { .. }));
+        assert!(matches!(refusal(&host, &config).await, MoveError::VolumeCopied { .. }));
 
         fs::rename(old, host.dir.path().join("backup")).expect("renamed");
         let client = host.client_with(config).await;
