@@ -13,7 +13,7 @@ use crate::alloc_dir::{AllocPaths, has_disk};
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::AllocContext;
-use crate::volumes::copies;
+use crate::volumes::{VolumeCopy, copies};
 
 /// The time that a driver gets to say that a task has ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -56,6 +56,18 @@ pub enum MoveError {
         /// The copy.
         new: PathBuf,
     },
+    /// Tasks would write to the renamed original of a host volume until their next start, and then get the outdated copy.
+    #[error(
+        "a task still uses the host volume that was at {}, of which {} is only a copy; \
+         undo the change, and end the node's tasks before you move its directories (see 'nomadctl help troubleshooting')",
+        .old.display(), .new.display()
+    )]
+    VolumeInUse {
+        /// The volume's recorded directory.
+        old: PathBuf,
+        /// The copy.
+        new: PathBuf,
+    },
 }
 
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
@@ -90,25 +102,40 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
         }
         found.extend(current.map(|location| (context.id, location)));
     }
-    follow_volumes_dir(shared)?;
+    follow_volumes_dir(shared).await?;
     for (id, location) in found {
         shared.db.put_location(id, &location);
     }
     Ok(())
 }
 
-fn follow_volumes_dir(shared: &Shared) -> Result<(), MoveError> {
+async fn follow_volumes_dir(shared: &Shared) -> Result<(), MoveError> {
     let dir = &shared.config.volumes.dir;
     let has_changed = shared.db.volumes_dir().is_some_and(|before| before != *dir);
-    for (old, new) in copies(&shared.volumes) {
-        if has_changed {
+    for VolumeCopy { name, old, new, has_original } in copies(&shared.volumes) {
+        if !has_original {
+            if is_volume_in_use(shared, &name).await {
+                return Err(MoveError::VolumeInUse { old, new });
+            }
+        } else if has_changed {
             return Err(MoveError::VolumeCopied { old, new });
+        } else {
+            // A reboot or an upgrade must not fail over a copy that was made long ago.
+            tracing::warn!(path = %old.display(), copy = %new.display(), "a host volume has an unused copy");
         }
-        // A reboot or an upgrade must not fail over a copy that was made long ago.
-        tracing::warn!(path = %old.display(), copy = %new.display(), "a host volume has an unused copy");
     }
     shared.db.put_volumes_dir(dir);
     Ok(())
+}
+
+async fn is_volume_in_use(shared: &Shared, name: &str) -> bool {
+    for recorded in shared.db.read() {
+        let context = context(shared, &recorded.assignment, &recorded.job);
+        if context.host_volumes().any(|volume| volume == name) && has_running_task(shared, &context).await {
+            return true;
+        }
+    }
+    false
 }
 
 async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {

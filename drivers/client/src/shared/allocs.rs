@@ -122,13 +122,7 @@ impl AllocViews {
 
     /// Returns the names of the host volumes that the groups of running tasks ask for.
     pub(crate) fn host_volumes(&self) -> BTreeSet<String> {
-        let mut names = BTreeSet::new();
-        for (context, _) in self.running() {
-            let requests = context.task_group().into_iter().flat_map(|group| group.volumes.values());
-            let of_host = requests.filter(|request| request.volume_type != model::VolumeType::Csi);
-            names.extend(of_host.map(|request| request.source_of(context.index).into_owned()));
-        }
-        names
+        self.running().iter().flat_map(|(context, _)| context.host_volumes()).collect()
     }
 
     /// Shows what an allocation waits for.

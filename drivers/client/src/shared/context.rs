@@ -37,6 +37,13 @@ pub(crate) struct AllocContext {
 }
 
 impl AllocContext {
+    /// Returns the names of the host volumes that its group asks for.
+    pub(crate) fn host_volumes(&self) -> impl Iterator<Item = String> {
+        let requests = self.task_group().into_iter().flat_map(|group| group.volumes.values());
+        let of_host = requests.filter(|request| request.volume_type != model::VolumeType::Csi);
+        of_host.map(|request| request.source_of(self.index).into_owned())
+    }
+
     /// Its group in the job.
     pub(crate) fn task_group(&self) -> Option<&TaskGroup> {
         self.job.group(&self.group)

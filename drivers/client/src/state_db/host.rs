@@ -1,4 +1,4 @@
-//! Records about the host: the node's address, where allocations have their directories, and by its clocks when allocations arrived and servers last answered.
+//! Records about the host: the node's address, where allocations and volumes have their directories, and by its clocks when allocations arrived and servers last answered.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
 
-/// The directory that an allocation's tasks were given.
+/// The directory of an allocation or a volume that tasks were given.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Location {
     pub(crate) path: PathBuf,
@@ -33,6 +33,14 @@ impl StateDb {
 
     pub(crate) fn location(&self, alloc: AllocId) -> Option<Location> {
         self.get(&format!("location/{alloc}"))
+    }
+
+    pub(crate) fn put_volume_location(&self, id: &str, location: Option<&Location>) {
+        self.put(format!("volume_location/{id}"), location.and_then(encode));
+    }
+
+    pub(crate) fn volume_location(&self, id: &str) -> Option<Location> {
+        self.get(&format!("volume_location/{id}"))
     }
 
     pub(crate) fn put_volumes_dir(&self, dir: &Path) {

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use model::DynamicVolume;
 
+use super::moves::record_location;
 use super::plugin::{Plugin, PluginError};
 use super::presence::is_mount_point;
 use super::store::{Entry, Volumes};
@@ -180,6 +181,7 @@ pub(crate) async fn delete(
     }
     volumes.known.lock().remove(&volume.id);
     volumes.db.put_volume(&volume.id, None);
+    volumes.db.put_volume_location(&volume.id, None);
     volumes.announce(record);
     volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
 }
@@ -285,6 +287,7 @@ async fn keep(
         volumes.db.put_volume(&wanted.id, before.as_ref());
         return Err(VolumeError::NotRecorded);
     }
+    record_location(volumes, &wanted.id, &volume.path).await;
     volumes
         .known
         .lock()

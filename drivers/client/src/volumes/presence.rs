@@ -16,6 +16,7 @@ use futures::stream::FuturesUnordered;
 use model::DynamicVolume;
 use tokio::sync::Semaphore;
 
+use super::moves::{moved_path, record_location};
 use super::plugin::{MKDIR, Plugin};
 use super::store::{Absence, Volumes};
 use crate::node_record::NodeRecord;
@@ -145,6 +146,7 @@ async fn restore_one(volumes: &Volumes, record: &NodeRecord, id: String) {
         volumes.known.lock().entry(id.clone()).and_modify(|entry| entry.volume.clone_from(&restored));
         volumes.announce(record);
     }
+    record_location(volumes, &id, &restored.path).await;
     note(volumes, record, &id, &restored, None);
 }
 
@@ -166,34 +168,7 @@ async fn recreate(volumes: &Volumes, id: &str, mut volume: NodeVolume) -> Result
     Ok(volume)
 }
 
-/// Returns the new path of a volume that has been moved or copied along with the directory of all volumes.
-async fn moved_path(volumes: &Volumes, id: &str, recorded: &Path) -> Option<String> {
-    let current = volumes.settings.dir.join(id);
-    let has_moved = recorded.ends_with(id)
-        && (volumes.settings.follows_dir || !tokio::fs::try_exists(recorded).await.ok()?)
-        && tokio::fs::try_exists(&current).await.ok()?;
-    has_moved.then(|| current.to_string_lossy().into_owned())
-}
-
-/// Returns the recorded path and the copy of each volume that also has a separate directory in `host_volumes_dir`. Blocks.
-pub(crate) fn copies(volumes: &Volumes) -> Vec<(PathBuf, PathBuf)> {
-    let identity = |path: &Path| path.metadata().ok().map(|found| os::fs::identity(&found));
-    let mut copies = Vec::new();
-    for (id, volume) in volumes.db.read_volumes() {
-        let (old, new) = (PathBuf::from(&volume.path), volumes.settings.dir.join(&id));
-        if !volumes.settings.follows_dir
-            && request_to_repeat(&volume).is_none()
-            && old.ends_with(&id)
-            && old != new
-            && identity(&new).is_some_and(|copy| identity(&old).is_some_and(|original| original != copy))
-        {
-            copies.push((old, new));
-        }
-    }
-    copies
-}
-
-fn request_to_repeat(volume: &NodeVolume) -> Option<&DynamicVolume> {
+pub(super) fn request_to_repeat(volume: &NodeVolume) -> Option<&DynamicVolume> {
     volume.request.as_deref().filter(|request| request.plugin_id != MKDIR)
 }
 

@@ -8,6 +8,7 @@ use client::{Client, Config, MoveError, ShutdownMode, StartError};
 use model::{AllocId, ClientStatus, EphemeralDisk};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, within};
+use crate::volume_recovery::assign;
 use crate::volumes::wanted;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
@@ -16,6 +17,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
     ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
+    ("a_volume_in_use_follows_a_rename_but_not_a_copy", volume_in_use),
 ];
 
 pub(crate) const WITH_CGROUPS: &[(&str, fn())] =
@@ -129,6 +131,29 @@ fn copied_volume() {
         let uses_copy =
             || client.node().host_volumes.values().any(|volume| volume.path.ends_with("copy-volumes/v-1"));
         eventually(uses_copy, || "it offers the original".to_owned()).await;
+    });
+}
+
+fn volume_in_use() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let old = client.create_volume(&wanted("v-1", "data")).await.expect("made").path;
+        let alloc = assign(&host, "exec sleep 900");
+        host.reach(alloc, ClientStatus::Running).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(60) }).await;
+        drop(client);
+
+        let (mut config, backup) = (host.config(), host.dir.path().join("backup"));
+        config.volumes.dir = host.dir.path().join("new");
+        let new = config.volumes.dir.join("v-1");
+        fs::create_dir_all(&new).expect("copy");
+        fs::rename(old, &backup).expect("renamed");
+        let refused = refusal(&host, &config).await.to_string();
+        assert!(refused.contains("is only a copy"), "{refused}");
+
+        fs::rename(backup, new).expect("moved");
+        assert!(host.client_with(config).await.knows(alloc));
     });
 }
 

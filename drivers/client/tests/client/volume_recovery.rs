@@ -57,7 +57,7 @@ fn release(host: &Host) {
 }
 
 /// Assigns a task whose group asks for the volume `data`.
-fn assign(host: &Host, script: &str) -> AllocId {
+pub(crate) fn assign(host: &Host, script: &str) -> AllocId {
     let (mut job, alloc) = (shell("batch", 0, script), id());
     let ask =
         VolumeRequest { volume_type: "host".into(), source: "data".to_owned(), ..VolumeRequest::default() };

@@ -1,0 +1,58 @@
+//! Volumes of `mkdir` after a change of `host_volumes_dir`.
+
+use std::path::{Path, PathBuf};
+
+use super::presence::request_to_repeat;
+use super::store::Volumes;
+use crate::state_db::Location;
+
+/// A separate directory in `host_volumes_dir` for a volume that is recorded elsewhere.
+pub(crate) struct VolumeCopy {
+    pub(crate) name: String,
+    pub(crate) old: PathBuf,
+    pub(crate) new: PathBuf,
+    /// Whether the recorded path still exists. If not, the volume is about to switch to the copy.
+    pub(crate) has_original: bool,
+}
+
+/// Returns the new path of a volume that has been moved or copied along with the directory of all volumes.
+pub(super) async fn moved_path(volumes: &Volumes, id: &str, recorded: &Path) -> Option<String> {
+    let current = volumes.settings.dir.join(id);
+    let has_moved = recorded.ends_with(id)
+        && (volumes.settings.follows_dir || !tokio::fs::try_exists(recorded).await.ok()?)
+        && tokio::fs::try_exists(&current).await.ok()?;
+    has_moved.then(|| current.to_string_lossy().into_owned())
+}
+
+/// Records the identity of a volume's directory, by which a later agent tells a rename from a copy.
+pub(super) async fn record_location(volumes: &Volumes, id: &str, path: &str) {
+    let path = PathBuf::from(path);
+    let location = tokio::task::spawn_blocking(move || Location::of(&path).ok()).await.ok().flatten();
+    volumes.db.put_volume_location(id, location.as_ref());
+}
+
+/// Returns the volumes that have been copied. Blocks.
+pub(crate) fn copies(volumes: &Volumes) -> Vec<VolumeCopy> {
+    let mut copies = Vec::new();
+    for (id, volume) in volumes.db.read_volumes() {
+        let (old, new) = (PathBuf::from(&volume.path), volumes.settings.dir.join(&id));
+        if volumes.settings.follows_dir
+            || request_to_repeat(&volume).is_some()
+            || !old.ends_with(&id)
+            || old == new
+        {
+            continue;
+        }
+
+        let Ok(copy) = Location::of(&new) else { continue };
+        let original = Location::of(&old).ok();
+        let has_original = original.is_some();
+        if original
+            .or_else(|| volumes.db.volume_location(&id))
+            .is_some_and(|original| original.boot == copy.boot && original.identity != copy.identity)
+        {
+            copies.push(VolumeCopy { name: volume.name, old, new, has_original });
+        }
+    }
+    copies
+}
