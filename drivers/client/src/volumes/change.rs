@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use model::DynamicVolume;
 
-use super::moves::record_location;
+use super::moves::{record_location, settings_for};
 use super::plugin::{Plugin, PluginError};
 use super::presence::is_mount_point;
 use super::store::{Entry, Volumes};
@@ -106,17 +106,8 @@ pub(crate) async fn create(
 
 /// Calls the plugin's `create`, and checks its answer.
 async fn make(volumes: &Volumes, plugin: &Plugin, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-    let mut settings = volumes.settings.clone();
-    // After a change of `host_volumes_dir`, an update must not swap the data for an empty directory.
-    if matches!(plugin, Plugin::Mkdir)
-        && !settings.follows_dir
-        && let Some(mut path) = volumes.get(&wanted.id).map(|known| PathBuf::from(known.path))
-        && path.ends_with(&wanted.id)
-        && tokio::fs::try_exists(&path).await.unwrap_or(true)
-    {
-        path.pop();
-        settings.dir = path;
-    }
+    let path = volumes.get(&wanted.id).map(|known| known.path);
+    let settings = settings_for(volumes, plugin, &wanted.id, path.as_deref()).await;
     let made = plugin.create(&settings, wanted, None).await?;
     if tokio::fs::metadata(&made.path).await.is_err() {
         return Err(VolumeError::BadPath(made.path));
@@ -177,7 +168,8 @@ pub(crate) async fn delete(
         if known.as_ref().is_some_and(|known| is_in_use(&known.name)) {
             return Err(VolumeError::InUse);
         }
-        Plugin::find(&volumes.settings, &volume.plugin_id)?.delete(&volumes.settings, volume, path).await?;
+        let plugin = Plugin::find(&volumes.settings, &volume.plugin_id)?;
+        plugin.delete(&settings_for(volumes, &plugin, &volume.id, Some(path)).await, volume, path).await?;
     }
     volumes.known.lock().remove(&volume.id);
     volumes.db.put_volume(&volume.id, None);

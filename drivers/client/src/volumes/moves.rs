@@ -2,8 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use super::plugin::Plugin;
 use super::presence::request_to_repeat;
 use super::store::Volumes;
+use crate::VolumeSettings;
 use crate::state_db::Location;
 
 /// A separate directory in `host_volumes_dir` for a volume that is recorded elsewhere.
@@ -22,6 +24,26 @@ pub(super) async fn moved_path(volumes: &Volumes, id: &str, recorded: &Path) -> 
         && (volumes.settings.follows_dir || !tokio::fs::try_exists(recorded).await.ok()?)
         && tokio::fs::try_exists(&current).await.ok()?;
     has_moved.then(|| current.to_string_lossy().into_owned())
+}
+
+/// Returns the settings with which a plugin finds a volume: `mkdir` has to update and delete it in the directory where it has stayed.
+pub(super) async fn settings_for(
+    volumes: &Volumes,
+    plugin: &Plugin,
+    id: &str,
+    path: Option<&str>,
+) -> VolumeSettings {
+    let mut settings = volumes.settings.clone();
+    if matches!(plugin, Plugin::Mkdir)
+        && !settings.follows_dir
+        && let Some(mut path) = path.map(PathBuf::from)
+        && path.ends_with(id)
+        && tokio::fs::try_exists(&path).await.unwrap_or(true)
+    {
+        path.pop();
+        settings.dir = path;
+    }
+    settings
 }
 
 /// Records the identity of a volume's directory, by which a later agent tells a rename from a copy.

@@ -16,7 +16,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_waits_until_the_plugin_has_restored_its_volume", restored),
     ("a_missing_directory_is_awaited_and_not_replaced_by_an_empty_one", missing),
     ("a_copy_of_a_dev_client_uses_its_own_volumes", copied),
-    ("an_update_leaves_a_volume_in_its_old_directory", updated),
+    ("a_volume_is_updated_and_deleted_in_its_old_directory", updated),
     ("a_task_may_create_the_path_of_a_configured_volume", configured),
     ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
@@ -125,6 +125,8 @@ fn updated() {
 
         let client = host.client_with(config).await;
         assert_eq!(client.create_volume(&volume).await.expect("updated").path, path);
+        client.delete_volume(&volume).await.expect("deleted");
+        assert!(!Path::new(&path).exists());
     });
 }
 
