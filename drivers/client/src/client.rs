@@ -219,7 +219,10 @@ impl Client {
     /// # Errors
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
-        let is_in_use = |name: &str| self.shared.allocs.host_volumes().contains(name);
+        // Also by a task that is still starting: it may have passed the check of its volumes already.
+        let is_in_use = |name: &str| {
+            self.shared.allocs.live().iter().any(|context| context.host_volumes().any(|used| used == name))
+        };
         volumes::delete(&self.shared.volumes, &self.shared.node, volume, is_in_use).await
     }
 

@@ -36,8 +36,8 @@ pub enum VolumeError {
         /// Its value on this node.
         actual: String,
     },
-    /// A task has started on it since the servers checked.
-    #[error("the volume is in use by a running task")]
+    /// An allocation has been placed on it since the servers checked.
+    #[error("the volume is in use by an allocation")]
     InUse,
     /// There are too many.
     #[error("this node has {MAX_VOLUMES} volumes already")]

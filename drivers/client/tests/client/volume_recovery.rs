@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_waits_for_a_volume_can_be_stopped", stopped),
     ("a_volume_is_adopted_only_with_its_namespace_plugin_and_path", adopted),
     ("no_task_starts_on_a_volume_that_is_being_deleted", deleting),
+    ("the_volume_of_a_task_that_is_still_starting_is_not_deleted", starting),
     ("a_hanging_create_holds_up_only_its_own_name", hanging),
     ("an_unusable_path_from_a_plugin_is_refused", unusable),
     ("a_plugin_whose_fingerprint_hangs_joins_later", late),
@@ -230,6 +231,18 @@ fn deleting() {
         let (deleted, alloc) = tokio::join!(client.delete_volume(&volume), meanwhile);
         deleted.expect("deleted");
         assert!(!host.reach(alloc, ClientStatus::Failed).await.contains("Started"));
+    });
+}
+
+fn starting() {
+    block_on(async {
+        let (host, volume) = (Host::new(), wanted("v-1", "data"));
+        let client = host.client().await;
+        let path = client.create_volume(&volume).await.expect("made").path;
+        fs::remove_dir(&path).expect("removed");
+        waiting_reader(&host, &path, "No such file").await;
+        let refused = client.delete_volume(&volume).await;
+        assert!(matches!(refused, Err(VolumeError::InUse)), "{refused:?}");
     });
 }
 
