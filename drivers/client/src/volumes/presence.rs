@@ -1,8 +1,8 @@
 //! Verification that the storage behind a volume's record is there, and its restoration by the volume's plugin.
 //!
 //! A volume is verified when the agent starts and before each start of a task. A missing one is not offered. `mkdir` is never
-//! repeated: it could only put an empty directory in the place of the data. Limits: [`AT_ONCE`] plugins run at a time, and
-//! the attempts for a volume are up to [`MAX_PAUSE`] apart, until it is back or deleted.
+//! repeated: it could only put an empty directory in the place of the data. Limits: [`AT_ONCE`] restorations and as many checks
+//! run at a time, including those that hang on a dead mount, and the attempts for a volume are up to [`MAX_PAUSE`] apart, until it is back or deleted.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -51,12 +51,16 @@ pub(crate) async fn restore(
     volumes: &Volumes,
     record: &NodeRecord,
     conditions: &Conditions,
-    is_in_use: impl Fn(&str) -> bool,
+    is_in_use: impl Fn(&str) -> bool + Sync,
 ) {
     let mut ids: Vec<String> = volumes.known.lock().keys().cloned().collect();
     let slots = Semaphore::new(AT_ONCE);
     let mut restoring = BTreeSet::new();
     let mut restorations = FuturesUnordered::new();
+    // A check never ends on a mount that hangs, so it runs beside the restorations.
+    let check_slots = Semaphore::new(AT_ONCE);
+    let mut checking = BTreeSet::new();
+    let mut checks = FuturesUnordered::new();
     loop {
         for id in std::mem::take(&mut ids) {
             if restoring.insert(id.clone()) {
@@ -68,21 +72,40 @@ pub(crate) async fn restore(
                 restoring.remove(&id);
                 continue;
             }
+            Some(id) = checks.next() => {
+                checking.remove(&id);
+                continue;
+            }
             () = volumes.recheck.notified() => {}
         }
         let names: Vec<(String, String)> =
             volumes.known.lock().iter().map(|(id, entry)| (id.clone(), entry.volume.name.clone())).collect();
         for (id, name) in names {
-            // A task has a mount of its own, beneath which the plugin must not create the volume again.
-            if restoring.contains(&id) || is_in_use(&name) {
-                continue;
-            }
-            if let Some(_lock) = volumes.try_lock(&id, &name) {
-                check(volumes, record, &name).await.ok();
+            if !restoring.contains(&id) && checking.insert(id.clone()) {
+                checks.push(check_if_idle(volumes, record, &check_slots, &is_in_use, id, name));
             }
         }
         ids = absent(volumes);
     }
+}
+
+/// Checks a volume unless it is being used or changed, and returns its id.
+async fn check_if_idle(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    slots: &Semaphore,
+    is_in_use: &(impl Fn(&str) -> bool + Sync),
+    id: String,
+    name: String,
+) -> String {
+    let _slot = slots.acquire().await;
+    // A task has a mount of its own, beneath which the plugin must not create the volume again.
+    if !is_in_use(&name)
+        && let Some(_lock) = volumes.try_lock(&id, &name)
+    {
+        check(volumes, record, &name).await.ok();
+    }
+    id
 }
 
 /// Retries one volume until it is back or deleted, and returns its id.
