@@ -26,14 +26,15 @@ pub(crate) enum CallError {
     TooLong(usize),
 }
 
-/// Runs a program with `input` on its stdin until it exits.
+/// Runs a program with `input` on its stdin until it exits. Its `stderr` is read if it is a pipe.
 pub(crate) async fn call(
     command: &mut Command,
     input: &[u8],
+    stderr: Stdio,
     timeout: Duration,
     max_answer: usize,
 ) -> Result<Output, CallError> {
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(stderr);
     let mut group = Group::spawn(command)?;
     let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
     let finish = async {
@@ -119,7 +120,8 @@ mod tests {
     use super::*;
 
     async fn shell(script: &str) -> Result<Output, CallError> {
-        call(Command::new("sh").args(["-c", script]), b"input", Duration::from_secs(60), 100).await
+        call(Command::new("sh").args(["-c", script]), b"input", Stdio::piped(), Duration::from_secs(60), 100)
+            .await
     }
 
     #[tokio::test]

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::process::Stdio;
 use std::time::Duration;
 
 use model::{Job, Name, Node};
@@ -98,11 +99,13 @@ pub(super) async fn fetch(
 async fn run(program: &Path, args: &[&str], env: BTreeMap<String, String>) -> Result<Value, PluginError> {
     let mut command = Command::new(program);
     command.args(args).envs(env).env("CPI_OPERATION", args[0]);
-    let output = call(&mut command, &[], TIMEOUT, MAX_OUTPUT).await.map_err(|error| match error {
-        CallError::Io(error) => PluginError::Run(error),
-        CallError::Timeout(_) => PluginError::Timeout,
-        CallError::TooLong(_) => PluginError::Output,
-    })?;
+    // Its stderr is never shown, and a helper that outlives the call would die of a closed pipe.
+    let output =
+        call(&mut command, &[], Stdio::null(), TIMEOUT, MAX_OUTPUT).await.map_err(|error| match error {
+            CallError::Io(error) => PluginError::Run(error),
+            CallError::Timeout(_) => PluginError::Timeout,
+            CallError::TooLong(_) => PluginError::Output,
+        })?;
     let response: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     let error = match &response["error"] {
         Value::String(error) => error.clone(),
@@ -113,5 +116,16 @@ async fn run(program: &Path, args: &[&str], env: BTreeMap<String, String>) -> Re
         "" if output.status.success() => Ok(response),
         "" => Err(PluginError::Failed(output.status.to_string())),
         error => Err(PluginError::Failed(error.chars().take(MAX_ERROR).collect())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_provider_and_its_helpers_may_write_to_stderr_at_any_time() {
+        let script = r#"[ /dev/stderr -ef /dev/null ] && echo '{}'"#;
+        run(Path::new("/bin/sh"), &["-c", script], BTreeMap::new()).await.expect("stderr is discarded");
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Output;
+use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use model::{Dns, Name, NetworkStatus};
@@ -65,7 +65,8 @@ fn config(mut file: Map<String, Value>) -> Option<Config> {
 /// Asks a program for its version, which it need not have.
 pub(crate) async fn ask_version(program: &Path) -> Result<Option<String>, plugin_call::CallError> {
     let mut command = Command::new(program);
-    let output = plugin_call::call(command.arg("--version"), &[], PLUGIN_TIMEOUT, MAX_ANSWER).await?;
+    let output =
+        plugin_call::call(command.arg("--version"), &[], Stdio::piped(), PLUGIN_TIMEOUT, MAX_ANSWER).await?;
     Ok(version(&String::from_utf8_lossy(&[output.stdout, output.stderr].concat())))
 }
 
@@ -174,7 +175,8 @@ async fn call(
         .env("CNI_ARGS", arguments.join(";"))
         .env("CNI_PATH", path);
     let input = input(made, plugin).to_string();
-    let output = plugin_call::call(&mut command, input.as_bytes(), PLUGIN_TIMEOUT, MAX_ANSWER).await;
+    let output =
+        plugin_call::call(&mut command, input.as_bytes(), Stdio::piped(), PLUGIN_TIMEOUT, MAX_ANSWER).await;
     let output = output.map_err(|error| failed(error.to_string()))?;
     let answer = find_answer(&output.stdout);
     if output.status.success() {

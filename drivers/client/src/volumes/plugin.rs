@@ -7,6 +7,7 @@ use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::Duration;
 
 use model::DynamicVolume;
@@ -226,7 +227,7 @@ async fn execute(
     command.arg(operation).env("DHV_OPERATION", operation).envs(variables);
     command.env("DHV_VOLUMES_DIR", &settings.dir);
     command.env("DHV_PLUGIN_DIR", &settings.plugin_dir);
-    let output = call(&mut command, &[], PLUGIN_TIMEOUT, MAX_ANSWER).await;
+    let output = call(&mut command, &[], Stdio::piped(), PLUGIN_TIMEOUT, MAX_ANSWER).await;
     let output = output.map_err(|error| failed(error.to_string()))?;
     if !output.status.success() {
         let answer: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
