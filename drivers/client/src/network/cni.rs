@@ -18,7 +18,7 @@ use super::error::MakeError;
 use crate::state_db::{Config, Made, Subject};
 use crate::{NetworkSettings, plugin_call};
 
-const PLUGIN_TIMEOUT: Duration = Duration::from_secs(30);
+pub(super) const PLUGIN_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_ANSWER: usize = 1 << 20;
 const MAX_REASON: usize = 1_024;
 /// Lines of output that are tried as the start of the answer.

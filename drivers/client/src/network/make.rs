@@ -117,6 +117,7 @@ async fn make(
     if let (Mode::Cni(name), Some(namespace)) = (&wanted.mode, &network.namespace) {
         // It has no address on the bridge, so the rest concerns no other network.
         drop(changing);
+        await_removals(shared, name).await;
         let config = cni::configs(&settings.cni_config_dir).remove(name);
         let config = config.ok_or_else(|| MakeError::NoConfig(name.clone()))?;
         let port = |(host, port, to): &(Option<IpAddr>, u16, u16)| {
@@ -152,6 +153,23 @@ async fn make(
         .map_err(|source| MakeError::Io { step: "write files", source })?;
     keep(shared, alloc, &network);
     Ok(network.status)
+}
+
+/// Waits, for a limited time, for the plugins to remove ended allocations from a network: a replacement may need the same address
+/// or device.
+async fn await_removals(shared: &Shared, cni_name: &str) {
+    let mut changes = shared.networks.changes.subscribe();
+    let mut leaving = shared.networks.all();
+    leaving.retain(|alloc, network| {
+        network.cni.as_ref().is_some_and(|made| made.config.name == cni_name)
+            && shared.allocs.get(*alloc).is_some_and(|view| view.has_ended())
+    });
+    let removals = async {
+        while leaving.keys().any(|alloc| shared.networks.of(*alloc).is_some()) {
+            changes.changed().await.ok();
+        }
+    };
+    tokio::time::timeout(cni::PLUGIN_TIMEOUT, removals).await.ok();
 }
 
 /// Makes the namespace and its link. Blocks.

@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("who_sends_by_udp_finds_the_next_owner_of_a_port", udp_port_changes_hands),
     ("what_a_plugin_had_begun_is_removed_by_the_next_agent", begun_by_a_plugin),
     ("a_hanging_plugin_delays_no_other_network", hanging_plugin),
+    ("a_replacement_joins_a_network_after_its_predecessor_has_left", exclusive_plugin),
     ("the_resolvers_of_a_plugin_count_unless_the_group_names_its_own", resolvers_of_a_plugin),
     ("a_network_of_mode_none_has_only_loopback", none),
     ("a_task_whose_network_is_lost_does_not_start_in_that_of_the_host", lost),
@@ -221,6 +222,28 @@ fn hanging_plugin() {
         let calls = || std::fs::read_to_string(host.dir.path().join("own.calls")).unwrap_or_default();
         eventually(|| calls().lines().count() >= 2, || format!("calls: {}", calls())).await;
         assert!(calls().lines().take(2).all(|call| call.starts_with("ADD")), "{}", calls());
+    });
+}
+
+/// A plugin with one address, which it is slow to take back.
+const EXCLUSIVE_PLUGIN: &str = r#"#!/bin/sh
+case "$CNI_COMMAND" in
+ADD) mkdir "$0.taken" && echo '{}' ;;
+DEL) touch "$0.leaving"; sleep 2; rmdir "$0.taken" ;;
+esac
+"#;
+
+fn exclusive_plugin() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client_with(with_plugin(&host, EXCLUSIVE_PLUGIN)).await;
+        let job = asking(shell("batch", 0, "true"), |ask| ask.mode = "cni/net".to_owned());
+        host.servers.assign(&job, &[id()]);
+        eventually(|| host.dir.path().join("own.leaving").exists(), || "no DEL".to_owned()).await;
+
+        let replacement = id();
+        host.servers.assign(&job, &[replacement]);
+        host.reach(replacement, ClientStatus::Complete).await;
     });
 }
 
