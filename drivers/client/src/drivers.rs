@@ -14,7 +14,7 @@ use model::{AllocId, DriverInfo, MESH_DRIVER, Name};
 use plugin::Plugins;
 use tokio::sync::watch;
 
-use crate::config::driver_table::{DRIVERS, Offered, executors_dir, proxies_dir};
+use crate::config::driver_table::{DRIVERS, Offered, executors_dir, proxies_dir, use_recorded_settings};
 use crate::{Config, NameFilter, clock};
 
 /// Drivers that simulated nodes claim to have; all of them are the mock driver.
@@ -83,6 +83,9 @@ impl Drivers {
         let driver = if let Some(row) = DRIVERS.iter().find(|row| row.keys.driver == name) {
             let mut config = config.clone();
             config.drivers.switch_on(name);
+            if self.left_out.contains_key(name) {
+                use_recorded_settings(&mut config, name);
+            }
             (row.make)(&config)
         } else {
             self.plugins().into_iter().flat_map(Plugins::drivers).find(|driver| driver.name() == name)
@@ -310,6 +313,25 @@ mod tests {
         assert!(
             ["exec disabled", "java disabled", "qemu disabled"].iter().all(|line| listed.contains(*line))
         );
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_driver_whose_block_is_wrong_asks_the_daemon_of_its_containers() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
+        config.drivers.switch_off("docker");
+        config.drivers.left_out.insert("docker".to_owned(), "unknown key".to_owned());
+        let (records, socket) = (config.state_dir.join("docker"), dir.path().join("own.sock"));
+        let daemon = tokio::net::UnixListener::bind(&socket).expect("a socket");
+        docker::fixture::record_container(&records, &format!("unix://{}", socket.display()));
+
+        let mut drivers = Drivers::new(&config);
+        drivers.keep_for_tasks(&config, "docker");
+        let docker = drivers.get("docker").expect("it is kept");
+        tokio::select! {
+            _ = daemon.accept() => {}
+            _ = docker.fingerprint() => panic!("it has asked another daemon"),
+        }
     }
 
     #[test]

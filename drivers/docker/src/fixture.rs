@@ -223,3 +223,12 @@ fn add(archive: &mut tar::Builder<Vec<u8>>, name: &str, bytes: &[u8], mode: u32)
     header.set_mode(mode);
     archive.append_data(&mut header, name, bytes).expect("memory");
 }
+
+/// Records a container of the daemon at `endpoint`, as an earlier agent would have.
+///
+/// # Panics
+/// If the record cannot be written.
+pub fn record_container(state_dir: &std::path::Path, endpoint: &str) {
+    let records = crate::record::Records::new(state_dir.to_owned());
+    records.put(&crate::pause::record(endpoint, "a1")).expect("a record");
+}

@@ -48,6 +48,7 @@ mod port_target;
 mod position;
 mod pull;
 mod record;
+mod recorded_settings;
 mod seccomp;
 mod settings;
 mod stats;

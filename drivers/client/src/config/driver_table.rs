@@ -120,6 +120,15 @@ pub static DRIVERS: &[DriverRow] = &[
     },
 ];
 
+/// Gives a driver of containers the settings that its records imply, in place of a block that could not be read. Blocks.
+pub(crate) fn use_recorded_settings(config: &mut Config, driver: &str) {
+    match driver {
+        "docker" => config.drivers.set(driver, DockerSettings::recorded(&docker_dir(&config.state_dir))),
+        "podman" => config.drivers.set(driver, PodmanSettings::recorded(&podman_dir(&config.state_dir))),
+        _ => {}
+    }
+}
+
 /// Returns the directory of the executors' state.
 pub(crate) fn executors_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("executors")

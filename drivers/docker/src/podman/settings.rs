@@ -39,11 +39,11 @@ pub struct PodmanSettings {
     /// The settings that mean the same for Docker.
     pub containers: DockerSettings,
     /// Names and endpoints; never empty, and the default comes first.
-    pub(super) sockets: Vec<(String, String)>,
-    pub(super) timeout: Duration,
-    pub(super) dns_servers: Vec<String>,
-    pub(super) rootless_network: Option<String>,
-    pub(super) recover_stopped: bool,
+    pub(crate) sockets: Vec<(String, String)>,
+    pub(crate) timeout: Duration,
+    pub(crate) dns_servers: Vec<String>,
+    pub(crate) rootless_network: Option<String>,
+    pub(crate) recover_stopped: bool,
 }
 
 /// Without a block, tasks get no more of the host than Docker's do: no operator has decided to offer Podman.
