@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::write::{StateDb, encode};
 
 /// The directory of an allocation or a volume that tasks were given.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Location {
     pub(crate) path: PathBuf,
     /// Device and inode, which a rename, a link and a bind mount keep, and a copy does not.
