@@ -24,11 +24,12 @@ fn cluster(name: &str, servers: usize) -> (Hosts, Running) {
     (hosts, original)
 }
 
-/// Starts a client that knows one server. It has new ports each time.
+/// Starts a client that knows one server. It has new ports each time, and its own cgroups as a separate host would.
 fn start_client(hosts: &Hosts, name: &str, server: usize) -> Running {
     let server = hosts.quic(server).replace("quic://", "");
+    let cgroup = format!("nomad-test-{}-{name}", std::process::id());
     let part = format!(
-        "client {{ enabled = true servers = [\"{server}\"] network_interface = \"lo\" }}\n\
+        "client {{ enabled = true servers = [\"{server}\"] network_interface = \"lo\" cgroup_parent = {cgroup:?} }}\n\
          plugin \"raw_exec\" {{ config {{ enabled = true }} }}"
     );
     let config = hosts.config(name, "client", (free_port(), free_port()), "global", &part);
