@@ -10,6 +10,7 @@ mod stay;
 mod sysbatch;
 mod system;
 mod system_blocked;
+mod system_deployment;
 mod system_diff;
 mod system_health;
 mod system_plan;

@@ -1,11 +1,11 @@
 //! The plan of a system or sysbatch job: every node alone.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocState, ClientStatus, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, Eval,
-    EvalTrigger, InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
+    Alloc, AllocState, ClientStatus, Deployment, DeploymentId, DeploymentStatus, Eval, EvalTrigger,
+    InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
     needs_replacement,
 };
 use state::Snapshot;
@@ -16,17 +16,14 @@ use super::give_way::give_way_on_nodes;
 use super::stay::Stay;
 use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
-use super::system_health::{count_healthy, count_missing_canaries, count_unproven};
+use super::system_health::{count_missing_canaries, count_unproven};
 use super::system_survey::Survey;
 use super::system_version::stable_fallback;
 use crate::cluster::Cluster;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{
-    Deployments, Followups, Stop, Taint, awaits_group, describe, is_auto_revert, is_joining, join,
-    lost_after, taint,
-};
+use crate::reconcile::{Deployments, Followups, Stop, Taint, lost_after, taint};
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
@@ -95,18 +92,18 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
 }
 
 /// A group with the allocations to replace and those to update where they run.
-type GroupUpdates = (Name, Vec<Arc<Alloc>>, Vec<Arc<Alloc>>);
+pub(super) type GroupUpdates = (Name, Vec<Arc<Alloc>>, Vec<Arc<Alloc>>);
 
 /// Writes a system job's plan.
-struct SystemWriter<'w, 'a> {
-    snapshot: &'a Snapshot,
-    job: &'w Arc<Job>,
-    now: Timestamp,
-    builder: &'w mut PlanBuilder<'a>,
-    placer: &'w mut Placer<'a>,
+pub(super) struct SystemWriter<'w, 'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) job: &'w Arc<Job>,
+    pub(super) now: Timestamp,
+    pub(super) builder: &'w mut PlanBuilder<'a>,
+    pub(super) placer: &'w mut Placer<'a>,
     followups: &'w mut Followups<'a>,
-    deployments: Deployments,
-    deployment: DeploymentId,
+    pub(super) deployments: Deployments,
+    pub(super) deployment: DeploymentId,
     /// For each group that awaits promotion.
     missing_canaries: BTreeMap<Name, usize>,
     /// Nodes that wait for room.
@@ -235,12 +232,26 @@ impl SystemWriter<'_, '_> {
         let max_parallel =
             update.and_then(|update| usize::try_from(update.max_parallel).ok()).unwrap_or(usize::MAX);
         allocs.sort_by_cached_key(|alloc| availability.condition(alloc.id));
-        // One in doubt must not keep the repair from one that is down.
-        let allowed = allocs.iter().map(|alloc| alloc.id).filter(|id| availability.take(*id, max_parallel));
-        let taken: BTreeSet<_> = allowed.take(limit).collect();
-        allocs.sort_by_key(|alloc| !taken.contains(&alloc.id));
-        let now = taken.len();
-        if now < allocs.len().min(limit)
+
+        // Neither an instance in doubt nor a full node may keep the new version from the others.
+        let (mut updated, mut outdated) = (0, Vec::new());
+        for alloc in &allocs {
+            if updated == limit || !availability.allows(alloc.id, max_parallel) {
+                continue;
+            }
+            if self.replace_one(alloc) {
+                availability.stop(alloc.id);
+                updated += 1;
+            } else {
+                outdated.push(alloc);
+            }
+        }
+        give_way_on_nodes(self.placer, self.builder, self.job, &outdated);
+
+        let tried = updated + outdated.len();
+        let now = tried.min(limit);
+        if updated < limit
+            && tried < allocs.len()
             && let Some(cause) = availability.wait()
         {
             self.followups.wait_for(self.snapshot, self.now, &cause.to_string());
@@ -254,28 +265,28 @@ impl SystemWriter<'_, '_> {
             desired.destructive_update += allocs.len() as u64;
             desired.place += allocs.len() as u64;
             desired.canary += now as u64;
-            let waiting = u32::try_from(allocs.len() - now).unwrap_or(u32::MAX);
+            let waiting = u32::try_from(allocs.len() - tried).unwrap_or(u32::MAX);
             *self.builder.queued.entry(name.clone()).or_default() += waiting;
         } else {
             desired.destructive_update += now as u64;
             desired.place += if twice { now as u64 } else { 0 };
             desired.ignore += (allocs.len() - now) as u64;
         }
-        let mut outdated = Vec::new();
-        for alloc in &allocs[..now] {
-            self.placer.stop(alloc);
-            let slot = (alloc.node, name.clone(), alloc.index);
-            if self.place_one(&slot, Some(alloc)) {
-                self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
-            } else {
-                self.placer.unstop(alloc);
-                outdated.push(alloc);
-            }
-        }
-        give_way_on_nodes(self.placer, self.builder, self.job, &outdated);
     }
 
-    fn update_of(&self, group: &str) -> Option<&Update> {
+    /// Stops an allocation only if its node takes the replacement, and returns whether it does.
+    fn replace_one(&mut self, alloc: &Arc<Alloc>) -> bool {
+        self.placer.stop(alloc);
+        let is_placed = self.place_one(&(alloc.node, alloc.group.clone(), alloc.index), Some(alloc));
+        if is_placed {
+            self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
+        } else {
+            self.placer.unstop(alloc);
+        }
+        is_placed
+    }
+
+    pub(super) fn update_of(&self, group: &str) -> Option<&Update> {
         self.job.group(group).and_then(|group| group.update.as_ref()).filter(|update| update.max_parallel > 0)
     }
 
@@ -296,149 +307,6 @@ impl SystemWriter<'_, '_> {
     /// Returns the deployment of this version, unless it has succeeded.
     fn rollout(&self) -> Option<&Deployment> {
         self.builder.plan.deployment.as_ref().or(self.deployments.current.as_deref())
-    }
-
-    /// Uses the deployment that runs, or opens one when a version rolls out.
-    fn open_deployment(&mut self, sorted: &[GroupUpdates]) {
-        self.builder.plan.deployment_updates = std::mem::take(&mut self.deployments.updates);
-        if let Some(current) = self.deployments.current.clone() {
-            if current.status.is_active() {
-                self.deployment = current.id;
-            }
-            let job = self.job;
-            let joining =
-                self.deployment_groups(sorted.iter().filter(|(name, ..)| is_joining(&current, job, name)));
-            self.builder.plan.deployment = join(&current, joining);
-
-            // A group is also listed when a node lacks it, even a node that its constraints exclude.
-            let quiet = sorted
-                .iter()
-                .filter(|(name, ..)| awaits_group(&current, job, name))
-                .all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
-            self.complete_deployment(quiet);
-            return;
-        }
-        if self.has_rolled_out() || self.began_without_deployment() {
-            return;
-        }
-        let groups = self.deployment_groups(sorted.iter());
-        if !groups.is_empty() {
-            self.begin(groups);
-        }
-    }
-
-    /// Returns the targets of the groups that take part in a deployment.
-    fn deployment_groups<'g>(
-        &mut self,
-        sorted: impl Iterator<Item = &'g GroupUpdates>,
-    ) -> BTreeMap<Name, DeploymentGroup> {
-        let mut groups = BTreeMap::new();
-        for (name, replaced, in_place) in sorted {
-            let Some(update) = self.update_of(name).cloned() else { continue };
-            let desired_total = self.feasible_nodes(name);
-            if desired_total == 0 && replaced.is_empty() && in_place.is_empty() {
-                continue;
-            }
-            let share =
-                u64::try_from(update.canary).unwrap_or(0).saturating_mul(replaced.len() as u64).div_ceil(100);
-            let canaries = share.min(u64::try_from(update.max_parallel).unwrap_or(0));
-            groups.insert(
-                name.clone(),
-                DeploymentGroup {
-                    auto_revert: update.auto_revert,
-                    auto_promote: update.auto_promote
-                        || (canaries > 0 && is_auto_revert(self.snapshot, self.job)),
-                    progress_deadline: update.progress_deadline,
-                    desired_canaries: u32::try_from(canaries).unwrap_or(u32::MAX),
-                    desired_total,
-                    ..DeploymentGroup::default()
-                },
-            );
-        }
-        groups
-    }
-
-    /// Whether the deployment of this version is done: a node that was away meanwhile gets the version at once.
-    fn has_rolled_out(&self) -> bool {
-        self.deployments.old.as_ref().is_some_and(|old| {
-            old.job_version == self.job.version && old.job_create_index == self.job.create_index
-        })
-    }
-
-    /// Whether this version runs already outside of any deployment.
-    fn began_without_deployment(&self) -> bool {
-        let mut allocs = self.snapshot.allocs_of_job(&self.builder.plan.job);
-        allocs.any(|alloc| {
-            alloc.job.version == self.job.version
-                && alloc.job.create_index == self.job.create_index
-                && alloc.deployment.is_none()
-        })
-    }
-
-    fn feasible_nodes(&mut self, group: &str) -> u32 {
-        let Some(at) = self.job.group_position(group) else {
-            return 0;
-        };
-        let (pass, _) = self.placer.pass(self.job, at, 0);
-        let feasible = pass.feasibility().reasons.iter().filter(|reason| reason.is_none()).count();
-        u32::try_from(feasible).unwrap_or(u32::MAX)
-    }
-
-    fn begin(&mut self, groups: BTreeMap<Name, DeploymentGroup>) {
-        let job = self.job;
-        let eval = &self.builder.plan.eval;
-        let mut deployment = Deployment {
-            id: DeploymentId::derive(&[eval.0, u128::from(job.version), u128::from(job.create_index)]),
-            job: self.builder.plan.job.clone(),
-            job_version: job.version,
-            job_modify_index: job.modify_index,
-            job_spec_modify_index: job.job_modify_index,
-            job_create_index: job.create_index,
-            groups,
-            status: DeploymentStatus::Running,
-            description: Name::from(""),
-            eval_priority: self.builder.plan.priority,
-            eval: *eval,
-            create_time: self.now,
-            modify_time: self.now,
-            create_index: 0,
-            modify_index: 0,
-        };
-        deployment.description = Name::from(describe(&deployment));
-        self.deployment = deployment.id;
-        self.builder.plan.deployment_updates.push(model::DeploymentUpdate {
-            id: deployment.id,
-            status: DeploymentStatus::Running,
-            description: Name::from("Deployment is running"),
-        });
-        self.builder.plan.deployment = Some(deployment);
-    }
-
-    /// Ends the deployment when nothing is left to update and all are healthy. Nodes that went away since it began are not
-    /// waited for.
-    fn complete_deployment(&mut self, quiet: bool) {
-        let Some(current) = self.deployments.current.clone().filter(|current| current.status.is_active())
-        else {
-            return;
-        };
-        if !quiet {
-            return;
-        }
-        let counts = count_healthy(self.snapshot, &self.builder.plan, &current);
-        let healthy = current.groups.iter().all(|(name, group)| {
-            let promoted = group.desired_canaries == 0 || group.promoted;
-            let live = counts.get(name).copied().flatten().unwrap_or(0);
-            promoted
-                && (group.healthy >= group.desired_total || (live > 0 && live >= self.feasible_nodes(name)))
-        });
-        if healthy {
-            let done = model::DeploymentUpdate {
-                id: current.id,
-                status: DeploymentStatus::Successful,
-                description: Name::from("Deployment completed successfully"),
-            };
-            self.builder.plan.deployment_updates.push(done);
-        }
     }
 
     fn place(&mut self, missing: Vec<Vacancy>) {

@@ -430,3 +430,13 @@ fn a_new_node_gets_the_stable_version_until_the_promotion() {
     let promoted = format!(r#"{ONE_CANARY}, "Promoted": true"#);
     assert_eq!(rollout(&promoted, world), "place g[0] on b deployed\n");
 }
+
+#[test]
+fn a_full_node_does_not_keep_a_rollout_from_the_others() {
+    let world = "node a cpu=550
+        node b
+        alloc logs 0 a running v=0 healthy
+        alloc logs 0 b running v=0 id=b healthy";
+    let decided = rollout(r#""Placed": 0"#, world);
+    assert!(decided.contains("place g[0] on b deployed") && !decided.contains("stop logs/0"), "{decided}");
+}
