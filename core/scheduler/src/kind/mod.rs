@@ -12,6 +12,7 @@ mod system;
 mod system_blocked;
 mod system_deployment;
 mod system_diff;
+mod system_distinct;
 mod system_health;
 mod system_plan;
 mod system_survey;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use model::{Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, Name};
 
-use super::system_health::count_healthy;
+use super::system_distinct::count_nodes;
+use super::system_health::{count_healthy, count_unproven};
 use super::system_plan::{GroupUpdates, SystemWriter};
 use crate::reconcile::{awaits_group, describe, is_auto_revert, is_joining, join};
 
@@ -95,6 +96,19 @@ impl SystemWriter<'_, '_> {
         u32::try_from(feasible).unwrap_or(u32::MAX)
     }
 
+    /// Whether `healthy` allocations are as many as a `distinct_property` allows, and none is still unproven.
+    fn fills_distinct_limits(&mut self, deployment: DeploymentId, group: &Name, healthy: u32) -> bool {
+        let Some(at) = self.job.group_position(group) else { return false };
+        if count_unproven(self.snapshot, &self.builder.plan, deployment).contains_key(group) {
+            return false;
+        }
+
+        let (pass, cluster) = self.placer.pass(self.job, at, 0);
+        let feasible = pass.feasibility().reasons.iter().enumerate().filter(|(_, reason)| reason.is_none());
+        let nodes = feasible.map(|(row, _)| &**cluster.node(row));
+        healthy as usize >= count_nodes(self.job, &self.job.task_groups[at], nodes)
+    }
+
     fn begin(&mut self, groups: BTreeMap<Name, DeploymentGroup>) {
         let job = self.job;
         let eval = &self.builder.plan.eval;
@@ -139,8 +153,9 @@ impl SystemWriter<'_, '_> {
         let healthy = current.groups.iter().all(|(name, group)| {
             let promoted = group.desired_canaries == 0 || group.promoted;
             let live = counts.get(name).copied().flatten().unwrap_or(0);
-            promoted
-                && (group.healthy >= group.desired_total || (live > 0 && live >= self.feasible_nodes(name)))
+            let mut is_everywhere =
+                || live >= self.feasible_nodes(name) || self.fills_distinct_limits(current.id, name, live);
+            promoted && (group.healthy >= group.desired_total || (live > 0 && is_everywhere()))
         });
         if healthy {
             let done = model::DeploymentUpdate {
