@@ -160,7 +160,10 @@ fn going_back_names_the_version_or_its_name() {
 fn versions_are_named() {
     let path = "PUT /v1/job/quick/versions/cli-tag/tag";
     let asked = check("job-tag-apply", &[QUICK, (path, 200, "{}")]);
-    assert_eq!(asked[1], format!(r#"{path}?namespace=default {{"Version":0,"Description":"by cli"}}"#));
+    assert_eq!(
+        asked[1],
+        format!(r#"{path}?namespace=default {{"Version":0,"Latest":false,"Description":"by cli"}}"#)
+    );
     let taken = "tag \"cli-tag\" already exists on a different version of job \"quick\"";
     check("job-tag-dup", &[QUICK, (path, 500, taken)]);
     let missing = "tag \"nope\" not found on job \"quick\"";

@@ -54,7 +54,7 @@ impl JobsApi<'_> {
         name: &str,
         description: &str,
     ) -> Result<Reply<Value>, ApiError> {
-        let body = JobTagRequest { version, description: description.to_owned() };
+        let body = JobTagRequest { version, latest: false, description: description.to_owned() };
         self.client.json(Request::put(tag_path(id, name), Query::default(), body)).await
     }
 

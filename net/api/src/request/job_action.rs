@@ -101,6 +101,8 @@ view! {
     JobTagRequest {
         /// The version.
         version: u64,
+        /// Tags the current version instead.
+        latest: bool,
         /// A description of the tag.
         description: String,
     }

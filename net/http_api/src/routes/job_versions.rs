@@ -98,8 +98,9 @@ async fn stable<C: Cluster>(mut call: Call<C>) -> Result<Json<ReadMeta>, ApiErro
 
 /// `PUT /v1/job/*id/versions/:name/tag`
 async fn tag<C: Cluster>(mut call: Call<C>) -> Result<Json<JobTagged>, ApiError> {
-    let JobTagRequest { version, description } = call.take().await?;
+    let JobTagRequest { version, latest, description } = call.take().await?;
     let key = job_key(&call);
+    let version = call.backend.snapshot().job(&key).filter(|_| latest).map_or(version, |job| job.version);
     let name = call.param("name").to_owned();
     for (what, text) in [("name", &name), ("description", &description)] {
         if text.len() > MAX_TAG_TEXT {

@@ -93,6 +93,9 @@ async fn versions_are_named_as_recorded() {
     assert_eq!((taken.status, taken.text.as_str()), (500, text));
     assert_eq!(world.ask("DELETE", "/v1/job/w-one/versions/mytag/tag", None).await.status, 200);
     check(&world, &["547-jobw-untag-404"]).await;
+
+    world.put("/v1/job/w-one/versions/newest/tag", &json!({ "Latest": true })).await;
+    assert_eq!(world.get("/v1/job/w-one").await.json()["VersionTag"]["Name"], "newest");
 }
 
 #[tokio::test]
