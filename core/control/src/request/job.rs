@@ -74,7 +74,9 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
     for group in &mut job.task_groups {
         let Some(old) = existing.and_then(|existing| existing.group(&group.name)) else { continue };
         if request.preserve_counts {
-            group.count = old.count;
+            // A count beyond the new limits would make a version that cannot be started or reverted to.
+            group.count =
+                group.scaling.as_ref().map_or(old.count, |limits| old.count.min(limits.max).max(limits.min));
         }
         if request.preserve_resources {
             for task in &mut group.tasks {

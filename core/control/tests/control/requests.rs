@@ -314,3 +314,30 @@ fn a_job_that_is_read_and_written_back_is_the_same_one() {
     let known = state.job(&JobKey::new("default", "web")).unwrap();
     assert!(state::apply::is_same_specification(&registration.job, known));
 }
+
+#[test]
+fn a_preserved_count_is_held_to_the_new_scaling_limits() {
+    let with_count = |count: i64| {
+        let mut job = testkit::job("web");
+        job.task_groups[0].count = count;
+        job
+    };
+    let state = Builder::new().job(std::sync::Arc::new(with_count(3))).build();
+    for (min, max, expected) in [(1, 4, 3), (1, 2, 2), (4, 5, 4)] {
+        let mut job = with_count(min);
+        job.task_groups[0].scaling = Some(model::Scaling { min, max, ..model::Scaling::default() });
+        let request = RegisterJob {
+            job: admit(&state, job).unwrap(),
+            submission: None,
+            enforce_index: None,
+            preserve_counts: true,
+            preserve_resources: false,
+            eval_priority: None,
+            eval: eval_id(1),
+        };
+        let Ok(Command::RegisterJob(stored)) = request::register_job(&state, NOW, request) else {
+            panic!("refused")
+        };
+        assert_eq!(stored.job.task_groups[0].count, expected);
+    }
+}
