@@ -106,7 +106,10 @@ fn of_json(file: &str, text: &str) -> Result<Input, CommandError> {
         fields.into_iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
     };
     let text = |name: &str| field(name).and_then(Value::as_str).map(str::to_owned);
-    let items = field("Items").cloned().unwrap_or_else(|| Value::Object(serde_json::Map::new()));
+    let items = field("Items")
+        .filter(|items| !items.is_null())
+        .cloned()
+        .unwrap_or_else(|| Value::Object(serde_json::Map::new()));
     let items = serde_json::from_value(items);
     Ok(Input {
         path: text("Path").unwrap_or_default(),
@@ -115,4 +118,15 @@ fn of_json(file: &str, text: &str) -> Result<Input, CommandError> {
         items: items
             .map_err(|error| CommandError::invalid(format!("Error parsing {file}: Items: {error}")))?,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn null_stands_for_no_items() {
+        let input = of_json("var.json", r#"{"Path": "p", "Items": null}"#).expect("it is accepted");
+        assert_eq!((input.path.as_str(), input.items.len()), ("p", 0));
+    }
 }
