@@ -96,10 +96,11 @@ impl HealthMachine {
         }
     }
 
-    /// Watches an allocation that an earlier agent watched before.
+    /// Watches an allocation that an earlier agent watched before. If that found it healthy, the verdict stands.
     #[must_use]
-    pub const fn taken_over(mut self) -> Self {
+    pub fn taken_over(mut self, healthy_at: Option<Timestamp>) -> Self {
         self.taken_over = true;
+        self.decided = healthy_at.map(|time| (true, time));
         self
     }
 

@@ -44,6 +44,8 @@ pub struct Recorded {
     pub restarts: BTreeMap<Name, RestartWindow>,
     /// Whether the host was started anew since: mounts and networks are gone.
     pub rebooted: bool,
+    /// The time at which this version of it was found healthy.
+    pub healthy_at: Option<model::Timestamp>,
 }
 
 /// An earlier agent's record of a task.

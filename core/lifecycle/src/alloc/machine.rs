@@ -88,7 +88,7 @@ impl AllocMachine {
             actions.extend(first.into_iter().map(|action| Action::Task { task: name.clone(), action }));
             tasks.push(machine);
         }
-        let health = rules.health(now).map(HealthMachine::taken_over);
+        let health = rules.health(now).map(|health| health.taken_over(recorded.healthy_at));
         // Mounts and networks do not survive the host; what has ended needs none.
         let has_all = !recorded.rebooted || tasks.iter().all(TaskMachine::is_dead);
         let stage = if started && has_all { Stage::Running } else { Stage::Preparing };

@@ -102,7 +102,7 @@ pub(crate) fn check_restored(
     expected: Expect,
 ) {
     let rebooted = found.values().any(|found| matches!(found, TaskRecovery::Lost { rebooted: true, .. }));
-    let recorded = Recorded { tasks: recorded, restarts: BTreeMap::new(), rebooted };
+    let recorded = Recorded { tasks: recorded, rebooted, ..Recorded::default() };
     let (machine, actions) = AllocMachine::restore(BEGIN, rules(job), recorded, found);
     expected.assert_eq(&Run::new(machine, &actions).play(script));
 }
@@ -145,7 +145,7 @@ fn taken_over(job: &Arc<Job>, script: &str) -> Run {
         |task: &Task| Some((Name::from(task.name.as_str()), run.machine.task(&task.name)?.state().clone()));
     let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).collect();
     let found = tasks.iter().map(|(name, _)| (name.clone(), TaskRecovery::Recovered)).collect();
-    let recorded = Recorded { tasks, restarts: run.machine.restart_windows(), rebooted: false };
+    let recorded = Recorded { tasks, restarts: run.machine.restart_windows(), ..Recorded::default() };
     let (machine, actions) = AllocMachine::restore(run.now, rules(job), recorded, found);
     let mut second = Run::new(machine, &actions);
     second.now = run.now;

@@ -51,6 +51,9 @@ impl Engine {
         for action in &actions {
             if let Action::Report(update) = action {
                 self.shared.db.put_tasks(id, &update.tasks);
+                if let Some(runner) = self.runners.get(&id) {
+                    self.shared.db.put_verdict(id, runner.context.job.version, update.healthy);
+                }
                 for (task, _) in update.tasks.iter().filter(|(_, state)| state.state == RunState::Dead) {
                     self.release_tokens(id, task);
                 }

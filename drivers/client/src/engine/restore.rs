@@ -231,7 +231,8 @@ impl Engine {
         // A soft reboot, or the restart of a container that holds the agent, keeps the boot id.
         let rebooted =
             self.shared.rebooted || (running.is_empty() && network::has_vanished(&self.shared, id));
-        let known = reattach::Recorded { tasks, restarts, rebooted };
+        let healthy_at = self.shared.db.healthy_at(id, job.version);
+        let known = reattach::Recorded { tasks, restarts, rebooted, healthy_at };
         let rules = prepared.rules.clone();
         let (machine, actions) = AllocMachine::restore(clock::both(), rules, known, found);
         let over = machine.is_over();

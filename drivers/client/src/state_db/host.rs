@@ -1,9 +1,10 @@
-//! Records about the host: the node's address, where allocations and volumes have their directories, and by its clocks when allocations arrived and servers last answered.
+//! Records about the host: the node's address, where allocations and volumes have their directories, and by its clocks when allocations arrived or became
+//! healthy and servers last answered.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use model::{AllocId, Nanos, Now};
+use model::{AllocId, Nanos, Now, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
@@ -74,6 +75,17 @@ impl StateDb {
 
     pub(crate) fn arrival(&self, alloc: AllocId) -> Option<Now> {
         self.get(&format!("arrival/{alloc}"))
+    }
+
+    /// Records the verdict on a version of an allocation if it is "healthy". Any other is made anew by the next agent.
+    pub(crate) fn put_verdict(&self, alloc: AllocId, version: u64, verdict: Option<(bool, Timestamp)>) {
+        let healthy = verdict.filter(|(healthy, _)| *healthy);
+        self.put(format!("healthy/{alloc}"), healthy.and_then(|(_, time)| encode(&(version, time))));
+    }
+
+    pub(crate) fn healthy_at(&self, alloc: AllocId, version: u64) -> Option<Timestamp> {
+        let (judged, time): (u64, Timestamp) = self.get(&format!("healthy/{alloc}"))?;
+        (judged == version).then_some(time)
     }
 
     pub(crate) fn put_run_delay(&self, alloc: AllocId, delay: Nanos) {

@@ -27,6 +27,7 @@ mod sim;
 mod states;
 mod survivors;
 mod templates;
+mod verdicts;
 mod volume_recovery;
 mod volumes;
 
@@ -69,6 +70,7 @@ const GROUPS: &[Group] = &[
     (&[], sim::TESTS),
     (&[], states::TESTS),
     (&[Root, survivors::FREEZER], survivors::TESTS),
+    (&[], verdicts::TESTS),
     (&[], volume_recovery::TESTS),
     (&[Root], volume_recovery::AS_ROOT),
     (&[], volumes::TESTS),

@@ -79,7 +79,9 @@ impl Agent {
     pub(super) fn restart(&mut self, now: Now, processes: &Processes, rebooted: bool) {
         for (id, old) in std::mem::take(self).runners {
             let tasks = old.machine.reported().map(|update| (*update.tasks).clone()).unwrap_or_default();
-            let recorded = Recorded { tasks, restarts: old.machine.restart_windows(), rebooted };
+            let verdict = old.machine.reported().and_then(|update| update.healthy);
+            let healthy_at = verdict.and_then(|(healthy, time)| healthy.then_some(time));
+            let recorded = Recorded { tasks, restarts: old.machine.restart_windows(), rebooted, healthy_at };
             let own = processes.keys().filter(|(alloc, _)| *alloc == id);
             let found = own.map(|(_, task)| (task.clone(), TaskRecovery::Recovered)).collect();
             let restored =
