@@ -1,4 +1,4 @@
-//! Volumes of `mkdir` after a change of `host_volumes_dir`.
+//! Volumes after a change of `host_volumes_dir`.
 
 use std::path::{Path, PathBuf};
 
@@ -55,14 +55,12 @@ pub(super) async fn record_location(volumes: &Volumes, id: &str, path: &str) {
 
 /// Returns the volumes that have been copied. Blocks.
 pub(crate) fn copies(volumes: &Volumes) -> Vec<VolumeCopy> {
-    let mut copies = Vec::new();
+    let (mut copies, earlier_dir) = (Vec::new(), volumes.db.volumes_dir());
     for (id, volume) in volumes.db.read_volumes() {
         let (old, new) = (PathBuf::from(&volume.path), volumes.settings.dir.join(&id));
-        if volumes.settings.follows_dir
-            || request_to_repeat(&volume).is_some()
-            || !old.ends_with(&id)
-            || old == new
-        {
+        // A plugin that kept it in the earlier directory will look for it in the new one.
+        let can_follow = request_to_repeat(&volume).is_none() || old.parent() == earlier_dir.as_deref();
+        if volumes.settings.follows_dir || !can_follow || !old.ends_with(&id) || old == new {
             continue;
         }
 

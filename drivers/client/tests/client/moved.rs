@@ -8,7 +8,7 @@ use client::{Client, Config, MoveError, ShutdownMode, StartError};
 use model::{AllocId, ClientStatus, EphemeralDisk};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, within};
-use crate::volume_recovery::assign;
+use crate::volume_recovery::{assign, install};
 use crate::volumes::wanted;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
@@ -17,6 +17,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
     ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
+    ("a_plugins_volume_may_not_be_in_two_places_either", copied_plugin_volume),
     ("a_volume_in_use_follows_a_rename_but_not_a_copy", volume_in_use),
 ];
 
@@ -131,6 +132,19 @@ fn copied_volume() {
         let uses_copy =
             || client.node().host_volumes.values().any(|volume| volume.path.ends_with("copy-volumes/v-1"));
         eventually(uses_copy, || "it offers the original".to_owned()).await;
+    });
+}
+
+fn copied_plugin_volume() {
+    block_on(async {
+        let host = Host::new();
+        let create = r#"path=$DHV_VOLUMES_DIR/$DHV_VOLUME_ID
+            [ $1 = create ] && mkdir -p $path && exec echo "{\"path\": \"$path\"}""#;
+        let volume = install(&host, create);
+        host.client().await.create_volume(&volume).await.expect("made");
+        let config = with_dirs(&host, "copy");
+        fs::create_dir_all(config.volumes.dir.join("v-1")).expect("copy");
+        assert!(matches!(refusal(&host, &config).await, MoveError::VolumeCopied { .. }));
     });
 }
 

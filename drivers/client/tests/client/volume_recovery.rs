@@ -40,7 +40,7 @@ echo "{\"path\": \"$DHV_VOLUMES_DIR/disk\"}"
 "#;
 
 /// Installs [`PLUGIN`] with a line of its own at the top, and returns a request for it.
-fn install(host: &Host, first: &str) -> DynamicVolume {
+pub(crate) fn install(host: &Host, first: &str) -> DynamicVolume {
     let plugins = host.config().volumes.plugin_dir;
     fs::create_dir_all(&plugins).expect("directory");
     fs::write(plugins.join("disk"), format!("#!/bin/sh\n{first}\n{PLUGIN}")).expect("plugin");
