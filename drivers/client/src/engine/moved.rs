@@ -2,7 +2,7 @@
 //!
 //! Limits: it knows nothing about an allocation that only version 0.3.0 or an older one has seen.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use executor::link::{self, Attached};
@@ -42,6 +42,17 @@ pub enum MoveError {
         /// The allocation's recorded directory.
         old: PathBuf,
         /// Its directory according to the configuration.
+        new: PathBuf,
+    },
+    /// A replacement would start on a copy that may be outdated.
+    #[error(
+        "a sticky disk is both in {} and in {}; undo the change, or rename the original if the copy is current",
+        .old.display(), .new.display()
+    )]
+    DiskCopied {
+        /// The allocation's recorded directory.
+        old: PathBuf,
+        /// The copy.
         new: PathBuf,
     },
     /// Tasks would write to the original of a host volume, and get the outdated copy once that is deleted.
@@ -96,8 +107,15 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
             let old = AllocPaths { root: old.path };
             let is_sticky = context.task_group().is_some_and(|group| group.sticky_disk().is_some());
             // An unreadable old disk may be the reason for the change.
-            if is_elsewhere && current.is_none() && is_sticky && has_disk(&old).unwrap_or(false) {
-                return Err(MoveError::LeftBehind { old: old.root, new: paths.root.clone() });
+            let has_stayed = || is_sticky && has_disk(&old).unwrap_or(false);
+            match &current {
+                None if is_elsewhere && has_stayed() => {
+                    return Err(MoveError::LeftBehind { old: old.root, new: paths.root.clone() });
+                }
+                Some(new) if new.path != old.root && has_stayed() && is_other(&old.root, new) => {
+                    return Err(MoveError::DiskCopied { old: old.root, new: paths.root.clone() });
+                }
+                None | Some(_) => {}
             }
         }
         found.extend(current.map(|location| (context.id, location)));
@@ -107,6 +125,11 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
         shared.db.put_location(id, &location);
     }
     Ok(())
+}
+
+/// Whether a path leads to another directory than `location`. Unlike a recorded identity, this holds after a reboot.
+fn is_other(path: &Path, location: &Location) -> bool {
+    Location::of(path).is_ok_and(|found| found.identity != location.identity)
 }
 
 async fn follow_volumes_dir(shared: &Shared) -> Result<(), MoveError> {

@@ -14,7 +14,7 @@ use crate::volumes::wanted;
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("a_running_task_is_found_in_a_copy_of_the_whole_data_dir", all_copied),
-    ("an_idle_sticky_disk_may_be_copied_but_not_left_behind", idle),
+    ("an_idle_sticky_disk_is_neither_left_behind_nor_in_two_places", idle),
     ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
     ("a_plugins_volume_may_not_be_in_two_places_either", copied_plugin_volume),
@@ -115,6 +115,9 @@ fn idle() {
         assert!(matches!(refusal(&host, &with_dirs(&host, "typo")).await, MoveError::LeftBehind { .. }));
 
         copy(&host, alloc);
+        assert!(matches!(refusal(&host, &with_dirs(&host, "copy")).await, MoveError::DiskCopied { .. }));
+
+        fs::rename(host.config().alloc_dir, host.dir.path().join("backup")).expect("renamed");
         assert!(host.client_with(with_dirs(&host, "copy")).await.knows(alloc));
     });
 }
