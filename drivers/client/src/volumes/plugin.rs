@@ -118,7 +118,14 @@ impl Plugin {
                     ("DHV_CAPACITY_MIN_BYTES", volume.min_bytes.to_string()),
                     ("DHV_CAPACITY_MAX_BYTES", volume.max_bytes.to_string()),
                 ]);
-                run(settings, name, path, "create", variables).await
+                let mut made: Made = run(settings, name, path, "create", variables).await?;
+                // Executors and container engines have working directories of their own.
+                if Path::new(&made.path).is_relative()
+                    && let Ok(absolute) = std::path::absolute(&made.path)
+                {
+                    made.path = absolute.to_string_lossy().into_owned();
+                }
+                Ok(made)
             }
         }
     }

@@ -278,7 +278,8 @@ fn unusable() {
         }
 
         fs::write(host.config().volumes.plugin_dir.join("disk.answer"), r#"{"path": "."}"#).expect("file");
-        assert_eq!(client.create_volume(&volume).await.expect("a relative path").path, ".");
+        let path = client.create_volume(&volume).await.expect("a relative path").path;
+        assert_eq!(Path::new(&path), std::env::current_dir().expect("directory"));
     });
 }
 
