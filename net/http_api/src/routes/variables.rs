@@ -248,10 +248,20 @@ async fn write<C: Cluster>(mut call: Call<C>) -> Result<Json<VariableDetails<'st
 
 /// Only those who could create a namespace may write to it beforehand: its next owner gets the variables.
 fn check_namespace<C: Cluster>(call: &Call<C>, namespace: &str) -> Result<(), ApiError> {
-    if call.authorized.is_management() || call.backend.snapshot().namespace(namespace).is_some() {
-        return Ok(());
+    let state = call.backend.snapshot();
+    if state.namespace(namespace).is_none() && !call.authorized.is_management() {
+        return Err(ApiError::bad_request(format!("namespace {namespace:?} does not exist")));
     }
-    Err(ApiError::bad_request(format!("namespace {namespace:?} does not exist")))
+
+    // The tasks of the name's last owner would read them too.
+    let mut jobs = control::namespace_purge::leftovers(&state, namespace).into_iter();
+    match jobs.find(|job| state.allocs_of_job(job).any(|alloc| !alloc.client_terminal())) {
+        Some(job) => Err(ApiError::bad_request(format!(
+            "job {:?} of the deleted namespace {namespace:?} has not ended yet, and could read the variable",
+            &*job.id
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// `DELETE /v1/var/:path`

@@ -144,3 +144,11 @@ async fn only_management_writes_to_a_missing_namespace_and_its_creation_warns() 
     assert!(!cluster.manage(create).await.text.contains("early"));
     assert_eq!(cluster.send(&token, &write("")).await.status, 200);
 }
+
+#[tokio::test]
+async fn no_variable_is_written_that_the_old_tasks_could_read() {
+    let world = still_stopping();
+    let items = r#"{"Items":{"a":"b"}}"#.to_owned();
+    let refused = world.ask_as("", "PUT", "/v1/var/nomad/jobs?namespace=lab", Some(items)).await;
+    assert!(refused.text.contains("could read the variable"), "{}", refused.text);
+}
