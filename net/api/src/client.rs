@@ -174,7 +174,12 @@ impl Client {
 
     /// Returns the same client with enough time for a storage plugin to do its work.
     pub(crate) fn for_storage(&self) -> Client {
-        let config = ClientConfig { timeout: STORAGE_TIMEOUT, ..(*self.config).clone() };
+        self.with_timeout(STORAGE_TIMEOUT)
+    }
+
+    /// Returns the same client with another time limit for each answer.
+    pub(crate) fn with_timeout(&self, timeout: Duration) -> Client {
+        let config = ClientConfig { timeout, ..(*self.config).clone() };
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }
 

@@ -34,7 +34,9 @@ impl NamespacesApi<'_> {
 
     /// Creates or replaces a namespace.
     pub async fn apply(&self, namespace: Value) -> Result<Reply<Option<NamespaceApplied>>, ApiError> {
-        self.client.json(Request::put("/v1/namespace", Query::default(), namespace)).await
+        // Servers wait up to 45 seconds for the tasks of a deleted namespace of that name.
+        let client = self.client.with_timeout(std::time::Duration::from_mins(1));
+        client.json(Request::put("/v1/namespace", Query::default(), namespace)).await
     }
 
     /// Deletes a namespace.
