@@ -107,3 +107,9 @@ fn a_node_that_is_no_longer_alone_waits_for_its_disks_to_be_fetched() {
 fn the_update_of_crashing_work_and_a_hold_do_not_wait_for_each_other() {
     assert_eq!(run(1_060_757, Clocks::Wrong, false).violation, None);
 }
+
+/// They have waited for room since before the promotion.
+#[test]
+fn failed_allocations_do_not_take_the_place_of_a_promoted_canary() {
+    assert_eq!(run(1_100_490, Clocks::Right, false).violation, None);
+}

@@ -1,6 +1,6 @@
 //! Canaries: allocations of a new version that run beside the old ones until somebody promotes them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, DeploymentGroup, StopReason};
@@ -50,6 +50,29 @@ pub(super) fn clean_up(
     }
     allocs.retain(|alloc| !gone.contains(&alloc.id));
     standing
+}
+
+/// Stops failed allocations whose instance has been healthy in a newer version, as after a promotion while they waited for room.
+/// Their replacements would bring back outdated data.
+pub(super) fn stop_superseded(outcome: &mut GroupOutcome, allocs: &mut Vec<Arc<Alloc>>) {
+    let was_healthy = |alloc: &Alloc| alloc.health.is_some_and(|health| health.healthy == Some(true));
+    let stands =
+        |alloc: &Alloc| !alloc.is_canary() && alloc.next.is_none() && alloc.client != ClientStatus::Complete;
+    let mut newest = BTreeMap::new();
+    for alloc in allocs.iter().filter(|alloc| was_healthy(alloc) && stands(alloc)) {
+        let submitted = newest.entry(alloc.index).or_default();
+        *submitted = alloc.job.job_modify_index.max(*submitted);
+    }
+
+    let is_superseded = |alloc: &Alloc| {
+        alloc.client == ClientStatus::Failed
+            && alloc.next.is_none()
+            && newest.get(&alloc.index).is_some_and(|submitted| alloc.job.job_modify_index < *submitted)
+    };
+    for alloc in take(allocs, is_superseded) {
+        outcome.desired.stop += 1;
+        outcome.stops.push(Stop::new(alloc, StopReason::NotNeeded));
+    }
 }
 
 /// Canaries that nobody promoted, of the old deployment and of one that failed.

@@ -8,7 +8,7 @@ use model::{
     StopReason, TaskGroup, Timestamp,
 };
 
-use super::canary::{clean_up, take};
+use super::canary::{clean_up, stop_superseded, take};
 use super::deployments::is_auto_revert;
 use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
 use super::doubles::Bearers;
@@ -79,6 +79,9 @@ pub(crate) fn reconcile_group(
     let stopping = allocs.iter().any(|alloc| stops_by_itself(scope, alloc));
     let mut allocs = remembered(scope, &mut outcome, allocs);
     let canaries = clean_up(scope, &mut outcome, &state, &mut allocs);
+    if group.is_stateful() && !scope.batch {
+        stop_superseded(&mut outcome, &mut allocs);
+    }
     let mut kinds = sort_kinds(scope, &mut outcome, followups, allocs);
     let delayed = stop_lost(scope, &mut outcome, followups, &kinds.lost) || stopping;
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));

@@ -243,3 +243,21 @@ fn an_instance_keeps_its_disk_when_a_healthy_canary_has_ended_beside_it() {
         "#]],
     );
 }
+
+#[test]
+fn a_failed_allocation_gives_way_to_its_promoted_canary_even_if_that_fails_too() {
+    check(
+        r#"
+        now 1000
+        node a
+        job web service count=1 {"Group": {"EphemeralDisk": {"Sticky": true}}}
+        version web count=1 cpu=600 {"Group": {"EphemeralDisk": {"Sticky": true}}}
+        alloc web 0 a failed v=0 ended=100
+        alloc web 0 a failed v=1 id=c healthy ended=900
+        eval web alloc-failure
+        "#,
+        &expect![[r#"
+            stop web/0 "alloc not needed due to job update"
+        "#]],
+    );
+}
