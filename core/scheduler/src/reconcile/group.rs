@@ -108,7 +108,7 @@ pub(crate) fn reconcile_group(
     let missing = missing_canaries(scope, group, &state, &updates, &canaries);
     if missing > 0 {
         require_canaries(scope, group, &mut state);
-        place_canaries(scope, &mut outcome, &mut names, &updates, &kinds.untainted, &canaries, missing);
+        place_canaries(scope, &mut outcome, &mut names, &updates, &kinds, &canaries, missing);
         outcome.surplus = surplus::beyond(count, &updates.destructive);
     }
     let canarying = state.desired_canaries > 0 && !state.promoted;
@@ -348,7 +348,7 @@ fn place_canaries(
     outcome: &mut GroupOutcome,
     names: &mut Names,
     updates: &Updates,
-    untainted: &[Arc<Alloc>],
+    kinds: &Kinds,
     canaries: &BTreeSet<AllocId>,
     missing: usize,
 ) {
@@ -356,11 +356,13 @@ fn place_canaries(
         return;
     }
     let existing =
-        untainted.iter().filter(|alloc| canaries.contains(&alloc.id)).map(|alloc| alloc.index).collect();
+        kinds.all().filter(|alloc| canaries.contains(&alloc.id)).map(|alloc| alloc.index).collect();
     let replaced = updates.destructive.iter().map(|alloc| alloc.index).collect();
+    let moving = kinds.migrate.iter().chain(&kinds.now).chain(&kinds.lost);
+    let moving = moving.filter(|alloc| !scope.is_current(alloc)).map(|alloc| alloc.index).collect();
     outcome.desired.canary += missing as u64;
     let canary = |index| PendingPlacement { canary: true, ..PendingPlacement::new(index, scope.job) };
-    outcome.place.extend(names.canaries(missing, &existing, &replaced).into_iter().map(canary));
+    outcome.place.extend(names.canaries(missing, &existing, &replaced, &moving).into_iter().map(canary));
 }
 
 /// Takes placements into the plan: all when the deployment allows it, else only instances that return, what replaces

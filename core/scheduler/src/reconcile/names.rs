@@ -52,22 +52,21 @@ impl Names {
         next
     }
 
-    /// Numbers for canaries: first those of allocations that will be replaced, then free ones, then beyond.
+    /// Numbers for canaries: first those of allocations that will be replaced, then free ones, then those of outdated
+    /// allocations that are `moving` to another node, then beyond the count.
     pub(super) fn canaries(
         &mut self,
         wanted: usize,
         existing: &BTreeSet<u32>,
         replaced: &BTreeSet<u32>,
+        moving: &BTreeSet<u32>,
     ) -> Vec<u32> {
-        let below = replaced.iter().copied().filter(|index| *index < self.count && !existing.contains(index));
-        let mut chosen: Vec<u32> = below.take(wanted).collect();
-        let free = (0..self.count).filter(|index| !self.taken.contains(index) && !existing.contains(index));
-        let free: Vec<u32> =
-            free.filter(|index| !chosen.contains(index)).take(wanted - chosen.len()).collect();
-        chosen.extend(free);
-        let beyond: Vec<u32> =
-            (self.count..).filter(|index| !existing.contains(index)).take(wanted - chosen.len()).collect();
-        chosen.extend(beyond);
+        let free = (0..self.count).filter(|index| !self.taken.contains(index));
+        let below =
+            replaced.range(..self.count).copied().chain(free).chain(moving.range(..self.count).copied());
+        let mut used = existing.clone();
+        let chosen: Vec<u32> =
+            below.chain(self.count..).filter(|index| used.insert(*index)).take(wanted).collect();
         self.taken.extend(&chosen);
         chosen
     }
@@ -87,6 +86,15 @@ mod tests {
     #[test]
     fn canaries_take_the_numbers_of_what_they_replace() {
         let mut names = Names::new(3, [0, 1].into_iter());
-        assert_eq!(names.canaries(4, &BTreeSet::from([0]), &BTreeSet::from([0, 1])), [1, 2, 3, 4]);
+        assert_eq!(
+            names.canaries(4, &BTreeSet::from([0]), &BTreeSet::from([0, 1]), &BTreeSet::new()),
+            [1, 2, 3, 4]
+        );
+    }
+
+    #[test]
+    fn a_canary_stays_below_the_count_while_its_instance_moves() {
+        let (mut names, none) = (Names::new(1, [0].into_iter()), BTreeSet::new());
+        assert_eq!(names.canaries(1, &none, &none, &BTreeSet::from([0])), [0]);
     }
 }
