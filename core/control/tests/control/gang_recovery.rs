@@ -132,8 +132,22 @@ fn a_failure_that_follows_from_a_lost_node_uses_no_attempt() {
 
     assert_eq!([lose_peer(&mut farm), fail(&mut farm), lose_peer(&mut farm)], ["train×2"; 3]);
     assert!(!has_failed_by_dependency(&farm, "report"));
-    assert_eq!([fail(&mut farm), fail(&mut farm)], ["train×2", ""]);
+    assert_eq!(fail(&mut farm), "", "its one attempt was used before the second loss");
     assert!(has_failed_by_dependency(&farm, "report"));
+}
+
+#[test]
+fn a_member_that_joins_late_shares_the_attempts_of_its_gang() {
+    let mut farm = Farm::new(&[8, 8]);
+    farm.submit(with_rules(gang("train", 3, 8), Some(2), ""));
+    farm.end(&farm.live("train")[..1], ClientStatus::Failed);
+    farm.pass(Nanos::from_mins(1));
+    farm.add_node(testkit::with_gpus(testkit::big_node(3), 8));
+    farm.obey();
+
+    farm.end(&farm.live("train")[2..], ClientStatus::Failed);
+    farm.pass(Nanos::from_mins(1));
+    assert_eq!(farm.running(), "");
 }
 
 #[test]

@@ -335,7 +335,8 @@ impl Writer<'_, '_> {
         let reschedule = start.failed.as_ref().map(|failed| next_tracker(failed, self.now));
         for (member, placed) in placed {
             let (group, place) = &start.members[member];
-            let rare = PlacementRare { reschedule: reschedule.clone(), ..self.rare(place) };
+            let mut rare = self.rare(place);
+            rare.reschedule = reschedule.clone().or(rare.reschedule);
             let extras = Extras { index: place.index, canary: false, rare };
             self.builder.place(job, &job.task_groups[*group].name, self.deployment_of(job), placed, extras);
         }

@@ -11,11 +11,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, GangGroups, Job, StopReason, TaskGroup, needs_replacement};
+use model::{
+    Alloc, ClientStatus, DesiredStatus, GangGroups, Job, RescheduleEvent, StopReason, TaskGroup,
+    needs_replacement,
+};
 
 use super::delay::will_be_rescheduled;
 use super::followup::Followups;
-use super::gang_run::GangRun;
+use super::gang_run::{GangRun, is_lost};
 use super::group::{deployment_state, note_later};
 use super::outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 use super::reschedule::{is_held_back, sort};
@@ -235,24 +238,31 @@ impl<'a> Reconciler<'a> {
         let last: BTreeMap<_, _> =
             earlier.into_iter().map(|alloc| ((&*alloc.group, alloc.index), *alloc)).collect();
 
+        let attempts = self.inherited_attempts(last.values().copied());
         let placement = |(group, index): (usize, u32)| {
             let previous = last.get(&(scope.job.task_groups[group].name.as_str(), index)).copied().cloned();
-            let job = Arc::clone(scope.job);
             (
                 group,
                 PendingPlacement {
-                    index,
                     previous,
-                    reschedule: false,
-                    stop_previous: false,
-                    lost: false,
-                    inherited: Vec::new(),
-                    canary: false,
-                    job,
+                    inherited: attempts.to_vec(),
+                    ..PendingPlacement::new(index, scope.job)
                 },
             )
         };
         members.map(placement).collect()
+    }
+
+    /// Returns the reschedule attempts that new members take over from the `last` ones: those of a gang that they join, or
+    /// that lost a node. A new version starts with none.
+    fn inherited_attempts(&self, last: impl Iterator<Item = &'a Arc<Alloc>>) -> &'a [RescheduleEvent] {
+        let is_whole = !self.is_broken();
+        let passes_on =
+            |alloc: &Alloc| is_lost(self.scope.snapshot, alloc) || (is_whole && !alloc.is_terminal());
+        last.filter(|alloc| self.scope.is_current(alloc) && passes_on(alloc))
+            .max_by_key(|alloc| alloc.create_index)
+            .and_then(|alloc| alloc.reschedule())
+            .map_or(&[], |tracker| &tracker.events)
     }
 
     fn request(&mut self, start: GangStart) {

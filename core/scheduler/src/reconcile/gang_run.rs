@@ -41,7 +41,7 @@ impl<'a> GangRun<'a> {
 
     /// Returns the member whose failure ended the run. Its earlier attempts lack those that a lost node explains.
     pub(super) fn first_failure(&self) -> Option<Arc<Alloc>> {
-        if self.members().any(|alloc| self.is_lost(alloc)) {
+        if self.members().any(|alloc| is_lost(self.state, alloc)) {
             return None;
         }
         let failed = self
@@ -86,12 +86,12 @@ impl<'a> GangRun<'a> {
 
     fn had_lost_peer(&self, member: AllocId) -> bool {
         let placed_at = self.state.alloc(member).map(|member| member.create_index);
-        self.allocs.iter().any(|alloc| Some(alloc.create_index) == placed_at && self.is_lost(alloc))
+        self.allocs.iter().any(|alloc| Some(alloc.create_index) == placed_at && is_lost(self.state, alloc))
     }
+}
 
-    fn is_lost(&self, alloc: &Alloc) -> bool {
-        let is_out_of_reach =
-            || matches!(taint(self.state, alloc), Taint::Gone | Taint::Down | Taint::Disconnected);
-        alloc.client == ClientStatus::Lost || (!alloc.client_terminal() && is_out_of_reach())
-    }
+/// Whether a member has gone with its node.
+pub(super) fn is_lost(state: &State, alloc: &Alloc) -> bool {
+    let is_out_of_reach = || matches!(taint(state, alloc), Taint::Gone | Taint::Down | Taint::Disconnected);
+    alloc.client == ClientStatus::Lost || (!alloc.client_terminal() && is_out_of_reach())
 }

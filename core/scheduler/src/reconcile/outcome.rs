@@ -46,7 +46,7 @@ pub(crate) struct PendingPlacement {
     /// The previous one is stopped when this one finds a node.
     pub(crate) stop_previous: bool,
     pub(crate) lost: bool,
-    /// The reschedule attempts of the lost allocation whose place it takes.
+    /// The reschedule attempts of the lost allocation whose place it takes, or of the gang that it joins.
     pub(crate) inherited: Vec<RescheduleEvent>,
     pub(crate) canary: bool,
     /// Version of the job that it runs.
