@@ -15,6 +15,7 @@ mod system_diff;
 mod system_distinct;
 mod system_health;
 mod system_plan;
+mod system_surplus;
 mod system_survey;
 mod system_version;
 mod writer;

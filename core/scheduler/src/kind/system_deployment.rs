@@ -7,6 +7,7 @@ use model::{Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, Name};
 use super::system_distinct::count_nodes;
 use super::system_health::{count_healthy, count_unproven};
 use super::system_plan::{GroupUpdates, SystemWriter};
+use crate::feasible::DistinctProperty;
 use crate::reconcile::{awaits_group, describe, is_auto_revert, is_joining, join};
 
 impl SystemWriter<'_, '_> {
@@ -51,8 +52,13 @@ impl SystemWriter<'_, '_> {
             if desired_total == 0 && replaced.is_empty() && in_place.is_empty() {
                 continue;
             }
-            let share =
-                u64::try_from(update.canary).unwrap_or(0).saturating_mul(replaced.len() as u64).div_ceil(100);
+            let places = self
+                .distinct_nodes(name)
+                .map_or(usize::MAX, |nodes| nodes.saturating_sub(in_place.len()).max(1));
+            let share = u64::try_from(update.canary)
+                .unwrap_or(0)
+                .saturating_mul(replaced.len().min(places) as u64)
+                .div_ceil(100);
             let canaries = share.min(u64::try_from(update.max_parallel).unwrap_or(0));
             groups.insert(
                 name.clone(),
@@ -98,15 +104,20 @@ impl SystemWriter<'_, '_> {
 
     /// Whether `healthy` allocations are as many as a `distinct_property` allows, and none is still unproven.
     fn fills_distinct_limits(&mut self, deployment: DeploymentId, group: &Name, healthy: u32) -> bool {
-        let Some(at) = self.job.group_position(group) else { return false };
-        if count_unproven(self.snapshot, &self.builder.plan, deployment).contains_key(group) {
-            return false;
-        }
+        self.distinct_nodes(group).is_some_and(|nodes| healthy as usize >= nodes)
+            && !count_unproven(self.snapshot, &self.builder.plan, deployment).contains_key(group)
+    }
 
+    /// Returns the number of nodes on which its `distinct_property` lets a group run, if it has one.
+    fn distinct_nodes(&mut self, group: &str) -> Option<usize> {
+        let at = self.job.group_position(group)?;
+        if DistinctProperty::of(self.job, &self.job.task_groups[at]).is_empty() {
+            return None;
+        }
         let (pass, cluster) = self.placer.pass(self.job, at, 0);
         let feasible = pass.feasibility().reasons.iter().enumerate().filter(|(_, reason)| reason.is_none());
         let nodes = feasible.map(|(row, _)| &**cluster.node(row));
-        healthy as usize >= count_nodes(self.job, &self.job.task_groups[at], nodes)
+        Some(count_nodes(self.job, &self.job.task_groups[at], nodes))
     }
 
     fn begin(&mut self, groups: BTreeMap<Name, DeploymentGroup>) {

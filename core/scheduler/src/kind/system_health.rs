@@ -59,7 +59,7 @@ pub(super) fn count_missing_canaries(
 }
 
 /// Returns a test for the live allocations that a plan does not stop. No evaluation follows a stop, so its own has to go on.
-fn survives(plan: &Plan) -> impl Fn(&Alloc) -> bool {
+pub(super) fn survives(plan: &Plan) -> impl Fn(&Alloc) -> bool {
     let stopped: BTreeSet<AllocId> = plan.stops.iter().map(|stop| stop.id).collect();
     move |alloc: &Alloc| !alloc.is_terminal() && !stopped.contains(&alloc.id)
 }

@@ -17,6 +17,7 @@ use super::stay::Stay;
 use super::system_blocked::finish;
 use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
 use super::system_health::{count_missing_canaries, count_unproven};
+use super::system_surplus::Surplus;
 use super::system_survey::Survey;
 use super::system_version::stable_fallback;
 use crate::cluster::Cluster;
@@ -67,6 +68,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
         deployments,
         deployment: DeploymentId::NONE,
         missing_canaries: BTreeMap::new(),
+        surplus: Surplus::default(),
         blocked: Vec::new(),
     };
     let mut updates = writer.settle_known(diff.known);
@@ -106,6 +108,7 @@ pub(super) struct SystemWriter<'w, 'a> {
     pub(super) deployment: DeploymentId,
     /// For each group that awaits promotion.
     missing_canaries: BTreeMap<Name, usize>,
+    surplus: Surplus<'a>,
     /// Nodes that wait for room.
     blocked: Vec<NodeId>,
 }
@@ -172,7 +175,11 @@ impl SystemWriter<'_, '_> {
     }
 
     /// Updates allocations where they run, and replaces the others as fast as the group allows.
-    fn update(&mut self, updates: BTreeMap<Name, Vec<Arc<Alloc>>>, failed: Vec<Vacancy>) {
+    fn update(&mut self, mut updates: BTreeMap<Name, Vec<Arc<Alloc>>>, failed: Vec<Vacancy>) {
+        self.surplus = Surplus::new(self.snapshot, self.now, self.job, &self.builder.plan, &updates);
+        if !self.is_halted() {
+            updates.values_mut().for_each(|allocs| self.stop_redundant(allocs));
+        }
         let mut stay = Stay::new(self.snapshot, self.job);
         let job = Arc::clone(self.job);
         let mut sorted = Vec::new();
@@ -199,9 +206,29 @@ impl SystemWriter<'_, '_> {
             self.builder.desired_of(&name).in_place_update += in_place.len() as u64;
             for alloc in &in_place {
                 self.builder.update_in_place(alloc, self.job.version, self.deployment);
+                self.surplus.note_updated(alloc);
             }
             let availability = groups.remove(&name).unwrap_or_default();
             self.replace(&name, replaced, unproven.get(&name).copied().unwrap_or(0), availability);
+        }
+        if !self.is_halted() && self.surplus.awaits_health() {
+            self.followups.wait_for(self.snapshot, self.now, "the new version to become healthy");
+        }
+    }
+
+    /// Whether the rollout is paused, has failed or awaits promotion.
+    fn is_halted(&self) -> bool {
+        self.rollout().is_some_and(|rollout| {
+            rollout.status != DeploymentStatus::Running || rollout.requires_promotion()
+        })
+    }
+
+    /// Stops the outdated allocations that a `distinct_property` leaves no place for.
+    fn stop_redundant(&mut self, outdated: &mut Vec<Arc<Alloc>>) {
+        for alloc in outdated.extract_if(.., |alloc| self.surplus.take_if_redundant(alloc)) {
+            self.placer.stop_for(&alloc, StopReason::NotNeeded);
+            self.builder.desired_of(&alloc.group).stop += 1;
+            self.builder.stop(&Stop::new(alloc, StopReason::NotNeeded));
         }
     }
 
@@ -276,9 +303,13 @@ impl SystemWriter<'_, '_> {
 
     /// Stops an allocation only if its node takes the replacement, and returns whether it does.
     fn replace_one(&mut self, alloc: &Arc<Alloc>) -> bool {
+        let overlooked = self.surplus.overlooked_by(alloc);
+        overlooked.iter().for_each(|other| self.placer.stop_for(other, StopReason::NotNeeded));
         self.placer.stop(alloc);
         let is_placed = self.place_one(&(alloc.node, alloc.group.clone(), alloc.index), Some(alloc));
+        overlooked.iter().for_each(|other| self.placer.unstop_surplus(other));
         if is_placed {
+            self.surplus.note_updated(alloc);
             self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
         } else {
             self.placer.unstop(alloc);

@@ -41,6 +41,7 @@ mod reschedule;
 mod shares;
 mod surplus;
 mod system;
+mod system_distinct;
 mod ties;
 mod updates;
 mod view;

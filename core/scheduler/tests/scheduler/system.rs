@@ -440,21 +440,3 @@ fn a_full_node_does_not_keep_a_rollout_from_the_others() {
     let decided = rollout(r#""Placed": 0"#, world);
     assert!(decided.contains("place g[0] on b deployed") && !decided.contains("stop logs/0"), "{decided}");
 }
-
-const TWO_RACKS: &str = "node a meta.rack=r1
-    node b meta.rack=r1
-    node c meta.rack=r2";
-const ONE_PER_RACK: &str = r#"{"Group": {"Update": {"MaxParallel": 1}, "Constraints": [{"LTarget": "${meta.rack}", "Operand": "distinct_property"}]}}"#;
-
-#[test]
-fn a_rollout_ends_without_the_nodes_that_a_distinct_property_excludes() {
-    let decided = decisions(&format!(
-        r#"{TWO_RACKS}
-        job logs system {ONE_PER_RACK}
-        alloc logs 0 a running deployment=1 healthy
-        alloc logs 0 c running deployment=1 id=c healthy
-        deployment logs 1 v=0 {{"DesiredTotal": 3, "Placed": 2, "Healthy": 2}}
-        eval logs deployment-watcher"#
-    ));
-    assert!(decided.contains("Deployment completed successfully"), "{decided}");
-}

@@ -1,0 +1,145 @@
+//! Allocations of a system job beyond a `distinct_property` that its new version adds or tightens.
+//!
+//! Replacements are placed as if this surplus were gone. It stops only once they are healthy, so a bad version costs no more than in
+//! any other rollout.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::{Alloc, AllocId, Job, JobKind, Name, NodeId, Plan, Timestamp};
+use state::State;
+use state::availability::Condition;
+
+use super::system_health::survives;
+use crate::feasible::DistinctProperty;
+
+/// Bounds the quadratic work of an evaluation that tries many nodes in vain. The remaining ones wait for the next.
+const MAX_VISITS: usize = 100_000;
+
+/// A rule's target, its value on a node, and the group if the rule counts only that.
+type Key = (String, String, Option<Name>);
+
+/// The allocations that count towards one limit.
+#[derive(Default)]
+struct Bucket<'a> {
+    members: BTreeMap<AllocId, &'a Arc<Alloc>>,
+    /// The number of healthy ones that run the current version.
+    proven: usize,
+    /// Nodes that have the current version of some group, and so keep their other groups too.
+    chosen: BTreeSet<NodeId>,
+}
+
+#[derive(Default)]
+pub(super) struct Surplus<'a> {
+    buckets: BTreeMap<Key, Bucket<'a>>,
+    /// The limits on each allocation that has yet to be updated.
+    outdated: BTreeMap<AllocId, Vec<(Key, usize)>>,
+    /// Outdated allocations whose nodes lack a property.
+    excluded: BTreeSet<AllocId>,
+    proven_groups: BTreeSet<&'a Name>,
+    has_unproven: bool,
+    visits: usize,
+}
+
+impl<'a> Surplus<'a> {
+    /// Counts the allocations that `plan` leaves running. Only those in `updates` may be surplus.
+    pub(super) fn new(
+        state: &'a State,
+        now: Timestamp,
+        job: &Job,
+        plan: &Plan,
+        updates: &BTreeMap<Name, Vec<Arc<Alloc>>>,
+    ) -> Self {
+        let rules: BTreeMap<_, _> = job
+            .task_groups
+            .iter()
+            .map(|group| (group.name.as_str(), DistinctProperty::of(job, group)))
+            .collect();
+        let mut surplus = Self::default();
+        if job.kind() != JobKind::System
+            || rules.values().all(Vec::is_empty)
+            || updates.values().all(Vec::is_empty)
+        {
+            return surplus;
+        }
+
+        let outdated: BTreeSet<AllocId> = updates.values().flatten().map(|alloc| alloc.id).collect();
+        let stays = survives(plan);
+        for alloc in state.allocs_of_job(&job.key()).filter(|alloc| stays(alloc)) {
+            let Some((node, rules)) = state.node(alloc.node).zip(rules.get(&*alloc.group)) else { continue };
+            let limit_of = |rule: &DistinctProperty| {
+                let value = rule.target.resolve(node)?.into_owned();
+                let key = (rule.text.clone(), value, rule.group_only.then(|| Name::clone(&alloc.group)));
+                Some((key, usize::try_from(rule.limit).unwrap_or(usize::MAX)))
+            };
+            let limits: Vec<_> = rules.iter().filter_map(limit_of).collect();
+
+            let is_current = alloc.job.job_modify_index == job.job_modify_index;
+            let is_proven = is_current && Condition::of(state, now, alloc) == Condition::Available;
+            surplus.has_unproven |= is_current && !is_proven;
+            surplus.proven_groups.extend(is_proven.then_some(&alloc.group));
+            for (key, _) in &limits {
+                let bucket = surplus.buckets.entry(key.clone()).or_default();
+                bucket.chosen.extend(is_current.then_some(alloc.node));
+                if bucket.members.insert(alloc.id, alloc).is_none() {
+                    bucket.proven += usize::from(is_proven);
+                }
+            }
+            if outdated.contains(&alloc.id) {
+                surplus.excluded.extend((limits.len() < rules.len()).then_some(alloc.id));
+                surplus.outdated.insert(alloc.id, limits);
+            }
+        }
+        surplus
+    }
+
+    /// Forgets an allocation if the new version is healthy and leaves no place for it, and returns whether that is so.
+    pub(super) fn take_if_redundant(&mut self, alloc: &Alloc) -> bool {
+        let is_redundant = self.limits(alloc.id).any(|(bucket, limit)| bucket.proven >= limit.max(1))
+            || (self.excluded.contains(&alloc.id) && self.proven_groups.contains(&alloc.group));
+        if is_redundant {
+            self.excluded.remove(&alloc.id);
+            for (key, _) in self.outdated.remove(&alloc.id).unwrap_or_default() {
+                self.buckets.entry(key).or_default().members.remove(&alloc.id);
+            }
+        }
+        is_redundant
+    }
+
+    /// Returns the outdated allocations on other nodes that do not count against the replacement of this one.
+    pub(super) fn overlooked_by(&mut self, alloc: &Alloc) -> Vec<&'a Arc<Alloc>> {
+        let (mut overlooked, mut visits) = (BTreeMap::new(), self.visits);
+        for (bucket, limit) in self.limits(alloc.id) {
+            if bucket.members.len() > limit && visits < MAX_VISITS {
+                visits += bucket.members.len();
+                let others = bucket.members.values().filter(|other| {
+                    other.node != alloc.node
+                        && !bucket.chosen.contains(&other.node)
+                        && self.outdated.contains_key(&other.id)
+                });
+                overlooked.extend(others.map(|other| (other.id, *other)));
+            }
+        }
+        self.visits = visits;
+        overlooked.into_values().collect()
+    }
+
+    /// Notes that the plan gives an allocation the current version, or a replacement.
+    pub(super) fn note_updated(&mut self, alloc: &Alloc) {
+        self.has_unproven = true;
+        for (key, _) in self.outdated.remove(&alloc.id).unwrap_or_default() {
+            self.buckets.entry(key).or_default().chosen.insert(alloc.node);
+        }
+    }
+
+    /// Whether some surplus is left that may stop once more allocations are healthy.
+    pub(super) fn awaits_health(&self) -> bool {
+        let mut limits = self.outdated.keys().flat_map(|id| self.limits(*id));
+        self.has_unproven
+            && (!self.excluded.is_empty() || limits.any(|(bucket, limit)| bucket.members.len() > limit))
+    }
+
+    fn limits(&self, id: AllocId) -> impl Iterator<Item = (&Bucket<'a>, usize)> {
+        self.outdated.get(&id).into_iter().flatten().map(|(key, limit)| (&self.buckets[key], *limit))
+    }
+}
