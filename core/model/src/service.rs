@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::word::words;
-use crate::{AllocId, Name};
+use crate::{AllocId, Name, Timestamp};
 
 /// First characters of the id of every registration; the id of its allocation follows.
 pub const SERVICE_ID_PREFIX: &str = "_nomad-task-";
@@ -120,4 +120,17 @@ pub struct ServiceRegistration {
     pub create_index: u64,
     /// Index of its last change.
     pub modify_index: u64,
+    /// The last recovery of each check that has failed since its allocation was up. Servers up to 0.3 keep none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recoveries: Vec<CheckRecovery>,
+}
+
+/// The return of a failing check to a result that gets traffic.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CheckRecovery {
+    /// The check's position in its instance.
+    pub position: usize,
+    /// The time at which the servers learnt of it.
+    pub time: Timestamp,
 }

@@ -400,3 +400,39 @@ fn a_drain_paces_instances_whose_checks_only_migrate_counts() {
     }
     assert_eq!(all.map(|alloc| stays(&twins, alloc)), [true, false, true]);
 }
+
+#[test]
+fn a_drain_waits_until_a_recovered_instance_has_passed_its_checks_for_min_healthy_time() {
+    let mut job = service().job;
+    job.task_groups[0].migrate =
+        Some(Migrate { max_parallel: 1, min_healthy_time: Nanos::from_mins(1), ..Migrate::default() });
+    let mut twins = Twins::run(4, job);
+    let before = twins.live();
+    report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Critical)]);
+    twins.drain(before[0].node, true);
+
+    for health in [ServiceHealth::Passing, ServiceHealth::Critical, ServiceHealth::Passing] {
+        report_checks(&mut twins, &before[2], &[("alive", health)]);
+        twins.cluster.pass(Nanos::from_secs(45));
+        assert!(stays(&twins, &before[0]));
+    }
+    report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Passing)]);
+    twins.cluster.pass(Nanos::from_secs(45));
+    assert!(!stays(&twins, &before[0]));
+}
+
+#[test]
+fn a_restart_waits_for_an_instance_that_has_flapped_since_its_turn() {
+    let mut twins = service();
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    twins.recover(&twins.live()[0]);
+    let first = twins.live().remove(0);
+    for health in [ServiceHealth::Critical, ServiceHealth::Passing] {
+        report_checks(&mut twins, &first, &[("alive", health)]);
+    }
+    twins.recover(&twins.live()[1]);
+    assert!(restarting(&twins).is_empty());
+
+    twins.cluster.pass(Nanos::from_mins(1));
+    assert_eq!(restarting(&twins), [2]);
+}

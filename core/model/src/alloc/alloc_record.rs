@@ -205,6 +205,12 @@ impl Alloc {
         self.rare.as_ref().and_then(|rare| rare.reschedule.as_ref())
     }
 
+    /// Whether it has taken over a version of its job that is newer than itself.
+    #[must_use]
+    pub fn was_updated_in_place(&self) -> bool {
+        self.create_index < self.job.job_modify_index
+    }
+
     /// Returns the fields that few allocations have, creating them on first use.
     pub fn rare_mut(&mut self) -> &mut AllocRare {
         self.rare.get_or_insert_with(Box::default)

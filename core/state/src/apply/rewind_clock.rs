@@ -28,6 +28,7 @@ impl Txn<'_> {
         }
 
         self.state.rewind_allocs(&before);
+        self.state.rewind_recoveries(&before);
         self.state.rewind_evals(&before);
         self.state.rewind_deployments(&before);
         self.state.rewind_nodes(&before);
@@ -72,6 +73,21 @@ impl State {
                     .for_each(|task| task.finished_at = task.finished_at.min(now));
             }
             self.put_alloc(&alloc.job_key(), Arc::new(alloc));
+        }
+    }
+
+    fn rewind_recoveries(&mut self, before: &Self) {
+        for (alloc, services) in &before.services {
+            if services
+                .iter()
+                .flat_map(|service| &service.recoveries)
+                .any(|recovery| recovery.time > self.now)
+            {
+                let mut services = Vec::clone(services);
+                let recoveries = services.iter_mut().flat_map(|service| &mut service.recoveries);
+                recoveries.for_each(|recovery| recovery.time = recovery.time.min(self.now));
+                self.services.insert(*alloc, Arc::new(services));
+            }
         }
     }
 

@@ -1,8 +1,8 @@
 //! Services: registered by reports of their allocations, gone with them or with their nodes.
 
 use model::{
-    Alloc, AllocId, LifecycleHook, MAX_SERVICES, Name, NodeId, RunState, SERVICE_ID_PREFIX, ServiceHealth,
-    ServiceInstance, ServiceRegistration,
+    Alloc, AllocId, CheckRecovery, LifecycleHook, MAX_SERVICES, Name, NodeId, RunState, SERVICE_ID_PREFIX,
+    ServiceHealth, ServiceInstance, ServiceRegistration, Timestamp,
 };
 
 use super::{ApplyError, Change, ServiceChange, Table};
@@ -28,11 +28,16 @@ impl Txn<'_> {
         }
 
         let index = self.index();
+        let was_up = self.state.alloc(alloc.id).is_some_and(|before| has_come_up(before));
         let register = |instance: &ServiceInstance| {
             let old = old.iter().find(|old| old.instance.id == instance.id);
             let unchanged = old.filter(|old| old.instance.is_registered_as(instance));
+            let instance = with_last_results(instance, unchanged.map(|old| &old.instance));
             ServiceRegistration {
-                instance: with_last_results(instance, unchanged.map(|old| &old.instance)),
+                recoveries: old
+                    .filter(|_| was_up)
+                    .map_or_else(Vec::new, |old| recoveries(old, &instance, self.now())),
+                instance,
                 create_index: old.map_or(index, |old| old.create_index),
                 modify_index: unchanged.map_or(index, |old| old.modify_index),
             }
@@ -117,6 +122,27 @@ fn with_last_results(instance: &ServiceInstance, known: Option<&ServiceInstance>
         }
     }
     instance
+}
+
+/// Whether an allocation is past its start and its turn in a rolling restart. During those, its client times the checks.
+fn has_come_up(alloc: &Alloc) -> bool {
+    let is_judged = alloc.health.is_some_and(|health| health.healthy.is_some());
+    (is_judged || alloc.was_updated_in_place()) && alloc.restart().is_none_or(|turn| turn.healthy.is_some())
+}
+
+/// Returns the recoveries of the checks that pass in a new report.
+fn recoveries(old: &ServiceRegistration, new: &ServiceInstance, now: Timestamp) -> Vec<CheckRecovery> {
+    let pairs = old.instance.checks.iter().zip(&new.checks).enumerate();
+    pairs
+        .filter(|(_, (before, after))| before.name == after.name && after.health.gets_traffic())
+        .filter_map(|(position, (before, _))| {
+            if before.health == ServiceHealth::Critical {
+                Some(CheckRecovery { position, time: now })
+            } else {
+                old.recoveries.iter().find(|known| known.position == position).copied()
+            }
+        })
+        .collect()
 }
 
 /// The allocation that the id of a registration names.

@@ -3,7 +3,8 @@
 //! Limits: clients report names with their variables filled in. A result that may belong to several checks counts unless all are ignored.
 
 use model::{
-    Alloc, AllocId, MigrateHealth, OnUpdate, Service, ServiceInstance, TaskGroup, UpdateHealth, service_id,
+    Alloc, AllocId, MigrateHealth, Nanos, OnUpdate, Service, ServiceInstance, TaskGroup, Timestamp,
+    UpdateHealth, service_id,
 };
 
 use crate::State;
@@ -17,6 +18,26 @@ pub enum HealthBlock {
     Migrate,
 }
 
+impl HealthBlock {
+    fn uses_checks(self, group: &TaskGroup) -> bool {
+        match (self, &group.migrate) {
+            (Self::Migrate, Some(migrate)) => migrate.health_check != MigrateHealth::TaskStates,
+            (Self::Migrate, None) | (Self::Update, _) => {
+                group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks)
+            }
+        }
+    }
+
+    fn min_healthy_time(self, group: &TaskGroup) -> Nanos {
+        match (self, &group.migrate) {
+            (Self::Migrate, Some(migrate)) => migrate.min_healthy_time,
+            (Self::Migrate, None) | (Self::Update, _) => {
+                group.update.as_ref().map_or(Nanos::ZERO, |update| update.min_healthy_time)
+            }
+        }
+    }
+}
+
 /// Whether a check that counts keeps traffic away from an allocation.
 pub(super) fn fails_checks(state: &State, alloc: &Alloc, block: HealthBlock) -> bool {
     let Some(group) = alloc.task_group() else { return false };
@@ -25,24 +46,31 @@ pub(super) fn fails_checks(state: &State, alloc: &Alloc, block: HealthBlock) -> 
             !check.health.gets_traffic() && !is_ignored(alloc.id, group, instance, position)
         })
     };
-    let uses_checks = match (block, &group.migrate) {
-        (HealthBlock::Migrate, Some(migrate)) => migrate.health_check != MigrateHealth::TaskStates,
-        (HealthBlock::Migrate, None) | (HealthBlock::Update, _) => {
-            group.update.as_ref().is_none_or(|update| update.health_check == UpdateHealth::Checks)
-        }
-    };
-    uses_checks && state.services_of_alloc(alloc.id).iter().any(|service| fails(&service.instance))
+    block.uses_checks(group)
+        && state.services_of_alloc(alloc.id).iter().any(|service| fails(&service.instance))
+}
+
+/// Whether a check that counts has passed for less than `min_healthy_time` since it last failed.
+pub(super) fn has_just_recovered(state: &State, now: Timestamp, alloc: &Alloc, block: HealthBlock) -> bool {
+    let Some(group) = alloc.task_group().filter(|group| block.uses_checks(group)) else { return false };
+    state.services_of_alloc(alloc.id).iter().any(|service| {
+        service.recoveries.iter().any(|recovery| {
+            now.since(recovery.time) < block.min_healthy_time(group)
+                && !is_ignored(alloc.id, group, &service.instance, recovery.position)
+        })
+    })
 }
 
 /// Whether the result at `position` is that of a check with `on_update = "ignore"`.
 fn is_ignored(alloc: AllocId, group: &TaskGroup, instance: &ServiceInstance, position: usize) -> bool {
+    let Some(result) = instance.checks.get(position) else { return true };
     let mut candidates = services_behind(alloc, group, instance)
         .flat_map(|service| {
             // Results come in the order of the job, but without the checks that the client cannot run.
             let is_complete = service.checks.len() == instance.checks.len();
             if is_complete { &service.checks[position..=position] } else { service.checks.as_slice() }
         })
-        .filter(|check| may_expand_to(&check.name, &instance.checks[position].name))
+        .filter(|check| may_expand_to(&check.name, &result.name))
         .peekable();
     candidates.peek().is_some() && candidates.all(|check| check.on_update == OnUpdate::Ignore)
 }
@@ -59,8 +87,9 @@ fn services_behind<'a>(
         .iter()
         .flat_map(|task| task.services.iter().map(|service| (Some(task.name.as_str()), service)));
     of_group.chain(of_tasks).filter_map(move |(task, service)| {
-        let id = service_id(alloc, &group.name, task, &service.name, &service.port_label);
-        (may_expand_to(&service.name, &instance.name) && may_expand_to(&id, &instance.id)).then_some(service)
+        let id = || service_id(alloc, &group.name, task, &service.name, &service.port_label);
+        (may_expand_to(&service.name, &instance.name) && may_expand_to(&id(), &instance.id))
+            .then_some(service)
     })
 }
 

@@ -7,7 +7,7 @@ use model::{
     UpdateHealth,
 };
 
-use super::checks::{HealthBlock, fails_checks};
+use super::checks::{HealthBlock, fails_checks, has_just_recovered};
 use crate::State;
 
 /// The condition of an allocation, the worst first. That is the order in which operations take them.
@@ -27,7 +27,7 @@ pub enum Condition {
     Leaving,
     /// It runs, but missed its `healthy_deadline`, or fails checks that only `migrate` counts.
     Unhealthy,
-    /// It runs, but not yet for `min_healthy_time`.
+    /// It runs and passes its checks, but not yet for `min_healthy_time`.
     Unproven,
     /// It runs and is healthy.
     Available,
@@ -74,6 +74,7 @@ impl Condition {
             Self::Unhealthy
         } else if (verdict.is_none() && awaits_verdict(state, alloc) && !has_run_through_update(now, alloc))
             || has_just_restarted(now, alloc)
+            || has_just_recovered(state, now, alloc, block)
         {
             Self::Unproven
         } else {
@@ -134,16 +135,12 @@ fn awaits_verdict(state: &State, alloc: &Alloc) -> bool {
     update.is_some_and(|update| deployment.status.is_active() || update.health_check != UpdateHealth::Manual)
 }
 
-pub(super) fn was_updated_in_place(alloc: &Alloc) -> bool {
-    alloc.create_index < alloc.job.job_modify_index
-}
-
 /// Whether it was updated in place, which clears its verdict, and has run for `min_healthy_time`. Its creation bounds the start
 /// that a client with a slow clock reports.
 fn has_run_through_update(now: Timestamp, alloc: &Alloc) -> bool {
     let update = alloc.task_group().and_then(|group| group.update.as_ref());
     let started = || lasting_tasks(alloc).map(|task| task.started_at).fold(alloc.create_time, Ord::max);
-    was_updated_in_place(alloc)
+    alloc.was_updated_in_place()
         && update.is_some_and(|update| now.since(started()) >= update.min_healthy_time)
 }
 

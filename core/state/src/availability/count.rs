@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, Job, JobKind, Name, NodeStatus, TaskState, Timestamp};
 
-use super::checks::fails_checks;
+use super::checks::{fails_checks, has_just_recovered};
 use super::doubt::is_in_doubt;
 use super::{Condition, HealthBlock, Wait};
 use crate::State;
@@ -93,6 +93,7 @@ impl<'a> Availability<'a> {
                 && is_overruled(group.condition(alloc.id))
                 && !alloc.tasks.values().any(TaskState::has_crashed)
                 && !fails_checks(state, alloc, block)
+                && !has_just_recovered(state, now, alloc, block)
             {
                 group.set(alloc, Condition::Available);
             }

@@ -1,13 +1,13 @@
 //! Instances in doubt: unavailable, but possibly still at work or about to be back. Stopping them together would turn a stall of
 //! seconds into an outage.
 //!
-//! Limits: check results carry no time, so a fault is dated by the last change of its allocation. One that keeps changing
+//! Limits: the failure of a check carries no time, so a fault is dated by the last change of its allocation. One that keeps changing
 //! stays in doubt, so whoever waits for it needs a bound.
 
 use model::{Alloc, Incident, Nanos, RunState, TaskState, Timestamp};
 
 use super::Condition;
-use super::condition::{lasting_tasks, was_updated_in_place};
+use super::condition::lasting_tasks;
 use crate::State;
 
 /// The time after which an instance that has not recovered counts as down.
@@ -31,7 +31,7 @@ fn may_work(alloc: &Alloc) -> bool {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     let mut main =
         tasks.filter(|task| task.lifecycle.is_none()).filter_map(|task| alloc.tasks.get(task.name.as_str()));
-    verdict.unwrap_or_else(|| was_updated_in_place(alloc))
+    verdict.unwrap_or_else(|| alloc.was_updated_in_place())
         && !alloc.client_terminal()
         && main.any(|task| task.state == RunState::Running)
 }
