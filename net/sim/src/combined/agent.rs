@@ -295,7 +295,8 @@ impl Runner {
             }
         }
 
-        let answers = around.processes.get(&(id, MAIN.into())).is_some_and(|process| !process.hangs);
+        let answers =
+            around.processes.get(&(id, MAIN.into())).is_some_and(|process| !process.hangs(around.now));
         for check in self.checks.clone() {
             let outcome = if answers { CheckOutcome::Passed } else { CheckOutcome::Failed };
             self.tell(now, Event::Checked { check, outcome });

@@ -15,13 +15,17 @@ use super::world::{Hit, World};
 const SHUTDOWN_DEADLINE: Nanos = Nanos::from_secs(90);
 /// The time that tasks get to end after that.
 const KILL_TIME: Nanos = Nanos::from_secs(30);
+/// The time for which an instance with an even number stops answering.
+const STALL: Nanos = Nanos::from_secs(25);
+/// The others outlast all faults.
+const HANG: Nanos = Nanos::from_mins(24 * 60);
 
 impl World {
     pub(super) fn break_task(&mut self, event: Event) -> Option<Hit> {
         let process =
             self.random.choose(self.hosts.iter_mut().flat_map(|host| host.processes.values_mut()))?;
         if event == Event::Hang {
-            process.hangs = true;
+            process.answers_from = self.now + if process.index.is_multiple_of(2) { STALL } else { HANG };
         } else {
             process.exit_at(self.now, 1);
         }
@@ -59,7 +63,7 @@ impl World {
         for host in &mut self.hosts {
             host.clock = Clock::default();
             host.fails_handover = false;
-            host.processes.values_mut().for_each(|process| process.hangs = false);
+            host.processes.values_mut().for_each(|process| process.answers_from = self.now);
         }
     }
 

@@ -14,8 +14,8 @@ pub(super) struct Process {
     /// The number of its instance.
     pub(super) index: u32,
     pub(super) started: Timestamp,
-    /// Whether it has stopped answering its check.
-    pub(super) hangs: bool,
+    /// The time from which it answers its check.
+    pub(super) answers_from: Timestamp,
     /// Whether it was asked to stop.
     pub(super) signalled: bool,
     /// The time and code of its exit, if one is coming.
@@ -30,7 +30,11 @@ impl Process {
             _ => Some(random.pick(1..4)),
         };
         let end = seconds.map(|seconds| (now + Nanos::from_secs(seconds.cast_signed()), 0));
-        Self { job: Arc::clone(job), index, started: now, hangs: false, signalled: false, end }
+        Self { job: Arc::clone(job), index, started: now, answers_from: now, signalled: false, end }
+    }
+
+    pub(super) fn hangs(&self, now: Timestamp) -> bool {
+        now < self.answers_from
     }
 
     /// Has it exit at that time, unless it does so earlier.

@@ -13,6 +13,7 @@ use model::{
 };
 use state::{Change, Command, Snapshot, State};
 
+use super::recoveries::Recoveries;
 use super::{Scene, Verdict};
 use crate::combined::job_file::GROUP;
 use crate::combined::servers::Commit;
@@ -35,6 +36,7 @@ pub(super) struct Limits {
     recent: VecDeque<(Timestamp, Snapshot)>,
     /// The last moment at which each node had a drain with `-force`. Another drain may replace that before it takes effect.
     forced: BTreeMap<NodeId, Timestamp>,
+    recoveries: Recoveries,
 }
 
 impl Limits {
@@ -63,11 +65,11 @@ impl Limits {
                     .all(|service| service.instance.health().gets_traffic());
 
                 if (is_ready && !host.is_reachable())
-                    || main.is_some_and(|process| !process.hangs || seems_well)
+                    || main.is_some_and(|process| !process.hangs(now) || seems_well)
                 {
                     self.presumed_up.insert(alloc.id, now);
                 }
-                if main.is_some_and(|process| !process.hangs && seems_well && process.started < now)
+                if main.is_some_and(|process| !process.hangs(now) && seems_well && process.started < now)
                     && is_whole
                     && is_ready
                     && host.is_reachable()
@@ -90,6 +92,7 @@ impl Limits {
             self.proven.clear();
         }
 
+        self.recoveries.observe(commit);
         let forced = state
             .nodes()
             .filter(|node| node.drain.as_ref().is_some_and(|drain| drain.deadline < Nanos::ZERO));
@@ -113,34 +116,7 @@ impl Limits {
                 continue;
             }
 
-            let key = alloc.job_key();
-            let is_up =
-                |one: &&Arc<Alloc>| self.presumed_up.get(&one.id).is_some_and(|at| now.since(*at) <= LAG);
-            let has_just_returned = |one: &&Arc<Alloc>| {
-                let node = state.node(one.node).filter(|node| node.status == NodeStatus::Ready);
-                // The report of its end may be committed between a decision and its entry.
-                let seemed_live = !one.client_terminal() || state.now.since(one.modify_time) <= LOOK;
-                one.id != alloc.id
-                    && !one.desired.is_terminal()
-                    && seemed_live
-                    && node.is_some_and(|node| state.now.since(node.status_updated_at) <= LAG)
-            };
-            // It was reported between two looks at the hosts.
-            let has_just_started = |other: &&Arc<Alloc>| {
-                let is_new = other.id != alloc.id
-                    && other.health.is_none_or(|health| health.healthy.is_none())
-                    && other.restart().is_none();
-                let runs = other.client == ClientStatus::Running && !other.desired.is_terminal();
-                is_new
-                    && runs
-                    && !other.transition().should_migrate()
-                    && state.now.since(other.modify_time) < LOOK
-            };
-            let up = commit
-                .before
-                .allocs_of_job(&key)
-                .filter(|other| is_up(other) || has_just_returned(other) || has_just_started(other))
-                .count();
+            let up = self.count_up(commit, alloc);
             let states = self.recent.iter().map(|(_, state)| state).chain([&commit.before]);
             let wanted = states.map(|state| wanted(state, alloc)).min().unwrap_or(0);
             if up + limit < wanted {
@@ -151,6 +127,40 @@ impl Limits {
             }
         }
         Ok(())
+    }
+
+    /// Counts the instances that the servers could take for up when they took `alloc`.
+    fn count_up(&self, commit: &Commit, alloc: &Alloc) -> usize {
+        let (state, now) = (&commit.after, commit.at);
+        let key = alloc.job_key();
+        let is_up = |one: &&Arc<Alloc>| self.presumed_up.get(&one.id).is_some_and(|at| now.since(*at) <= LAG);
+        let has_just_returned = |one: &&Arc<Alloc>| {
+            let node = state.node(one.node).filter(|node| node.status == NodeStatus::Ready);
+            // The report of its end may be committed between a decision and its entry.
+            let seemed_live = !one.client_terminal() || state.now.since(one.modify_time) <= LOOK;
+            one.id != alloc.id
+                && !one.desired.is_terminal()
+                && seemed_live
+                && node.is_some_and(|node| state.now.since(node.status_updated_at) <= LAG)
+        };
+        // It was reported between two looks at the hosts.
+        let has_just_started = |other: &&Arc<Alloc>| {
+            let is_new = other.id != alloc.id
+                && other.health.is_none_or(|health| health.healthy.is_none())
+                && other.restart().is_none();
+            let runs = other.client == ClientStatus::Running && !other.desired.is_terminal();
+            is_new
+                && runs
+                && !other.transition().should_migrate()
+                && state.now.since(other.modify_time) < LOOK
+        };
+        let taken = commit.before.alloc(alloc.id).map_or(alloc, AsRef::as_ref);
+        commit
+            .before
+            .allocs_of_job(&key)
+            .filter(|other| is_up(other) || has_just_returned(other) || has_just_started(other))
+            .filter(|other| !self.recoveries.is_too_recent(other, taken))
+            .count()
     }
 }
 

@@ -7,6 +7,7 @@ mod limits;
 mod plain_search;
 mod progress;
 mod rebalancing;
+mod recoveries;
 mod returns;
 mod shortcuts;
 mod system_versions;
