@@ -68,8 +68,11 @@ impl Contact {
 
     /// Returns the node's status, and whether it is eligible.
     pub(crate) fn standing(&self) -> (NodeStatus, bool) {
-        let is_registered = matches!(*self.registration.borrow(), Registration::Registered(_));
-        let status = if is_registered { NodeStatus::Ready } else { NodeStatus::Disconnected };
+        let status = match *self.registration.borrow() {
+            Registration::Registered(_) => NodeStatus::Ready,
+            Registration::Pending if self.last_heard().is_none() => NodeStatus::Init,
+            Registration::Pending | Registration::Refused(_) => NodeStatus::Disconnected,
+        };
         (status, !self.ineligible.load(Ordering::Relaxed))
     }
 
@@ -91,7 +94,7 @@ mod tests {
     #[test]
     fn a_client_that_no_server_has_accepted_is_not_ready() {
         let contact = Contact::default();
-        assert_eq!(contact.standing().0, NodeStatus::Disconnected);
+        assert_eq!(contact.standing().0, NodeStatus::Init);
         contact.registration.send_replace(Registration::Refused("a clone".into()));
         assert_eq!(contact.standing().0, NodeStatus::Disconnected);
     }
