@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use crate::client::{Client, Loops};
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::engine::{Engine, INBOX, MoveError, follow_moves, recover};
+use crate::engine::{Engine, INBOX, MoveError, Restored, follow_moves, recover};
 use crate::identity::{Identity, IdentityError};
 use crate::message::Message;
 use crate::node_record::NodeRecord;
@@ -169,14 +169,17 @@ async fn resume(
     purpose: Purpose,
 ) -> Result<Client, StartError> {
     let restored = recover(&shared, recorded).await;
+    let mut moved = Vec::new();
     if purpose == Purpose::Serve {
         follow_moves(&shared).await?;
+        moved.extend(restored.iter().filter_map(Restored::moved));
     }
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut tasks = JoinSet::new();
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     tasks.spawn(shared.db.clone().run().boxed());
     engine.restore(restored);
+    moved.into_iter().for_each(|id| engine.restart_moved(id));
     tasks.spawn(engine.run(messages).boxed());
     if purpose == Purpose::Serve {
         if !shared.is_simulated() {

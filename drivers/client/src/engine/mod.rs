@@ -23,5 +23,5 @@ mod watchdog;
 
 pub use moved::MoveError;
 pub(crate) use moved::follow_moves;
-pub(crate) use restore::recover;
+pub(crate) use restore::{Restored, recover};
 pub(crate) use run::{Engine, INBOX};

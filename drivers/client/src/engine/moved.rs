@@ -1,11 +1,11 @@
-//! The check at start that recorded allocations and volumes lose no data by a change of the configured directories.
+//! Changes of the configured directories, as found at start. One by which an allocation or a volume would lose data is refused.
 //!
 //! Limits: it knows nothing about an allocation that only version 0.3.0 or an older one has seen.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use executor::link::{self, Attached};
+use driver::TaskHandle;
 use model::AllocId;
 
 use super::push::context;
@@ -79,6 +79,23 @@ pub enum MoveError {
         /// The copy.
         new: PathBuf,
     },
+}
+
+/// Whether the path at which an allocation had its directory is gone, and the directory is at another.
+pub(super) fn was_renamed(shared: &Shared, context: &AllocContext) -> bool {
+    // A dev cluster does not keep its locations current.
+    let old = shared.db.location(context.id).filter(|_| shared.config.disks.is_none());
+    let new = context.paths.as_ref().and_then(|paths| Location::of(&paths.root).ok());
+    old.zip(new).is_some_and(|(old, new)| old.path != new.path && matches!(old.path.try_exists(), Ok(false)))
+}
+
+/// Takes over a task whose handle names an earlier `state_dir`, and returns whether it was found.
+pub(super) async fn recover_moved(shared: &Shared, handle: &TaskHandle) -> bool {
+    let driver = shared.drivers.get(&handle.driver).filter(|driver| driver.shared_state_dir().is_some());
+    match (driver, shared.drivers.find(&handle.driver, &handle.id)) {
+        (Some(driver), Ok(Some(current))) => driver.recover(&current).await.is_ok(),
+        _ => false,
+    }
 }
 
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
@@ -166,15 +183,7 @@ async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
     for task in &group.tasks {
         let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
         let id = context.task_id(&task.name);
-        let is_running = match tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await {
-            Ok(Ok(_)) => false,
-            // Its handle names the executor's old directory if `state_dir` has moved as well.
-            Ok(Err(_)) => driver.shared_state_dir().is_some_and(|executors| {
-                matches!(link::attach(&executors.join(id.plain_name())), Ok(Attached::Running(_)))
-            }),
-            Err(_) => true,
-        };
-        if is_running {
+        if tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.is_err() {
             return true;
         }
     }

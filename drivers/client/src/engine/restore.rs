@@ -12,6 +12,7 @@ use model::link::Assignment;
 use model::{AllocId, Name, Nanos, Now, Task, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
 
+use super::moved::{recover_moved, was_renamed};
 use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
@@ -24,6 +25,14 @@ use crate::{clock, network};
 pub(crate) struct Restored {
     recorded: Recorded,
     found: BTreeMap<Name, TaskRecovery>,
+    has_moved: bool,
+}
+
+impl Restored {
+    /// Returns its id if tasks still run with paths that no longer exist.
+    pub(crate) fn moved(&self) -> Option<AllocId> {
+        (self.has_moved && !recovered(&self.found).is_empty()).then_some(self.recorded.assignment.id)
+    }
 }
 
 /// An allocation that the engine knows again, and what is to be done for it.
@@ -41,12 +50,16 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
     for recorded in recorded {
         let mut found = BTreeMap::new();
         let context = context(shared, &recorded.assignment, &recorded.job);
+        let mut has_moved = was_renamed(shared, &context);
         for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
             let name = Name::from(task.name.as_str());
             // A start whose agent was killed before it could record the handle.
             let unrecorded = || find_unrecorded(shared, &context, task);
             if let Some(handle) = recorded.handles.get(&name).cloned().or_else(unrecorded) {
-                let recovered = recover_task(shared, &handle).await;
+                let mut recovered = recover_task(shared, &handle).await;
+                if recovered != TaskRecovery::Recovered && recover_moved(shared, &handle).await {
+                    (recovered, has_moved) = (TaskRecovery::Recovered, true);
+                }
                 if let (TaskRecovery::Recovered, Some(driver)) =
                     (&recovered, shared.drivers.get(&handle.driver))
                 {
@@ -55,7 +68,7 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
                 found.insert(name, recovered);
             }
         }
-        restored.push(Restored { recorded, found });
+        restored.push(Restored { recorded, found, has_moved });
     }
     restored
 }
@@ -163,6 +176,14 @@ impl Engine {
         }
     }
 
+    /// Restarts the tasks of an allocation with the paths that it has now.
+    pub(crate) fn restart_moved(&mut self, id: AllocId) {
+        if self.runners.get(&id).is_some_and(|runner| runner.stop_told.is_none()) {
+            let reason = Name::from("The client's directories have moved");
+            self.tell(id, Event::Restart { revive: false, task: None, reason });
+        }
+    }
+
     /// Tells the end of a task now if its driver knows it already. A stop from the servers could overtake the task's watcher,
     /// and a task that has failed would count as stopped.
     fn tell_known_exit(&mut self, id: AllocId, task: Name) {
@@ -207,7 +228,7 @@ impl Engine {
         }
     }
 
-    fn take_over(&mut self, Restored { recorded, found }: Restored) -> TakenOver {
+    fn take_over(&mut self, Restored { recorded, found, .. }: Restored) -> TakenOver {
         let Recorded { assignment, job, tasks, restarts, identities, cluster, .. } = recorded;
         let id = assignment.id;
         let context = context(&self.shared, &assignment, &job);

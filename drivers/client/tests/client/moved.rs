@@ -1,6 +1,7 @@
 //! A client whose directories were copied, moved or mistyped.
 
 use std::fs;
+use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -14,6 +15,8 @@ use crate::volumes::wanted;
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("a_running_task_is_found_in_a_copy_of_the_whole_data_dir", all_copied),
+    ("a_task_gets_its_signal_and_restarts_after_a_rename_of_its_directories", renamed),
+    ("a_task_restarts_after_its_state_dir_has_moved_to_another_disk", state_copied),
     ("an_idle_sticky_disk_is_neither_left_behind_nor_in_two_places", idle),
     ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
@@ -90,6 +93,48 @@ fn all_copied() {
         let refused = refusal(&host, &config).await;
         fs::rename(&config.state_dir, &old.state_dir).expect("undone");
         assert!(matches!(refused, MoveError::InUse { .. }) && alive(pid));
+    });
+}
+
+/// Runs until it gets its signal, and succeeds at the next start.
+const UNTIL_SIGNALLED: &str =
+    "[ -e signalled ] && exit; trap 'touch signalled; exit' INT TERM; echo $$; while sleep 0.1; do :; done";
+
+fn renamed() {
+    for (renames_state, renames_allocs) in [(true, true), (true, false), (false, true)] {
+        block_on(async {
+            let host = Host::new();
+            let alloc = leave(&host, UNTIL_SIGNALLED, ClientStatus::Running).await;
+            host.pid(alloc).await;
+            let mut config = host.config();
+            let dirs = [(&mut config.state_dir, renames_state), (&mut config.alloc_dir, renames_allocs)];
+            for (dir, _) in dirs.into_iter().filter(|(_, is_renamed)| *is_renamed) {
+                let new = dir.with_extension("new");
+                fs::rename(&dir, &new).expect("renamed");
+                *dir = new;
+            }
+
+            let _client = host.client_with(config).await;
+            let events = host.reach(alloc, ClientStatus::Complete).await;
+            assert!(events.contains("directories have moved"), "{events}");
+        });
+    }
+}
+
+fn state_copied() {
+    block_on(async {
+        let host = Host::new();
+        let script = "mkdir ran || exit 0; echo $$; exec sleep 900";
+        let alloc = leave(&host, script, ClientStatus::Running).await;
+        let pid = host.pid(alloc).await;
+        let (old, mut config) = (host.config().state_dir, host.config());
+        config.state_dir.set_extension("new");
+        assert!(Command::new("cp").arg("-a").args([&old, &config.state_dir]).status().expect("cp").success());
+        fs::remove_dir_all(old).expect("removed");
+
+        let _client = host.client_with(config).await;
+        host.reach(alloc, ClientStatus::Complete).await;
+        assert!(!alive(pid));
     });
 }
 
