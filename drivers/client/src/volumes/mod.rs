@@ -7,6 +7,7 @@ mod moves;
 mod plugin;
 mod presence;
 mod store;
+mod throttle;
 
 pub use change::VolumeError;
 pub(crate) use change::{create, delete, register};

@@ -1,8 +1,8 @@
 //! Verification that the storage behind a volume's record is there, and its restoration by the volume's plugin.
 //!
 //! A volume is verified when the agent starts and before each start of a task. A missing one is not offered. `mkdir` is never
-//! repeated: it could only put an empty directory in the place of the data. Limits: [`AT_ONCE`] restorations and as many checks
-//! run at a time, including those that hang on a dead mount, and the attempts for a volume are up to [`MAX_PAUSE`] apart, until it is back or deleted.
+//! repeated: it could only put an empty directory in the place of the data. Limits: restorations and checks have a [`Throttle`]
+//! each, and the attempts for a volume are up to [`MAX_PAUSE`] apart, until it is back or deleted.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -11,18 +11,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use conditions::{ConditionKind, Conditions};
-use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
 use model::DynamicVolume;
-use tokio::sync::Semaphore;
 
 use super::moves::{moved_path, record_location};
 use super::plugin::{MKDIR, Plugin};
 use super::store::{Absence, Volumes};
+use super::throttle::Throttle;
 use crate::node_record::NodeRecord;
 use crate::state_db::NodeVolume;
 
-const AT_ONCE: usize = 8;
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const MAX_PAUSE: Duration = Duration::from_secs(15);
 
@@ -54,17 +53,17 @@ pub(crate) async fn restore(
     is_in_use: impl Fn(&str) -> bool + Sync,
 ) {
     let mut ids: Vec<String> = volumes.known.lock().keys().cloned().collect();
-    let slots = Semaphore::new(AT_ONCE);
+    let throttle = Throttle::new();
     let mut restoring = BTreeSet::new();
     let mut restorations = FuturesUnordered::new();
     // A check never ends on a mount that hangs, so it runs beside the restorations.
-    let check_slots = Semaphore::new(AT_ONCE);
+    let check_throttle = Throttle::new();
     let mut checking = BTreeSet::new();
     let mut checks = FuturesUnordered::new();
     loop {
         for id in std::mem::take(&mut ids) {
             if restoring.insert(id.clone()) {
-                restorations.push(restore_until_back(volumes, record, conditions, &slots, id));
+                restorations.push(restore_until_back(volumes, record, conditions, &throttle, id));
             }
         }
         tokio::select! {
@@ -82,30 +81,28 @@ pub(crate) async fn restore(
             volumes.known.lock().iter().map(|(id, entry)| (id.clone(), entry.volume.name.clone())).collect();
         for (id, name) in names {
             if !restoring.contains(&id) && checking.insert(id.clone()) {
-                checks.push(check_if_idle(volumes, record, &check_slots, &is_in_use, id, name));
+                let check = check_if_idle(volumes, record, &is_in_use, id.clone(), name);
+                checks.push(check_throttle.run(check).map(|()| id));
             }
         }
         ids = absent(volumes);
     }
 }
 
-/// Checks a volume unless it is being used or changed, and returns its id.
+/// Checks a volume unless it is being used or changed.
 async fn check_if_idle(
     volumes: &Volumes,
     record: &NodeRecord,
-    slots: &Semaphore,
     is_in_use: &(impl Fn(&str) -> bool + Sync),
     id: String,
     name: String,
-) -> String {
-    let _slot = slots.acquire().await;
+) {
     // A task has a mount of its own, beneath which the plugin must not create the volume again.
     if !is_in_use(&name)
         && let Some(_lock) = volumes.try_lock(&id, &name)
     {
         check(volumes, record, &name).await.ok();
     }
-    id
 }
 
 /// Retries one volume until it is back or deleted, and returns its id.
@@ -113,15 +110,13 @@ async fn restore_until_back(
     volumes: &Volumes,
     record: &NodeRecord,
     conditions: &Conditions,
-    slots: &Semaphore,
+    throttle: &Throttle,
     id: String,
 ) -> String {
     let is_absent = || volumes.known.lock().get(&id).is_some_and(|entry| entry.absence.is_some());
     let mut pause = FIRST_PAUSE;
     loop {
-        let slot = slots.acquire().await;
-        restore_one(volumes, record, id.clone()).await;
-        drop(slot);
+        throttle.run(restore_one(volumes, record, id.clone())).await;
         if is_absent() {
             report(volumes, conditions);
             tokio::time::sleep(pause).await;

@@ -9,12 +9,13 @@ use text::with_causes;
 use tokio::sync::Notify;
 
 use super::plugin::{MKDIR_VERSION, PluginError};
+use super::throttle::MAX_OPEN;
 use crate::VolumeSettings;
 use crate::node_record::NodeRecord;
 use crate::state_db::{NodeVolume, StateDb};
 
-/// Volumes that are changed or restored at a time.
-const MAX_LOCKED: usize = 64;
+/// Volumes that are locked at a time. Restorations and checks that hang leave 64 locks for changes.
+const MAX_LOCKED: usize = 2 * MAX_OPEN + 64;
 
 /// The reason why tasks cannot use a volume.
 #[derive(Clone, Debug, thiserror::Error)]
