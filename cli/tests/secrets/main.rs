@@ -51,6 +51,7 @@ const GROUPS: &[Group] = &[
             outages::tasks_outlive_a_stopped_sealed_and_emptied_server,
             outages::a_backlog_logs_in_at_a_steady_pace,
             reading::secret_blocks_read_each_provider,
+            reading::a_vanished_key_leaves_templates_alone_after_a_restart_of_the_agent,
             reading::failures_show_no_secret,
         ],
     ),

@@ -131,6 +131,29 @@ pub(crate) fn secret_blocks_read_each_provider() {
     task.await_file("local/all", &format!("{expected} [a b]"));
 }
 
+pub(crate) fn a_vanished_key_leaves_templates_alone_after_a_restart_of_the_agent() {
+    let (bao, mut agent) = Bao::with_agent("");
+    bao.write("db", "one");
+    let task = agent.run(
+        "web",
+        &[
+            VAULT,
+            "secret \"db\" {\nprovider = \"vault\"\npath = \"secret/data/db\"\n}",
+            "env {\nPW = \"${secret.db.value}\"\nTYPO = \"${secret.db.never}\"\n}",
+            &template("pw", "noop", "{{ env `PW` }}"),
+        ],
+    );
+    task.await_start(1);
+
+    bao.api.put("secret/data/db", json!({ "data": { "renamed": "one" } }));
+    agent.kill_and_restart();
+    task.await_event("${secret.db.value} no longer exists");
+    task.await_event("Missing: env(PW)");
+    assert_eq!(task.read("local/pw"), "one");
+    bao.write("db", "two");
+    task.await_file("local/pw", "two");
+}
+
 pub(crate) fn failures_show_no_secret() {
     let (bao, mut agent) =
         Bao::with_agent("log_level = \"debug\"\nclient { template { vault_retry { attempts = 2 } } }");

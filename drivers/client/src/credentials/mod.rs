@@ -23,7 +23,7 @@ pub(crate) use plugins::{
     PluginError as ProviderError, describe as describe_providers, version as provider_version,
 };
 pub(crate) use renew::{follow, is_followed};
-pub(crate) use secrets::fetch as fetch_secrets;
+pub(crate) use secrets::{fetch as fetch_secrets, refetch as refetch_secrets};
 pub(crate) use socket::{bind as bind_socket, serve as serve_socket};
 pub(crate) use tokens::{fetch as fetch_tokens, release as release_tokens, resume as resume_tokens};
 pub(crate) use vault_outages::follow as follow_vault_outages;

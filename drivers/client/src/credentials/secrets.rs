@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use integrations::{Backoff, RemoteError};
 use model::lookup::{Finding, LookUp, Question};
@@ -20,6 +21,9 @@ use crate::watchers::read_secret;
 const MAX_NAMED: usize = 5;
 /// Bytes of the keys and values that a task keeps from Vault and from plugins.
 const MAX_BYTES: usize = 16 << 20;
+/// Pauses between looks for a vanished key. Each read may create a credential in Vault.
+const FIRST_PAUSE: Duration = Duration::from_secs(5);
+const MAX_PAUSE: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Debug, thiserror::Error)]
 #[error("the task's secret blocks exceed the limit of {} MiB", MAX_BYTES >> 20)]
@@ -38,13 +42,60 @@ struct Denied {
 #[error("secret {0:?}")]
 struct Failed<E: std::error::Error + 'static>(String, #[source] E);
 
-/// Reads every secret; waits until all are there.
+/// Reads the secrets for a start of their task.
 pub(crate) async fn fetch(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
     notes: &Notes,
 ) -> Result<(), SetupError> {
     let Some(task) = context.task(notes.task()) else { return Ok(()) };
+    let secrets = read(shared, context, notes, task).await?;
+    let unknown = unknown_references(task, &secrets);
+    if !unknown.is_empty() {
+        let named = unknown[..unknown.len().min(MAX_NAMED)].join(", ");
+        let message = format!("Not replaced, because no secret of the task has such a key: {named}");
+        notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
+    }
+    shared.db.put_unknown_secrets(context.id, &task.name, &unknown);
+    context.credentials.put_secrets(&task.name, secrets);
+    Ok(())
+}
+
+/// Reads the secrets of a task that an earlier agent started. Waits while one lacks a key of the task's environment, since
+/// templates would replace its value with the reference.
+pub(crate) async fn refetch(
+    shared: &Arc<Shared>,
+    context: &Arc<AllocContext>,
+    notes: &Notes,
+) -> Result<(), SetupError> {
+    let Some(task) = context.task(notes.task()) else { return Ok(()) };
+    let at_start = shared.db.unknown_secrets(context.id, &task.name);
+    let was_known =
+        |reference: &String| at_start.as_ref().is_some_and(|unknown| !unknown.contains(reference));
+    let mut pause = FIRST_PAUSE;
+    loop {
+        let secrets = read(shared, context, notes, task).await?;
+        let Some(vanished) = unknown_in(task.env.values(), &secrets).into_iter().find(was_known) else {
+            context.credentials.put_secrets(&task.name, secrets);
+            return Ok(());
+        };
+        if pause == FIRST_PAUSE {
+            let message =
+                format!("{vanished} no longer exists, so templates that use secrets keep their files");
+            notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
+        }
+        tokio::time::sleep(pause).await;
+        pause = (pause * 2).min(MAX_PAUSE);
+    }
+}
+
+/// Reads every secret; waits until all are there.
+async fn read(
+    shared: &Arc<Shared>,
+    context: &Arc<AllocContext>,
+    notes: &Notes,
+    task: &Task,
+) -> Result<BTreeMap<String, String>, SetupError> {
     let scene = Scene::of(shared, context, &task.name).map_err(|error| SetupError::new(&error, false))?;
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.env, &NO_SECRETS);
     let (variables, others): (Vec<SecretBlock>, Vec<SecretBlock>) =
@@ -83,13 +134,7 @@ pub(crate) async fn fetch(
             secrets.insert(key, value);
         }
     }
-    let unknown = unknown_references(task, &secrets).join(", ");
-    if !unknown.is_empty() {
-        let message = format!("Not replaced, because no secret of the task has such a key: {unknown}");
-        notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
-    }
-    context.credentials.put_secrets(&task.name, secrets);
-    Ok(())
+    Ok(secrets)
 }
 
 /// The references that stay as they are written. Unnoticed, one of them would become a password.
@@ -98,13 +143,19 @@ fn unknown_references(task: &Task, secrets: &BTreeMap<String, String>) -> Vec<St
     let artifacts = task.artifacts.iter().flat_map(|artifact| {
         artifact.options.values().chain(artifact.headers.values()).chain([&artifact.source])
     });
-    let texts = task.env.values().chain(config.as_ref()).chain(artifacts);
+    unknown_in(task.env.values().chain(config.as_ref()).chain(artifacts), secrets)
+}
+
+fn unknown_in<'a>(
+    texts: impl Iterator<Item = &'a String>,
+    secrets: &BTreeMap<String, String>,
+) -> Vec<String> {
     let keys: BTreeSet<&str> = texts
         .flat_map(|text| text.split("${secret.").skip(1))
         .filter_map(|rest| Some(rest.split_once('}')?.0.trim()))
         .filter(|key| !secrets.contains_key(*key))
         .collect();
-    keys.into_iter().take(MAX_NAMED).map(|key| format!("${{secret.{key}}}")).collect()
+    keys.into_iter().map(|key| format!("${{secret.{key}}}")).collect()
 }
 
 /// Reads a secret once, with the retries that templates have.

@@ -17,6 +17,7 @@ mod open;
 mod pace;
 mod read;
 mod run;
+mod secrets;
 mod show;
 mod volume;
 mod write;

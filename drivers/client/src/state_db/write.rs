@@ -250,6 +250,7 @@ impl StateDb {
             self.put(format!("identities/{alloc}/{task}"), None);
             self.put(format!("tokens/{alloc}/{task}"), None);
             self.put(format!("rendered/{alloc}/{task}"), None);
+            self.put(format!("unknown_secrets/{alloc}/{task}"), None);
             self.remove_owed(alloc, &task);
         }
         if let Some(job) = job {

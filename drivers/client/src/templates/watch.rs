@@ -15,7 +15,7 @@ use super::history::{Comparison, History, Output};
 use super::missing::Missing;
 use super::plan::{Plan, waits};
 use crate::background::Background;
-use crate::credentials::fetch_secrets;
+use crate::credentials::refetch_secrets;
 use crate::notes::{Notes, template_event};
 use crate::shared::Shared;
 use crate::task::{AllocContext, TemplateError};
@@ -75,7 +75,7 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
 /// Reads the `secret` blocks of a task that was taken over: templates may show their values by `env`.
 async fn read_secrets(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes) {
     let reporter = shared.conditions.reporter(ConditionKind::Credentials, format!("{}/secrets", context.id));
-    while fetch_secrets(&shared, &context, &notes).await.is_err() {
+    while refetch_secrets(&shared, &context, &notes).await.is_err() {
         reporter.failed(format!("a secret block of allocation {} cannot be read again", context.id.short()));
         tokio::time::sleep(RETRY).await;
     }
