@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    AllocId, ClientStatus, Eval, EvalId, EvalTrigger, InPlaceUpdate, NodeStatus, Outcome, PassMetrics,
+    Alloc, AllocId, ClientStatus, Eval, EvalId, EvalTrigger, InPlaceUpdate, NodeStatus, Outcome, PassMetrics,
     Placement, PlacementRun, Plan, PlanResult, StopReason, Timestamp,
 };
 use state::State;
@@ -65,16 +65,23 @@ pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcom
     Verified { commit: PlanCommit { plan, evals }, result, partial }
 }
 
-/// Whether a plan gives up, moves or evicts batch work whose success was reported after the plan's snapshot.
+/// Whether a plan interrupts batch work whose success was reported after the plan's snapshot.
 fn repeats_finished_work(state: &State, plan: &Plan) -> bool {
+    interrupted_work(state, plan)
+        .any(|alloc| alloc.client == ClientStatus::Complete && alloc.modify_index > plan.snapshot_index)
+}
+
+/// Returns the batch work that a plan gives up, moves or evicts.
+pub(crate) fn interrupted_work<'a>(state: &'a State, plan: &'a Plan) -> impl Iterator<Item = &'a Alloc> {
     let given_up =
         plan.stops.iter().filter(|stop| stop.client.is_some() || stop.reason == StopReason::Migrating);
     let evicted = plan.preemptions.iter().map(|preemption| preemption.id);
-    given_up.map(|stop| stop.id).chain(evicted).filter_map(|id| state.alloc(id)).any(|alloc| {
-        alloc.job.kind().is_batch()
-            && alloc.client == ClientStatus::Complete
-            && alloc.modify_index > plan.snapshot_index
-    })
+    given_up
+        .map(|stop| stop.id)
+        .chain(evicted)
+        .filter_map(|id| state.alloc(id))
+        .map(AsRef::as_ref)
+        .filter(|alloc| alloc.job.kind().is_batch())
 }
 
 /// Whether an update in place is possible on the node as it is now. What exists may be changed on a node that

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use model::{
-    DateTrust, DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus, Timestamp,
+    AllocId, DateTrust, DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus,
+    Timestamp,
 };
 use state::{Command, Snapshot, Table};
 
@@ -98,7 +99,10 @@ pub(crate) struct Leader {
     pub(super) disruptions_open: usize,
     pub(super) updates: VecDeque<Report>,
     pub(super) updates_queued: usize,
-    pub(super) updates_open: bool,
+    /// While a batch of reports is being committed: the allocations that it calls complete.
+    pub(super) updates_open: Option<Vec<AllocId>>,
+    /// Allocations that are complete by a report which the snapshot does not hold yet.
+    pub(super) completing: BTreeSet<AllocId>,
     pub(super) update_pause: UpdatePause,
 }
 
@@ -150,7 +154,8 @@ impl Leader {
             disruptions_open: 0,
             updates: VecDeque::new(),
             updates_queued: 0,
-            updates_open: false,
+            updates_open: None,
+            completing: BTreeSet::new(),
             update_pause: UpdatePause::default(),
         }
     }

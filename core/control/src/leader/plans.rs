@@ -3,7 +3,9 @@
 //! A plan that takes room gives way to the jobs that are ahead of it in the queue. If it takes the last room, it also waits
 //! for the new evaluations that were handed out before its own.
 
-use model::{EvalId, EvalStatus, Outcome, Plan, Timestamp};
+use std::collections::BTreeSet;
+
+use model::{AllocId, EvalId, EvalStatus, Outcome, Plan, Timestamp};
 use state::{Entry, Snapshot};
 
 use super::Leader;
@@ -15,7 +17,7 @@ use crate::disruptions::updates_instances;
 use crate::eval_broker::{EvalBroker, Progress};
 use crate::plan_apply::{Gate, PlanAnswer};
 use crate::plan_queue::{CallId, PlanError, QueuedPlan};
-use crate::plan_verify::Verified;
+use crate::plan_verify::{Verified, interrupted_work};
 use crate::queue::{Judgement, Queue};
 use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
@@ -36,12 +38,19 @@ struct OrderGate<'a> {
     dependencies: &'a DependencyWatcher,
     /// Whether a drain or a rolling restart is taking instances that `snapshot` shows as available.
     is_disrupting: bool,
+    completing: &'a BTreeSet<AllocId>,
 }
 
 impl Gate for OrderGate<'_> {
     fn admit(&mut self, queued: &QueuedPlan) -> Judgement {
         let Outcome { plan, eval, .. } = &*queued.outcome;
         if self.is_disrupting && updates_instances(plan) {
+            return Judgement::Wait;
+        }
+        // Verification has to see these reports, or finished work would run again.
+        if !self.completing.is_empty()
+            && interrupted_work(self.snapshot, plan).any(|alloc| self.completing.contains(&alloc.id))
+        {
             return Judgement::Wait;
         }
         if plan.placements.is_empty() || self.broker.is_paused() {
@@ -116,10 +125,30 @@ impl Leader {
     /// Verifies what is queued and proposes it.
     pub(super) fn advance_plans(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         let is_disrupting = self.disruptions_open > 0;
-        let Self { applier, proposals, snapshot, broker, served, queue, successors, dependencies, .. } = self;
+        let Self {
+            applier,
+            proposals,
+            snapshot,
+            broker,
+            served,
+            queue,
+            successors,
+            dependencies,
+            completing,
+            ..
+        } = self;
         let snapshot: &Snapshot = snapshot;
-        let mut gate =
-            OrderGate { now, snapshot, broker, served, queue, successors, dependencies, is_disrupting };
+        let mut gate = OrderGate {
+            now,
+            snapshot,
+            broker,
+            served,
+            queue,
+            successors,
+            dependencies,
+            is_disrupting,
+            completing,
+        };
         let next_proposal = || proposals.open(Purpose::Plans);
         let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut gate);
         actions.extend(

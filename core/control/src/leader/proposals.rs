@@ -221,10 +221,7 @@ impl Leader {
                 self.disruptions_open -= 1;
                 self.look_at_disruptions(now, actions);
             }
-            Purpose::Updates(_) => {
-                self.updates_open = false;
-                self.flush_updates(now, actions);
-            }
+            Purpose::Updates(_) => self.settle_updates(now, actions),
             Purpose::Launch(job) => {
                 let snapshot = Arc::clone(&self.snapshot);
                 self.launcher.settle(&snapshot, &job);

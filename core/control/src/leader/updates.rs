@@ -1,6 +1,6 @@
 //! Reports of clients: while one batch of them is being committed the next one collects.
 
-use model::{AllocUpdate, NodeId, Timestamp};
+use model::{AllocId, AllocUpdate, ClientStatus, NodeId, Timestamp};
 
 use super::Leader;
 use super::proposals::Purpose;
@@ -36,14 +36,23 @@ impl Leader {
             return;
         }
         self.updates_queued += got;
+        self.completing.extend(completed(&report.updates));
         self.updates.push_back(report);
+        self.flush_updates(now, actions);
+    }
+
+    /// Goes on once the snapshot holds the last batch, or that is lost.
+    pub(super) fn settle_updates(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        for id in self.updates_open.take().unwrap_or_default() {
+            self.completing.remove(&id);
+        }
         self.flush_updates(now, actions);
     }
 
     /// Proposes what has collected. Reports of one client stay in order; a large one is stored in pieces, and
     /// answered with the last.
     pub(super) fn flush_updates(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
-        if self.updates_open {
+        if self.updates_open.is_some() {
             return;
         }
 
@@ -70,8 +79,12 @@ impl Leader {
             return;
         }
         self.updates_queued -= batch.len();
-        self.updates_open = true;
+        self.updates_open = Some(completed(batch.iter().map(|(_, update)| update)).collect());
         let command = request::merge_updates(&self.snapshot, now, &mut self.ids, batch);
         self.propose(now, Purpose::Updates(calls), command, actions);
     }
+}
+
+fn completed<'a>(updates: impl IntoIterator<Item = &'a AllocUpdate>) -> impl Iterator<Item = AllocId> {
+    updates.into_iter().filter(|update| update.status == ClientStatus::Complete).map(|update| update.id)
 }
