@@ -30,9 +30,14 @@ impl Scope<'_> {
     /// Whether a failed allocation of a service is left from before the job was last stopped. Its attempts and delays are void.
     pub(crate) fn failed_before_stop(&self, alloc: &Alloc) -> bool {
         let was_stopped = || {
-            let mut versions = self.snapshot.job_versions(&self.eval.job);
+            let versions = || self.snapshot.job_versions(&self.eval.job);
+            let stopped_at =
+                versions().filter(|job| job.stop).map(|job| job.job_modify_index).max().unwrap_or(0);
+            // A new version can overtake the stop, so that the allocation runs on and fails like any other.
+            let has_outlived =
+                versions().any(|job| (stopped_at + 1..alloc.modify_index).contains(&job.job_modify_index));
             alloc.job.create_index != self.job.create_index
-                || versions.any(|job| job.stop && job.job_modify_index > alloc.create_index)
+                || (stopped_at > alloc.create_index && !has_outlived)
         };
         !self.batch && alloc.client == ClientStatus::Failed && !alloc.desired.is_terminal() && was_stopped()
     }
