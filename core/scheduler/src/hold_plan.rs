@@ -245,7 +245,12 @@ impl<'a, 'p> Planner<'a, 'p> {
             .allocs_on_node(node.id)
             .filter(|alloc| !alloc.client_terminal() && !self.gone.contains(&alloc.id));
         let mut ending: Vec<_> = live.filter_map(|alloc| Some((self.expected_end(alloc)?, alloc))).collect();
-        ending.sort_by_key(|(end, alloc)| (self.is_sibling(alloc), *end, alloc.create_index, alloc.id));
+        // Services that canaries double count only on held nodes. They come last, or a node could look worse for being held, and the
+        // hold would move back and forth.
+        let is_doubled = |end: Timestamp, alloc: &Alloc| end == UNKNOWN && !alloc.job.kind().is_batch();
+        ending.sort_by_key(|(end, alloc)| {
+            (self.is_sibling(alloc), *end, is_doubled(*end, alloc), alloc.create_index, alloc.id)
+        });
 
         let mut used = cluster.host_use(row);
         let mut ending = ending.into_iter();

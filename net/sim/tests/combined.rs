@@ -113,3 +113,24 @@ fn the_update_of_crashing_work_and_a_hold_do_not_wait_for_each_other() {
 fn failed_allocations_do_not_take_the_place_of_a_promoted_canary() {
     assert_eq!(run(1_100_490, Clocks::Right, false).violation, None);
 }
+
+/// The report is still on its way into the log when the plan is verified.
+#[test]
+fn work_that_succeeds_as_its_node_leaves_does_not_run_again() {
+    assert_eq!(run(645, Clocks::Wrong, false).violation, None);
+}
+
+#[test]
+fn an_instance_that_outlives_the_stop_of_its_job_keeps_its_disk() {
+    assert_eq!(run(13_162, Clocks::Right, false).violation, None);
+}
+
+#[test]
+fn a_hold_does_not_move_back_and_forth() {
+    assert_eq!(run(5_124, Clocks::Right, false).violation, None);
+}
+
+#[test]
+fn a_job_with_two_holds_does_not_keep_waking_the_queue() {
+    assert_eq!(run(6_486, Clocks::Right, false).violation, None);
+}

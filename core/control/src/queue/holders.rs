@@ -58,14 +58,16 @@ impl Holders {
     pub(super) fn released_by(&self, next: &Self) -> Vec<NodeId> {
         let mut released = Vec::new();
         for Holder { job, hold, .. } in &self.all {
-            let successor = next
+            // A job can have several holds, as while a superseded evaluation awaits its cancellation.
+            let successors: Vec<_> = next
                 .all
                 .iter()
-                .find(|holder| holder.job == *job && holder.hold.latest_start <= hold.latest_start);
+                .filter(|holder| holder.job == *job && holder.hold.latest_start <= hold.latest_start)
+                .collect();
             let rooms = hold
                 .nodes
                 .iter()
-                .filter(|room| successor.is_none_or(|next| next.hold.on(room.node) != Some(room)));
+                .filter(|room| successors.iter().all(|next| next.hold.on(room.node) != Some(room)));
             released.extend(rooms.map(|room| room.node));
         }
         released
@@ -117,4 +119,29 @@ pub(super) fn has_hold(eval: &Eval) -> bool {
 /// Whether a dispatched job cannot start, because its siblings have all slots of their parent.
 pub(super) fn lacks_slot(state: &State, job: &JobKey) -> bool {
     DispatchLimit::awaited_by(state, job).is_some_and(|limit| limit.is_reached())
+}
+
+#[cfg(test)]
+mod tests {
+    use model::HeldRoom;
+
+    use super::*;
+
+    fn holding(nodes: &[u128]) -> Holders {
+        let job = testkit::batch_job("train");
+        let holder = |node: &u128| Holder {
+            job: job.key(),
+            precedence: Precedence::of(&job, 50),
+            hold: Arc::new(Hold { nodes: vec![HeldRoom::empty(NodeId(*node))], ..Hold::default() }),
+            classes: BTreeSet::new(),
+            is_queued: true,
+        };
+        Holders { all: nodes.iter().map(holder).collect(), sticky: false }
+    }
+
+    #[test]
+    fn a_node_is_released_only_when_no_hold_of_its_job_keeps_it() {
+        assert_eq!(holding(&[1, 2]).released_by(&holding(&[1, 2])), []);
+        assert_eq!(holding(&[1, 2]).released_by(&holding(&[2])), [NodeId(1)]);
+    }
 }
