@@ -37,6 +37,8 @@ pub(super) struct Limits {
     /// The last moment at which each node had a drain with `-force`. Another drain may replace that before it takes effect.
     forced: BTreeMap<NodeId, Timestamp>,
     recoveries: Recoveries,
+    /// The lead of the servers' date over the true time, as of the last entry.
+    skew: Nanos,
 }
 
 impl Limits {
@@ -89,6 +91,12 @@ impl Limits {
         // After a restore, the servers know nothing until the clients have reported.
         if self.recent.iter().any(|(_, recent)| recent.restored != state.restored) {
             self.up.clear();
+            self.proven.clear();
+        }
+
+        // A jump ahead ends the grace of a short fault (`help hosts`, "Wrong clocks").
+        let earlier_skew = std::mem::replace(&mut self.skew, state.now.since(now));
+        if self.skew.0 - earlier_skew.0 > LAG.0 {
             self.proven.clear();
         }
 
