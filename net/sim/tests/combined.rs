@@ -134,3 +134,8 @@ fn a_hold_does_not_move_back_and_forth() {
 fn a_job_with_two_holds_does_not_keep_waking_the_queue() {
     assert_eq!(run(6_486, Clocks::Right, false).violation, None);
 }
+
+#[test]
+fn an_allocation_that_has_yet_to_report_back_does_not_keep_waking_the_queue() {
+    assert_eq!(run(19_176, Clocks::Right, false).violation, None);
+}
