@@ -52,6 +52,7 @@ impl SystemWriter<'_, '_> {
             if desired_total == 0 && replaced.is_empty() && in_place.is_empty() {
                 continue;
             }
+            // More canaries than the rule has places for could never be promoted, and none would skip the promotion.
             let places = self
                 .distinct_nodes(name)
                 .map_or(usize::MAX, |nodes| nodes.saturating_sub(in_place.len()).max(1));

@@ -11,10 +11,8 @@ use crate::feasible::DistinctProperty;
 /// Nodes are taken greedily, and each is assumed to run every group, so the result may be too low.
 pub(super) fn count_nodes<'a>(job: &Job, group: &TaskGroup, nodes: impl Iterator<Item = &'a Node>) -> usize {
     let mut rules = DistinctProperty::of(job, group);
-    let of_job: i64 = job.task_groups.iter().map(|group| group.count).sum();
     for rule in &mut rules {
-        let per_node = if rule.group_only { group.count } else { of_job };
-        rule.limit = (rule.limit / per_node.max(1).cast_unsigned()).max(rule.limit.min(1));
+        rule.limit = (rule.limit / per_node(job, group, rule)).max(rule.limit.min(1));
     }
 
     let mut uses = BTreeMap::new();
@@ -33,4 +31,11 @@ pub(super) fn count_nodes<'a>(job: &Job, group: &TaskGroup, nodes: impl Iterator
         Some(())
     };
     nodes.filter(|node| admit(node).is_some()).count()
+}
+
+/// Returns how much of a rule's limit one node takes.
+pub(super) fn per_node(job: &Job, group: &TaskGroup, rule: &DistinctProperty) -> u64 {
+    let count =
+        if rule.group_only { group.count } else { job.task_groups.iter().map(|group| group.count).sum() };
+    count.max(1).cast_unsigned()
 }

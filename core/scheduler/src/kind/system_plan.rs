@@ -303,7 +303,7 @@ impl SystemWriter<'_, '_> {
 
     /// Stops an allocation only if its node takes the replacement, and returns whether it does.
     fn replace_one(&mut self, alloc: &Arc<Alloc>) -> bool {
-        let overlooked = self.surplus.overlooked_by(alloc);
+        let overlooked = self.surplus.overlook_for(alloc);
         overlooked.iter().for_each(|other| self.placer.stop_for(other, StopReason::NotNeeded));
         self.placer.stop(alloc);
         let is_placed = self.place_one(&(alloc.node, alloc.group.clone(), alloc.index), Some(alloc));

@@ -6,14 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, JobKind, Name, NodeId, Plan, Timestamp};
+use model::{Alloc, AllocId, Job, JobKind, Name, NodeId, Plan, TaskGroup, Timestamp};
 use state::State;
 use state::availability::Condition;
 
+use super::system_distinct::per_node;
 use super::system_health::survives;
 use crate::feasible::DistinctProperty;
 
-/// Bounds the quadratic work of an evaluation that tries many nodes in vain. The remaining ones wait for the next.
+/// Bounds the quadratic work of an evaluation that tries many nodes in vain. The remaining ones keep the old version.
 const MAX_VISITS: usize = 100_000;
 
 /// A rule's target, its value on a node, and the group if the rule counts only that.
@@ -23,7 +24,9 @@ type Key = (String, String, Option<Name>);
 #[derive(Default)]
 struct Bucket<'a> {
     members: BTreeMap<AllocId, &'a Arc<Alloc>>,
-    /// The number of healthy ones that run the current version.
+    /// The number of those with the current version.
+    current: usize,
+    /// The healthy ones among them.
     proven: usize,
     /// Nodes that have the current version of some group, and so keep their other groups too.
     chosen: BTreeSet<NodeId>,
@@ -50,11 +53,8 @@ impl<'a> Surplus<'a> {
         plan: &Plan,
         updates: &BTreeMap<Name, Vec<Arc<Alloc>>>,
     ) -> Self {
-        let rules: BTreeMap<_, _> = job
-            .task_groups
-            .iter()
-            .map(|group| (group.name.as_str(), DistinctProperty::of(job, group)))
-            .collect();
+        let rules: BTreeMap<_, _> =
+            job.task_groups.iter().map(|group| (group.name.as_str(), in_whole_nodes(job, group))).collect();
         let mut surplus = Self::default();
         if job.kind() != JobKind::System
             || rules.values().all(Vec::is_empty)
@@ -82,6 +82,7 @@ impl<'a> Surplus<'a> {
                 let bucket = surplus.buckets.entry(key.clone()).or_default();
                 bucket.chosen.extend(is_current.then_some(alloc.node));
                 if bucket.members.insert(alloc.id, alloc).is_none() {
+                    bucket.current += usize::from(is_current);
                     bucket.proven += usize::from(is_proven);
                 }
             }
@@ -107,10 +108,10 @@ impl<'a> Surplus<'a> {
     }
 
     /// Returns the outdated allocations on other nodes that do not count against the replacement of this one.
-    pub(super) fn overlooked_by(&mut self, alloc: &Alloc) -> Vec<&'a Arc<Alloc>> {
+    pub(super) fn overlook_for(&mut self, alloc: &Alloc) -> Vec<&'a Arc<Alloc>> {
         let (mut overlooked, mut visits) = (BTreeMap::new(), self.visits);
         for (bucket, limit) in self.limits(alloc.id) {
-            if bucket.members.len() > limit && visits < MAX_VISITS {
+            if bucket.members.len() > limit && bucket.current < limit && visits < MAX_VISITS {
                 visits += bucket.members.len();
                 let others = bucket.members.values().filter(|other| {
                     other.node != alloc.node
@@ -128,7 +129,9 @@ impl<'a> Surplus<'a> {
     pub(super) fn note_updated(&mut self, alloc: &Alloc) {
         self.has_unproven = true;
         for (key, _) in self.outdated.remove(&alloc.id).unwrap_or_default() {
-            self.buckets.entry(key).or_default().chosen.insert(alloc.node);
+            let bucket = self.buckets.entry(key).or_default();
+            bucket.chosen.insert(alloc.node);
+            bucket.current += 1;
         }
     }
 
@@ -142,4 +145,13 @@ impl<'a> Surplus<'a> {
     fn limits(&self, id: AllocId) -> impl Iterator<Item = (&Bucket<'a>, usize)> {
         self.outdated.get(&id).into_iter().flatten().map(|(key, limit)| (&self.buckets[key], *limit))
     }
+}
+
+/// Returns a group's rules with their limits rounded down to whole nodes, since a node is updated with all its allocations or not at all.
+fn in_whole_nodes(job: &Job, group: &TaskGroup) -> Vec<DistinctProperty> {
+    let mut rules = DistinctProperty::of(job, group);
+    for rule in &mut rules {
+        rule.limit -= rule.limit % per_node(job, group, rule);
+    }
+    rules
 }

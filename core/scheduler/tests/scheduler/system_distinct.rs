@@ -110,3 +110,20 @@ fn the_surplus_serves_until_the_promotion() {
     assert!(!tighten(canary, &world).contains("stop"));
     assert!(tighten(&format!(r#"{canary}, "Promoted": true"#), &world).contains("stop logs/b"));
 }
+
+#[test]
+fn a_node_that_the_limit_would_admit_only_in_part_is_surplus() {
+    let rule =
+        r#"{"Constraints": [{"LTarget": "${meta.rack}", "RTarget": "3", "Operand": "distinct_property"}]}"#;
+    let decided = decisions(&format!(
+        "{TWO_RACKS}
+        job logs system count=2
+        version logs count=2 cpu=600 {rule}
+        alloc logs 0 a running v=1 healthy
+        alloc logs 1 a running v=1 healthy
+        alloc logs 0 b running v=0 id=b0 healthy
+        alloc logs 1 b running v=0 id=b1 healthy
+        eval logs node-update"
+    ));
+    assert!(decided.contains("stop logs/b0") && decided.contains("stop logs/b1"), "{decided}");
+}
