@@ -101,8 +101,8 @@ pub(crate) struct Leader {
     pub(super) updates_queued: usize,
     /// While a batch of reports is being committed: the allocations that it calls complete.
     pub(super) updates_open: Option<Vec<AllocId>>,
-    /// Allocations that are complete by a report which the snapshot does not hold yet.
-    pub(super) completing: BTreeSet<AllocId>,
+    /// Allocations that are complete by reports which the snapshot does not hold yet, with the number of those.
+    pub(super) completing: BTreeMap<AllocId, usize>,
     pub(super) update_pause: UpdatePause,
 }
 
@@ -155,7 +155,7 @@ impl Leader {
             updates: VecDeque::new(),
             updates_queued: 0,
             updates_open: None,
-            completing: BTreeSet::new(),
+            completing: BTreeMap::new(),
             update_pause: UpdatePause::default(),
         }
     }

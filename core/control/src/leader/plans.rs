@@ -3,7 +3,7 @@
 //! A plan that takes room gives way to the jobs that are ahead of it in the queue. If it takes the last room, it also waits
 //! for the new evaluations that were handed out before its own.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use model::{AllocId, EvalId, EvalStatus, Outcome, Plan, Timestamp};
 use state::{Entry, Snapshot};
@@ -38,7 +38,7 @@ struct OrderGate<'a> {
     dependencies: &'a DependencyWatcher,
     /// Whether a drain or a rolling restart is taking instances that `snapshot` shows as available.
     is_disrupting: bool,
-    completing: &'a BTreeSet<AllocId>,
+    completing: &'a BTreeMap<AllocId, usize>,
 }
 
 impl Gate for OrderGate<'_> {
@@ -49,7 +49,7 @@ impl Gate for OrderGate<'_> {
         }
         // Verification has to see these reports, or finished work would run again.
         if !self.completing.is_empty()
-            && interrupted_work(self.snapshot, plan).any(|alloc| self.completing.contains(&alloc.id))
+            && interrupted_work(self.snapshot, plan).any(|alloc| self.completing.contains_key(&alloc.id))
         {
             return Judgement::Wait;
         }

@@ -36,7 +36,7 @@ impl Leader {
             return;
         }
         self.updates_queued += got;
-        self.completing.extend(completed(&report.updates));
+        completed(&report.updates).for_each(|id| *self.completing.entry(id).or_default() += 1);
         self.updates.push_back(report);
         self.flush_updates(now, actions);
     }
@@ -44,7 +44,9 @@ impl Leader {
     /// Goes on once the snapshot holds the last batch, or that is lost.
     pub(super) fn settle_updates(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         for id in self.updates_open.take().unwrap_or_default() {
-            self.completing.remove(&id);
+            if let Some(reports @ 2..) = self.completing.remove(&id) {
+                self.completing.insert(id, reports - 1);
+            }
         }
         self.flush_updates(now, actions);
     }
