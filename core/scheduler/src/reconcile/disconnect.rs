@@ -131,20 +131,22 @@ pub(super) fn reconnect(
         }
         outcome.desired.reconnect += 1;
         let state = AllocState { status: alloc.client, time: scope.now };
-        outcome.notes.extend((!awaits_report(scope, &alloc)).then(|| Note {
-            alloc: Arc::clone(&alloc),
-            client: None,
-            state: Some(state),
-            followup: EvalId::NONE,
-            reason: StopReason::None,
-        }));
+        if !awaits_report(scope, &alloc) {
+            outcome.notes.push(Note {
+                alloc: Arc::clone(&alloc),
+                client: None,
+                state: Some(state),
+                followup: EvalId::NONE,
+                reason: StopReason::None,
+            });
+        }
         back.push(alloc);
     }
     back
 }
 
-/// Whether an unknown allocation has been marked since its node came back. Each further mark would wake the evaluations that wait
-/// for that node, including the one that made it.
+/// Whether an unknown allocation was written after the last change of its node, as by a mark after its return.
+/// Each further mark would wake the evaluations that wait for that node, including the one that made it.
 fn awaits_report(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     alloc.client == ClientStatus::Unknown
         && scope.snapshot.node(alloc.node).is_some_and(|node| node.modify_index < alloc.modify_index)

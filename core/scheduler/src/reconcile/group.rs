@@ -77,11 +77,8 @@ pub(crate) fn reconcile_group(
     let had_version = allocs.iter().any(|alloc| scope.is_current(alloc));
     let mut state = deployment_state(scope, group);
     let stopping = allocs.iter().any(|alloc| stops_by_itself(scope, alloc));
-    let mut allocs = remembered(scope, &mut outcome, allocs);
+    let mut allocs = remembered(scope, group, &mut outcome, allocs);
     let canaries = clean_up(scope, &mut outcome, &state, &mut allocs);
-    if group.is_stateful() && !scope.batch {
-        stop_superseded(&mut outcome, &mut allocs);
-    }
     let mut kinds = sort_kinds(scope, &mut outcome, followups, allocs);
     let delayed = stop_lost(scope, &mut outcome, followups, &kinds.lost) || stopping;
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
@@ -150,15 +147,23 @@ fn new_deployment(
         .then(|| DeploymentGroup { desired_total, ..state.clone() })
 }
 
-/// The allocations that count. What an older version of a batch job ran is ignored, and so is a failure before a stop.
-fn remembered(scope: &Scope<'_>, outcome: &mut GroupOutcome, mut allocs: Vec<Arc<Alloc>>) -> Vec<Arc<Alloc>> {
+/// The allocations that count. What an older version of a batch job ran is ignored, and so is a failure before a stop or a promotion.
+fn remembered(
+    scope: &Scope<'_>,
+    group: &TaskGroup,
+    outcome: &mut GroupOutcome,
+    mut allocs: Vec<Arc<Alloc>>,
+) -> Vec<Arc<Alloc>> {
     for alloc in take(&mut allocs, |alloc| scope.failed_before_stop(alloc)) {
         outcome.stops.push(Stop::new(alloc, StopReason::NotNeeded));
     }
     let allocs = allocs.into_iter().filter(|alloc| is_remembered(scope, alloc));
-    let (old, kept): (Vec<_>, Vec<_>) =
+    let (old, mut kept): (Vec<_>, Vec<_>) =
         allocs.partition(|alloc| scope.batch && alloc.is_terminal() && !scope.is_current(alloc));
     outcome.desired.ignore += old.len() as u64;
+    if group.is_stateful() && !scope.batch {
+        stop_superseded(outcome, &mut kept);
+    }
     kept
 }
 
