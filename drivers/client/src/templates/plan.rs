@@ -72,6 +72,7 @@ impl Plan {
         env.retain(|_, value| is_known(value.as_str()));
         let is_secret = |(name, value): &(&String, &String)| {
             name.contains("_TOKEN")
+                || spec.env.get(name.as_str()).is_some_and(|declared| refers_to_secret(declared))
                 || !is_known(value.as_str())
                 || context.credentials.redact(task, (*value).clone()) != **value
         };
