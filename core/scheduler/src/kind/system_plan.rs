@@ -1,11 +1,11 @@
 //! The plan of a system or sysbatch job: every node alone.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
     Alloc, AllocState, ClientStatus, Deployment, DeploymentId, DeploymentStatus, Eval, EvalTrigger,
-    InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, Timestamp, Update,
+    InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare, StopReason, TaskGroup, Timestamp, Update,
     needs_replacement,
 };
 use state::Snapshot;
@@ -21,6 +21,7 @@ use super::system_surplus::Surplus;
 use super::system_survey::Survey;
 use super::system_version::stable_fallback;
 use crate::cluster::Cluster;
+use crate::feasible::DistinctProperty;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
@@ -69,6 +70,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
         deployment: DeploymentId::NONE,
         missing_canaries: BTreeMap::new(),
         surplus: Surplus::default(),
+        underway: BTreeSet::new(),
         blocked: Vec::new(),
     };
     let mut updates = writer.settle_known(diff.known);
@@ -109,6 +111,8 @@ pub(super) struct SystemWriter<'w, 'a> {
     /// For each group that awaits promotion.
     missing_canaries: BTreeMap<Name, usize>,
     surplus: Surplus<'a>,
+    /// Groups that the plan places or updates somewhere, or that wait for their turn or for room.
+    underway: BTreeSet<Name>,
     /// Nodes that wait for room.
     blocked: Vec<NodeId>,
 }
@@ -208,6 +212,7 @@ impl SystemWriter<'_, '_> {
                 self.builder.update_in_place(alloc, self.job.version, self.deployment);
                 self.surplus.note_updated(alloc);
             }
+            self.underway.extend((!in_place.is_empty()).then(|| name.clone()));
             let availability = groups.remove(&name).unwrap_or_default();
             self.replace(&name, replaced, unproven.get(&name).copied().unwrap_or(0), availability);
         }
@@ -276,6 +281,7 @@ impl SystemWriter<'_, '_> {
         give_way_on_nodes(self.placer, self.builder, self.job, &outdated);
 
         let tried = updated + outdated.len();
+        self.underway.extend((tried < allocs.len()).then(|| name.clone()));
         let now = tried.min(limit);
         if updated < limit
             && tried < allocs.len()
@@ -362,7 +368,11 @@ impl SystemWriter<'_, '_> {
         };
         let Some(at) = job.group_position(group) else { return false };
         let mut request = Request { index: *index, ..Request::default() };
-        match self.placer.place_on(job, at, &mut request, *node) {
+        let result = self.placer.place_on(job, at, &mut request, *node);
+        if !matches!(result, Err(Rejection::Filtered)) {
+            self.underway.insert(group.clone());
+        }
+        match result {
             Ok(placed) => {
                 let previous = previous.map_or(model::AllocId::NONE, |alloc| alloc.id);
                 let rare = PlacementRare { previous, ..PlacementRare::default() };
@@ -382,13 +392,26 @@ impl SystemWriter<'_, '_> {
         }
     }
 
+    /// Whether a group with a `distinct_property` has the current version nowhere. Otherwise it only fills its own limit.
+    fn is_shut_out(&self, group: &TaskGroup) -> bool {
+        let key = &self.builder.plan.job;
+        let is_current = |alloc: &Alloc| {
+            *alloc.group == *group.name && alloc.job.job_modify_index == self.job.job_modify_index
+        };
+        !DistinctProperty::of(self.job, group).is_empty()
+            && !self.underway.contains(group.name.as_str())
+            && self.snapshot.held_groups(key).is_none()
+            && !self.snapshot.allocs_of_job(key).any(|alloc| is_current(alloc))
+    }
+
     /// Reports groups that filters keep off every node.
     fn report_nowhere(&mut self) {
         let job = Arc::clone(self.job);
         for (at, group) in job.task_groups.iter().enumerate().filter(|entry| entry.1.count > 0) {
             let (pass, cluster) = self.placer.pass(&job, at, 0);
             let nowhere = cluster.len() > 0 && pass.tally().filtered() as usize == cluster.len();
-            if nowhere && pass.feasibility().reasons.iter().all(Option::is_some) {
+            if nowhere && (pass.feasibility().reasons.iter().all(Option::is_some) || self.is_shut_out(group))
+            {
                 let metric = self.placer.failure(&job, at, 0);
                 self.builder.failed.insert(group.name.as_str().into(), metric);
             }

@@ -127,3 +127,12 @@ fn a_node_that_the_limit_would_admit_only_in_part_is_surplus() {
     ));
     assert!(decided.contains("stop logs/b0") && decided.contains("stop logs/b1"), "{decided}");
 }
+
+#[test]
+fn a_property_that_no_node_has_is_reported() {
+    expect![[r#"
+        failed g 1
+          missing property "${meta.rack}" filtered 1, alone 1, nearest a
+    "#]]
+    .assert_eq(&tighten(r#""Placed": 0"#, &outdated("a", "meta.mistyped=r1")));
+}
