@@ -43,7 +43,7 @@ END
 # Without KVM the guest's clock counts its instructions, so that a slow host causes no timeouts in it.
 power_on() {
   local accelerator=(-accel tcg -icount shift=1 -cpu Westmere)
-  [ ! -w /dev/kvm ] || accelerator=(-accel kvm -cpu host)
+  [ ! -w /dev/kvm ] || [ -n "${NOMADCTL_NO_KVM:-}" ] || accelerator=(-accel kvm -cpu host)
   qemu-system-x86_64 "${accelerator[@]}" -m 3072 -display none -serial file:console -daemonize -pidfile pid -no-reboot \
     -kernel kernel -initrd initrd -append 'root=/dev/vda console=ttyS0 net.ifnames=0 mitigations=off quiet' \
     -drive file=disk,format=raw,if=virtio,cache=unsafe -drive file=srv,format=raw,if=virtio,cache=unsafe \
