@@ -125,8 +125,8 @@ async fn start(config: Config, link: Arc<dyn ServerLink>, purpose: Purpose) -> R
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
     let fixed = node.meta.iter().map(text).collect::<BTreeMap<_, _>>();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
-    let networks =
-        Networks::read(&config.state_dir, &opened.db, DevDocker::of(&config).filter(|_| !has_bridge));
+    let dev = DevDocker::of(&config).filter(|_| !has_bridge);
+    let networks = Networks::read(&config.state_dir, &opened.db, dev, opened.rebooted);
     let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
         drivers.add_plugins(external::start(&config, &node).await);

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
-use std::fs::File;
 use std::io;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -105,7 +104,7 @@ fn update(shared: &Shared, catalog: &Catalog) -> io::Result<()> {
 
 /// Sets, changes or removes the guard of a network. Blocks for milliseconds if there is anything to do.
 pub(super) fn apply(shared: &Shared, alloc: AllocId, network: &Network) -> io::Result<()> {
-    let (Some(namespace), Some(context)) = (&network.namespace, shared.allocs.context(alloc)) else {
+    let Some(context) = shared.allocs.context(alloc).filter(|_| network.namespace.is_some()) else {
         return Ok(());
     };
     let text = match Guard::of(shared, &context, network) {
@@ -117,7 +116,8 @@ pub(super) fn apply(shared: &Shared, alloc: AllocId, network: &Network) -> io::R
         return Ok(());
     }
 
-    host::inside(&File::open(namespace)?, || rules::load(&text))?;
+    let namespace = network.open_namespace()?.ok_or_else(|| io::Error::other("its namespace is gone"))?;
+    host::inside(&namespace, || rules::load(&text))?;
     shared.networks.guards.lock().insert(alloc, (text, Instant::now()));
     Ok(())
 }

@@ -55,7 +55,7 @@ pub(crate) async fn prepare(
         return Ok(None);
     }
     let _busy = shared.networks.lock(alloc).await;
-    if let Some(begun) = shared.networks.of(alloc).and_then(|network| network.cni) {
+    if let Some(begun) = shared.networks.of(alloc).and_then(|network| network.cni_to_remove()) {
         // By an agent that was killed meanwhile.
         cni::remove(settings, &begun).await;
     }
@@ -315,7 +315,7 @@ pub(crate) fn has_vanished(shared: &Shared, alloc: AllocId) -> bool {
 
 /// Removes a network. The caller holds the allocation's lock.
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
-    if let Some(made) = shared.networks.of(alloc).and_then(|network| network.cni) {
+    if let Some(made) = shared.networks.of(alloc).and_then(|network| network.cni_to_remove()) {
         cni::remove(&shared.config.network, &made).await;
     }
 

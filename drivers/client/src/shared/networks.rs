@@ -99,11 +99,17 @@ pub(crate) struct DnsDetour {
 
 impl Networks {
     /// Those that an earlier agent recorded. Blocks.
-    pub(crate) fn read(state_dir: &Path, db: &StateDb, dev: Option<DevDocker>) -> Self {
-        let known = Mutex::new(db.read_networks());
+    pub(crate) fn read(state_dir: &Path, db: &StateDb, dev: Option<DevDocker>, rebooted: bool) -> Self {
+        let mut known = db.read_networks();
+        if rebooted {
+            for (alloc, network) in &mut known {
+                network.note_reboot();
+                db.put_network(*alloc, Some(network));
+            }
+        }
         Self {
             dir: dir(state_dir),
-            known,
+            known: Mutex::new(known),
             dev,
             changing: tokio::sync::Mutex::default(),
             busy: Mutex::default(),

@@ -15,6 +15,10 @@ use serde_json::{Map, Value};
 
 use crate::NetworkSettings;
 
+const OWN_NAMESPACE: &str = "/proc/thread-self/ns/net";
+/// Matches no namespace.
+const NO_INODE: u64 = 0;
+
 /// The network of an allocation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -79,7 +83,29 @@ impl Network {
         };
         let Some(file) = file.filter(|_| sandbox::network::exists(path)) else { return Ok(None) };
         let inode = file.metadata()?.ino();
-        Ok(self.inode.is_none_or(|recorded| recorded == inode).then_some(file))
+        // Version 0.3.0 recorded no inode, and a guard in the host's namespace would cut the host off.
+        let is_of_host = std::fs::metadata(OWN_NAMESPACE).is_ok_and(|own| own.ino() == inode);
+        Ok((!is_of_host && self.inode.is_none_or(|recorded| recorded == inode)).then_some(file))
+    }
+
+    /// Gives up a namespace that is named by a process. Each boot hands out the same process and inode numbers again.
+    pub(crate) fn note_reboot(&mut self) {
+        if self.is_named_by_process() {
+            self.inode = Some(NO_INODE);
+        }
+    }
+
+    /// Returns what CNI plugins have made. They get no path that may lead to another's interfaces by now.
+    pub(crate) fn cni_to_remove(&self) -> Option<Made> {
+        let mut made = self.cni.clone()?;
+        if self.is_named_by_process() && matches!(self.open_namespace(), Ok(None)) {
+            made.subject.namespace.clear();
+        }
+        Some(made)
+    }
+
+    fn is_named_by_process(&self) -> bool {
+        self.namespace.as_ref().is_some_and(|path| path.starts_with("/proc"))
     }
 
     /// As tasks join it.
@@ -150,6 +176,35 @@ pub(crate) struct Made {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_hosts_namespace_is_never_an_allocations() {
+        let network = Network { namespace: Some(OWN_NAMESPACE.into()), ..Network::default() };
+        assert!(network.open_namespace().expect("readable").is_none());
+    }
+
+    #[test]
+    fn cni_plugins_do_not_remove_interfaces_of_the_host() {
+        let config = Config { name: "lan".to_owned(), version: "1.0.0".to_owned(), plugins: Vec::new() };
+        let subject = Subject {
+            id: String::new(),
+            namespace: OWN_NAMESPACE.into(),
+            arguments: BTreeMap::new(),
+            ports: Vec::new(),
+        };
+        let cni = Some(Made { config, subject, result: Value::Null });
+        let network = Network { namespace: Some(OWN_NAMESPACE.into()), cni, ..Network::default() };
+        assert_eq!(network.cni_to_remove().expect("recorded").subject.namespace, PathBuf::new());
+    }
+
+    #[test]
+    fn the_namespace_of_a_process_is_gone_after_a_reboot() {
+        // A namespace of another kind stands in for a second network, which would need root.
+        let mut network = Network { namespace: Some("/proc/self/ns/uts".into()), ..Network::default() };
+        assert!(network.open_namespace().expect("readable").is_some());
+        network.note_reboot();
+        assert!(network.open_namespace().expect("readable").is_none());
+    }
 
     #[test]
     fn a_namespace_that_cannot_be_opened_is_not_gone() {

@@ -133,7 +133,7 @@ fn node() -> (Mock, Arc<Shared>) {
         devices: Devices::new(&config.devices, true),
         link: Arc::new(SilentServers),
         node: NodeRecord::new(testkit::node(1), BTreeMap::new(), db.metadata()),
-        networks: Networks::read(&config.state_dir, &db, None),
+        networks: Networks::read(&config.state_dir, &db, None, false),
         may_remove_leftovers: false,
         rebooted: false,
         config,
