@@ -60,6 +60,11 @@ fn plans_that_nobody_verifies_are_found() {
 }
 
 #[test]
+fn queries_that_sleep_through_a_change_are_found() {
+    found_with(Plant::LostWakes, "does not wake a query");
+}
+
+#[test]
 fn answers_before_the_commit_are_found() {
     let text = found(Plant::EarlyAnswers).violations.join("\n");
     assert!(text.contains("was promised"), "{text}");

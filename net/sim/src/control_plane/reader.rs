@@ -3,6 +3,7 @@
 //! Limits: looks only when it is woken, or when its server is switched off; what it knows in the end is therefore what it
 //! was told.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,6 +19,8 @@ use crate::subject::Site;
 
 /// The interval at which it checks whether its server is still up.
 const PERIOD: Duration = Duration::from_secs(1);
+/// The number of those intervals for which a change may go untold. Only those with new entries count, since a server may be paused.
+const MAX_UNTOLD: usize = 2;
 /// The delay between an answer and the next query, in microseconds.
 const PAUSE: std::ops::Range<u64> = 0..3_000;
 /// The time it waits for a server that lags behind the previous one.
@@ -106,9 +109,19 @@ impl Reader {
             if is_newer(&machine.subject().snapshot(), &state, &keys) {
                 continue;
             }
+
+            let mut untold = BTreeSet::new();
             while SimRuntime::timeout(PERIOD, &mut woken).await.is_err() {
                 if !leader.is_open() || !self.goes_on(end) {
                     return;
+                }
+                let newest = machine.subject().snapshot();
+                untold.extend(is_newer(&newest, &state, &keys).then_some(newest.index));
+                if untold.len() > MAX_UNTOLD {
+                    self.site.stage.oracle().violation(format!(
+                        "server {} does not wake a query for {} that waits at index {}",
+                        leader.server, self.part.name, state.index
+                    ));
                 }
             }
         }

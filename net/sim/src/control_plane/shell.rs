@@ -343,7 +343,9 @@ impl Shell {
         self.boot.machine.subject().events().record(&snapshot, &news);
         let forgets =
             self.planted(Plant::LostWakes) && self.boot.site.stage.random(|random| random.chance(1, MISSED));
-        if !forgets {
+        if forgets {
+            self.boot.machine.subject().watching.lose_wakes(&snapshot, &news);
+        } else {
             self.boot.machine.subject().watching.tell(&snapshot, &news);
         }
         if self.planted(Plant::LostOpenings) {

@@ -32,6 +32,11 @@ impl Watching {
         woken
     }
 
+    /// Fires the tickets for what is new in `state`, and wakes nobody: a planted bug.
+    pub(super) fn lose_wakes(&self, state: &State, news: &News) {
+        self.0.lock().0.catch_up(state, news);
+    }
+
     /// Wakes who waits for what is new in `state`.
     pub(super) fn tell(&self, state: &State, news: &News) {
         let mut waiting = self.0.lock();
