@@ -24,7 +24,9 @@ type Key = (String, String, Option<Name>);
 #[derive(Default)]
 struct Bucket<'a> {
     members: BTreeMap<AllocId, &'a Arc<Alloc>>,
-    /// The number of those with the current version.
+    /// Whether they were more than the rule allows when the evaluation began.
+    is_exceeded: bool,
+    /// The number of members with the current version.
     current: usize,
     /// The healthy ones among them.
     proven: usize,
@@ -67,24 +69,24 @@ impl<'a> Surplus<'a> {
         let stays = survives(plan);
         for alloc in state.allocs_of_job(&job.key()).filter(|alloc| stays(alloc)) {
             let Some((node, rules)) = state.node(alloc.node).zip(rules.get(&*alloc.group)) else { continue };
-            let limit_of = |rule: &DistinctProperty| {
-                let value = rule.target.resolve(node)?.into_owned();
-                let key = (rule.text.clone(), value, rule.group_only.then(|| Name::clone(&alloc.group)));
-                Some((key, usize::try_from(rule.limit).unwrap_or(usize::MAX)))
-            };
-            let limits: Vec<_> = rules.iter().filter_map(limit_of).collect();
-
             let is_current = alloc.job.job_modify_index == job.job_modify_index;
             let is_proven = is_current && Condition::of(state, now, alloc) == Condition::Available;
             surplus.has_unproven |= is_current && !is_proven;
             surplus.proven_groups.extend(is_proven.then_some(&alloc.group));
-            for (key, _) in &limits {
+
+            let mut limits = Vec::new();
+            for (rule, limit) in rules {
+                let Some(value) = rule.target.resolve(node) else { continue };
+                let group = rule.group_only.then(|| Name::clone(&alloc.group));
+                let key = (rule.text.clone(), value.into_owned(), group);
                 let bucket = surplus.buckets.entry(key.clone()).or_default();
                 bucket.chosen.extend(is_current.then_some(alloc.node));
                 if bucket.members.insert(alloc.id, alloc).is_none() {
                     bucket.current += usize::from(is_current);
                     bucket.proven += usize::from(is_proven);
                 }
+                bucket.is_exceeded |= bucket.members.len() as u64 > rule.limit;
+                limits.push((key, *limit));
             }
             if outdated.contains(&alloc.id) {
                 surplus.excluded.extend((limits.len() < rules.len()).then_some(alloc.id));
@@ -94,10 +96,11 @@ impl<'a> Surplus<'a> {
         surplus
     }
 
-    /// Forgets an allocation if the new version is healthy and leaves no place for it, and returns whether that is so.
+    /// Forgets an allocation if the new version of its group is healthy and leaves no place for it, and returns whether that is so.
     pub(super) fn take_if_redundant(&mut self, alloc: &Alloc) -> bool {
-        let is_redundant = self.limits(alloc.id).any(|(bucket, limit)| bucket.proven >= limit.max(1))
-            || (self.excluded.contains(&alloc.id) && self.proven_groups.contains(&alloc.group));
+        let has_no_place = self.excluded.contains(&alloc.id)
+            || self.limits(alloc.id).any(|(bucket, limit)| bucket.is_exceeded && bucket.proven >= limit);
+        let is_redundant = has_no_place && self.proven_groups.contains(&alloc.group);
         if is_redundant {
             self.excluded.remove(&alloc.id);
             for (key, _) in self.outdated.remove(&alloc.id).unwrap_or_default() {
@@ -147,11 +150,13 @@ impl<'a> Surplus<'a> {
     }
 }
 
-/// Returns a group's rules with their limits rounded down to whole nodes, since a node is updated with all its allocations or not at all.
-fn in_whole_nodes(job: &Job, group: &TaskGroup) -> Vec<DistinctProperty> {
-    let mut rules = DistinctProperty::of(job, group);
-    for rule in &mut rules {
-        rule.limit -= rule.limit % per_node(job, group, rule);
-    }
-    rules
+/// Returns a group's rules, each with its limit rounded down to whole nodes, since a node is updated with all its allocations or not
+/// at all. A limit below one node stays as it is.
+fn in_whole_nodes(job: &Job, group: &TaskGroup) -> Vec<(DistinctProperty, usize)> {
+    let round = |rule: DistinctProperty| {
+        let step = per_node(job, group, &rule);
+        let limit = if rule.limit < step { rule.limit } else { rule.limit - rule.limit % step };
+        (rule, usize::try_from(limit).unwrap_or(usize::MAX))
+    };
+    DistinctProperty::of(job, group).into_iter().map(round).collect()
 }

@@ -1,6 +1,7 @@
 //! System jobs with a `distinct_property`.
 
 use expect_test::expect;
+use serde_json::json;
 
 use crate::decisions::decisions;
 
@@ -135,4 +136,56 @@ fn a_property_that_no_node_has_is_reported() {
           missing property "${meta.rack}" filtered 1, alone 1, nearest a
     "#]]
     .assert_eq(&tighten(r#""Placed": 0"#, &outdated("a", "meta.mistyped=r1")));
+}
+
+/// Schedules a version that limits the groups `g`, `h` and `i` to `limit` allocations in each rack.
+fn limit_three_groups(limit: u32, allocs: &str) -> String {
+    let groups = |cpu: u32| {
+        let tasks = json!([{"Name": "t", "Driver": "exec", "Resources": {"CPU": cpu}}]);
+        ["g", "h", "i"].map(|name| json!({"Name": name, "Count": 1, "Tasks": tasks}))
+    };
+    let rule =
+        json!({"LTarget": "${meta.rack}", "RTarget": limit.to_string(), "Operand": "distinct_property"});
+    decisions(&format!(
+        "{TWO_RACKS}
+        job logs system {}
+        version logs {}
+        {allocs}
+        eval logs node-update",
+        json!({"TaskGroups": groups(500)}),
+        json!({"TaskGroups": groups(600), "Constraints": [rule]}),
+    ))
+}
+
+#[test]
+fn nothing_is_surplus_within_a_limit_that_is_below_one_node() {
+    let decided = limit_three_groups(
+        2,
+        "alloc logs 0 a running v=1 healthy
+        alloc logs 0 a running v=0 group=h id=old healthy
+        alloc logs 0 c running v=1 group=h id=new healthy",
+    );
+    assert!(decided.contains(r#"stop logs/old "alloc is being updated"#), "{decided}");
+}
+
+#[test]
+fn the_health_of_one_group_does_not_stop_the_last_instance_of_another() {
+    let decided = limit_three_groups(
+        1,
+        "alloc logs 0 a running v=1 healthy
+        alloc logs 0 a running v=0 group=h id=old healthy",
+    );
+    assert!(!decided.contains("stop logs/old"), "{decided}");
+}
+
+#[test]
+fn rounding_to_whole_nodes_makes_no_surplus_within_the_limit() {
+    let decided = limit_three_groups(
+        4,
+        "alloc logs 0 a running v=1 healthy
+        alloc logs 0 a running v=1 group=h id=h healthy
+        alloc logs 0 a running v=1 group=i id=i healthy
+        alloc logs 0 b running v=0 id=old healthy",
+    );
+    assert!(decided.contains(r#"stop logs/old "alloc is being updated"#), "{decided}");
 }
