@@ -70,8 +70,7 @@ pub(super) fn stop_superseded(outcome: &mut GroupOutcome, allocs: &mut Vec<Arc<A
             && newest.get(&alloc.index).is_some_and(|submitted| alloc.job.job_modify_index < *submitted)
     };
     for alloc in take(allocs, is_superseded) {
-        outcome.desired.stop += 1;
-        outcome.stops.push(Stop::new(alloc, StopReason::NotNeeded));
+        outcome.stop_counted(Stop::new(alloc, StopReason::NotNeeded));
     }
 }
 

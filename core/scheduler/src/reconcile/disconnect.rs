@@ -81,7 +81,7 @@ pub(super) fn stop_failed_heirs<'a>(
             continue;
         };
         for heir in take(others, |other| other.id == last.id && other.client == ClientStatus::Failed) {
-            stop_counted(outcome, Stop::new(heir, StopReason::Reconnected));
+            outcome.stop_counted(Stop::new(heir, StopReason::Reconnected));
         }
     }
 }
@@ -109,7 +109,7 @@ pub(super) fn reconnect(
         } else {
             return true;
         };
-        stop_counted(outcome, stop);
+        outcome.stop_counted(stop);
         false
     });
     // Several of one line may be back at once: the first decides about those that followed it.
@@ -122,12 +122,12 @@ pub(super) fn reconnect(
         let mut replacements = others.iter().chain(&reconnecting).filter(|other| follows(other));
         let is_done = heirs(scope.snapshot, &alloc).any(|heir| has_finished(scope, heir));
         if is_done || runs_before || replacements.any(|replacement| keeps_replacement(&alloc, replacement)) {
-            stop_counted(outcome, Stop::new(alloc, StopReason::NotNeeded));
+            outcome.stop_counted(Stop::new(alloc, StopReason::NotNeeded));
             continue;
         }
         let gone = [take(others, follows), take(&mut reconnecting, follows), take(away, follows)];
         for replacement in gone.into_iter().flatten() {
-            stop_counted(outcome, Stop::new(replacement, StopReason::Reconnected));
+            outcome.stop_counted(Stop::new(replacement, StopReason::Reconnected));
         }
         outcome.desired.reconnect += 1;
         let state = AllocState { status: alloc.client, time: scope.now };
@@ -150,11 +150,6 @@ pub(super) fn reconnect(
 fn awaits_report(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     alloc.client == ClientStatus::Unknown
         && scope.snapshot.node(alloc.node).is_some_and(|node| node.modify_index < alloc.modify_index)
-}
-
-fn stop_counted(outcome: &mut GroupOutcome, stop: Stop) {
-    outcome.desired.stop += 1;
-    outcome.stops.push(stop);
 }
 
 pub(super) fn is_outdated(scope: &Scope<'_>, alloc: &Alloc) -> bool {

@@ -143,4 +143,10 @@ impl GroupOutcome {
             deployment: None,
         }
     }
+
+    /// Adds a stop, and counts it in what `job plan` shows.
+    pub(super) fn stop_counted(&mut self, stop: Stop) {
+        self.desired.stop += 1;
+        self.stops.push(stop);
+    }
 }
