@@ -124,33 +124,19 @@ impl Leader {
 
     /// Verifies what is queued and proposes it.
     pub(super) fn advance_plans(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
-        let is_disrupting = self.disruptions_open > 0;
-        let Self {
-            applier,
-            proposals,
-            snapshot,
-            broker,
-            served,
-            queue,
-            successors,
-            dependencies,
-            completing,
-            ..
-        } = self;
-        let snapshot: &Snapshot = snapshot;
         let mut gate = OrderGate {
             now,
-            snapshot,
-            broker,
-            served,
-            queue,
-            successors,
-            dependencies,
-            is_disrupting,
-            completing,
+            snapshot: &self.snapshot,
+            broker: &mut self.broker,
+            served: &self.served,
+            queue: &mut self.queue,
+            successors: &self.successors,
+            dependencies: &self.dependencies,
+            is_disrupting: self.disruptions_open > 0,
+            completing: &self.completing,
         };
-        let next_proposal = || proposals.open(Purpose::Plans);
-        let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut gate);
+        let next_proposal = || self.proposals.open(Purpose::Plans);
+        let (commands, answers) = self.applier.advance(&self.snapshot, now, next_proposal, &mut gate);
         actions.extend(
             commands
                 .into_iter()
