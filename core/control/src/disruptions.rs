@@ -6,9 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use model::{Alloc, JobKey, Name, Nanos, Plan, StopReason, Timestamp};
-use state::State;
-use state::availability::{Availability, HealthBlock};
+use model::{Alloc, AllocTransition, JobKey, Name, Nanos, Plan, StopReason, Timestamp};
+use state::availability::{Availability, HealthBlock, is_in_grace};
+use state::{Command, State};
+
+use crate::drainer::BATCH;
 
 /// Instances also become available by the passing of time, so whoever waits for one looks this often.
 const POLL: Nanos = Nanos::from_secs(1);
@@ -62,12 +64,26 @@ pub(crate) fn updates_instances(plan: &Plan) -> bool {
     plan.stops.iter().any(|stop| stop.reason == StopReason::Updating)
 }
 
-/// Whether a drain or a rolling restart has taken an instance that an updating plan counted on.
+/// Returns the commands that give short faults their full grace again. A fault is dated by the last change of its allocation, and an
+/// empty transition is a change that servers of every version apply.
+pub(crate) fn restart_graces(state: &State) -> Vec<Command> {
+    let faulty = state.allocs().filter(|alloc| is_in_grace(state, alloc));
+    let transitions: Vec<_> = faulty.map(|alloc| (alloc.id, AllocTransition::default())).collect();
+    transitions
+        .chunks(BATCH)
+        .map(|batch| Command::SetAllocTransitions { transitions: batch.to_vec(), evals: Vec::new() })
+        .collect()
+}
+
+/// Whether a drain or a rolling restart has taken an instance that an updating plan counted on, or the servers have changed one that
+/// it stops, as [`restart_graces`] does.
 pub(crate) fn is_overtaken(state: &State, plan: &Plan) -> bool {
+    let has_changed = |alloc: &Alloc| alloc.alloc_modify_index > plan.snapshot_index && !alloc.is_terminal();
     let was_taken = |alloc: &Alloc| {
-        alloc.alloc_modify_index > plan.snapshot_index
-            && !alloc.is_terminal()
-            && (alloc.transition().should_migrate() || alloc.restart().is_some())
+        has_changed(alloc) && (alloc.transition().should_migrate() || alloc.restart().is_some())
     };
-    updates_instances(plan) && state.allocs_of_job(&plan.job).any(|alloc| was_taken(alloc))
+    let mut stopped = plan.stops.iter().filter_map(|stop| state.alloc(stop.id));
+    updates_instances(plan)
+        && (stopped.any(|alloc| has_changed(alloc))
+            || state.allocs_of_job(&plan.job).any(|alloc| was_taken(alloc)))
 }

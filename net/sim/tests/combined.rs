@@ -139,3 +139,8 @@ fn a_job_with_two_holds_does_not_keep_waking_the_queue() {
 fn an_allocation_that_has_yet_to_report_back_does_not_keep_waking_the_queue() {
     assert_eq!(run(19_176, Clocks::Right, false).violation, None);
 }
+
+#[test]
+fn a_jump_ahead_does_not_end_the_grace_of_a_short_fault() {
+    assert_eq!(run(375, Clocks::Wrong, false).violation, None);
+}

@@ -21,7 +21,7 @@ use super::workers::ServedKinds;
 use crate::accounting::Accounting;
 use crate::dependencies::DependencyWatcher;
 use crate::deployment::DeploymentWatcher;
-use crate::disruptions::next_poll;
+use crate::disruptions::{next_poll, restart_graces};
 use crate::drainer::Drainer;
 use crate::eval_broker::EvalBroker;
 use crate::gc::Sweep;
@@ -95,7 +95,7 @@ pub(crate) struct Leader {
     /// Nodes whose new status is proposed and not committed yet.
     pub(super) statuses_open: BTreeSet<NodeId>,
     pub(super) deployments_open: BTreeSet<DeploymentId>,
-    /// Commands of drains, rolling restarts and rebalances that the snapshot does not hold yet.
+    /// Commands of drains, rolling restarts, rebalances and restarted graces that the snapshot does not hold yet.
     pub(super) disruptions_open: usize,
     pub(super) updates: VecDeque<Report>,
     pub(super) updates_queued: usize,
@@ -172,6 +172,8 @@ impl Leader {
         self.publish_tracked_versions(now, actions);
         self.check_date(now, actions);
         self.pause_or_resume_broker();
+        // The date may have jumped since the last entry, and no recovery could be reported without a leader.
+        self.propose_disruptions(now, restart_graces(&snapshot), actions);
         // What made room before this term is not known: wake what was planned on an older state than that.
         let room_index = if snapshot.config.queue().holds {
             snapshot.index

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use model::{DeploymentId, Nanos, NodeId, NodeStatus, Timestamp};
+use state::Command;
 
 use super::Leader;
 use super::proposals::Purpose;
@@ -108,8 +109,17 @@ impl Leader {
         let mut commands = self.drainer.look(&mut disruptions, &mut self.ids);
         commands.extend(self.restarter.look(&mut disruptions));
         commands.extend(self.mover.look(&mut disruptions, &mut self.ids));
+        self.propose_disruptions(now, commands, actions);
+    }
 
-        self.disruptions_open = commands.len();
+    /// Proposes commands that the state has to show before anybody chooses another instance to stop.
+    pub(super) fn propose_disruptions(
+        &mut self,
+        now: Timestamp,
+        commands: Vec<Command>,
+        actions: &mut Vec<Action>,
+    ) {
+        self.disruptions_open += commands.len();
         for command in commands {
             self.propose(now, Purpose::Disruption, command, actions);
         }

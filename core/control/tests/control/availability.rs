@@ -255,6 +255,45 @@ fn only_a_lasting_failure_of_checks_exempts_from_the_limit_of_a_drain() {
 }
 
 #[test]
+fn a_short_fault_keeps_its_grace_in_a_drain_when_the_date_jumps() {
+    let (mut twins, waiting) = drain_two();
+    report_checks(&mut twins, &waiting, &[("alive", ServiceHealth::Critical)]);
+    twins.cluster.jump(Nanos::from_secs(90));
+    twins.cluster.pass(Nanos::from_secs(20));
+    assert!(stays(&twins, &waiting));
+    twins.cluster.pass(Nanos::from_secs(20));
+    assert!(!stays(&twins, &waiting));
+}
+
+#[test]
+fn a_new_leader_restarts_the_grace_of_a_short_fault() {
+    let (mut twins, waiting) = drain_two();
+    report_checks(&mut twins, &waiting, &[("alive", ServiceHealth::Critical)]);
+    twins.cluster.pass(Nanos::from_secs(20));
+    twins.cluster.elect();
+    twins.cluster.run();
+    twins.cluster.pass(Nanos::from_secs(20));
+    assert!(stays(&twins, &waiting));
+}
+
+#[test]
+fn a_short_fault_keeps_its_grace_in_a_deployment_when_the_date_jumps() {
+    let mut twins = service();
+    let before = twins.live();
+    twins.edit();
+    twins.obey();
+    twins.crash(&twins.live()[0]);
+    twins.obey();
+    report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Critical)]);
+
+    twins.cluster.jump(Nanos::from_secs(90));
+    twins.cluster.pass(Nanos::from_secs(20));
+    assert_eq!(updated(&twins), [0, 1]);
+    twins.cluster.pass(Nanos::from_secs(30));
+    assert_eq!(updated(&twins), [0, 1, 2]);
+}
+
+#[test]
 fn a_failing_instance_that_keeps_reporting_holds_a_drain_for_a_limited_time() {
     use ServiceHealth::{Critical, Passing};
 

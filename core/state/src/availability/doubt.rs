@@ -6,8 +6,8 @@
 
 use model::{Alloc, Incident, Nanos, RunState, TaskState, Timestamp};
 
-use super::Condition;
 use super::condition::lasting_tasks;
+use super::{Condition, HealthBlock};
 use crate::State;
 
 /// The time after which an instance that has not recovered counts as down.
@@ -23,6 +23,20 @@ pub(super) fn is_in_doubt(state: &State, now: Timestamp, alloc: &Alloc, conditio
         Condition::FailingChecks | Condition::Starting => is_recent && may_work(alloc),
         Condition::Leaving | Condition::Unhealthy | Condition::Unproven | Condition::Available => false,
     }
+}
+
+/// Whether an instance has a fault whose grace had not ended by the last entry.
+#[must_use]
+pub fn is_in_grace(state: &State, alloc: &Alloc) -> bool {
+    if alloc.is_terminal() || state.now.since(alloc.modify_time) >= GRACE {
+        return false;
+    }
+    [HealthBlock::Update, HealthBlock::Migrate]
+        .into_iter()
+        .map(|block| Condition::under(block, state, state.now, alloc))
+        .any(|condition| {
+            condition != Condition::Unreachable && is_in_doubt(state, state.now, alloc, condition)
+        })
 }
 
 /// Whether it has been up, and a main task still runs.

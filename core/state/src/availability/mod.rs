@@ -14,4 +14,5 @@ mod wait;
 pub use checks::HealthBlock;
 pub use condition::Condition;
 pub use count::Availability;
+pub use doubt::is_in_grace;
 pub use wait::Wait;

@@ -37,8 +37,6 @@ pub(super) struct Limits {
     /// The last moment at which each node had a drain with `-force`. Another drain may replace that before it takes effect.
     forced: BTreeMap<NodeId, Timestamp>,
     recoveries: Recoveries,
-    /// The lead of the servers' date over the true time, as of the last entry.
-    skew: Nanos,
 }
 
 impl Limits {
@@ -94,12 +92,6 @@ impl Limits {
             self.proven.clear();
         }
 
-        // A jump ahead ends the grace of a short fault (`help hosts`, "Wrong clocks").
-        let earlier_skew = std::mem::replace(&mut self.skew, state.now.since(now));
-        if self.skew.0 - earlier_skew.0 > LAG.0 {
-            self.proven.clear();
-        }
-
         self.recoveries.observe(commit);
         let forced = state
             .nodes()
@@ -141,13 +133,14 @@ impl Limits {
     fn count_up(&self, commit: &Commit, alloc: &Alloc) -> usize {
         let (state, now) = (&commit.after, commit.at);
         let key = alloc.job_key();
-        let is_up = |one: &&Arc<Alloc>| self.presumed_up.get(&one.id).is_some_and(|at| now.since(*at) <= LAG);
-        let has_just_returned = |one: &&Arc<Alloc>| {
-            let node = state.node(one.node).filter(|node| node.status == NodeStatus::Ready);
+        let is_up =
+            |other: &&Arc<Alloc>| self.presumed_up.get(&other.id).is_some_and(|at| now.since(*at) <= LAG);
+        let has_just_returned = |other: &&Arc<Alloc>| {
+            let node = state.node(other.node).filter(|node| node.status == NodeStatus::Ready);
             // The report of its end may be committed between a decision and its entry.
-            let seemed_live = !one.client_terminal() || state.now.since(one.modify_time) <= LOOK;
-            one.id != alloc.id
-                && !one.desired.is_terminal()
+            let seemed_live = !other.client_terminal() || state.now.since(other.modify_time) <= LOOK;
+            other.id != alloc.id
+                && !other.desired.is_terminal()
                 && seemed_live
                 && node.is_some_and(|node| state.now.since(node.status_updated_at) <= LAG)
         };
@@ -175,10 +168,13 @@ impl Limits {
 /// Whether the servers have no reason yet to give up on an instance that was healthy a moment ago.
 fn may_still_work(state: &State, id: AllocId) -> bool {
     let Some(alloc) = state.alloc(id) else { return false };
-    let has_crashed = |one: &Alloc| one.tasks.values().any(TaskState::has_crashed);
-    let is_broken = |one: &Alloc| {
-        has_crashed(one)
-            || state.services_of_alloc(one.id).iter().any(|service| !service.instance.health().gets_traffic())
+    let has_crashed = |other: &Alloc| other.tasks.values().any(TaskState::has_crashed);
+    let is_broken = |other: &Alloc| {
+        has_crashed(other)
+            || state
+                .services_of_alloc(other.id)
+                .iter()
+                .any(|service| !service.instance.health().gets_traffic())
     };
     // Of several broken instances, one has to be the first to be repaired.
     let is_repair = is_broken(alloc)
@@ -228,7 +224,7 @@ fn wanted(state: &State, alloc: &Alloc) -> usize {
         return 0;
     };
     if job.kind() == JobKind::System {
-        let is_open = |one: &Alloc| state.node(one.node).is_some_and(|node| node.is_ready());
+        let is_open = |other: &Alloc| state.node(other.node).is_some_and(|node| node.is_ready());
         state.allocs_of_job(&key).filter(|other| !other.is_terminal() && is_open(other)).count()
     } else {
         usize::try_from(job.task_groups[0].count).unwrap_or(0)
