@@ -4,6 +4,7 @@
 //! long line could move the comments of all its neighbours.
 
 use super::align::align;
+use super::directive::early_end;
 use super::indent::indent;
 use super::line::split_lines;
 use super::scan::scan;
@@ -11,6 +12,7 @@ use super::space::space;
 use crate::diagnostic::{Diagnostic, Diagnostics, Failed, Report, Stage};
 use crate::limits::{Budget, Limits};
 use crate::source::{Source, SourceMap, without_mark};
+use crate::span::Span;
 use crate::syntax::check_syntax;
 
 /// Returns the text in the canonical layout.
@@ -24,6 +26,11 @@ pub fn format_text(source: Source, limits: Limits) -> Result<String, Diagnostics
     let file = sources.add(source.file_name, without_mark(&source.text));
     let (budget, report) = (Budget::new(limits), Report::new(limits.diagnostics));
     let laid_out = check_syntax(&sources, file, &budget, &report).and_then(|()| {
+        if let Some(place) = early_end(sources.text(file)) {
+            let detail =
+                r#"The string ends here, before its endif or endfor. Write a quote inside it as \"."#;
+            return Err(report.fail(Diagnostic::error(Span::new(file, place), "Unclosed directive", detail)));
+        }
         layout(sources.text(file), limits.expansion_bytes).ok_or_else(|| {
             let detail = format!("Laid out, the text has more than {} bytes.", limits.expansion_bytes);
             report.fail(Diagnostic::global("Text too large", detail))

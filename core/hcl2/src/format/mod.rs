@@ -7,6 +7,7 @@
 //! Limits: white space and the order of nothing else; native syntax only. A text that does not parse is refused.
 
 mod align;
+mod directive;
 mod format_text;
 mod heredoc;
 mod indent;

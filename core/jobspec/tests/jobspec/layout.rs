@@ -125,6 +125,21 @@ fn a_text_that_is_no_hcl_is_refused_with_places() {
 }
 
 #[test]
+fn a_string_that_ends_inside_a_directive_is_refused() {
+    for (text, place) in [
+        (r#"a = "%{if b}"c   d"%{endif}""#, "x:1,13"),
+        ("a = <<E\n%{for b in c}\nE\nd=1\n%{endfor}\nE\n", "x:3,1"),
+    ] {
+        let findings = format_text(hcl(text), Limits::default()).expect_err("refused");
+        let message = findings.items()[0].to_one_line(findings.sources());
+        assert!(message.starts_with(place) && message.contains("Unclosed directive"), "{message}");
+    }
+
+    let closed = r#"a = "%{if b == "c"}\"${"d"}\"%{else}e%{endif}""#;
+    assert_eq!(laid_out(closed), closed);
+}
+
+#[test]
 fn one_long_line_does_not_make_a_huge_text() {
     let short: String = (0..20_000).map(|n| format!("b{n} = 1 # x\n")).collect();
     let long = format!("a = \"{}\" # x\n{short}", "y".repeat(200_000));
