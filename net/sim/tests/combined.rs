@@ -144,3 +144,8 @@ fn an_allocation_that_has_yet_to_report_back_does_not_keep_waking_the_queue() {
 fn a_jump_ahead_does_not_end_the_grace_of_a_short_fault() {
     assert_eq!(run(375, Clocks::Wrong, false).violation, None);
 }
+
+#[test]
+fn a_jump_back_does_not_make_a_healthy_instance_look_unproven() {
+    assert_eq!(run(616, Clocks::Wrong, false).violation, None);
+}

@@ -43,6 +43,8 @@ impl Condition {
     /// Judges an allocation by the `health_check` of `block`.
     #[must_use]
     pub fn under(block: HealthBlock, state: &State, now: Timestamp, alloc: &Alloc) -> Self {
+        // By a clock that was set back, an old restart or recovery would look recent.
+        let now = now.max(state.now);
         let verdict = alloc.health.and_then(|health| health.healthy);
         let is_down = |task: &TaskState| task.state == RunState::Pending || task.failed;
         let is_silent = |status| matches!(status, NodeStatus::Disconnected | NodeStatus::Down);
