@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,6 +33,8 @@ const LIVES: usize = 200;
 const TOGETHER: usize = 8;
 /// The timeout of one life on a busy machine.
 const LONGEST: Duration = Duration::from_secs(120);
+/// Counts that are the same after this time include no passing work.
+const STEADY: Duration = Duration::from_secs(1);
 
 fn lives_leave_nothing() {
     let status = Command::new(std::env::current_exe().expect("own binary")).arg(MODE).status();
@@ -191,6 +193,24 @@ impl World {
         within(LONGEST, gone, || format!("{life:?} is still there")).await;
     }
 
+    /// Returns the counts once the client has opened all that it keeps open, and nothing else.
+    async fn baseline(&self) -> BTreeMap<&'static str, usize> {
+        // It locks its cgroup some seconds after the first task has made that.
+        let is_locked = || open_files().iter().any(|path| path.ends_with(self.host.cgroup()));
+        within(LONGEST, is_locked, || format!("no cgroup among {:?}", open_files())).await;
+
+        let steady = async {
+            loop {
+                let counts = self.counts();
+                tokio::time::sleep(STEADY).await;
+                if self.counts() == counts {
+                    return counts;
+                }
+            }
+        };
+        tokio::time::timeout(LONGEST, steady).await.expect("an idle client")
+    }
+
     /// Counts of what an allocation may leave behind, as this process sees the host.
     fn counts(&self) -> BTreeMap<&'static str, usize> {
         let own = i32::try_from(std::process::id()).expect("pid");
@@ -208,12 +228,17 @@ impl World {
             ("processes", sandbox::descendants::of(own).len()),
             ("mounts", mounts.lines().filter(|line| roots.iter().any(|root| line.contains(root))).count()),
             ("control groups", groups.sum()),
-            ("descriptors", fs::read_dir("/proc/self/fd").map_or(0, Iterator::count)),
+            ("descriptors", open_files().len()),
             ("directories", directories(self.host.dir.path())),
             ("links", read("/proc/thread-self/net/dev").lines().count()),
             ("rules", String::from_utf8_lossy(&rules.stdout).lines().count()),
         ])
     }
+}
+
+fn open_files() -> Vec<PathBuf> {
+    let descriptors = fs::read_dir("/proc/self/fd").expect("own descriptors");
+    descriptors.flatten().filter_map(|entry| fs::read_link(entry.path()).ok()).collect()
 }
 
 /// Counts a directory and those below it.
@@ -233,7 +258,7 @@ pub(crate) fn count() {
         for life in Life::ALL {
             world.live(0, life).await;
         }
-        let before = world.counts();
+        let before = world.baseline().await;
         let mut lives = tokio::task::JoinSet::new();
         for number in 0..count_of(LIVES_VARIABLE, LIVES) {
             let life = Life::of(number);
@@ -245,7 +270,8 @@ pub(crate) fn count() {
         }
         lives.join_all().await;
         let same = || world.counts() == before;
-        within(LONGEST, same, || format!("{:?} instead of {before:?}", world.counts())).await;
+        let difference = || format!("{:?} instead of {before:?}; open: {:?}", world.counts(), open_files());
+        within(LONGEST, same, difference).await;
         world.client.shutdown(ShutdownMode::Leave).await;
     });
 }
