@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, EvalStatus, Hold, Job, JobKey};
+use model::{Alloc, EvalStatus, Hold, Job, JobKey, Name, Share};
 use state::State;
 
 use crate::control_plane::crowd::{is_queued, never_fits};
@@ -62,10 +62,23 @@ fn replaces_service(state: &State, alloc: &Alloc) -> bool {
     !alloc.job.kind().is_batch() && state.allocs_of_job(&alloc.job_key()).any(is_earlier)
 }
 
-fn takes_held_card(state: &State, alloc: &Alloc, hold: &Hold) -> bool {
+/// Returns the cards of an allocation, each with its share.
+fn cards(alloc: &Alloc) -> impl Iterator<Item = (&Name, Share)> {
     let tasks = alloc.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks);
-    let mut cards = tasks.flat_map(|task| &task.devices).flat_map(|device| &device.ids);
-    let is_held = hold.on(alloc.node).is_some_and(|room| cards.any(|card| room.devices.contains_key(card)));
+    let devices = tasks.flat_map(|task| &task.devices);
+    devices.flat_map(|device| device.ids.iter().map(|card| (card, device.share.unwrap_or(Share::WHOLE))))
+}
+
+/// Whether an allocation leaves less of a card than is held.
+fn takes_held_card(state: &State, alloc: &Alloc, hold: &Hold) -> bool {
+    let in_use = |card: &Name| -> Share {
+        let live = state.allocs_on_node(alloc.node).filter(|other| !other.is_terminal());
+        live.flat_map(|other| cards(other)).filter(|(id, _)| *id == card).map(|(_, share)| share).sum()
+    };
+    let is_held = hold.on(alloc.node).is_some_and(|room| {
+        cards(alloc)
+            .any(|(card, _)| room.devices.get(card).is_some_and(|held| in_use(card) + *held > Share::WHOLE))
+    });
 
     // It was planned some time after its submission.
     let duration = alloc.task_group().and_then(|group| group.max_run_duration);
