@@ -127,6 +127,8 @@ pub struct Heartbeats {
     silent: usize,
     /// The last time that one of them came back while they were many.
     crowd_returned: Timestamp,
+    /// The end of the grace that the last outage gave to all.
+    outage_grace_end: Timestamp,
 }
 
 impl Heartbeats {
@@ -140,6 +142,7 @@ impl Heartbeats {
             returned: Timestamp::NEVER,
             silent: 0,
             crowd_returned: Timestamp::NEVER,
+            outage_grace_end: Timestamp::NEVER,
         }
     }
 
@@ -151,7 +154,8 @@ impl Heartbeats {
     /// Tracks a node that the state holds as `alive` or as silent; it gets a full grace from now on.
     /// One that is tracked already, or is down, is left as it is.
     pub fn track(&mut self, now: Timestamp, node: NodeId, alive: bool) {
-        self.expect_ping(now, node, alive, self.options.grace);
+        let end = self.outage_grace_end.max(now + self.options.grace);
+        self.expect_ping(now, node, alive, end.since(now));
     }
 
     /// Gives every node that is not given up a new leader's grace, or the rest of its announced absence if that is longer.
@@ -164,6 +168,7 @@ impl Heartbeats {
                 self.expect_ping(now, node, beat.phase == Phase::Alive, self.options.failover.max(announced));
             }
         }
+        self.outage_grace_end = now + self.options.failover;
     }
 
     fn expect_ping(&mut self, now: Timestamp, node: NodeId, alive: bool, within: Nanos) {
@@ -202,12 +207,22 @@ impl Heartbeats {
             }
             Some(beat) if beat.phase == Phase::GivenUp => None,
             // Silence came between: it is back.
-            Some(_) | None => self.registered(now, node),
+            Some(_) | None => self.heard_from(now, node),
         }
     }
 
     /// A node registered: it is there, whatever it announced before.
     pub fn registered(&mut self, now: Timestamp, node: NodeId) -> Option<Pulse> {
+        let pulse = self.heard_from(now, node);
+        // The registration may have waited in the log since before the outage, so only a ping ends that grace.
+        if now < self.outage_grace_end {
+            self.forget(node);
+            self.track(now, node, true);
+        }
+        pulse
+    }
+
+    fn heard_from(&mut self, now: Timestamp, node: NodeId) -> Option<Pulse> {
         let known = self.nodes.get(&node).copied();
         if known.is_some_and(|beat| !beat.heard) {
             self.returned = now;

@@ -72,6 +72,18 @@ fn the_first_ping_after_an_outage_brings_the_usual_grace_back() {
 }
 
 #[test]
+fn a_registration_that_commits_after_an_outage_does_not_shorten_its_grace() {
+    for silent_seconds in [5, 20] {
+        let mut cluster = cluster();
+        cluster.pass(Nanos::from_secs(silent_seconds));
+        outage(&mut cluster, Nanos::from_secs(15));
+        cluster.pass(Nanos::from_millis(500));
+        add_node(&mut cluster, 1);
+        assert_lost_after(&mut cluster, 300);
+    }
+}
+
+#[test]
 fn a_leader_that_was_frozen_has_had_an_outage() {
     let mut cluster = cluster();
     cluster.now = cluster.now + Nanos::from_secs(20);
