@@ -4,6 +4,7 @@
 
 use std::ops::Range;
 
+use super::lexeme::directives_opened;
 use super::scan::scan;
 use super::token::Kind;
 
@@ -22,11 +23,7 @@ pub(super) fn early_end(text: &str) -> Option<Range<usize>> {
                 return Some(token.range());
             }
         } else if token.kind == Kind::OpenTemplate && token.text(text).starts_with('%') {
-            *depths.last_mut()? += match tokens.get(position + 1)?.text(text) {
-                "else" => 0,
-                "endif" | "endfor" => -1,
-                _ => 1,
-            };
+            *depths.last_mut()? += directives_opened(tokens.get(position + 1)?.text(text));
         }
     }
     None

@@ -43,6 +43,6 @@ pub(crate) fn heredocs(text: &str) -> Vec<Heredoc> {
 /// Returns the range of the name on the line of a marker.
 fn name(token: &Token, text: &str) -> Range<usize> {
     let (line, at) = (token.text(text), token.start as usize);
-    let before = line.len() - line.trim_start_matches(['<', '-', ' ', '\t']).len();
+    let before = line.len() - line.trim_start_matches(['<', '-']).trim_start().len();
     at + before..at + line.trim_end().len()
 }

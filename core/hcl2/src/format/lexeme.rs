@@ -12,6 +12,15 @@ pub(super) fn is_escaped_template(rest: &str) -> bool {
     rest.starts_with("$${") || rest.starts_with("%%{")
 }
 
+/// Returns how many directives the first word after `%{` opens; -1 when it closes one.
+pub(super) fn directives_opened(keyword: &str) -> i32 {
+    match keyword {
+        "else" => 0,
+        "endif" | "endfor" => -1,
+        _ => 1,
+    }
+}
+
 pub(super) fn is_word_start(char: char) -> bool {
     char.is_ascii_alphabetic() || char == '_' || !char.is_ascii()
 }

@@ -7,6 +7,7 @@
 //! Limits: white space and the order of nothing else; native syntax only. A text that does not parse is refused.
 
 mod align;
+mod cost;
 mod directive;
 mod format_text;
 mod heredoc;
@@ -19,4 +20,6 @@ mod token;
 
 pub use format_text::{format_text, layout};
 
+pub(crate) use cost::{Excess, find_excess};
 pub(crate) use heredoc::{Heredoc, heredocs};
+pub(crate) use scan::Production;

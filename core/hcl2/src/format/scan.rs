@@ -3,29 +3,37 @@
 //! Limits: makes tokens of any text; whether they make sense is the parser's business. Templates in strings
 //! in templates are followed with a stack of their own, not by recursion.
 
-use super::lexeme::{is_escaped_template, is_word, is_word_start, number_length, opens_template, symbol};
+use super::lexeme::{
+    directives_opened, is_escaped_template, is_word, is_word_start, number_length, opens_template, symbol,
+};
 use super::token::{Kind, Token};
 
 /// Cuts a text into tokens; also returns how many spaces end it.
 pub(super) fn scan(text: &str) -> (Vec<Token>, u32) {
-    let mut scanner = Scanner { text, at: 0, done: 0, modes: Vec::new(), tokens: Vec::new() };
-    while scanner.at < text.len() {
-        let before = scanner.at;
-        match scanner.modes.last().copied() {
-            Some(Mode::Quoted) => scanner.quoted(),
-            Some(Mode::Heredoc { marker, line_start }) => scanner.heredoc(marker, line_start),
-            Some(Mode::Template { .. }) | None => scanner.code(),
-        }
-        debug_assert!(scanner.at > before || scanner.modes.is_empty(), "a scan goes on");
-    }
-    let rest = text.len() - scanner.done;
-    (scanner.tokens, u32::try_from(rest).unwrap_or(u32::MAX))
+    Scanner { text, ..Scanner::default() }.run()
+}
+
+/// Cuts a text where hcl-edit does, up to the first empty heredoc. Unlike in HCL, nothing ends a string or heredoc inside a directive, and a
+/// line that merely begins with the marker ends a heredoc.
+pub(super) fn scan_like_parser(text: &str, production: Production) -> Vec<Token> {
+    let modes = if production == Production::Template { vec![Mode::Bare] } else { Vec::new() };
+    Scanner { text, modes, is_like_parser: true, ..Scanner::default() }.run().0
+}
+
+/// The part of the grammar that a text is parsed as.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Production {
+    Body,
+    Expression,
+    Template,
 }
 
 /// A construct that encloses the scan position; there is none at the top level.
 #[derive(Clone, Copy)]
 enum Mode<'a> {
     Quoted,
+    /// Text in which quotes, backslashes and markers mean nothing.
+    Bare,
     Heredoc {
         marker: &'a str,
         line_start: bool,
@@ -36,6 +44,7 @@ enum Mode<'a> {
     },
 }
 
+#[derive(Default)]
 struct Scanner<'a> {
     text: &'a str,
     /// The next byte.
@@ -44,9 +53,27 @@ struct Scanner<'a> {
     done: usize,
     modes: Vec<Mode<'a>>,
     tokens: Vec<Token>,
+    is_like_parser: bool,
+    /// Whether the next word is the keyword of a directive that has to be followed.
+    awaits_keyword: bool,
 }
 
 impl<'a> Scanner<'a> {
+    fn run(mut self) -> (Vec<Token>, u32) {
+        while self.at < self.text.len() {
+            let before = self.at;
+            match self.modes.last().copied() {
+                Some(Mode::Quoted) => self.quoted(),
+                Some(Mode::Bare) => self.bare(),
+                Some(Mode::Heredoc { marker, line_start }) => self.heredoc(marker, line_start),
+                Some(Mode::Template { .. }) | None => self.code(),
+            }
+            debug_assert!(self.at > before || self.modes.is_empty(), "a scan goes on");
+        }
+        let rest = self.text.len() - self.done;
+        (self.tokens, u32::try_from(rest).unwrap_or(u32::MAX))
+    }
+
     fn rest(&self) -> &'a str {
         self.text.get(self.at..).unwrap_or("")
     }
@@ -90,12 +117,28 @@ impl<'a> Scanner<'a> {
             first if is_word_start(first) => {
                 let end = rest.find(|char| !is_word(char)).unwrap_or(rest.len());
                 self.push(Kind::Ident, end);
+                if std::mem::take(&mut self.awaits_keyword) {
+                    self.follow_directive(&rest[..end]);
+                }
             }
             _ => {
                 let (kind, bytes) = symbol(rest);
                 self.push(kind, bytes);
             }
         }
+    }
+
+    /// Sets the mode in which the text goes on after the current `%{ }`.
+    fn follow_directive(&mut self, keyword: &str) {
+        let sequence = self.modes.pop();
+        match directives_opened(keyword) {
+            0 => {}
+            1.. => self.modes.push(Mode::Bare),
+            ..0 => {
+                self.modes.pop_if(|mode| matches!(mode, Mode::Bare));
+            }
+        }
+        self.modes.extend(sequence);
     }
 
     fn line_comment(&mut self) {
@@ -125,12 +168,12 @@ impl<'a> Scanner<'a> {
 
     fn open_heredoc(&mut self) {
         let rest = self.rest();
-        let line = rest.split_inclusive('\n').next().unwrap_or(rest);
-        let marker = line[2..].trim_end_matches([' ', '\t', '\n', '\r']);
-        let marker = marker.strip_prefix('-').unwrap_or(marker);
-        let is_name = marker.starts_with(is_word_start) && marker.chars().all(is_word);
-        if is_name && line.ends_with('\n') {
-            self.push(Kind::OpenHeredoc, line.len());
+        let named = rest.strip_prefix("<<-").unwrap_or(&rest[2..]);
+        let (marker, after) = named.split_at(named.find(|char| !is_word(char)).unwrap_or(named.len()));
+        if marker.starts_with(is_word_start)
+            && let Some(content) = after.trim_start_matches([' ', '\t', '\r']).strip_prefix('\n')
+        {
+            self.push(Kind::OpenHeredoc, rest.len() - content.len());
             self.modes.push(Mode::Heredoc { marker, line_start: true });
         } else {
             self.push(Kind::Operator, 1);
@@ -164,14 +207,10 @@ impl<'a> Scanner<'a> {
 
     /// Scans what follows in a heredoc: one line of it, up to a template or the end marker.
     fn heredoc(&mut self, marker: &'a str, line_start: bool) {
-        let rest = self.rest();
-        if line_start {
-            let line = rest.split_inclusive('\n').next().unwrap_or(rest);
-            if line.trim() == marker {
-                self.push(Kind::CloseHeredoc, line.trim_end_matches(['\n', '\r']).len());
-                self.modes.pop();
-                return;
-            }
+        if line_start && let Some(bytes) = self.end_marker(marker) {
+            self.push(Kind::CloseHeredoc, bytes);
+            self.modes.pop();
+            return;
         }
         if self.open_template() {
             if let Some(at) = self.modes.len().checked_sub(2) {
@@ -179,6 +218,32 @@ impl<'a> Scanner<'a> {
             }
             return;
         }
+        let line_start = self.literal_line().ends_with('\n');
+        if let Some(mode) = self.modes.last_mut() {
+            *mode = Mode::Heredoc { marker, line_start };
+        }
+    }
+
+    /// Returns the bytes that end a heredoc, if this line does.
+    fn end_marker(&self, marker: &str) -> Option<usize> {
+        let line = self.rest().split_inclusive('\n').next()?;
+        if self.is_like_parser {
+            let after = line.trim_start_matches([' ', '\t']).strip_prefix(marker)?;
+            (!after.starts_with(is_word)).then_some(line.len() - after.len())
+        } else {
+            (line.trim() == marker).then(|| line.trim_end_matches(['\n', '\r']).len())
+        }
+    }
+
+    fn bare(&mut self) {
+        if !self.open_template() {
+            self.literal_line();
+        }
+    }
+
+    /// Takes the text up to a template or the next line, and returns it.
+    fn literal_line(&mut self) -> &'a str {
+        let rest = self.rest();
         let mut end = 0;
         while let Some(next) = rest[end..].chars().next().filter(|_| !opens_template(&rest[end..])) {
             end += if is_escaped_template(&rest[end..]) { 3 } else { next.len_utf8() };
@@ -186,11 +251,8 @@ impl<'a> Scanner<'a> {
                 break;
             }
         }
-        let line_start = rest[..end].ends_with('\n');
         self.push(Kind::Literal, end);
-        if let Some(mode) = self.modes.last_mut() {
-            *mode = Mode::Heredoc { marker, line_start };
-        }
+        &rest[..end]
     }
 
     /// Takes `${` or `%{`, with the mark that strips spaces, if it is next.
@@ -201,6 +263,7 @@ impl<'a> Scanner<'a> {
         }
         self.push(Kind::OpenTemplate, if rest[2..].starts_with('~') { 3 } else { 2 });
         self.modes.push(Mode::Template { braces: 0 });
+        self.awaits_keyword = self.is_like_parser && rest.starts_with('%');
         true
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! A heredoc ends at a line that holds nothing but its marker. hcl-edit is content with a line that begins with the
 //! marker, such as `EOT;` or `EOT > file`. There, a marker of the same length stands in, so that places stay right.
-//! Blanks after the opening marker, which editors leave behind, go in front of it.
+//! Blanks after the opening marker, which editors leave behind, go in front of it. An empty heredoc becomes `""`, since hcl-edit
+//! first takes a marker on the first line for text.
 //!
 //! Limits: markers of one byte have few substitutes; a heredoc that uses all of them stays as it is.
 
@@ -20,6 +21,11 @@ pub(super) fn settle_heredocs(text: &str) -> Cow<'_, str> {
     }
     let mut settled = Cow::Borrowed(text);
     for heredoc in heredocs(text) {
+        if heredoc.content.is_empty() {
+            let whole = heredoc.marker.start - signs(text, &heredoc).len()..heredoc.end_marker.end;
+            settled.to_mut().replace_range(whole.clone(), &format!("\"\"{}", " ".repeat(whole.len() - 2)));
+            continue;
+        }
         let name = &text[heredoc.marker.clone()];
         let other = substitute(&text[heredoc.content.clone()], name);
         let blanks =
@@ -33,11 +39,15 @@ pub(super) fn settle_heredocs(text: &str) -> Cow<'_, str> {
     settled
 }
 
+fn signs(text: &str, heredoc: &Heredoc) -> &'static str {
+    if text[..heredoc.marker.start].ends_with('-') { "<<-" } else { "<<" }
+}
+
 /// Writes both markers of a heredoc anew, the first behind its `blanks`.
 fn replace(settled: &mut String, text: &str, heredoc: &Heredoc, name: &str, blanks: usize) {
-    let signs = if text[..heredoc.marker.start].ends_with('-') { "<<-" } else { "<<" };
+    let signs = signs(text, heredoc);
     let opening = heredoc.marker.start - signs.len()..heredoc.marker.end + blanks;
-    let written = format!("{:blanks$}{signs}{name}", "");
+    let written = format!("{}{signs}{name}", " ".repeat(blanks));
     debug_assert_eq!((opening.len(), heredoc.end_marker.len()), (written.len(), name.len()), "places stay");
     settled.replace_range(opening, &written);
     settled.replace_range(heredoc.end_marker.clone(), name);

@@ -8,8 +8,10 @@ use hcl_edit::parser::parse_template;
 
 use super::lower::{Lowering, Places};
 use super::lower_template::{Quoting, lower_template};
+use super::read::check_cost;
 use super::tree::{Expr, ExprKind, ObjectItem};
 use crate::diagnostic::{Diagnostic, Failed, Report};
+use crate::format::Production;
 use crate::limits::Budget;
 use crate::source::SourceMap;
 use crate::span::{FileId, Span};
@@ -151,6 +153,7 @@ impl JsonReader<'_> {
         if !text.contains("${") && !text.contains("%{") {
             return Ok(Expr { kind: ExprKind::String(Rc::from(text.as_str())), span });
         }
+        check_cost(&text, Production::Template, |_| span, self.report)?;
         match parse_template(&text) {
             Ok(template) => {
                 let places = if escaped { Places::Fixed(span) } else { Places::Shifted(start + 1) };

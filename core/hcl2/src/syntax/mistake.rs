@@ -7,6 +7,7 @@ use std::ops::Range;
 use hcl_edit::parser::parse_expr;
 
 use super::split::{Scan, TokenKind, skip_template};
+use crate::format::{Production, find_excess};
 
 /// The position at which the parser gave up, and its message.
 pub(super) struct ParseFailure<'a> {
@@ -177,7 +178,8 @@ fn foreign_sequence(place: &ParseFailure<'_>, from: usize) -> Option<Mistake> {
         let is_template = if rest.starts_with('%') {
             ["if ", "for ", "else", "endif", "endfor"].iter().any(|word| inner.starts_with(word))
         } else {
-            parse_expr(inner).is_ok()
+            // What is too costly to parse is not blamed.
+            find_excess(inner, Production::Expression).is_some() || parse_expr(inner).is_ok()
         };
         if !is_template {
             let detail = format!(

@@ -221,6 +221,77 @@ fn an_object_with_many_keys_is_refused_where_it_opens_and_a_block_is_not() {
     assert_eq!(outcome(job("", 5_001)), "accepted");
 }
 
+fn object(entries: usize) -> String {
+    format!("{{{}}}", (0..entries).map(|number| format!("k{number}=1,")).collect::<String>())
+}
+
+#[test]
+fn an_object_with_many_keys_is_refused_wherever_it_stands() {
+    for expression in [
+        "[for x in OBJECT : x]",
+        "\"${length(OBJECT)}\"",
+        "<<E\n${length(OBJECT)}\nE",
+        "\"%{for x in OBJECT}%{endfor}\"",
+        "[\"%{if true}\"%{endif}\", OBJECT]",
+        "\"%{if true}\\${length(OBJECT)}%{endif}\"",
+        "<<E\n%{if true}\nE\n# ${length(OBJECT)}%{endif}\nE",
+        "[<<E\ntext\nE, OBJECT]",
+    ] {
+        let text = job(&expression.replace("OBJECT", &object(30_001)));
+        assert_eq!(outcome(text), "Object too large", "{expression}");
+    }
+    let json = format!(r#"{{"locals": {{"x": "\"${{length({})}}"}}, "job": {{"j": {{}}}}}}"#, object(30_001));
+    assert_eq!(outcome(json), "Object too large");
+}
+
+#[test]
+fn a_variable_with_many_keys_is_refused() {
+    let text = "variable \"v\" {\n  type = map(number)\n}\njob \"j\" {}\n".to_owned();
+    let source = Source { file_name: "x".to_owned(), text, format: Format::Hcl };
+    let inputs = Inputs { vars: vec![("v".to_owned(), object(30_001))], ..Inputs::default() };
+    let findings = parse(source, &inputs, None, Limits::default()).expect_err("refused");
+    assert_eq!(findings.items()[0].summary, "Object too large");
+}
+
+#[test]
+fn large_objects_in_templates_share_one_budget() {
+    assert_eq!(outcome(job(&format!("\"${{[{0}, {0}, {0}]}}\"", object(20_000)))), "Object too large");
+}
+
+#[test]
+fn a_variables_file_may_hold_a_larger_object() {
+    let source = |text: String| Source { file_name: "x".to_owned(), text, format: Format::Hcl };
+    let inputs = Inputs { var_files: vec![source(format!("v = {}\n", object(5_001)))], ..Inputs::default() };
+    let text = "variable \"v\" {}\njob \"j\" {}\n".to_owned();
+    assert!(parse(source(text), &inputs, None, Limits::default()).is_ok());
+}
+
+#[test]
+fn nested_empty_heredocs_are_not_read_twice_at_each_level() {
+    let nested = |after_marker: &str| {
+        (0..40).fold("1".to_owned(), |inner, level| format!("[<<E{level}\nE{level}{after_marker}, {inner}]"))
+    };
+    assert_eq!(outcome(job(&nested("\n"))), "accepted");
+    assert_eq!(outcome(job(&nested(""))), "Ambiguous heredoc");
+}
+
+#[test]
+fn an_empty_heredoc_does_not_swallow_the_next_one() {
+    assert_eq!(outcome(job("[<<E\nE\n, <<E\ntext\nE\n][1]")), "accepted");
+}
+
+#[test]
+fn odd_blanks_around_heredoc_markers_move_no_text() {
+    assert_eq!(outcome(job(&format!("<<E{}\ntext\nE", " ".repeat(70_000)))), "accepted");
+    assert_ne!(outcome("a = <<E \nx\n\u{a0}E\nb = <<E \nx\nE\n".to_owned()), "accepted");
+}
+
+#[test]
+fn templates_may_hold_larger_objects_and_any_text() {
+    assert_eq!(outcome(job(&format!("\"${{length({})}}\"", object(5_001)))), "accepted");
+    assert_eq!(outcome(job(&format!("<<E\nE, {}\nE", object(30_001)))), "accepted");
+}
+
 #[test]
 fn chains_that_recurse_without_brackets_share_one_depth() {
     for splat in ["[*]", ".*[*]"] {
