@@ -5,15 +5,16 @@
 //! are applied, and is made anew if [`is_overtaken`].
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use model::{Alloc, AllocTransition, JobKey, Name, Nanos, Plan, StopReason, Timestamp};
-use state::availability::{Availability, HealthBlock, is_in_grace};
-use state::{Command, State};
-
-use crate::drainer::BATCH;
+use model::{Alloc, JobKey, Name, Nanos, Plan, StopReason, Timestamp};
+use state::State;
+use state::availability::{Availability, Condition, HealthBlock};
 
 /// Instances also become available by the passing of time, so whoever waits for one looks this often.
 const POLL: Nanos = Nanos::from_secs(1);
+/// Among more instances than these some always have news, so a plan that gave way to it might never pass.
+const MAX_RECHECKED: usize = 32;
 
 /// The groups that have been looked at, with what was taken of them.
 #[derive(Debug)]
@@ -64,20 +65,18 @@ pub(crate) fn updates_instances(plan: &Plan) -> bool {
     plan.stops.iter().any(|stop| stop.reason == StopReason::Updating)
 }
 
-/// Returns the commands that give short faults their full grace again. A fault is dated by the last change of its allocation, and an
-/// empty transition is a change that servers of every version apply.
-pub(crate) fn restart_graces(state: &State) -> Vec<Command> {
-    let faulty = state.allocs().filter(|alloc| is_in_grace(state, alloc));
-    let transitions: Vec<_> = faulty.map(|alloc| (alloc.id, AllocTransition::default())).collect();
-    transitions
-        .chunks(BATCH)
-        .map(|batch| Command::SetAllocTransitions { transitions: batch.to_vec(), evals: Vec::new() })
-        .collect()
+/// Returns instances that a plan stops for an update, and whose latest reports count: one may have been chosen for a fault that is over.
+pub(crate) fn rechecked<'a>(state: &'a State, plan: &Plan) -> impl Iterator<Item = &'a Arc<Alloc>> {
+    let updated = plan.stops.iter().filter(|stop| stop.reason == StopReason::Updating);
+    updated.take(MAX_RECHECKED).filter_map(|stop| state.alloc(stop.id))
 }
 
-/// Whether a drain or a rolling restart has taken an instance that an updating plan counted on, or the servers have changed one that
-/// it stops, as [`restart_graces`] does.
-pub(crate) fn is_overtaken(state: &State, plan: &Plan) -> bool {
+/// Whether an updating plan rests on outdated facts: a drain or a rolling restart has taken an instance that it counted on, or one
+/// that it stops may have recovered, or was changed by the servers, as when its grace is restarted.
+pub(crate) fn is_overtaken(state: &State, now: Timestamp, plan: &Plan) -> bool {
+    let may_have_recovered = |alloc: &Alloc| {
+        alloc.modify_index > plan.snapshot_index && Condition::of(state, now, alloc) == Condition::Unproven
+    };
     let has_changed = |alloc: &Alloc| alloc.alloc_modify_index > plan.snapshot_index && !alloc.is_terminal();
     let was_taken = |alloc: &Alloc| {
         has_changed(alloc) && (alloc.transition().should_migrate() || alloc.restart().is_some())
@@ -85,5 +84,6 @@ pub(crate) fn is_overtaken(state: &State, plan: &Plan) -> bool {
     let mut stopped = plan.stops.iter().filter_map(|stop| state.alloc(stop.id));
     updates_instances(plan)
         && (stopped.any(|alloc| has_changed(alloc))
+            || rechecked(state, plan).any(|alloc| may_have_recovered(alloc))
             || state.allocs_of_job(&plan.job).any(|alloc| was_taken(alloc)))
 }

@@ -32,7 +32,7 @@ pub struct Verified {
 pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcome) -> Verified {
     let Outcome { mut plan, eval, created } = outcome;
     plan.annotations = None;
-    let overtaken = is_overtaken(state, &plan) || repeats_finished_work(state, &plan);
+    let overtaken = is_overtaken(state, now, &plan) || repeats_finished_work(state, &plan);
     if overtaken {
         plan = empty(&plan);
     }

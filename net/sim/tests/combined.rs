@@ -149,3 +149,8 @@ fn a_jump_ahead_does_not_end_the_grace_of_a_short_fault() {
 fn a_jump_back_does_not_make_a_healthy_instance_look_unproven() {
     assert_eq!(run(616, Clocks::Wrong, false).violation, None);
 }
+
+#[test]
+fn a_deployment_spares_an_instance_that_has_recovered_since_its_plan() {
+    assert_eq!(run(799, Clocks::Wrong, false).violation, None);
+}

@@ -65,11 +65,12 @@ impl Leader {
             self.restore_seen = snapshot.restore_progress().map(|_| now);
         }
         self.applier.applied(&snapshot);
+        let since = self.since;
+        let fresh = applied.iter().filter(|applied| applied.index > since);
+        self.restart_late_graces(now, fresh.clone().flat_map(|applied| &applied.changes), actions);
         self.settle_due(now, actions);
         self.flush_updates(now, actions);
         let mut touched = Touched::default();
-        let since = self.since;
-        let fresh = applied.iter().filter(|applied| applied.index > since);
         self.accounting.follow(now, (&before, &snapshot), fresh.clone());
         for change in fresh.flat_map(|applied| &applied.changes) {
             self.note(&mut touched, change);

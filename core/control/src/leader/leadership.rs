@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use model::{
-    AllocId, DateTrust, DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus,
-    Timestamp,
+    AllocId, ClientStatus, DateTrust, DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId,
+    NodeStatus, Timestamp,
 };
 use state::{Command, Snapshot, Table};
 
@@ -21,7 +21,7 @@ use super::workers::ServedKinds;
 use crate::accounting::Accounting;
 use crate::dependencies::DependencyWatcher;
 use crate::deployment::DeploymentWatcher;
-use crate::disruptions::{next_poll, restart_graces};
+use crate::disruptions::next_poll;
 use crate::drainer::Drainer;
 use crate::eval_broker::EvalBroker;
 use crate::gc::Sweep;
@@ -51,6 +51,8 @@ pub(crate) struct Leader {
     pub(crate) snapshot: Snapshot,
     /// The last index included in the state with which this leader began.
     pub(super) since: u64,
+    /// The date of the election or jump with which these machines began.
+    pub(super) began: Timestamp,
     /// Newest index known to be committed, which the snapshot may not have reached.
     pub(super) committed_index: u64,
     pub(super) seed: u128,
@@ -99,8 +101,8 @@ pub(crate) struct Leader {
     pub(super) disruptions_open: usize,
     pub(super) updates: VecDeque<Report>,
     pub(super) updates_queued: usize,
-    /// While a batch of reports is being committed: the allocations that it calls complete.
-    pub(super) updates_open: Option<Vec<AllocId>>,
+    /// While a batch of reports is being committed: its allocations, each with the reported status.
+    pub(super) updates_open: Option<Vec<(AllocId, ClientStatus)>>,
     /// Allocations that are complete by reports which the snapshot does not hold yet, with the number of those.
     pub(super) completing: BTreeMap<AllocId, usize>,
     pub(super) update_pause: UpdatePause,
@@ -113,6 +115,7 @@ impl Leader {
         let [low, high] = halves(seed);
         Self {
             committed_index: snapshot.index,
+            began: now,
             since: snapshot.index,
             accounting: Accounting::new(&snapshot, now),
             successors: Successors::default(),
@@ -172,8 +175,7 @@ impl Leader {
         self.publish_tracked_versions(now, actions);
         self.check_date(now, actions);
         self.pause_or_resume_broker();
-        // The date may have jumped since the last entry, and no recovery could be reported without a leader.
-        self.propose_disruptions(now, restart_graces(&snapshot), actions);
+        self.restart_stored_graces(now, actions);
         // What made room before this term is not known: wake what was planned on an older state than that.
         let room_index = if snapshot.config.queue().holds {
             snapshot.index

@@ -5,6 +5,7 @@ mod changes;
 mod clock;
 mod ended_services;
 mod evals;
+mod graces;
 mod leadership;
 mod majority;
 mod nodes;

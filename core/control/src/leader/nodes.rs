@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use model::{DeploymentId, Nanos, NodeId, NodeStatus, Timestamp};
-use state::Command;
 
 use super::Leader;
 use super::proposals::Purpose;
@@ -109,16 +108,6 @@ impl Leader {
         let mut commands = self.drainer.look(&mut disruptions, &mut self.ids);
         commands.extend(self.restarter.look(&mut disruptions));
         commands.extend(self.mover.look(&mut disruptions, &mut self.ids));
-        self.propose_disruptions(now, commands, actions);
-    }
-
-    /// Proposes commands that the state has to show before anybody chooses another instance to stop.
-    pub(super) fn propose_disruptions(
-        &mut self,
-        now: Timestamp,
-        commands: Vec<Command>,
-        actions: &mut Vec<Action>,
-    ) {
         self.disruptions_open += commands.len();
         for command in commands {
             self.propose(now, Purpose::Disruption, command, actions);

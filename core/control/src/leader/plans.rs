@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use model::{AllocId, EvalId, EvalStatus, Outcome, Plan, Timestamp};
+use model::{AllocId, ClientStatus, EvalId, EvalStatus, Outcome, Plan, Timestamp};
+use state::availability::Condition;
 use state::{Entry, Snapshot};
 
 use super::Leader;
@@ -13,7 +14,7 @@ use super::proposals::Purpose;
 use super::successors::Successors;
 use super::workers::{AtWork, ServedKinds};
 use crate::dependencies::DependencyWatcher;
-use crate::disruptions::updates_instances;
+use crate::disruptions::{rechecked, updates_instances};
 use crate::eval_broker::{EvalBroker, Progress};
 use crate::plan_apply::{Gate, PlanAnswer};
 use crate::plan_queue::{CallId, PlanError, QueuedPlan};
@@ -39,12 +40,26 @@ struct OrderGate<'a> {
     /// Whether a drain or a rolling restart is taking instances that `snapshot` shows as available.
     is_disrupting: bool,
     completing: &'a BTreeMap<AllocId, usize>,
+    /// The reports that will be committed before any plan that passes now.
+    reports_in_flight: &'a [(AllocId, ClientStatus)],
+}
+
+impl OrderGate<'_> {
+    /// Whether a report in flight may tell that an instance which the plan replaces works again. Only its first report since
+    /// the plan counts, which bounds the wait.
+    fn may_miss_recovery(&self, plan: &Plan) -> bool {
+        rechecked(self.snapshot, plan).any(|alloc| {
+            alloc.modify_index <= plan.snapshot_index
+                && self.reports_in_flight.contains(&(alloc.id, ClientStatus::Running))
+                && !Condition::of(self.snapshot, self.now, alloc).is_serving()
+        })
+    }
 }
 
 impl Gate for OrderGate<'_> {
     fn admit(&mut self, queued: &QueuedPlan) -> Judgement {
         let Outcome { plan, eval, .. } = &*queued.outcome;
-        if self.is_disrupting && updates_instances(plan) {
+        if updates_instances(plan) && (self.is_disrupting || self.may_miss_recovery(plan)) {
             return Judgement::Wait;
         }
         // Verification has to see these reports, or finished work would run again.
@@ -134,6 +149,7 @@ impl Leader {
             dependencies: &self.dependencies,
             is_disrupting: self.disruptions_open > 0,
             completing: &self.completing,
+            reports_in_flight: self.updates_open.as_deref().unwrap_or_default(),
         };
         let next_proposal = || self.proposals.open(Purpose::Plans);
         let (commands, answers) = self.applier.advance(&self.snapshot, now, next_proposal, &mut gate);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{DeploymentId, JobKey, Nanos, NodeId, Timestamp};
+use model::{AllocId, DeploymentId, JobKey, Nanos, NodeId, Timestamp};
 use state::{Command, Entry};
 
 use super::Leader;
@@ -25,6 +25,8 @@ pub(super) enum Purpose {
     Deployment(DeploymentId),
     /// Moves allocations off draining nodes, or a rolling restart on.
     Disruption,
+    /// Restarts the graces of these allocations.
+    Graces(Vec<AllocId>),
     /// Releases or fails groups that wait for dependencies.
     Dependencies,
     /// Launches a periodic job.
@@ -86,7 +88,11 @@ impl Leader {
     fn could_cross_restore(&self, now: Timestamp, purpose: &Purpose) -> bool {
         matches!(
             purpose,
-            Purpose::Disruption | Purpose::Deployment(_) | Purpose::Dependencies | Purpose::Garbage
+            Purpose::Disruption
+                | Purpose::Graces(_)
+                | Purpose::Deployment(_)
+                | Purpose::Dependencies
+                | Purpose::Garbage
         ) && self.restore_seen.is_some_and(|seen| (seen..seen + RESTORE_PAUSE).contains(&now))
     }
 
@@ -135,6 +141,7 @@ impl Leader {
                 | Purpose::Deployment(_)
                 | Purpose::Dependencies
                 | Purpose::Disruption
+                | Purpose::Graces(_)
                 | Purpose::Launch(_)
                 | Purpose::Rewind
                 | Purpose::Command(_)),
@@ -171,6 +178,7 @@ impl Leader {
         while let Some(purpose) = self.retries.pop_due(now) {
             match purpose {
                 Purpose::Command(command) => self.insist(now, *command, actions),
+                Purpose::Graces(allocs) => self.propose_graces(now, allocs, actions),
                 Purpose::Deployment(deployment) => {
                     self.watcher.lost(&self.snapshot, deployment);
                     self.settle(now, Purpose::Deployment(deployment), actions);
@@ -217,7 +225,7 @@ impl Leader {
             }
             Purpose::Rewind => self.rewind = Rewind::NotNeeded,
             Purpose::Dependencies => self.dependencies.settle(),
-            Purpose::Disruption => {
+            Purpose::Disruption | Purpose::Graces(_) => {
                 self.disruptions_open -= 1;
                 self.look_at_disruptions(now, actions);
             }

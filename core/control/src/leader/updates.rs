@@ -43,7 +43,8 @@ impl Leader {
 
     /// Goes on once the snapshot holds the last batch, or that is lost.
     pub(super) fn settle_updates(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
-        for id in self.updates_open.take().unwrap_or_default() {
+        let batch = self.updates_open.take().unwrap_or_default();
+        for (id, _) in batch.into_iter().filter(|(_, status)| *status == ClientStatus::Complete) {
             if let Some(reports @ 2..) = self.completing.remove(&id) {
                 self.completing.insert(id, reports - 1);
             }
@@ -81,12 +82,12 @@ impl Leader {
             return;
         }
         self.updates_queued -= batch.len();
-        self.updates_open = Some(completed(batch.iter().map(|(_, update)| update)).collect());
+        self.updates_open = Some(batch.iter().map(|(_, update)| (update.id, update.status)).collect());
         let command = request::merge_updates(&self.snapshot, now, &mut self.ids, batch);
         self.propose(now, Purpose::Updates(calls), command, actions);
     }
 }
 
-fn completed<'a>(updates: impl IntoIterator<Item = &'a AllocUpdate>) -> impl Iterator<Item = AllocId> {
-    updates.into_iter().filter(|update| update.status == ClientStatus::Complete).map(|update| update.id)
+fn completed(updates: &[AllocUpdate]) -> impl Iterator<Item = AllocId> {
+    updates.iter().filter(|update| update.status == ClientStatus::Complete).map(|update| update.id)
 }

@@ -15,7 +15,7 @@ use crate::servers::counted;
 use crate::twins::Twins;
 
 /// Three instances, each on a node of its own, and a spare node.
-fn service() -> Twins {
+pub(crate) fn service() -> Twins {
     let mut job = counted("db", 3);
     job.task_groups[0].ephemeral_disk.as_mut().expect("every group has a disk").size_mb = 60_000;
     Twins::run(4, job)
@@ -39,7 +39,7 @@ fn restarting(twins: &Twins) -> Vec<u32> {
     numbers(twins, |alloc| alloc.restart().is_some())
 }
 
-fn updated(twins: &Twins) -> Vec<u32> {
+pub(crate) fn updated(twins: &Twins) -> Vec<u32> {
     numbers(twins, |alloc| alloc.job.version > 0)
 }
 
@@ -220,7 +220,7 @@ fn an_update_in_place_does_not_make_healthy_instances_unproven() {
 }
 
 /// Has an instance report these results for the checks of its service `db`.
-fn report_checks(twins: &mut Twins, alloc: &Alloc, results: &[(&str, ServiceHealth)]) {
+pub(crate) fn report_checks(twins: &mut Twins, alloc: &Alloc, results: &[(&str, ServiceHealth)]) {
     let checks = results.iter().map(|&(name, health)| CheckReport { name: name.into(), health }).collect();
     let id = format!("_nomad-task-{}-group-{}-db-", alloc.id, alloc.group).into();
     let services = vec![ServiceInstance { id, name: "db".into(), checks, ..ServiceInstance::default() }];
@@ -228,12 +228,12 @@ fn report_checks(twins: &mut Twins, alloc: &Alloc, results: &[(&str, ServiceHeal
     twins.report(alloc, AllocUpdate { tasks, services, ..testkit::update(alloc.id, ClientStatus::Running) });
 }
 
-fn stays(twins: &Twins, alloc: &Alloc) -> bool {
+pub(crate) fn stays(twins: &Twins, alloc: &Alloc) -> bool {
     twins.live().iter().any(|live| live.id == alloc.id && !live.transition().should_migrate())
 }
 
 /// Drains two nodes. Returns the instance that waits while the other moves.
-fn drain_two() -> (Twins, Arc<Alloc>) {
+pub(crate) fn drain_two() -> (Twins, Arc<Alloc>) {
     let mut twins = service();
     let mut before = twins.live();
     twins.drain(before[0].node, true);
@@ -252,45 +252,6 @@ fn only_a_lasting_failure_of_checks_exempts_from_the_limit_of_a_drain() {
         twins.cluster.pass(Nanos::from_secs(30));
         assert!(!stays(&twins, &waiting));
     }
-}
-
-#[test]
-fn a_short_fault_keeps_its_grace_in_a_drain_when_the_date_jumps() {
-    let (mut twins, waiting) = drain_two();
-    report_checks(&mut twins, &waiting, &[("alive", ServiceHealth::Critical)]);
-    twins.cluster.jump(Nanos::from_secs(90));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(stays(&twins, &waiting));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(!stays(&twins, &waiting));
-}
-
-#[test]
-fn a_new_leader_restarts_the_grace_of_a_short_fault() {
-    let (mut twins, waiting) = drain_two();
-    report_checks(&mut twins, &waiting, &[("alive", ServiceHealth::Critical)]);
-    twins.cluster.pass(Nanos::from_secs(20));
-    twins.cluster.elect();
-    twins.cluster.run();
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(stays(&twins, &waiting));
-}
-
-#[test]
-fn a_short_fault_keeps_its_grace_in_a_deployment_when_the_date_jumps() {
-    let mut twins = service();
-    let before = twins.live();
-    twins.edit();
-    twins.obey();
-    twins.crash(&twins.live()[0]);
-    twins.obey();
-    report_checks(&mut twins, &before[2], &[("alive", ServiceHealth::Critical)]);
-
-    twins.cluster.jump(Nanos::from_secs(90));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert_eq!(updated(&twins), [0, 1]);
-    twins.cluster.pass(Nanos::from_secs(30));
-    assert_eq!(updated(&twins), [0, 1, 2]);
 }
 
 #[test]

@@ -47,6 +47,7 @@ mod rollbacks;
 mod root_keys;
 mod servers;
 mod shares;
+mod short_faults;
 mod sticky_disks;
 mod sticky_volumes;
 mod system_updates;

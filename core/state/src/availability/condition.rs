@@ -43,8 +43,7 @@ impl Condition {
     /// Judges an allocation by the `health_check` of `block`.
     #[must_use]
     pub fn under(block: HealthBlock, state: &State, now: Timestamp, alloc: &Alloc) -> Self {
-        // By a clock that was set back, an old restart or recovery would look recent.
-        let now = now.max(state.now);
+        let now = judging_date(state, now);
         let verdict = alloc.health.and_then(|health| health.healthy);
         let is_down = |task: &TaskState| task.state == RunState::Pending || task.failed;
         let is_silent = |status| matches!(status, NodeStatus::Disconnected | NodeStatus::Down);
@@ -111,6 +110,11 @@ impl fmt::Display for Condition {
             Self::Available => "is healthy",
         })
     }
+}
+
+/// Returns the date from which ages are measured. By a clock that was set back, an old fault, restart or recovery would look recent.
+pub(super) fn judging_date(state: &State, now: Timestamp) -> Timestamp {
+    now.max(state.now)
 }
 
 /// Returns the states of the main tasks and sidecars.

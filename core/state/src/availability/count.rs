@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, ClientStatus, Job, JobKind, Name, NodeStatus, TaskState, Timestamp};
 
 use super::checks::{fails_checks, has_just_recovered};
+use super::condition::judging_date;
 use super::doubt::is_in_doubt;
 use super::{Condition, HealthBlock, Wait};
 use crate::State;
@@ -31,6 +32,7 @@ impl<'a> Availability<'a> {
         count: usize,
         allocs: impl Iterator<Item = &'a Arc<Alloc>>,
     ) -> Self {
+        let now = judging_date(state, now);
         let instances: BTreeMap<_, _> = allocs
             .filter(|alloc| is_instance(state, alloc))
             .map(|alloc| (alloc.id, (&**alloc, Condition::under(block, state, now, alloc))))
@@ -93,7 +95,7 @@ impl<'a> Availability<'a> {
                 && is_overruled(group.condition(alloc.id))
                 && !alloc.tasks.values().any(TaskState::has_crashed)
                 && !fails_checks(state, alloc, block)
-                && !has_just_recovered(state, now, alloc, block)
+                && !has_just_recovered(state, judging_date(state, now), alloc, block)
             {
                 group.set(alloc, Condition::Available);
             }

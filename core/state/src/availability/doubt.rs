@@ -25,18 +25,16 @@ pub(super) fn is_in_doubt(state: &State, now: Timestamp, alloc: &Alloc, conditio
     }
 }
 
-/// Whether an instance has a fault whose grace had not ended by the last entry.
+/// Whether an instance has a fault whose grace had not ended by the date `at`.
 #[must_use]
-pub fn is_in_grace(state: &State, alloc: &Alloc) -> bool {
-    if alloc.is_terminal() || state.now.since(alloc.modify_time) >= GRACE {
+pub fn is_in_grace(state: &State, at: Timestamp, alloc: &Alloc) -> bool {
+    if alloc.is_terminal() || at.since(alloc.modify_time) >= GRACE {
         return false;
     }
     [HealthBlock::Update, HealthBlock::Migrate]
         .into_iter()
-        .map(|block| Condition::under(block, state, state.now, alloc))
-        .any(|condition| {
-            condition != Condition::Unreachable && is_in_doubt(state, state.now, alloc, condition)
-        })
+        .map(|block| Condition::under(block, state, at, alloc))
+        .any(|condition| condition != Condition::Unreachable && is_in_doubt(state, at, alloc, condition))
 }
 
 /// Whether it has been up, and a main task still runs.
