@@ -31,11 +31,6 @@ pub(super) fn forget_senders(ports: &[PortMap]) {
     }
 }
 
-/// Name of the host's end of an allocation's link.
-pub(super) fn outer(alloc: AllocId) -> String {
-    format!("nv{:012x}", alloc.0 >> 80)
-}
-
 /// Returns the host name of an allocation's containers.
 fn hostname(alloc: AllocId, given: Option<&str>) -> String {
     given.map_or_else(|| TaskNetwork::default_hostname(&alloc.to_string()), str::to_owned)
@@ -225,7 +220,7 @@ pub(super) fn attach(settings: &NetworkSettings, alloc: AllocId, network: &Netwo
     }
     let v6 = settings.v6_of(address).zip(gateway_v6);
     let v6 = v6.map(|(address, (gateway, (_, prefix)))| Attachment6 { address, prefix, gateway });
-    let outer = outer(alloc);
+    let outer = Network::host_link(alloc);
     let attachment = Attachment {
         bridge: &settings.bridge,
         outer: &outer,
@@ -348,7 +343,7 @@ fn undo(shared: &Shared, alloc: AllocId, network: &Network) -> io::Result<()> {
     let networks = &shared.networks;
     let mut results = Vec::new();
     if network.address.is_some() {
-        results.push(host::remove_link(&outer(alloc)));
+        results.push(host::remove_link(&Network::host_link(alloc)));
     }
     if network.needs_bridge() {
         results.push(networks.write_rules(&shared.config.network));

@@ -10,6 +10,7 @@ use super::error::MakeError;
 use super::make;
 use super::rules::{self, Contents};
 use crate::shared::Shared;
+use crate::state_db::Network;
 
 /// Brings them in line with the recorded networks. Returns whether that has worked.
 pub(crate) async fn repair(shared: &Arc<Shared>) -> bool {
@@ -89,7 +90,7 @@ fn repair_links(shared: &Shared, resolves: bool) -> Result<(), MakeError> {
         // Without an inode, a driver's path may lead to the namespace of any process.
         let is_own = network.inode.is_some()
             || network.namespace.as_ref().is_some_and(|path| path.starts_with(&shared.networks.dir));
-        let is_detached = network.address.is_some() && !attached.contains(&make::outer(alloc));
+        let is_detached = network.address.is_some() && !attached.contains(&Network::host_link(alloc));
         if !is_own || !is_detached {
             continue;
         }

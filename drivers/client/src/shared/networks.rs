@@ -101,9 +101,10 @@ impl Networks {
     /// Those that an earlier agent recorded. Blocks.
     pub(crate) fn read(state_dir: &Path, db: &StateDb, dev: Option<DevDocker>, rebooted: bool) -> Self {
         let mut known = db.read_networks();
-        if rebooted {
-            for (alloc, network) in &mut known {
-                network.note_reboot();
+        for (alloc, network) in &mut known {
+            // Each boot hands out the same process and inode numbers again.
+            if rebooted || network.has_ended_unnoticed(*alloc) {
+                network.give_up_process();
                 db.put_network(*alloc, Some(network));
             }
         }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use docker::dev::HostAccess;
 use driver::{DevEndpoint, GroupDns, TaskNetwork};
-use model::{NetworkStatus, TaskGroup};
+use model::{AllocId, NetworkStatus, TaskGroup};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -63,6 +63,11 @@ pub(crate) struct DevNetwork {
 }
 
 impl Network {
+    /// Returns the name of the host's end of an allocation's link to the bridge.
+    pub(crate) fn host_link(alloc: AllocId) -> String {
+        format!("nv{:012x}", alloc.0 >> 80)
+    }
+
     /// Returns its address on the bridge, if it has a guard.
     pub(crate) fn guarded_address(&self) -> Option<Ipv4Addr> {
         self.address.filter(|_| self.isolated || self.meshed)
@@ -88,11 +93,18 @@ impl Network {
         Ok((!is_of_host && self.inode.is_none_or(|recorded| recorded == inode)).then_some(file))
     }
 
-    /// Gives up a namespace that is named by a process. Each boot hands out the same process and inode numbers again.
-    pub(crate) fn note_reboot(&mut self) {
+    /// Gives up a namespace that is named by a process, since another may have its number by now.
+    pub(crate) fn give_up_process(&mut self) {
         if self.is_named_by_process() {
             self.inode = Some(NO_INODE);
         }
+    }
+
+    /// Whether its namespace has ended unnoticed under version 0.3.0, which recorded no inode. The host's end of a link ends with it.
+    pub(crate) fn has_ended_unnoticed(&self, alloc: AllocId) -> bool {
+        let of_bridge = self.address.map(|_| Self::host_link(alloc));
+        let mut links = self.cni.iter().flat_map(Made::host_links).chain(of_bridge.as_deref());
+        self.inode.is_none() && self.is_named_by_process() && !links.all(sandbox::network::has_link)
     }
 
     /// Returns what CNI plugins have made. They get no path that may lead to another's interfaces by now.
@@ -173,9 +185,26 @@ pub(crate) struct Made {
     pub(crate) result: Value,
 }
 
+impl Made {
+    /// Returns the interfaces that the plugins have made on the host; none if they do not mark the sandbox's.
+    fn host_links(&self) -> Vec<&str> {
+        let interfaces = self.result["interfaces"].as_array().into_iter().flatten();
+        let (outer, inner): (Vec<_>, Vec<_>) =
+            interfaces.partition(|interface| interface["sandbox"].as_str().is_none_or(str::is_empty));
+        if inner.is_empty() {
+            return Vec::new();
+        }
+        outer.into_iter().filter_map(|interface| interface["name"].as_str()).collect()
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+    use crate::shared::networks::Networks;
+    use crate::state_db::StateDb;
 
     #[test]
     fn the_hosts_namespace_is_never_an_allocations() {
@@ -183,8 +212,7 @@ mod tests {
         assert!(network.open_namespace().expect("readable").is_none());
     }
 
-    #[test]
-    fn cni_plugins_do_not_remove_interfaces_of_the_host() {
+    fn made(result: Value) -> Made {
         let config = Config { name: "lan".to_owned(), version: "1.0.0".to_owned(), plugins: Vec::new() };
         let subject = Subject {
             id: String::new(),
@@ -192,18 +220,54 @@ mod tests {
             arguments: BTreeMap::new(),
             ports: Vec::new(),
         };
-        let cni = Some(Made { config, subject, result: Value::Null });
+        Made { config, subject, result }
+    }
+
+    #[test]
+    fn cni_plugins_do_not_remove_interfaces_of_the_host() {
+        let cni = Some(made(Value::Null));
         let network = Network { namespace: Some(OWN_NAMESPACE.into()), cni, ..Network::default() };
         assert_eq!(network.cni_to_remove().expect("recorded").subject.namespace, PathBuf::new());
     }
 
+    /// Whether an agent that starts on this record takes the namespace of a live process for the allocation's, and so does the next.
+    fn is_adopted(network: Network, rebooted: bool) -> bool {
+        let (dir, alloc) = (tempfile::tempdir().expect("directory"), AllocId(1));
+        let db = StateDb::open(dir.path()).expect("database");
+        // A namespace of another kind stands in for a second network, which would need root.
+        db.put_network(alloc, Some(&Network { namespace: Some("/proc/self/ns/uts".into()), ..network }));
+
+        let [first, next] = [rebooted, false].map(|rebooted| {
+            let network = Networks::read(dir.path(), &db, None, rebooted).of(alloc).expect("recorded");
+            network.open_namespace().expect("readable").is_some()
+        });
+        assert_eq!(first, next);
+        first
+    }
+
     #[test]
     fn the_namespace_of_a_process_is_gone_after_a_reboot() {
-        // A namespace of another kind stands in for a second network, which would need root.
-        let mut network = Network { namespace: Some("/proc/self/ns/uts".into()), ..Network::default() };
-        assert!(network.open_namespace().expect("readable").is_some());
-        network.note_reboot();
-        assert!(network.open_namespace().expect("readable").is_none());
+        assert!(is_adopted(Network::default(), false));
+        assert!(!is_adopted(Network::default(), true));
+    }
+
+    #[test]
+    fn a_namespace_without_its_link_to_the_bridge_needs_a_recorded_inode() {
+        let unlinked = Network { address: Some(Ipv4Addr::new(172, 26, 64, 2)), ..Network::default() };
+        let inode = Some(std::fs::metadata("/proc/self/ns/uts").expect("namespace").ino());
+        assert!(is_adopted(Network { inode, ..unlinked.clone() }, false));
+        assert!(!is_adopted(unlinked, false));
+    }
+
+    #[test]
+    fn a_cni_namespace_without_an_inode_ends_with_its_link_on_the_host() {
+        for (link, sandbox, expected) in
+            [("lo", "/ns", true), ("veth-gone", "/ns", false), ("veth-gone", "", true)]
+        {
+            let result = json!({ "interfaces": [{ "name": link }, { "name": "inner", "sandbox": sandbox }] });
+            let network = Network { cni: Some(made(result)), ..Network::default() };
+            assert_eq!(is_adopted(network, false), expected, "{link} {sandbox}");
+        }
     }
 
     #[test]
