@@ -89,13 +89,6 @@ impl Leader {
         for &node in &touched.nodes {
             self.note_node(now, node, &mut touched.opened.nodes, actions);
         }
-        for state in [&before, &snapshot] {
-            let known = touched.namespaces.iter().filter_map(|name| state.namespace(name));
-            touched.opened.limits.extend(known.map(|namespace| Name::from(namespace.quota.as_str())));
-        }
-        let parents = parents_of_stopped(&snapshot, &touched.jobs);
-        let jobs = touched.jobs.union(&touched.summaries).chain(&parents);
-        touched.opened.limits.extend(jobs.filter_map(|job| open_limit(&before, &snapshot, job)));
         self.advance_queue(now, &before, &mut touched);
         let open = |state: &Snapshot, id: NodeId| state.node(id).is_some_and(|node| node.is_ready());
         let back: Vec<NodeId> =
@@ -126,6 +119,13 @@ impl Leader {
     /// Tells the queue of room, quotas and volumes that may let its jobs start.
     fn advance_queue(&mut self, now: Timestamp, before: &Snapshot, touched: &mut Touched) {
         let mut opened = std::mem::take(&mut touched.opened);
+        for state in [before, &self.snapshot] {
+            let known = touched.namespaces.iter().filter_map(|name| state.namespace(name));
+            opened.limits.extend(known.map(|namespace| Name::from(namespace.quota.as_str())));
+        }
+        let parents = parents_of_stopped(&self.snapshot, &touched.jobs);
+        let jobs = touched.jobs.union(&touched.summaries).chain(&parents);
+        opened.limits.extend(jobs.filter_map(|job| open_limit(before, &self.snapshot, job)));
         // Whoever waits for no quota is not woken by one.
         opened.limits.remove("");
         opened.reshaped |= !touched.nodes.is_empty() || !opened.removed_nodes.is_empty();
