@@ -32,7 +32,7 @@ pub(crate) fn find_excess(text: &str, production: Production) -> Option<Excess> 
     empty_heredoc(&tokens).or_else(|| crowded_object(text, &tokens, production))
 }
 
-/// Those of a file have been rewritten by now.
+/// Those of a file or a flag have been rewritten by now.
 fn empty_heredoc(tokens: &[Token]) -> Option<Excess> {
     let pair = tokens
         .windows(2)

@@ -72,7 +72,7 @@ pub(crate) fn read_expression(
     budget: &Budget,
     report: &Report,
 ) -> Result<Expr, Failed> {
-    let text = checked_text(sources, file, budget, report)?;
+    let text = &*settle_heredocs(checked_text(sources, file, budget, report)?);
     check_cost(text, Production::Expression, |place| Span::new(file, place), report)?;
     let lead = text.len() - text.trim_start().len();
     match parse_expr(text.trim()) {

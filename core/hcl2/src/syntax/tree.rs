@@ -173,7 +173,7 @@ impl Expr {
         }
     }
 
-    /// Calls `visit` for every reference in the expression.
+    /// Calls `visit` for every reference in the expression, except those to the variables of its own loops.
     pub(crate) fn visit_references<'a>(&'a self, visit: &mut dyn FnMut(&'a Expr)) {
         match &self.kind {
             ExprKind::Null | ExprKind::Bool(_) | ExprKind::Number(_) | ExprKind::String(_) => {}
@@ -207,10 +207,21 @@ impl Expr {
             }
             ExprKind::For(looped) => {
                 looped.collection.visit_references(visit);
+                let visit = &mut unless_bound(looped.key_name.as_deref(), &looped.value_name, visit);
                 looped.key.iter().for_each(|key| key.visit_references(visit));
                 looped.value.visit_references(visit);
                 looped.condition.iter().for_each(|condition| condition.visit_references(visit));
             }
+        }
+    }
+}
+
+/// Returns a visitor that skips the variables of a loop.
+fn unless_bound<'a>(key: Option<&str>, value: &str, visit: &mut dyn FnMut(&'a Expr)) -> impl FnMut(&'a Expr) {
+    move |reference| {
+        if !matches!(&reference.kind, ExprKind::Reference { root, .. } if **root == *value || key == Some(root))
+        {
+            visit(reference);
         }
     }
 }
@@ -233,9 +244,9 @@ fn visit_parts<'a>(parts: &'a [Part], visit: &mut dyn FnMut(&'a Expr)) {
                 visit_parts(then, visit);
                 visit_parts(otherwise, visit);
             }
-            Part::For { collection, body, .. } => {
+            Part::For { key_name, value_name, collection, body, .. } => {
                 collection.visit_references(visit);
-                visit_parts(body, visit);
+                visit_parts(body, &mut unless_bound(key_name.as_deref(), value_name, visit));
             }
         }
     }

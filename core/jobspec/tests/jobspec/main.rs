@@ -20,5 +20,6 @@ mod mesh;
 mod reference;
 mod replay;
 mod round_trip;
+mod variable_values;
 mod verdicts;
 mod written;
