@@ -309,6 +309,9 @@ pub(crate) fn max_parallel(state: &State, alloc: &Alloc) -> usize {
 pub(crate) fn without_names(waiting: &Alloc, wait: Wait<'_>) -> String {
     let waiting = waiting.id.short();
     match wait {
+        Wait::Instance(alloc, condition) if alloc.id.short() == waiting => {
+            format!("allocation {waiting}, which {condition} but may recover")
+        }
         Wait::Instance(alloc, condition) => {
             format!(
                 "allocation {}, which {condition}, before it moves {waiting} of the same group",

@@ -1,9 +1,10 @@
-//! Short faults of instances that meet a jump of the date, an election or a plan in the making.
+//! Short faults of instances that meet a drain, a jump of the date, an election or a plan in the making.
 
-use model::{Nanos, ServiceHealth};
+use model::{Migrate, Nanos, ServiceHealth};
 
 use crate::availability::{drain_two, report_checks, service, stays, updated};
 use crate::cluster::Consensus;
+use crate::twins::Twins;
 
 #[test]
 fn a_short_fault_keeps_its_grace_in_a_drain_when_the_date_jumps() {
@@ -99,4 +100,25 @@ fn a_deployment_spares_an_instance_that_recovers_while_its_repair_is_planned() {
 
     twins.cluster.pass(Nanos::from_mins(1));
     assert_eq!(updated(&twins), [1]);
+}
+
+#[test]
+fn a_drain_moves_a_recovered_instance_only_once_the_last_replacement_is_healthy() {
+    let mut job = service().job;
+    job.task_groups[0].migrate =
+        Some(Migrate { max_parallel: 1, min_healthy_time: Nanos::from_mins(1), ..Migrate::default() });
+    let mut twins = Twins::run(5, job);
+    let before = twins.live();
+    for health in [ServiceHealth::Critical, ServiceHealth::Passing] {
+        before.iter().for_each(|alloc| report_checks(&mut twins, alloc, &[("alive", health)]));
+    }
+    twins.drain(before[0].node, true);
+    twins.drain(before[1].node, true);
+    twins.end(&before[0], false);
+
+    let replacement = testkit::running((*twins.live()[0]).clone(), twins.cluster.now);
+    report_checks(&mut twins, &replacement, &[("alive", ServiceHealth::Passing)]);
+    assert!(stays(&twins, &before[1]));
+    twins.recover(&replacement);
+    assert!(!stays(&twins, &before[1]));
 }

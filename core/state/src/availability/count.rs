@@ -7,7 +7,7 @@ use model::{Alloc, AllocId, ClientStatus, Job, JobKind, Name, NodeStatus, TaskSt
 
 use super::checks::{fails_checks, has_just_recovered};
 use super::condition::judging_date;
-use super::doubt::is_in_doubt;
+use super::doubt::{is_in_doubt, may_work};
 use super::{Condition, HealthBlock, Wait};
 use crate::State;
 use crate::tables::RestartStatus;
@@ -19,6 +19,7 @@ pub struct Availability<'a> {
     wanted: usize,
     serving: usize,
     available: usize,
+    recovering: usize,
     in_doubt: BTreeSet<AllocId>,
     broken_in_doubt: usize,
 }
@@ -53,6 +54,10 @@ impl<'a> Availability<'a> {
             wanted: count.max(instances.len()),
             serving: conditions().filter(|condition| condition.is_serving()).count(),
             available: conditions().filter(|condition| *condition == Condition::Available).count(),
+            recovering: instances
+                .values()
+                .filter(|(alloc, condition)| is_recovering(alloc, *condition))
+                .count(),
             instances,
         }
     }
@@ -113,12 +118,16 @@ impl<'a> Availability<'a> {
     ///
     /// One that is down may always go. One that runs without being healthy counts as unavailable already, so only those that are
     /// down can keep it. One in doubt is kept as if it were healthy, but broken ones do not keep each other from being repaired.
+    /// Likewise, one that has just recovered is kept as if it and its like were healthy.
     #[must_use]
     pub fn allows(&self, id: AllocId, limit: usize) -> bool {
         let condition = self.condition(id);
         if self.in_doubt.contains(&id) {
             let presumed_up = if condition.is_broken() { self.broken_in_doubt } else { 1 };
             return self.wanted - self.available - presumed_up < limit;
+        }
+        if self.instances.get(&id).is_some_and(|(alloc, _)| is_recovering(alloc, condition)) {
+            return self.wanted - self.available - self.recovering < limit;
         }
         let others = if condition == Condition::Available { self.available } else { self.serving };
         !condition.is_serving() || self.wanted - others < limit
@@ -167,12 +176,19 @@ impl<'a> Availability<'a> {
         if let Some((_, before)) = self.instances.insert(alloc.id, (alloc, condition)) {
             let was_in_doubt = self.in_doubt.remove(&alloc.id);
             self.broken_in_doubt -= usize::from(was_in_doubt && before.is_broken());
+            self.recovering -= usize::from(is_recovering(alloc, before));
             self.serving -= usize::from(before.is_serving());
             self.available -= usize::from(before == Condition::Available);
         }
+        self.recovering += usize::from(is_recovering(alloc, condition));
         self.serving += usize::from(condition.is_serving());
         self.available += usize::from(condition == Condition::Available);
     }
+}
+
+/// Whether it has been healthy, and works again after a fault.
+fn is_recovering(alloc: &Alloc, condition: Condition) -> bool {
+    condition == Condition::Unproven && may_work(alloc)
 }
 
 /// Whether an allocation stands for an instance that should be running.

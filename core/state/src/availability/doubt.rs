@@ -38,7 +38,7 @@ pub fn is_in_grace(state: &State, at: Timestamp, alloc: &Alloc) -> bool {
 }
 
 /// Whether it has been up, and a main task still runs.
-fn may_work(alloc: &Alloc) -> bool {
+pub(super) fn may_work(alloc: &Alloc) -> bool {
     let verdict = alloc.health.and_then(|health| health.healthy);
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     let mut main =
