@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 
+use crate::format::KeyComparisons;
 use crate::values::Value;
 
 /// The resource limits of one parse; exceeding one ends the parse with a diagnostic.
@@ -81,6 +82,8 @@ pub struct Budget {
     work: Cell<u64>,
     blocks: Cell<u64>,
     depth: Cell<usize>,
+    /// Shared by all strings that are parsed by themselves, as those of the JSON form are.
+    pub(crate) string_comparisons: KeyComparisons,
 }
 
 /// Levels of recursion, which go back to the [`Budget`] when this is dropped.
@@ -107,6 +110,7 @@ impl Budget {
             work: none.clone(),
             blocks: none,
             depth: Cell::new(0),
+            string_comparisons: KeyComparisons::default(),
         }
     }
 

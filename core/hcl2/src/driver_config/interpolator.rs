@@ -113,7 +113,7 @@ impl Interpolator<'_> {
 
     fn evaluate(&self, element: &str) -> Option<Value> {
         let report = Report::new(1);
-        let expr = read_template(element, &report)?;
+        let expr = read_template(element, &self.budget, &report)?;
 
         let roots = self.roots.get_or_init(|| roots(self.variables));
         let mut scope = Scope::default();

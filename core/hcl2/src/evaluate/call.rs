@@ -180,7 +180,7 @@ impl Evaluator<'_> {
     /// `convert(value, type)`: the second argument is a type expression.
     fn convert_call(&self, call: &Call<'_>, scope: &Scope) -> Result<Value, Failed> {
         let [value, kind] = call.args else { return Err(self.wrong_count(call, "exactly two arguments")) };
-        let (value, kind) = (self.value(value, scope), read_kind(kind, self.report));
+        let (value, kind) = (self.value(value, scope), read_kind(kind, self.budget, self.report));
         let (value, kind) = (value?, kind?);
         self.within(call.name_span, self.budget.copy(&value))?;
         convert(&value, &kind).map_err(|error| {

@@ -2,6 +2,7 @@
 //!
 //! It compares each key of an object with all earlier ones. And it reads all that follows an empty heredoc twice, first as its content.
 
+use std::cell::Cell;
 use std::ops::Range;
 
 use super::scan::{Production, scan_like_parser};
@@ -9,12 +10,16 @@ use super::token::{Kind, Token};
 
 /// The limit of an object that is a value in a block.
 const MAX_ENTRIES: usize = 5_000;
-/// All other objects of a text, such as those of variables and templates, may together cost as much as one of this size.
+/// All other objects, such as those of variables and templates, may together cost as much as one of this size.
 const MAX_OTHER_ENTRIES: usize = 30_000;
 /// The bytes of the shortest entry: a key, an equals sign, a value and what ends it.
 const SHORTEST_ENTRY: usize = 4;
 /// A short text with no more heredocs is cheap, whatever they are.
 const FEW_HEREDOCS: usize = 4;
+
+/// Counts the comparisons of keys in texts that share [`MAX_OTHER_ENTRIES`].
+#[derive(Debug, Default)]
+pub(crate) struct KeyComparisons(Cell<usize>);
 
 /// A reason not to parse a text, with its place.
 pub(crate) struct Excess {
@@ -24,15 +29,15 @@ pub(crate) struct Excess {
 }
 
 /// Returns the first costly construct of a text that is about to be parsed as `production`.
-pub(crate) fn find_excess(text: &str, production: Production) -> Option<Excess> {
+pub(crate) fn find_excess(text: &str, production: Production, spent: &KeyComparisons) -> Option<Excess> {
     if text.len() < MAX_ENTRIES * SHORTEST_ENTRY && text.matches("<<").count() <= FEW_HEREDOCS {
         return None;
     }
     let tokens = scan_like_parser(text, production);
-    empty_heredoc(&tokens).or_else(|| crowded_object(text, &tokens, production))
+    empty_heredoc(&tokens).or_else(|| crowded_object(text, &tokens, production, spent))
 }
 
-/// Those of a file or a flag have been rewritten by now.
+/// Those that HCL also takes for empty have been rewritten by now.
 fn empty_heredoc(tokens: &[Token]) -> Option<Excess> {
     let pair = tokens
         .windows(2)
@@ -66,9 +71,14 @@ impl Open {
     }
 }
 
-fn crowded_object(text: &str, tokens: &[Token], production: Production) -> Option<Excess> {
+fn crowded_object(
+    text: &str,
+    tokens: &[Token],
+    production: Production,
+    spent: &KeyComparisons,
+) -> Option<Excess> {
     let mut open = vec![Open { is_body: production == Production::Body, ..Open::default() }];
-    let (mut previous, mut comparisons) = (Kind::Newline, 0);
+    let mut previous = Kind::Newline;
     for token in tokens.iter().filter(|token| !matches!(token.kind, Kind::Comment | Kind::Literal)) {
         // The parser does not get past a bracket that closes nothing.
         let innermost = open.last_mut()?;
@@ -79,14 +89,14 @@ fn crowded_object(text: &str, tokens: &[Token], production: Production) -> Optio
             open.pop();
         } else if innermost.is_object && matches!(token.text(text), "=" | ":") {
             if !innermost.is_capped {
-                comparisons += innermost.entries;
+                spent.0.update(|comparisons| comparisons + innermost.entries);
             } else if innermost.entries == MAX_ENTRIES {
                 return Some(
                     innermost
                         .too_large(format!("An object is written with more than {MAX_ENTRIES} entries.")),
                 );
             }
-            if comparisons > MAX_OTHER_ENTRIES.pow(2) / 2 {
+            if spent.0.get() > MAX_OTHER_ENTRIES.pow(2) / 2 {
                 return Some(innermost.too_large(format!(
                     "The objects up to here take longer to read than one of {MAX_OTHER_ENTRIES} entries. Split them, or use JSON."
                 )));

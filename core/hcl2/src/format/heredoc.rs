@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use super::scan::scan;
+use super::scan::{Production, scan_as};
 use super::token::{Kind, Token};
 
 /// The maximum depth of the search for nested heredocs; a caller reads each content once per level.
@@ -22,8 +22,8 @@ pub(crate) struct Heredoc {
 }
 
 /// Finds the heredocs of a text, each after those within it.
-pub(crate) fn heredocs(text: &str) -> Vec<Heredoc> {
-    let (tokens, _) = scan(text);
+pub(crate) fn heredocs(text: &str, production: Production) -> Vec<Heredoc> {
+    let tokens = scan_as(text, production);
     let mut open: Vec<&Token> = Vec::new();
     let mut found = Vec::new();
     for token in &tokens {

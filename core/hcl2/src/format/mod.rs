@@ -20,6 +20,6 @@ mod token;
 
 pub use format_text::{format_text, layout};
 
-pub(crate) use cost::{Excess, find_excess};
+pub(crate) use cost::{Excess, KeyComparisons, find_excess};
 pub(crate) use heredoc::{Heredoc, heredocs};
 pub(crate) use scan::Production;

@@ -13,11 +13,15 @@ pub(super) fn scan(text: &str) -> (Vec<Token>, u32) {
     Scanner { text, ..Scanner::default() }.run()
 }
 
+/// Cuts a text that is to be read as `production` into tokens.
+pub(super) fn scan_as(text: &str, production: Production) -> Vec<Token> {
+    Scanner { text, modes: production.outer_modes(), ..Scanner::default() }.run().0
+}
+
 /// Cuts a text where hcl-edit does, up to the first empty heredoc. Unlike in HCL, nothing ends a string or heredoc inside a directive, and a
 /// line that merely begins with the marker ends a heredoc.
 pub(super) fn scan_like_parser(text: &str, production: Production) -> Vec<Token> {
-    let modes = if production == Production::Template { vec![Mode::Bare] } else { Vec::new() };
-    Scanner { text, modes, is_like_parser: true, ..Scanner::default() }.run().0
+    Scanner { text, modes: production.outer_modes(), is_like_parser: true, ..Scanner::default() }.run().0
 }
 
 /// The part of the grammar that a text is parsed as.
@@ -26,6 +30,15 @@ pub(crate) enum Production {
     Body,
     Expression,
     Template,
+}
+
+impl Production {
+    fn outer_modes<'a>(self) -> Vec<Mode<'a>> {
+        match self {
+            Self::Body | Self::Expression => Vec::new(),
+            Self::Template => vec![Mode::Bare],
+        }
+    }
 }
 
 /// A construct that encloses the scan position; there is none at the top level.

@@ -9,18 +9,18 @@
 
 use std::borrow::Cow;
 
-use crate::format::{Heredoc, heredocs};
+use crate::format::{Heredoc, Production, heredocs};
 
 /// Letters that substitutes are made of.
 const LETTERS: &[u8] = b"QXZJKVWYUHBGPFCMRDLNISTAOE";
 
 /// Returns the text with heredocs that hcl-edit reads; it is as long as before.
-pub(super) fn settle_heredocs(text: &str) -> Cow<'_, str> {
+pub(super) fn settle_heredocs(text: &str, production: Production) -> Cow<'_, str> {
     if !text.contains("<<") {
         return Cow::Borrowed(text);
     }
     let mut settled = Cow::Borrowed(text);
-    for heredoc in heredocs(text) {
+    for heredoc in heredocs(text, production) {
         if heredoc.content.is_empty() {
             let whole = heredoc.marker.start - signs(text, &heredoc).len()..heredoc.end_marker.end;
             settled.to_mut().replace_range(whole.clone(), &format!("\"\"{}", " ".repeat(whole.len() - 2)));

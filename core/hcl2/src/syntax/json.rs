@@ -8,7 +8,7 @@ use hcl_edit::parser::parse_template;
 
 use super::lower::{Lowering, Places};
 use super::lower_template::{Quoting, lower_template};
-use super::read::check_cost;
+use super::prepare::{Origin, prepare};
 use super::tree::{Expr, ExprKind, ObjectItem};
 use crate::diagnostic::{Diagnostic, Failed, Report};
 use crate::format::Production;
@@ -25,7 +25,7 @@ pub(super) fn read_json(
     report: &Report,
 ) -> Result<Expr, Failed> {
     let text = sources.text(file);
-    let mut reader = JsonReader { text, at: 0, file, report, most_depth: budget.limits().nesting, depth: 0 };
+    let mut reader = JsonReader { text, at: 0, file, report, budget, depth: 0 };
     let value = reader.value()?;
     reader.space();
     if reader.at < text.len() {
@@ -39,7 +39,7 @@ struct JsonReader<'a> {
     at: usize,
     file: FileId,
     report: &'a Report,
-    most_depth: usize,
+    budget: &'a Budget,
     depth: usize,
 }
 
@@ -99,10 +99,11 @@ impl JsonReader<'_> {
     }
 
     fn nested(&mut self, read: fn(&mut Self) -> Result<Expr, Failed>) -> Result<Expr, Failed> {
-        if self.depth >= self.most_depth {
-            return Err(
-                self.fail(&format!("The JSON values are nested more than {} levels deep.", self.most_depth))
-            );
+        if self.depth >= self.budget.limits().nesting {
+            return Err(self.fail(&format!(
+                "The JSON values are nested more than {} levels deep.",
+                self.budget.limits().nesting
+            )));
         }
         self.depth += 1;
         let value = read(self);
@@ -153,7 +154,7 @@ impl JsonReader<'_> {
         if !text.contains("${") && !text.contains("%{") {
             return Ok(Expr { kind: ExprKind::String(Rc::from(text.as_str())), span });
         }
-        check_cost(&text, Production::Template, |_| span, self.report)?;
+        let text = prepare(&text, Production::Template, Origin::String(span, self.budget), self.report)?;
         match parse_template(&text) {
             Ok(template) => {
                 let places = if escaped { Places::Fixed(span) } else { Places::Shifted(start + 1) };

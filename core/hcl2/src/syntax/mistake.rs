@@ -7,7 +7,7 @@ use std::ops::Range;
 use hcl_edit::parser::parse_expr;
 
 use super::split::{Scan, TokenKind, skip_template};
-use crate::format::{Production, find_excess};
+use crate::format::{KeyComparisons, Production, find_excess};
 
 /// The position at which the parser gave up, and its message.
 pub(super) struct ParseFailure<'a> {
@@ -160,6 +160,7 @@ fn foreign_sequence(place: &ParseFailure<'_>, from: usize) -> Option<Mistake> {
     /// Sequences that are looked at.
     const MOST_SEQUENCES: usize = 1_000;
     let (mut at, mut seen) = (from, 0);
+    let spent = KeyComparisons::default();
     while let Some(found) = place.text[at..].find(['$', '%']).filter(|_| seen < MOST_SEQUENCES) {
         let start = at + found;
         let rest = &place.text[start..];
@@ -179,7 +180,7 @@ fn foreign_sequence(place: &ParseFailure<'_>, from: usize) -> Option<Mistake> {
             ["if ", "for ", "else", "endif", "endfor"].iter().any(|word| inner.starts_with(word))
         } else {
             // What is too costly to parse is not blamed.
-            find_excess(inner, Production::Expression).is_some() || parse_expr(inner).is_ok()
+            find_excess(inner, Production::Expression, &spent).is_some() || parse_expr(inner).is_ok()
         };
         if !is_template {
             let detail = format!(

@@ -1,7 +1,7 @@
 //! Text to tree: one tree for HCL and for its JSON form.
 //!
 //! `read.rs` chooses the reader; `lower*.rs` turn hcl-edit's tree into ours, `json*.rs` read the JSON form,
-//! `heredoc.rs` and `flush.rs` make up for how it reads heredocs, `explain.rs` and `mistake.rs` say what a syntax error
+//! `prepare.rs`, `heredoc.rs` and `flush.rs` make up for hcl-edit's weak spots, `explain.rs` and `mistake.rs` say what a syntax error
 //! is about. Limits: no evaluation, no schema; both readers bound the depth of nesting.
 
 mod assignments;
@@ -13,6 +13,7 @@ mod json_blocks;
 mod lower;
 mod lower_template;
 mod mistake;
+mod prepare;
 mod read;
 mod split;
 mod tree;

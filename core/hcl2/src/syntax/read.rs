@@ -3,20 +3,18 @@
 //! Limits: a text that does not parse yields no tree, but one finding for each of its top-level
 //! items that is broken.
 
-use std::ops::Range;
-
 use hcl_edit::parser::{parse_body, parse_expr, parse_template};
 
 use super::explain::explain;
-use super::heredoc::settle_heredocs;
 use super::json::read_json;
 use super::json_blocks::json_body;
 use super::lower::{Lowering, Places};
 use super::lower_template::{Quoting, lower_template};
+use super::prepare::{Origin, prepare};
 use super::split::split_items;
 use super::tree::{Body, Expr, Syntax};
 use crate::diagnostic::{Diagnostic, Failed, Report};
-use crate::format::{Excess, Production, find_excess};
+use crate::format::{KeyComparisons, Production, find_excess};
 use crate::limits::Budget;
 use crate::source::SourceMap;
 use crate::span::{FileId, Span};
@@ -48,8 +46,7 @@ pub(crate) fn check_syntax(
 }
 
 fn read_native(sources: &SourceMap, file: FileId, text: &str, report: &Report) -> Result<Body, Failed> {
-    let text = &*settle_heredocs(text);
-    check_cost(text, Production::Body, |place| Span::new(file, place), report)?;
+    let text = &*prepare(text, Production::Body, Origin::File(file), report)?;
     match parse_body(text) {
         Ok(body) => {
             let before = report.mark();
@@ -72,8 +69,8 @@ pub(crate) fn read_expression(
     budget: &Budget,
     report: &Report,
 ) -> Result<Expr, Failed> {
-    let text = &*settle_heredocs(checked_text(sources, file, budget, report)?);
-    check_cost(text, Production::Expression, |place| Span::new(file, place), report)?;
+    let text = checked_text(sources, file, budget, report)?;
+    let text = &*prepare(text, Production::Expression, Origin::File(file), report)?;
     let lead = text.len() - text.trim_start().len();
     match parse_expr(text.trim()) {
         Ok(expr) => {
@@ -87,8 +84,13 @@ pub(crate) fn read_expression(
 }
 
 /// Reads an expression that the JSON form holds in a string; all of it is at the string's place.
-pub(crate) fn read_quoted_expression(text: &str, span: Span, report: &Report) -> Result<Expr, Failed> {
-    check_cost(text, Production::Expression, |_| span, report)?;
+pub(crate) fn read_quoted_expression(
+    text: &str,
+    span: Span,
+    budget: &Budget,
+    report: &Report,
+) -> Result<Expr, Failed> {
+    let text = prepare(text, Production::Expression, Origin::String(span, budget), report)?;
     match parse_expr(text.trim()) {
         Ok(expr) => {
             Ok(Lowering { file: span.file, text: text.trim(), places: Places::Fixed(span), report }
@@ -102,22 +104,11 @@ pub(crate) fn read_quoted_expression(text: &str, span: Span, report: &Report) ->
 }
 
 /// Reads a template that belongs to no file; `None` if it does not parse.
-pub(crate) fn read_template(text: &str, report: &Report) -> Option<Expr> {
+pub(crate) fn read_template(text: &str, budget: &Budget, report: &Report) -> Option<Expr> {
     let span = Span::new(FileId(0), 0..0);
-    check_cost(text, Production::Template, |_| span, report).ok()?;
+    let text = &*prepare(text, Production::Template, Origin::String(span, budget), report).ok()?;
     let lowering = Lowering { file: span.file, text, places: Places::Fixed(span), report };
     Some(lower_template(&lowering, parse_template(text).ok()?, span, Quoting::Quoted))
-}
-
-/// Refuses a text that would take the parser too long.
-pub(super) fn check_cost(
-    text: &str,
-    production: Production,
-    locate: impl FnOnce(Range<usize>) -> Span,
-    report: &Report,
-) -> Result<(), Failed> {
-    let Some(Excess { place, summary, detail }) = find_excess(text, production) else { return Ok(()) };
-    Err(report.fail(Diagnostic::error(locate(place), summary, detail)))
 }
 
 fn checked_text<'a>(
@@ -143,11 +134,11 @@ fn explain_all(
     first: &hcl_edit::parser::Error,
     report: &Report,
 ) {
-    let mark = report.mark();
+    let (mark, spent) = (report.mark(), KeyComparisons::default());
     for item in split_items(text) {
         let part = &text[item.clone()];
         // A piece may be costly although the whole was not.
-        if find_excess(part, Production::Body).is_none()
+        if find_excess(part, Production::Body, &spent).is_none()
             && let Err(error) = parse_body(part)
         {
             report.add(explain(sources, file, item.start, part, &error));

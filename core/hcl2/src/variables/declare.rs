@@ -96,7 +96,7 @@ fn read_block(block: &Block, span: Span, evaluator: &Evaluator<'_>) -> Declarati
     let mut default = None;
     for attribute in &block.body.attributes {
         match attribute.name.as_ref() {
-            "type" => match read_kind(&attribute.expr, report) {
+            "type" => match read_kind(&attribute.expr, evaluator.budget, report) {
                 Ok(kind) => declaration.kind = Some(kind),
                 Err(Failed) => declaration.broken = true,
             },

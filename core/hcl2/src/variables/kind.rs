@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use text::nearest_name;
 
 use crate::diagnostic::{Diagnostic, Failed, Report};
+use crate::limits::Budget;
 use crate::syntax::{Expr, ExprKind, read_quoted_expression};
 use crate::values::{Kind, ObjectAttribute};
 
@@ -14,12 +15,12 @@ const NAMES: [&str; 8] = ["string", "number", "bool", "list", "set", "map", "obj
 
 /// Returns the type that the expression names.
 #[expect(clippy::wildcard_enum_match_arm, reason = "every other expression is the same mistake")]
-pub(crate) fn read_kind(expr: &Expr, report: &Report) -> Result<Kind, Failed> {
+pub(crate) fn read_kind(expr: &Expr, budget: &Budget, report: &Report) -> Result<Kind, Failed> {
     let invalid = |detail: String| Diagnostic::error(expr.span, "Invalid type specification", detail);
     match &expr.kind {
         // The JSON form writes a type in a string.
         ExprKind::String(text) if text.contains('(') => {
-            read_kind(&read_quoted_expression(text, expr.span, report)?, report)
+            read_kind(&read_quoted_expression(text, expr.span, budget, report)?, budget, report)
         }
         ExprKind::String(text) => word(text, expr, report),
         ExprKind::Call { name, args, .. } => {
@@ -28,11 +29,11 @@ pub(crate) fn read_kind(expr: &Expr, report: &Report) -> Result<Kind, Failed> {
                 return Err(report.fail(invalid(detail)));
             };
             match name.as_ref() {
-                "list" => read_kind(arg, report).map(Kind::list),
-                "set" => read_kind(arg, report).map(|item| Kind::Set(Box::new(item))),
-                "map" => read_kind(arg, report).map(|item| Kind::Map(Box::new(item))),
-                "object" => object(arg, report),
-                "tuple" => tuple(arg, report),
+                "list" => read_kind(arg, budget, report).map(Kind::list),
+                "set" => read_kind(arg, budget, report).map(|item| Kind::Set(Box::new(item))),
+                "map" => read_kind(arg, budget, report).map(|item| Kind::Map(Box::new(item))),
+                "object" => object(arg, budget, report),
+                "tuple" => tuple(arg, budget, report),
                 _ => {
                     let detail = format!("Keyword \"{name}\" is not a valid type constructor.");
                     Err(report.fail(invalid(detail).nearest(nearest_name(name, NAMES))))
@@ -44,12 +45,12 @@ pub(crate) fn read_kind(expr: &Expr, report: &Report) -> Result<Kind, Failed> {
     }
 }
 
-fn tuple(arg: &Expr, report: &Report) -> Result<Kind, Failed> {
+fn tuple(arg: &Expr, budget: &Budget, report: &Report) -> Result<Kind, Failed> {
     let ExprKind::Tuple(items) = &arg.kind else {
         let detail = "Tuple type constructor requires a list of element types.";
         return Err(report.fail(Diagnostic::error(arg.span, "Invalid type specification", detail)));
     };
-    let kinds: Vec<_> = items.iter().map(|item| read_kind(item, report)).collect();
+    let kinds: Vec<_> = items.iter().map(|item| read_kind(item, budget, report)).collect();
     kinds.into_iter().collect::<Result<_, _>>().map(Kind::Tuple)
 }
 
@@ -68,7 +69,7 @@ fn word(name: &str, expr: &Expr, report: &Report) -> Result<Kind, Failed> {
     Err(report.fail(finding.nearest(nearest_name(name, NAMES))))
 }
 
-fn object(arg: &Expr, report: &Report) -> Result<Kind, Failed> {
+fn object(arg: &Expr, budget: &Budget, report: &Report) -> Result<Kind, Failed> {
     let ExprKind::Object(items) = &arg.kind else {
         let detail = "Object type constructor requires a map whose keys are attribute names and whose values are the corresponding attribute types.";
         return Err(report.fail(Diagnostic::error(arg.span, "Invalid type specification", detail)));
@@ -80,7 +81,7 @@ fn object(arg: &Expr, report: &Report) -> Result<Kind, Failed> {
             return Err(report.fail(Diagnostic::error(item.key.span, "Invalid type specification", detail)));
         };
         let optional = optional(&item.value);
-        let kind = read_kind(optional.unwrap_or(&item.value), report)?;
+        let kind = read_kind(optional.unwrap_or(&item.value), budget, report)?;
         attributes.insert(name.clone(), ObjectAttribute { kind, optional: optional.is_some() });
     }
     Ok(Kind::Object(attributes))

@@ -1,6 +1,7 @@
 //! Texts that try to cost much: each ends with a located finding or cheaply.
 
 use jobspec::{Format, Inputs, Limits, Source, parse};
+use serde_json::json;
 
 fn outcome(text: String) -> String {
     let source = Source { file_name: "x".to_owned(), text, format: Format::Hcl };
@@ -256,6 +257,30 @@ fn a_variable_with_many_keys_is_refused() {
 #[test]
 fn large_objects_in_templates_share_one_budget() {
     assert_eq!(outcome(job(&format!("\"${{[{0}, {0}, {0}]}}\"", object(20_000)))), "Object too large");
+}
+
+#[test]
+fn the_strings_of_a_json_file_share_one_budget() {
+    // Each fits alone, and only the small one is parsed.
+    let templates = [5_000, 29_900].map(|entries| format!("${{{}}}", object(entries)));
+    assert_eq!(
+        outcome(json!({ "locals": { "x": templates }, "job": { "j": {} } }).to_string()),
+        "Object too large"
+    );
+
+    let [small, large] =
+        [5_000, 29_900].map(|entries| format!("object({})", object(entries).replace("=1", "=bool")));
+    let variables =
+        json!({ "a": { "type": small, "default": null }, "b": { "type": large, "default": null } });
+    assert_eq!(outcome(json!({ "variable": variables, "job": { "j": {} } }).to_string()), "Object too large");
+}
+
+#[test]
+fn heredocs_in_a_json_string_end_where_they_do_in_a_file() {
+    for template in ["${[<<E\nE\n, <<E\ntext\nE\n][1]}", "\"${<<E\nE;\nE\n}"] {
+        let text = json!({ "job": { "j": { "meta": { "x": template } } } }).to_string();
+        assert_eq!(outcome(text), "accepted", "{template}");
+    }
 }
 
 #[test]
