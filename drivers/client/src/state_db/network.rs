@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
@@ -102,9 +102,29 @@ impl Network {
 
     /// Whether its namespace has ended unnoticed under version 0.3.0, which recorded no inode. The host's end of a link ends with it.
     pub(crate) fn has_ended_unnoticed(&self, alloc: AllocId) -> bool {
+        if self.inode.is_some() || !self.is_named_by_process() {
+            return false;
+        }
         let of_bridge = self.address.map(|_| Self::host_link(alloc));
-        let mut links = self.cni.iter().flat_map(Made::host_links).chain(of_bridge.as_deref());
-        self.inode.is_none() && self.is_named_by_process() && !links.all(sandbox::network::has_link)
+        let links: Vec<&str> =
+            self.cni.iter().flat_map(Made::host_links).chain(of_bridge.as_deref()).collect();
+        if links.is_empty() {
+            // As with macvlan. This is weaker evidence, since a task may change its addresses.
+            return self.has_lost_addresses().unwrap_or(false);
+        }
+        links.into_iter().any(sandbox::network::lacks_link)
+    }
+
+    /// Whether its path leads to no namespace, or to one without any of the addresses that it was given.
+    fn has_lost_addresses(&self) -> io::Result<bool> {
+        let Some(namespace) = self.open_namespace()? else { return Ok(true) };
+        let recorded = self.status.iter().flat_map(|status| [&status.address, &status.address_v6]);
+        let recorded: Vec<IpAddr> = recorded.filter_map(|address| address.parse().ok()).collect();
+        if recorded.is_empty() {
+            return Ok(false);
+        }
+        let found = sandbox::network::inside(&namespace, sandbox::network::addresses)?;
+        Ok(!recorded.iter().any(|address| found.contains(address)))
     }
 
     /// Returns what CNI plugins have made. They get no path that may lead to another's interfaces by now.
@@ -200,6 +220,8 @@ impl Made {
 
 #[cfg(test)]
 mod tests {
+    use std::os::fd::AsRawFd as _;
+
     use serde_json::json;
 
     use super::*;
@@ -267,6 +289,26 @@ mod tests {
             let result = json!({ "interfaces": [{ "name": link }, { "name": "inner", "sandbox": sandbox }] });
             let network = Network { cni: Some(made(result)), ..Network::default() };
             assert_eq!(is_adopted(network, false), expected, "{link} {sandbox}");
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn a_namespace_without_an_inode_or_a_link_is_known_by_its_address() {
+        let open_new = || sandbox::network::enter_new().and_then(|()| File::open(OWN_NAMESPACE));
+        let file = std::thread::spawn(open_new).join().expect("thread").expect("namespace");
+
+        for (address, has_ended) in [("127.0.0.1", false), ("", false), ("192.0.2.7", true)] {
+            let network = Network {
+                namespace: Some(format!("/proc/self/fd/{}", file.as_raw_fd()).into()),
+                status: Some(NetworkStatus {
+                    interface: "eth0".into(),
+                    address: address.into(),
+                    address_v6: "".into(),
+                }),
+                ..Network::default()
+            };
+            assert_eq!(network.has_ended_unnoticed(AllocId(1)), has_ended, "{address}");
         }
     }
 

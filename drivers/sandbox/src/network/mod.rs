@@ -6,6 +6,7 @@
 //! Limits: nothing but the bridge and the links that the caller names is touched, the host's switches for forwarding, and an empty legacy `nat` table.
 //! Which addresses and ports are used is the caller's to decide.
 
+mod interfaces;
 mod request;
 #[cfg(posix)]
 mod unavailable;
@@ -25,6 +26,7 @@ mod netlink;
 #[cfg(not(posix))]
 mod tracked;
 
+pub use interfaces::{addresses, lacks_link};
 pub use request::{Attachment, Attachment6, Entry};
 #[cfg(posix)]
 pub use unavailable::*;
