@@ -103,6 +103,7 @@ impl Limits {
             let was_forced =
                 self.forced.get(&alloc.node).is_some_and(|at| now.since(*at) <= Nanos::from_secs(1));
             let Some((operation, limit)) = taken_by(commit, alloc, was_forced) else { continue };
+            self.recoveries.check_protection(commit, alloc.id, limit)?;
             self.presumed_up.remove(&alloc.id);
             let was_healthy = self.up.remove(&alloc.id).is_some_and(|(since, _)| now.since(since) >= PROVEN);
             let may_work =
