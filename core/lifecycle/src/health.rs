@@ -8,7 +8,8 @@
 //!     └──── a task failed, or healthy_deadline is over ───────▶ unhealthy
 //! ```
 //!
-//! The decision is made once. An allocation that is stopped before counts as unhealthy. Unless the group says `health_check = "task_states"`, it settles only while the checks
+//! The decision is made once, but a rolling restart may overrule a failure.
+//! An allocation that is stopped before counts as unhealthy. Unless the group says `health_check = "task_states"`, it settles only while the checks
 //! of its services pass.
 
 use model::{Migrate, MigrateHealth, Nanos, Now, Timestamp, Update, UpdateHealth, Uptime};
@@ -134,6 +135,13 @@ impl HealthMachine {
     pub const fn give_up(&mut self, now: Timestamp) {
         if !self.rules.manual && !self.taken_over && self.decided.is_none() {
             self.decided = Some((false, now));
+        }
+    }
+
+    /// The allocation has proved healthy after a restart, which overrules an earlier failure.
+    pub(crate) const fn overrule_failure(&mut self, now: Timestamp) {
+        if matches!(self.decided, Some((false, _))) {
+            self.decided = Some((true, now));
         }
     }
 

@@ -33,7 +33,7 @@ pub struct AllocMachine {
     pub(super) rules: AllocRules,
     pub(super) stage: Stage,
     pub(super) tasks: Vec<TaskMachine>,
-    health: Option<HealthMachine>,
+    pub(super) health: Option<HealthMachine>,
     /// Its last turn in a rolling restart.
     pub(super) turn: Option<Box<Turn>>,
     network: Option<NetworkStatus>,

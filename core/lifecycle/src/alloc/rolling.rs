@@ -46,8 +46,12 @@ impl AllocMachine {
             self.task(name).is_none_or(|task| task.is_dead() || task.state().restarts > *before)
         });
 
-        if let Some(turn) = &mut self.turn {
-            turn.health.look(now, HealthInput { all_running: input.all_running && all_restarted, ..input });
+        let Some(turn) = self.turn.as_mut().filter(|turn| turn.health.decided().is_none()) else { return };
+        turn.health.look(now, HealthInput { all_running: input.all_running && all_restarted, ..input });
+        if let Some((true, time)) = turn.health.decided()
+            && let Some(health) = &mut self.health
+        {
+            health.overrule_failure(time);
         }
     }
 }

@@ -92,6 +92,7 @@ impl<'a> Availability<'a> {
         let Some(restart) = state.rolling_restart(&key) else { return groups };
         let is_overruled = |condition: Condition| match restart.status {
             RestartStatus::Running => condition.is_serving(),
+            // Clients of 0.3 do not report that themselves.
             RestartStatus::Successful => condition == Condition::Unhealthy,
             RestartStatus::Failed | RestartStatus::Cancelled => false,
         };
