@@ -212,6 +212,9 @@ struct Regions {
     dir: WorkDir,
 }
 
+const EAST: usize = 0;
+const WEST: usize = 1;
+
 impl Regions {
     fn new() -> Self {
         let dir = WorkDir::new("acl-regions");
@@ -244,12 +247,20 @@ impl Regions {
             (response.status.to_string() == status).then(|| response.json())
         })
     }
+
+    /// Saves or restores a snapshot of a region.
+    fn snapshot(&self, region: usize, verb: &str) {
+        let environment = [("NOMAD_ADDR", self.servers[region].1.as_str()), ("NOMAD_TOKEN", ROOT)];
+        run(Command::new(binary())
+            .args(["operator", "snapshot", verb])
+            .arg(self.dir.path().join("saved"))
+            .envs(environment))
+        .expect(0);
+    }
 }
 
 /// Policies and global tokens are the same in all regions, wherever they are written; local tokens stay where they are.
 pub(crate) fn acls_are_those_of_one_region() {
-    const EAST: usize = 0;
-    const WEST: usize = 1;
     let regions = Regions::new();
     let read = |path: &'static str| ("GET", path, Value::Null);
     let secret = |token: &Value| token["SecretID"].as_str().unwrap().to_owned();
@@ -280,24 +291,14 @@ pub(crate) fn acls_are_those_of_one_region() {
 
 /// A region keeps its copies while the authoritative one is rebuilt, and follows it again after the restore.
 pub(crate) fn copies_outlast_a_rebuilt_authority() {
-    const EAST: usize = 0;
-    const WEST: usize = 1;
     let mut regions = Regions::new();
-    let (dir, address) = (regions.dir.path().to_owned(), regions.servers[EAST].1.clone());
-    let snapshot = |verb: &str| {
-        let environment = [("NOMAD_ADDR", address.as_str()), ("NOMAD_TOKEN", ROOT)];
-        run(Command::new(binary())
-            .args(["operator", "snapshot", verb])
-            .arg(dir.join("saved"))
-            .envs(environment))
-        .expect(0);
-    };
+    let dir = regions.dir.path().to_owned();
     let bootstrap = || ("PUT", "/v1/acl/bootstrap", json!({ "BootstrapSecret": ROOT }));
     let team = |method: &'static str| (method, "/v1/namespace/team", Value::Null);
     regions.await_status(EAST, "", bootstrap(), "200");
     regions.await_status(EAST, ROOT, ("PUT", "/v1/namespace", json!({ "Name": "team" })), "200");
     regions.await_status(WEST, ROOT, team("GET"), "200");
-    snapshot("save");
+    regions.snapshot(EAST, "save");
 
     regions.servers[EAST].0.kill();
     std::fs::remove_dir_all(dir.join("east")).unwrap();
@@ -311,7 +312,37 @@ pub(crate) fn copies_outlast_a_rebuilt_authority() {
     });
     regions.await_status(WEST, ROOT, team("GET"), "200");
 
-    snapshot("restore");
+    regions.snapshot(EAST, "restore");
     regions.await_status(EAST, ROOT, team("DELETE"), "200");
     regions.await_status(WEST, ROOT, team("GET"), "404");
+}
+
+/// Neither a deletion nor a restore in the authoritative region costs another one a service with a count of 0.
+pub(crate) fn idle_service() {
+    let regions = Regions::new();
+    let create = |name: &str| ("PUT", "/v1/namespace", json!({ "Name": name }));
+    let get = |path: &'static str| ("GET", path, Value::Null);
+    regions.await_status(EAST, "", ("PUT", "/v1/acl/bootstrap", json!({ "BootstrapSecret": ROOT })), "200");
+    regions.snapshot(EAST, "save");
+    regions.await_status(EAST, ROOT, create("team"), "200");
+
+    let task = json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "true" } });
+    let job = json!({ "ID": "idle", "Namespace": "team", "TaskGroups": [{ "Name": "g", "Count": 0, "Tasks": [task] }] });
+    let path = "/v1/job/idle?namespace=team";
+    regions.await_status(WEST, ROOT, ("PUT", path, json!({ "Job": job })), "200");
+    eventually(SETTLE, || {
+        (regions.await_status(WEST, ROOT, get(path), "200")["Status"] == "dead").then_some(())
+    });
+    let delete_team = || ("DELETE", "/v1/namespace/team", Value::Null);
+    regions.await_status(EAST, ROOT, delete_team(), "500");
+
+    regions.snapshot(EAST, "restore");
+    regions.await_status(EAST, ROOT, create("later"), "200");
+    regions.await_status(WEST, ROOT, get("/v1/namespace/later"), "200");
+    regions.await_status(WEST, ROOT, get(path), "200");
+
+    regions.await_status(EAST, ROOT, create("team"), "200");
+    regions.await_status(WEST, ROOT, ("DELETE", path, Value::Null), "200");
+    regions.await_status(EAST, ROOT, delete_team(), "200");
+    regions.await_status(WEST, ROOT, get("/v1/namespace/team"), "404");
 }

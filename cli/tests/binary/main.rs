@@ -248,6 +248,7 @@ const TESTS: &[Test] = &[
     ("a_stopped_client_agent_is_expected_back", absence::stopped_client_is_expected_back),
     ("acls_are_those_of_the_region_that_decides", identities::acls_are_those_of_one_region),
     ("copies_outlast_a_rebuilt_authoritative_region", identities::copies_outlast_a_rebuilt_authority),
+    ("a_region_keeps_a_service_with_a_count_of_zero", identities::idle_service),
     ("only_clients_that_are_expected_are_let_in", introductions::only_expected_clients_are_let_in),
     ("a_nomad_of_two_hundred_jobs_is_taken_over", moving::a_nomad_is_taken_over),
     ("later_changes_are_taken_over_and_own_ones_kept", moving::later_changes_are_taken_and_own_ones_kept),
