@@ -12,12 +12,16 @@ const JOB: &str = r#"{"ID":"web","Name":"web","Namespace":"default","Type":"serv
 
 /// Prints job `web` as HCL, when the agent answers so for its source.
 fn inspected(status: u16, submission: &str) -> String {
+    inspected_with(&[], status, submission)
+}
+
+fn inspected_with(flags: &[&str], status: u16, submission: &str) -> String {
     let agent = Agent::start(&[
         ("GET /v1/jobs", 200, STUBS),
         ("GET /v1/job/web", 200, JOB),
         ("GET /v1/job/web/submission", status, submission),
     ]);
-    let ran = run(&["job", "inspect", "-hcl", "-address", &agent.address, "web"]);
+    let ran = run(&[&["job", "inspect", "-hcl"], flags, &["-address", &agent.address, "web"]].concat());
     assert_eq!((ran.code, ran.err.as_str()), (0, ""));
     ran.out
 }
@@ -26,6 +30,13 @@ fn inspected(status: u16, submission: &str) -> String {
 fn a_job_is_printed_as_it_was_submitted() {
     let source = r##"{"Source":"# mine\njob \"web\" {\n}\n","Format":"hcl2"}"##;
     assert_eq!(inspected(200, source), "# mine\njob \"web\" {\n}\n\n");
+}
+
+#[test]
+fn printed_variables_open_no_templates() {
+    let source = r#"{"Source":"job","Format":"hcl2","VariableFlags":{"line":"${HOME} %{x}"}}"#;
+    let printed = inspected_with(&["-with-vars"], 200, source);
+    assert!(printed.contains(r#"line = "$${HOME} %%{x}""#), "{printed}");
 }
 
 #[test]

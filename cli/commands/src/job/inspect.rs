@@ -5,6 +5,7 @@ use std::fmt::Display;
 use api::{ApiError, Client, Query};
 use frontend::format::{canonical_json, document, render_template};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use hcl2::syntax::escape_templates;
 use jobspec::{Format, Inputs, Limits, Source, shorten, write_job};
 use serde_json::{Value, json};
 
@@ -93,7 +94,9 @@ impl InspectArgs {
         if self.with_vars {
             let flags = submission.get("VariableFlags").and_then(Value::as_object);
             let flags = flags.into_iter().flatten();
-            let lines: Vec<String> = flags.map(|(name, value)| format!("{name} = {value}")).collect();
+            let lines: Vec<String> = flags
+                .map(|(name, value)| format!("{name} = {}", escape_templates(&value.to_string())))
+                .collect();
             source = format!("{source}\n\nVariables:\n{}\n{}", lines.join("\n"), text("Variables"));
         }
         Ok(source)

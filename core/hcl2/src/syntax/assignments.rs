@@ -1,4 +1,4 @@
-//! Joins variables files, of which a later one may override an earlier one.
+//! Writes and joins variables files, of which a later one may override an earlier one.
 
 use std::collections::BTreeSet;
 
@@ -13,6 +13,12 @@ pub fn last_assignments(text: &str) -> String {
     items.retain(|item| assigned_name(item).is_none_or(|name| seen.insert(name)));
 
     if items.len() == count { text.to_owned() } else { items.into_iter().rev().collect() }
+}
+
+/// Escapes what would open a template in a quoted string.
+#[must_use]
+pub fn escape_templates(text: &str) -> String {
+    text.replace("${", "$${").replace("%{", "%%{")
 }
 
 fn assigned_name(item: &str) -> Option<&str> {

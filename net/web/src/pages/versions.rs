@@ -111,7 +111,7 @@ pub(super) fn variable_values(submission: &JobSubmission) -> String {
     let flags = submission.variable_flags.iter().map(|(name, value)| {
         // Command lines send simple values only, percent-encoded. Other clients may send a list or a map as it is.
         let decoded = text::percent_decode(value, true).unwrap_or_else(|| value.clone());
-        let quoted = json!(decoded).to_string().replace("${", "$${").replace("%{", "%%{");
+        let quoted = hcl2::syntax::escape_templates(&json!(decoded).to_string());
         format!("{name} = {}\n", if value.starts_with(['[', '{']) { value } else { &quoted })
     });
     // Flags override files, and a later file an earlier one.
