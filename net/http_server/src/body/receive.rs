@@ -21,7 +21,9 @@ pub(crate) const MAX_RESTRICTED_BODY: usize = 256 << 10;
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(60);
 const MIN_PROGRESS: usize = 64 << 10;
 /// Longest time for which the rest of a refused body is accepted.
-const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
+const DISCARD_TIMEOUT: Duration = Duration::from_secs(60);
+/// Longest pause within that rest.
+const DISCARD_PAUSE: Duration = Duration::from_secs(10);
 
 /// Reads a whole body of at most `limit` bytes, whose memory the caller accounts for.
 pub async fn collect_at_most(body: Body, limit: usize) -> Result<Bytes, ApiError> {
@@ -43,7 +45,8 @@ pub(crate) async fn receive(
 
 /// Throws a refused body away as it arrives. Closing at once would show its sender a broken pipe instead of the refusal.
 pub(crate) fn discard(mut body: Body) {
-    tokio::spawn(timeout(DISCARD_TIMEOUT, async move { while let Some(Ok(_)) = body.frame().await {} }));
+    let drain = async move { while let Ok(Some(Ok(_))) = timeout(DISCARD_PAUSE, body.frame()).await {} };
+    tokio::spawn(timeout(DISCARD_TIMEOUT, drain));
 }
 
 async fn read(body: &mut Body, limit: usize, mut lease: Option<&mut Lease>) -> Result<Bytes, ApiError> {
@@ -107,6 +110,20 @@ mod tests {
         assert_eq!(collect_at_most(Body::from("1234"), 4).await.unwrap(), "1234");
         assert_eq!(collect_at_most(Body::from("12345"), 4).await, Err(too_large(4)));
         assert_eq!(collect_at_most(chunked(1), 4).await, Err(too_large(4)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_refused_body_is_accepted_while_it_flows_and_for_a_limited_time() {
+        for (pause, expected) in [(7, 9), (11, 1)] {
+            let (sender, chunks) = futures::channel::mpsc::unbounded::<std::io::Result<&str>>();
+            discard(Body::from_stream(chunks));
+            let mut accepted = 0;
+            while accepted < 100 && sender.unbounded_send(Ok("chunk")).is_ok() {
+                accepted += 1;
+                tokio::time::sleep(Duration::from_secs(pause)).await;
+            }
+            assert_eq!(accepted, expected, "a chunk every {pause} s");
+        }
     }
 
     #[tokio::test(start_paused = true)]
