@@ -102,8 +102,12 @@ impl Networks {
     pub(crate) fn read(state_dir: &Path, db: &StateDb, dev: Option<DevDocker>, rebooted: bool) -> Self {
         let mut known = db.read_networks();
         for (alloc, network) in &mut known {
+            let has_ended = !rebooted && network.has_ended_unnoticed(*alloc);
+            if has_ended {
+                tracing::warn!(%alloc, "a network of version 0.3.0 has lost its link or address, so no task will join it");
+            }
             // Each boot hands out the same process and inode numbers again.
-            if rebooted || network.has_ended_unnoticed(*alloc) {
+            if rebooted || has_ended {
                 network.give_up_process();
                 db.put_network(*alloc, Some(network));
             }
