@@ -1,20 +1,25 @@
 //! Short faults of instances that meet a drain, a jump of the date, an election or a plan in the making.
 
-use model::{Migrate, Nanos, ServiceHealth};
+use model::{Alloc, Migrate, Nanos, ServiceHealth};
 
 use crate::availability::{drain_two, report_checks, service, stays, updated};
 use crate::cluster::Consensus;
 use crate::twins::Twins;
+
+#[track_caller]
+fn assert_moves_after_grace(twins: &mut Twins, waiting: &Alloc) {
+    twins.cluster.pass(Nanos::from_secs(20));
+    assert!(stays(twins, waiting));
+    twins.cluster.pass(Nanos::from_secs(20));
+    assert!(!stays(twins, waiting));
+}
 
 #[test]
 fn a_short_fault_keeps_its_grace_in_a_drain_when_the_date_jumps() {
     let (mut twins, waiting) = drain_two();
     report_checks(&mut twins, &waiting, &[("alive", ServiceHealth::Critical)]);
     twins.cluster.jump(Nanos::from_secs(90));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(stays(&twins, &waiting));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(!stays(&twins, &waiting));
+    assert_moves_after_grace(&mut twins, &waiting);
 }
 
 #[test]
@@ -52,11 +57,7 @@ fn a_fault_whose_report_is_in_flight_at_a_jump_gets_its_grace() {
     report_checks(&mut twins, &waiting, &[("alive", ServiceHealth::Critical)]);
     twins.cluster.jump(Nanos::from_secs(90));
     twins.cluster.release();
-
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(stays(&twins, &waiting));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(!stays(&twins, &waiting));
+    assert_moves_after_grace(&mut twins, &waiting);
 }
 
 #[test]
@@ -66,11 +67,7 @@ fn a_lost_restart_of_a_grace_is_proposed_again() {
     twins.cluster.consensus = Consensus::Loses;
     twins.cluster.jump(Nanos::from_secs(90));
     twins.cluster.release();
-
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(stays(&twins, &waiting));
-    twins.cluster.pass(Nanos::from_secs(20));
-    assert!(!stays(&twins, &waiting));
+    assert_moves_after_grace(&mut twins, &waiting);
 }
 
 #[test]
