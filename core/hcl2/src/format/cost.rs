@@ -14,7 +14,7 @@ const MAX_ENTRIES: usize = 5_000;
 const MAX_OTHER_ENTRIES: usize = 30_000;
 /// The bytes of the shortest entry: a key, an equals sign, a value and what ends it.
 const SHORTEST_ENTRY: usize = 4;
-/// A short text with no more heredocs is cheap, whatever they are.
+/// A short text with no more heredocs is cheap, whatever they are. Its objects are within [`MAX_ENTRIES`], and are not counted.
 const FEW_HEREDOCS: usize = 4;
 
 /// Counts the comparisons of keys in texts that share [`MAX_OTHER_ENTRIES`].
