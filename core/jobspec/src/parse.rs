@@ -11,7 +11,7 @@ use hcl2::functions::FileAccess;
 use hcl2::limits::{Budget, Limits};
 use hcl2::source::{Format, Source, SourceMap, without_mark};
 use hcl2::span::FileId;
-use hcl2::syntax::{Body, read_body};
+use hcl2::syntax::{Body, FileKind, read_body};
 use hcl2::variables::{
     InputTexts, Inputs, SuppliedVariables, assign_variables, declare_variables, resolve_locals,
     validate_variables,
@@ -88,12 +88,12 @@ impl Parse<'_> {
         let flags = self.inputs.vars.iter().map(|(name, value)| (format!("-var={name}"), value));
         let raw: Vec<FileId> =
             environment.chain(flags).map(|(name, value)| sources.add(name, value.as_str())).collect();
-        let Ok(body) = read_body(&sources, file, &self.budget, &self.report) else {
+        let Ok(body) = read_body(&sources, file, FileKind::Job, &self.budget, &self.report) else {
             return Err(self.refuse(Stage::Syntax, sources));
         };
         let mut bodies: Vec<Body> = Vec::new();
         for file in var_files {
-            match read_body(&sources, file, &self.budget, &self.report) {
+            match read_body(&sources, file, FileKind::Variables, &self.budget, &self.report) {
                 Ok(body) => bodies.push(body),
                 Err(_) => return Err(self.refuse(Stage::VariableText, sources)),
             }

@@ -1,6 +1,6 @@
 //! Reads the JSON form of HCL with the place of every value.
 //!
-//! Limits: nesting is bounded by [`Limits`](crate::Limits); strings with `${` or `%{` are templates.
+//! Limits: nesting is bounded by [`Limits`](crate::Limits); strings with `${` or `%{` are templates, except in variables.
 
 use std::rc::Rc;
 
@@ -17,15 +17,24 @@ use crate::source::SourceMap;
 use crate::span::{FileId, Span};
 use crate::values::Number;
 
+/// What a file holds, which decides whether its strings are templates in the JSON form.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileKind {
+    Job,
+    /// Values of variables.
+    Variables,
+}
+
 /// Reads the whole file as one JSON value.
 pub(super) fn read_json(
     sources: &SourceMap,
     file: FileId,
+    kind: FileKind,
     budget: &Budget,
     report: &Report,
 ) -> Result<Expr, Failed> {
     let text = sources.text(file);
-    let mut reader = JsonReader { text, at: 0, file, report, budget, depth: 0 };
+    let mut reader = JsonReader { text, at: 0, file, report, budget, depth: 0, kind, path: Vec::new() };
     let value = reader.value()?;
     reader.space();
     if reader.at < text.len() {
@@ -41,6 +50,9 @@ struct JsonReader<'a> {
     report: &'a Report,
     budget: &'a Budget,
     depth: usize,
+    kind: FileKind,
+    /// The names of the properties around the current place.
+    path: Vec<Rc<str>>,
 }
 
 impl JsonReader<'_> {
@@ -122,14 +134,7 @@ impl JsonReader<'_> {
             if self.peek() != Some(b'"') {
                 return Err(self.fail("Expected a property name in quotes."));
             }
-            let name_start = self.at;
-            let (name, _) = self.string()?;
-            let span = Span::new(self.file, name_start..self.at);
-            if !self.take(b':') {
-                return Err(self.fail("Expected \":\" after a property name."));
-            }
-            let key = Expr { kind: ExprKind::String(Rc::from(name.as_str())), span };
-            items.push(ObjectItem { key, value: self.value()? });
+            items.push(self.item()?);
         }
         Ok(Expr { kind: ExprKind::Object(items), span: Span::new(self.file, start..self.at) })
     }
@@ -147,23 +152,53 @@ impl JsonReader<'_> {
         Ok(Expr { kind: ExprKind::Tuple(items), span: Span::new(self.file, start..self.at) })
     }
 
+    fn item(&mut self) -> Result<ObjectItem, Failed> {
+        let start = self.at;
+        let (name, escaped) = self.string()?;
+        let (name, span) = (Rc::<str>::from(name), Span::new(self.file, start..self.at));
+        if !self.take(b':') {
+            return Err(self.fail("Expected \":\" after a property name."));
+        }
+        // It may turn out to be a label or the name of an attribute, which need not be a valid template.
+        let key = self.template(&name, span, escaped, &Report::new(1));
+        let key = key.unwrap_or_else(|Failed| Expr { kind: ExprKind::String(Rc::clone(&name)), span });
+
+        self.path.push(name);
+        let value = self.value()?;
+        Ok(ObjectItem { key, value, json_name: self.path.pop() })
+    }
+
     fn string_value(&mut self) -> Result<Expr, Failed> {
         let start = self.at;
         let (text, escaped) = self.string()?;
-        let span = Span::new(self.file, start..self.at);
-        if !text.contains("${") && !text.contains("%{") {
-            return Ok(Expr { kind: ExprKind::String(Rc::from(text.as_str())), span });
+        self.template(&text.into(), Span::new(self.file, start..self.at), escaped, self.report)
+    }
+
+    /// Whether the strings at the current place are plain text: the values of variables, and all of their declarations but conditions.
+    fn is_literal(&self) -> bool {
+        let name = |depth: usize| self.path.get(depth).map(AsRef::as_ref);
+        let is_condition = name(2) == Some("validation") && name(3) == Some("condition");
+        self.kind == FileKind::Variables
+            || name(0) == Some("variables")
+            || (name(0) == Some("variable") && !is_condition)
+    }
+
+    /// Returns the meaning of the string at `span`.
+    fn template(&self, text: &Rc<str>, span: Span, escaped: bool, report: &Report) -> Result<Expr, Failed> {
+        if self.is_literal() || !(text.contains("${") || text.contains("%{")) {
+            return Ok(Expr { kind: ExprKind::String(Rc::clone(text)), span });
         }
-        let text = prepare(&text, Production::Template, Origin::String(span, self.budget), self.report)?;
+        let text = prepare(text, Production::Template, Origin::String(span, self.budget), report)?;
         match parse_template(&text) {
             Ok(template) => {
-                let places = if escaped { Places::Fixed(span) } else { Places::Shifted(start + 1) };
-                let lowering = Lowering { file: self.file, text: &text, places, report: self.report };
-                Ok(lower_template(&lowering, template, span, Quoting::Quoted))
+                let places =
+                    if escaped { Places::Fixed(span) } else { Places::Shifted(span.start as usize + 1) };
+                let lowering = Lowering { file: self.file, text: &text, places, report };
+                Ok(lower_template(&lowering, template, span, Quoting::Json))
             }
             Err(error) => {
                 let detail = format!("The template in this string does not parse: {}.", error.message());
-                Err(self.report.fail(Diagnostic::error(span, "Invalid template", detail)))
+                Err(report.fail(Diagnostic::error(span, "Invalid template", detail)))
             }
         }
     }

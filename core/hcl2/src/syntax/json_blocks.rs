@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use super::tree::{Attribute, Block, Body, Expr, ExprKind, Label, Syntax};
+use super::tree::{Attribute, Block, Body, Expr, ExprKind, Label, ObjectItem, Syntax};
 use crate::diagnostic::{Diagnostic, Failed, Report};
 
 /// Returns the object as a body with attributes only; the key `//` is a comment.
@@ -26,7 +26,7 @@ pub(super) fn json_body(object: &Expr, report: &Report) -> Result<Body, Failed> 
         }
     };
     for item in items {
-        let ExprKind::String(name) = &item.key.kind else { continue };
+        let Some(name) = &item.json_name else { continue };
         if name.as_ref() == "//" {
             continue;
         }
@@ -35,6 +35,19 @@ pub(super) fn json_body(object: &Expr, report: &Report) -> Result<Body, Failed> 
         body.attributes.push(Attribute { name, name_span: item.key.span, expr, span });
     }
     Ok(body)
+}
+
+impl Attribute {
+    /// Whether this map of the JSON form has to be evaluated, since it is an expression or has templates as keys.
+    #[must_use]
+    pub fn is_computed_map(&self) -> bool {
+        let is_plain = |item: &ObjectItem| matches!(&item.key.kind, ExprKind::String(key) if item.json_name.as_ref() == Some(key));
+        if let ExprKind::Object(items) = &self.expr.kind {
+            !items.iter().all(is_plain)
+        } else {
+            matches!(self.expr.kind, ExprKind::Wrapped(_))
+        }
+    }
 }
 
 /// Returns the blocks that the attribute stands for, with `labels` labels each.
@@ -60,7 +73,7 @@ fn collect(
         }
         ExprKind::Object(items) if missing > 0 => {
             for item in items {
-                let ExprKind::String(text) = &item.key.kind else { continue };
+                let Some(text) = &item.json_name else { continue };
                 labels.push(Label { text: Rc::clone(text), span: item.key.span });
                 let inner = collect(attribute, &item.value, missing - 1, labels, blocks, report);
                 labels.pop();

@@ -115,6 +115,7 @@ impl Lowering<'_> {
                 object
                     .into_iter()
                     .map(|(key, value)| ObjectItem {
+                        json_name: None,
                         key: self.key(key),
                         value: self.expr(value.into_expr()),
                     })

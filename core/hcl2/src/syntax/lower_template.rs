@@ -17,6 +17,8 @@ use crate::span::Span;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Quoting {
     Quoted,
+    /// A string of the JSON form, which is stripped like a heredoc.
+    Json,
     Heredoc,
     /// `<<-`: the lines lose their common indentation.
     IndentedHeredoc,
@@ -37,7 +39,7 @@ pub(super) fn lower_template(
     let kind = match parts.as_slice() {
         [] => ExprKind::String(Rc::from("")),
         [Part::Literal(text, _)] => ExprKind::String(text.clone()),
-        [Part::Interpolation(expr)] if quoting == Quoting::Quoted => {
+        [Part::Interpolation(expr)] if matches!(quoting, Quoting::Quoted | Quoting::Json) => {
             ExprKind::Wrapped(Box::new(expr.clone()))
         }
         _ => ExprKind::Template(parts),
@@ -71,7 +73,7 @@ fn lower_element(lowering: &Lowering<'_>, element: Element, quoting: Quoting) ->
             let source = literal.span().and_then(|range| lowering.text.get(range)).unwrap_or("");
             match quoting {
                 Quoting::Quoted => lowering.refuse_line_breaks(source, span),
-                Quoting::Heredoc => {}
+                Quoting::Json | Quoting::Heredoc => {}
                 // hcl-edit has taken off an indentation of its own.
                 Quoting::IndentedHeredoc => return Part::Literal(Rc::from(unescaped(source)), span),
             }
@@ -172,7 +174,9 @@ fn strip_start(parts: &mut [Part], quoting: Quoting) {
     if let Some(Part::Literal(text, _)) = parts.first_mut() {
         let line = match quoting {
             Quoting::Quoted => text.len(),
-            Quoting::Heredoc | Quoting::IndentedHeredoc => text.find('\n').map_or(text.len(), |end| end + 1),
+            Quoting::Json | Quoting::Heredoc | Quoting::IndentedHeredoc => {
+                text.find('\n').map_or(text.len(), |end| end + 1)
+            }
         };
         let (line, rest) = text.split_at(line);
         *text = Rc::from([line.trim_start(), rest].concat());
@@ -184,7 +188,7 @@ fn strip_end(parts: &mut [Part], quoting: Quoting) {
     if let Some(Part::Literal(text, _)) = parts.last_mut() {
         let line = match quoting {
             Quoting::Quoted => 0,
-            Quoting::Heredoc | Quoting::IndentedHeredoc => {
+            Quoting::Json | Quoting::Heredoc | Quoting::IndentedHeredoc => {
                 text.strip_suffix('\n').unwrap_or(text).rfind('\n').map_or(0, |end| end + 1)
             }
         };

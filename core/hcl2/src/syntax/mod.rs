@@ -19,6 +19,7 @@ mod split;
 mod tree;
 
 pub use assignments::{escape_templates, last_assignments};
+pub use json::FileKind;
 pub use json_blocks::json_blocks;
 pub use read::read_body;
 pub use tree::{Attribute, Block, Body, Expr, ExprKind, ForExpr, Label, ObjectItem, Part, Step, Syntax};

@@ -6,7 +6,7 @@
 use hcl_edit::parser::{parse_body, parse_expr, parse_template};
 
 use super::explain::explain;
-use super::json::read_json;
+use super::json::{FileKind, read_json};
 use super::json_blocks::json_body;
 use super::lower::{Lowering, Places};
 use super::lower_template::{Quoting, lower_template};
@@ -23,12 +23,13 @@ use crate::span::{FileId, Span};
 pub fn read_body(
     sources: &SourceMap,
     file: FileId,
+    kind: FileKind,
     budget: &Budget,
     report: &Report,
 ) -> Result<Body, Failed> {
     let text = checked_text(sources, file, budget, report)?;
     if text.trim_start_matches(' ').starts_with('{') || sources.name(file).ends_with(".json") {
-        let tree = read_json(sources, file, budget, report)?;
+        let tree = read_json(sources, file, kind, budget, report)?;
         return json_body(&tree, report);
     }
     read_native(sources, file, text, report)

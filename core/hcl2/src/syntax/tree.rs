@@ -103,6 +103,8 @@ pub enum ExprKind {
 pub struct ObjectItem {
     pub(crate) key: Expr,
     pub(crate) value: Expr,
+    /// In the JSON form, the key as it is written. That counts where the object stands for a block.
+    pub(crate) json_name: Option<Rc<str>>,
 }
 
 /// One step of a traversal.

@@ -22,7 +22,7 @@ pub(crate) fn read_kind(expr: &Expr, budget: &Budget, report: &Report) -> Result
         ExprKind::String(text) if text.contains('(') => {
             read_kind(&read_quoted_expression(text, expr.span, budget, report)?, budget, report)
         }
-        ExprKind::String(text) => word(text, expr, report),
+        ExprKind::String(text) => word(text.trim(), expr, report),
         ExprKind::Call { name, args, .. } => {
             let [arg] = args.as_slice() else {
                 let detail = format!("The {name} type constructor requires one argument.");

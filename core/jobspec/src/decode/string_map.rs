@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use hcl2::diagnostic::Diagnostic;
 use hcl2::span::Span;
+use hcl2::syntax::Attribute;
 use hcl2::values::{Kind, Value};
 use model::document::GoMap;
 
@@ -15,6 +16,14 @@ use super::reader::Reader;
 impl Reader<'_> {
     /// Returns a map that may be written as `name { … }` or as `name = { … }`, but once only.
     pub(super) fn string_map(&mut self, name: &'static str) -> Option<GoMap> {
+        let mut written = self.body.attributes.iter().filter(|attribute| &*attribute.name == name);
+        if self.body.is_json()
+            && written.next().is_some_and(Attribute::is_computed_map)
+            && written.next().is_none()
+        {
+            return self.string_map_attribute(name);
+        }
+
         let attribute = if self.body.is_json() { None } else { self.attribute(name) };
         let instances = self.instances(name, &[]);
         let mut first: Option<Span> = attribute.map(|attribute| attribute.span);

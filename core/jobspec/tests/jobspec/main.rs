@@ -12,6 +12,7 @@ mod expressions;
 mod gangs;
 mod golden;
 mod hostile;
+mod json_form;
 mod keys;
 mod language;
 mod layout;
