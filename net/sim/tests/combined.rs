@@ -154,3 +154,11 @@ fn a_jump_back_does_not_make_a_healthy_instance_look_unproven() {
 fn a_deployment_spares_an_instance_that_has_recovered_since_its_plan() {
     assert_eq!(run(799, Clocks::Wrong, false).violation, None);
 }
+
+/// All instances recover from a stall during a drain or a deployment.
+#[test]
+fn recovered_instances_wait_for_new_ones_but_not_for_each_other() {
+    for seed in [391, 761, 3_731, 4_141] {
+        assert_eq!(run(seed, Clocks::Right, false).violation, None, "seed {seed}");
+    }
+}

@@ -32,6 +32,14 @@ impl World {
         Some(Hit::Job(Arc::clone(&process.job)))
     }
 
+    /// Has no task answer for some seconds, as when a database that they share is slow.
+    pub(super) fn stall_all_tasks(&mut self) {
+        let until = self.within(2..12);
+        for process in self.hosts.iter_mut().flat_map(|host| host.processes.values_mut()) {
+            process.answers_from = process.answers_from.max(until);
+        }
+    }
+
     pub(super) fn spoil_setting(&mut self, state: &State) -> Option<Hit> {
         let (job, until) = (self.random.choose(state.jobs())?, self.within(20..200));
         self.bad_settings.insert(job.id.clone(), until);

@@ -65,6 +65,8 @@ pub(super) struct World {
     trace: Trace,
     coverage: Coverage,
     features: BTreeSet<Feature>,
+    /// Whether drains and deployments meet a stall of all tasks. It takes no random number, so other seeds keep their course.
+    has_stalls: bool,
     storage: Storage,
     judge: Judge,
     /// Only with wrong clocks.
@@ -84,6 +86,7 @@ impl World {
             hosts: (0..random.pick(2..9)).map(|number| Host::new(setup::node(number, &files))).collect(),
             bad_settings: BTreeMap::new(),
             backup: None,
+            has_stalls: seed % 10 == 1,
             coverage: Coverage::default(),
             storage: Storage::new(),
             judge: Judge::default(),
@@ -118,6 +121,10 @@ impl World {
                 && let Some(&event) = self.random.choose(&events)
             {
                 self.bring(event);
+                if self.has_stalls && matches!(event, Event::Drain | Event::Edit) {
+                    self.stall_all_tasks();
+                    self.trace.note(self.now, format_args!("Stall of all tasks"));
+                }
             }
             if self.timers.is_some() {
                 self.disturb_machines();

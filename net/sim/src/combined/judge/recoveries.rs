@@ -34,9 +34,10 @@ impl Recoveries {
         }
     }
 
-    /// Whether `other` has recovered too recently to stand in for `taken`. For an unhealthy instance, any that runs will do.
+    /// Whether `other` has recovered too recently to stand in for `taken`. For an unhealthy instance, any that runs will do,
+    /// and recovered ones do not wait for each other.
     pub(super) fn is_too_recent(&self, other: &Alloc, taken: &Alloc) -> bool {
-        is_settled(taken) && self.0.contains_key(&other.id)
+        is_settled(taken) && !self.0.contains_key(&taken.id) && self.0.contains_key(&other.id)
     }
 
     /// Fails if an entry takes a recovered instance while new ones that are not healthy yet use up the `limit`.
