@@ -138,10 +138,11 @@ impl HealthMachine {
         }
     }
 
-    /// The allocation has proved healthy after a restart, which overrules an earlier failure.
-    pub(crate) const fn overrule_failure(&mut self, now: Timestamp) {
-        if matches!(self.decided, Some((false, _))) {
-            self.decided = Some((true, now));
+    /// The allocation has proved healthy after a restart, which overrules an earlier failure. The restart may have ignored checks
+    /// that count here. The verdict keeps its date, since servers would drop a new one from a clock that is ahead.
+    pub(crate) const fn overrule_failure(&mut self, input: HealthInput) {
+        if let Some((healthy, _)) = &mut self.decided {
+            *healthy |= input.checks_pass || !self.rules.with_checks;
         }
     }
 
@@ -169,5 +170,28 @@ impl HealthMachine {
             return Some(Unhealthy::Deadline);
         }
         None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_is_overruled_only_while_its_checks_pass_and_keeps_its_date() {
+        let rules =
+            HealthRules { min_healthy: Nanos::ZERO, deadline: Nanos::ZERO, manual: false, with_checks: true };
+        let mut health = HealthMachine::new(Uptime::default(), rules);
+        health.give_up(Timestamp(1));
+
+        for checks_pass in [false, true] {
+            health.overrule_failure(HealthInput {
+                all_running: true,
+                any_failed: false,
+                restarts: 1,
+                checks_pass,
+            });
+            assert_eq!(health.decided(), Some((checks_pass, Timestamp(1))));
+        }
     }
 }

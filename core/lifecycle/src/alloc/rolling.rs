@@ -48,10 +48,10 @@ impl AllocMachine {
 
         let Some(turn) = self.turn.as_mut().filter(|turn| turn.health.decided().is_none()) else { return };
         turn.health.look(now, HealthInput { all_running: input.all_running && all_restarted, ..input });
-        if let Some((true, time)) = turn.health.decided()
+        if let Some((true, _)) = turn.health.decided()
             && let Some(health) = &mut self.health
         {
-            health.overrule_failure(time);
+            health.overrule_failure(input);
         }
     }
 }
