@@ -1,4 +1,4 @@
-//! Which strings of the JSON form are templates. The expected results are those of Nomad 2.0.5.
+//! Templates and plain text in the JSON form. The expected results are those of Nomad 2.0.5.
 
 use jobspec::{Format, Inputs, Limits, Source, parse};
 use serde_json::{Value, json};
