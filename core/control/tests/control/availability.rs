@@ -436,3 +436,27 @@ fn a_restart_waits_for_an_instance_that_has_flapped_since_its_turn() {
     twins.cluster.pass(Nanos::from_mins(1));
     assert_eq!(restarting(&twins), [2]);
 }
+
+#[test]
+fn a_lower_count_does_not_resume_a_failed_deployment_whose_instance_was_repaired() {
+    let mut twins = service();
+    twins.edit();
+    let first = testkit::running((*twins.live()[0]).clone(), twins.cluster.now);
+    let (tasks, healthy) = (Arc::clone(&first.tasks), Some((false, twins.cluster.now)));
+    twins.report(&first, AllocUpdate { tasks, healthy, ..testkit::update(first.id, ClientStatus::Running) });
+    let failure = request::fail_deployment(
+        &twins.cluster.state,
+        twins.cluster.now,
+        first.deployment,
+        model::EvalId(1_000),
+    );
+    twins.cluster.commit(failure.expect("it is active"));
+
+    restart(&mut twins, FEATURE_LEVEL).unwrap();
+    (0..3).for_each(|number| twins.recover(&twins.live()[number]));
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    twins.recover(&twins.live()[0]);
+    twins.cluster.pass(Nanos::from_mins(1));
+    assert_eq!((updated(&twins), twins.live().len()), (vec![0], 2));
+}

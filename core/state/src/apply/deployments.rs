@@ -11,6 +11,10 @@ use model::{
 use super::ApplyError;
 use crate::txn::Txn;
 
+/// The feature level from which a failed deployment goes on counting a repaired instance as unhealthy. That count keeps a lower
+/// `count` from resuming its rollout.
+const KEEPS_FAILURES: u8 = 3;
+
 impl Txn<'_> {
     /// The deployment, if anything still happens to it.
     fn active_deployment(&self, id: DeploymentId) -> Result<&Arc<Deployment>, ApplyError> {
@@ -200,7 +204,11 @@ impl Txn<'_> {
             return;
         }
         let now = self.now();
+        let keeps_failures = self.state.level >= KEEPS_FAILURES;
         let Some(deployment) = self.deployment_mut(alloc.deployment) else { return };
+        if keeps_failures && deployment.status == DeploymentStatus::Failed && known.healthy == Some(false) {
+            return;
+        }
         let Some(group) = deployment.groups.get_mut(&alloc.group) else { return };
         match known.healthy {
             Some(true) => group.healthy = group.healthy.saturating_sub(1),
