@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use control::namespace_purge::{commands, leftovers};
-use state::{Applied, Command};
+use state::{Applied, Command, State};
 use tokio::time::Instant;
 
 use crate::cluster::Cluster;
@@ -13,6 +13,18 @@ use crate::{ApiError, ErrorKind};
 /// The longest wait for tasks to stop: more than the default `max_kill_timeout`, less than the usual timeout of proxies.
 const STOP_TIMEOUT: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Lists the jobs that [`has_idle_jobs`] looks for, in a region of any release.
+pub(crate) const IDLE_JOBS: &str =
+    "jobs?filter=Status==dead+and+Stop==false+and+Type!=batch+and+Type!=sysbatch&";
+
+/// Whether a namespace has a service or system job without instances that nobody has stopped. It counts as dead, so the log would
+/// delete the namespace, and the job would be purged.
+#[must_use]
+pub fn has_idle_jobs(state: &State, namespace: &str) -> bool {
+    state
+        .jobs()
+        .any(|job| job.namespace == namespace && job.status == "dead" && !job.stop && !job.kind().is_batch())
+}
 
 /// Forgets the ended jobs of a namespace that has just been deleted. What remains is left to [`before_write`].
 pub(crate) async fn after_delete<C: Cluster>(cluster: &C, namespace: &str) {

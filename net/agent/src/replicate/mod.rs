@@ -183,7 +183,7 @@ async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> R
         **quota = Quota::in_region(std::mem::take(&mut quota.spec), backend.region());
     }
     if let Command::DeleteNamespace(namespace) = &command
-        && has_unstopped_service(&backend.snapshot(), namespace)
+        && namespace_purge::has_idle_jobs(&backend.snapshot(), namespace)
     {
         tracing::warn!(%namespace, "a namespace that the authoritative region lacks is kept until its jobs are stopped");
         return Ok(());
@@ -197,11 +197,6 @@ async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> R
         tracing::warn!(path = kind.path, %problem, "a document of the authoritative region was not taken over");
     }
     Ok(())
-}
-
-/// One without instances is dead, so the log would let its namespace go, and the job would be purged without anybody having asked.
-fn has_unstopped_service(state: &State, namespace: &str) -> bool {
-    state.jobs().any(|job| job.namespace == namespace && !job.stop && !job.kind().is_batch())
 }
 
 /// Reads documents of which the list has not everything. One that is gone meanwhile is left out.

@@ -239,11 +239,9 @@ fn attached_policies<'a>(state: &'a State, namespace: &str) -> Vec<&'a AclPolicy
 
 /// Asks the other regions, which would keep the namespace for their jobs with no way to delete it.
 async fn uses_elsewhere<C: Cluster>(call: &Call<C>, name: &str) -> Result<Vec<String>, ApiError> {
-    const UNSTOPPED_SERVICES: &str =
-        "jobs?filter=Status==dead+and+Stop==false+and+Type!=batch+and+Type!=sysbatch&";
     let lists = [
         ("jobs?filter=Status%20!%3D%20%22dead%22&", "has non-terminal jobs"),
-        (UNSTOPPED_SERVICES, "has jobs without instances that were not stopped"),
+        (namespace_purge::IDLE_JOBS, "has jobs without instances that were not stopped"),
         ("vars?", "has variables associated with it"),
         ("volumes?type=host&", "has volumes associated with it"),
     ];
@@ -259,6 +257,7 @@ fn uses(state: &State, name: &str, region: &str) -> Vec<String> {
     let volumes = state.volumes().any(|volume| volume.namespace == name);
     let found = [
         (jobs, "has non-terminal jobs"),
+        (namespace_purge::has_idle_jobs(state, name), "has jobs without instances that were not stopped"),
         (allocs, "has non-terminal allocations"),
         (variables, "has variables associated with it"),
         (volumes, "has volumes associated with it"),

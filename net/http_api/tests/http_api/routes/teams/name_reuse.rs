@@ -108,6 +108,18 @@ async fn a_replicated_deletion_that_is_refused_purges_nothing() {
     assert_eq!(fake.snapshot().index, applied.index);
 }
 
+#[tokio::test]
+async fn a_service_without_instances_keeps_its_namespace_until_it_is_stopped() {
+    for (stop, expected) in [(false, (true, 1, 0)), (true, (false, 0, 0))] {
+        let job = Job { namespace: "lab".to_owned(), status: "dead".to_owned(), stop, ..testkit::job("web") };
+        let world = still_stopping();
+        world.fake.go_back_to(&Arc::new(state::Builder::new().job(Arc::new(job)).build()));
+        world.fake.apply(create_lab());
+        world.ask_as("", "DELETE", "/v1/namespace/lab", None).await;
+        assert_eq!(summary(&world), expected);
+    }
+}
+
 async fn attach_policy(cluster: &Cluster, namespace: &str) {
     let policy = serde_json::json!({
         "Name": "of-web", "Rules": r#"node { policy = "read" }"#,
