@@ -162,3 +162,9 @@ fn recovered_instances_wait_for_new_ones_but_not_for_each_other() {
         assert_eq!(run(seed, Clocks::Right, false).violation, None, "seed {seed}");
     }
 }
+
+/// All instances have failed, so the new version gets no canaries that its count could wait for.
+#[test]
+fn a_failed_instance_beyond_a_lower_count_does_not_displace_a_lower_one() {
+    assert_eq!(run(18_071, Clocks::Right, false).violation, None);
+}

@@ -84,7 +84,8 @@ pub(crate) fn reconcile_group(
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
     let count = usize::try_from(group.count).unwrap_or(0);
-    let serving = surplus::serving_count(scope, group, &state, kinds.all(), can_stay).unwrap_or(count);
+    let serving = surplus::serving_count(scope, group, &state, kinds.all(), &kinds.untainted, can_stay)
+        .unwrap_or(count);
     if group.is_stateful() {
         kinds.drop_beyond(serving, &mut outcome);
     }

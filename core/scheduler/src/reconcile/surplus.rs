@@ -13,6 +13,7 @@ pub(super) fn serving_count<'a>(
     group: &TaskGroup,
     state: &DeploymentGroup,
     allocs: impl Iterator<Item = &'a Arc<Alloc>>,
+    untainted: &[Arc<Alloc>],
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> Option<usize> {
     let has_canaries =
@@ -32,12 +33,15 @@ pub(super) fn serving_count<'a>(
     let is_rolled_back = rolled_back_with_disk(scope, group);
     let mut remaining =
         older.iter().filter(|alloc| i64::from(alloc.index) < group.count && !is_rolled_back(alloc));
-    let is_replaced = |alloc: &&Arc<Alloc>| {
+    let mut is_replaced = |alloc: &Alloc| {
         needs_replacement(&alloc.job, scope.job, &group.name)
             || (!alloc.client_terminal() && !can_stay(alloc, group))
     };
     let is_new = scope.deployment.is_none() && current.is_empty();
-    let awaits_canaries = state.desired_canaries > 0 || (is_new && remaining.any(is_replaced));
+    // Those that are rescheduled, lost or moving call for no canaries: they come back with the new version.
+    let mut staying = untainted.iter().filter(|alloc| !is_rolled_back(alloc));
+    let awaits_canaries = state.desired_canaries > 0
+        || (is_new && remaining.any(|alloc| is_replaced(alloc)) && staying.any(|alloc| is_replaced(alloc)));
 
     usize::try_from(serving.count).ok().filter(|_| awaits_canaries)
 }
