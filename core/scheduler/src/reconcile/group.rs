@@ -14,6 +14,7 @@ use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_fai
 use super::doubles::Bearers;
 use super::excess::Excess;
 use super::followup::Followups;
+use super::kinds::Kinds;
 use super::names::Names;
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::place::{PlacementSources, version};
@@ -22,42 +23,6 @@ use super::rollout::{Step, Updates, sort_updates, update_of};
 use super::scope::Scope;
 use super::surplus;
 use super::taint::{Class, classify, replaces};
-
-/// The allocations of a group by what is done with them.
-#[derive(Debug, Clone, Default)]
-struct Kinds {
-    untainted: Vec<Arc<Alloc>>,
-    migrate: Vec<Arc<Alloc>>,
-    lost: Vec<Arc<Alloc>>,
-    now: Vec<Arc<Alloc>>,
-    later: Vec<(Timestamp, Arc<Alloc>)>,
-}
-
-impl Kinds {
-    fn all(&self) -> impl Iterator<Item = &Arc<Alloc>> {
-        self.untainted.iter().chain(&self.migrate).chain(&self.now).chain(&self.lost)
-    }
-
-    /// Gives up the numbers that a lower count cuts off, even while lower ones are missing, and replaces none beyond the count if there
-    /// are too many. Another instance would have to go instead, with its data.
-    ///
-    /// One that was beyond the count of its own version already, as an adopted one can be, stands in for a lower number and stays.
-    fn drop_beyond(&mut self, count: usize, outcome: &mut GroupOutcome) {
-        let has_too_many = self.all().filter(|alloc| !alloc.is_canary()).count() > count;
-        let is_beyond = |alloc: &Alloc| alloc.index as usize >= count && !alloc.is_canary();
-        let is_cut_off = |alloc: &Alloc| {
-            is_beyond(alloc) && alloc.task_group().is_some_and(|own| i64::from(alloc.index) < own.count)
-        };
-        let ends = |alloc: &Alloc| is_cut_off(alloc) || (has_too_many && is_beyond(alloc));
-        self.lost.retain(|alloc| !ends(alloc));
-        let dropped =
-            [take(&mut self.untainted, is_cut_off), take(&mut self.migrate, ends), take(&mut self.now, ends)];
-        for alloc in dropped.concat() {
-            outcome.desired.stop += 1;
-            outcome.stops.push(Stop::new(alloc, StopReason::NotNeeded));
-        }
-    }
-}
 
 /// Reconciles one group, which is none when only allocations have its name. `can_stay` says whether an allocation
 /// could be updated where it runs.
@@ -84,8 +49,7 @@ pub(crate) fn reconcile_group(
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
     let count = usize::try_from(group.count).unwrap_or(0);
-    let serving = surplus::serving_count(scope, group, &state, kinds.all(), &kinds.untainted, can_stay)
-        .unwrap_or(count);
+    let serving = surplus::serving_count(scope, group, &state, &kinds, can_stay).unwrap_or(count);
     if group.is_stateful() {
         kinds.drop_beyond(serving, &mut outcome);
     }

@@ -13,6 +13,7 @@ mod gang;
 mod gang_run;
 mod group;
 mod held;
+mod kinds;
 mod names;
 mod outcome;
 mod place;

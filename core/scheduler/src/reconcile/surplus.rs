@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use model::{Alloc, ClientStatus, DeploymentGroup, TaskGroup, needs_replacement};
 
+use super::kinds::Kinds;
 use super::rollout::rolled_back_with_disk;
 use super::scope::Scope;
 
 /// Returns the count of the version that still serves, if it is higher than the new one and canaries come first.
-pub(super) fn serving_count<'a>(
+pub(super) fn serving_count(
     scope: &Scope<'_>,
     group: &TaskGroup,
     state: &DeploymentGroup,
-    allocs: impl Iterator<Item = &'a Arc<Alloc>>,
-    untainted: &[Arc<Alloc>],
+    kinds: &Kinds,
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> Option<usize> {
     let has_canaries =
@@ -23,7 +23,7 @@ pub(super) fn serving_count<'a>(
         return None;
     }
 
-    let (current, older): (Vec<_>, Vec<_>) = allocs.partition(|alloc| scope.is_current(alloc));
+    let (current, older): (Vec<_>, Vec<_>) = kinds.all().partition(|alloc| scope.is_current(alloc));
     let serving = older.iter().max_by_key(|alloc| alloc.job.job_modify_index)?.task_group()?;
     if serving.count <= group.count {
         return None;
@@ -39,7 +39,7 @@ pub(super) fn serving_count<'a>(
     };
     let is_new = scope.deployment.is_none() && current.is_empty();
     // Those that are rescheduled, lost or moving call for no canaries: they come back with the new version.
-    let mut staying = untainted.iter().filter(|alloc| !is_rolled_back(alloc));
+    let mut staying = kinds.untainted.iter().filter(|alloc| !is_rolled_back(alloc));
     let awaits_canaries = state.desired_canaries > 0
         || (is_new && remaining.any(|alloc| is_replaced(alloc)) && staying.any(|alloc| is_replaced(alloc)));
 
