@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "consensus/contact.rs"]
+mod contact;
 #[path = "consensus/damage.rs"]
 mod damage;
 #[path = "consensus/full_disk.rs"]
@@ -21,7 +23,7 @@ mod slow_link;
 
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use bytes::Bytes;
 use futures::FutureExt;
@@ -236,29 +238,6 @@ async fn a_server_that_was_away_for_long_gets_a_snapshot() {
         covered.is_some_and(|covered| covered > 200),
         "what it missed is not in the log any more: {covered:?}"
     );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_follower_knows_how_long_ago_its_leader_was_heard_of() {
-    let rig = Rig::new();
-    let mut servers = rig.group(3, |_| ()).await;
-    write(&servers, "x").await;
-    agree(&servers).await;
-    let leading = leader(&servers).await;
-    assert_eq!(leading.raft.status().leader_heard, None, "a leader has none");
-    let id = leading.raft.id();
-    let at = servers.iter().position(|server| server.raft.id() == id).unwrap();
-    let follower = servers.iter().find(|server| server.raft.id() != id).unwrap().raft.clone();
-    let recent = Duration::from_millis(90);
-    eventually("a heartbeat", || follower.status().leader_heard.filter(|ago| *ago < recent)).await;
-    let lost = servers.remove(at);
-    for other in servers {
-        if other.raft.id() != follower.id() {
-            rig.stop(other).await;
-        }
-    }
-    rig.stop(lost).await;
-    eventually("silence", || follower.status().leader_heard.filter(|ago| *ago > recent * 4)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -36,7 +36,7 @@ pub(super) struct Node<Rt: AsyncRuntime> {
     pub(super) in_flight: AtomicUsize,
     /// Membership changes come one at a time.
     pub(super) changing: futures::lock::Mutex<()>,
-    /// The time of the last contact with the leader.
+    /// The time of the last contact with a leader, or with a quorum as the leader.
     pub(super) heard: Mutex<Option<Rt::Instant>>,
     /// The log position, in bytes, at which the log's size last triggered a snapshot.
     pub(super) snapshot_mark: AtomicU64,

@@ -49,7 +49,7 @@ pub struct Status {
     pub snapshot: Option<u64>,
     /// The time since a quorum last confirmed it as leader; only a leader knows it.
     pub quorum_acked: Option<Duration>,
-    /// The time since the last contact with the leader; none on a leader, and before the first contact.
+    /// The time since the last contact with a leader, or with a quorum while it led; none on a leader, and before the first contact.
     pub leader_heard: Option<Duration>,
     /// Whether a change of the group is under way; until it ends, the old and the new majority are both needed.
     pub changing: bool,
@@ -128,8 +128,11 @@ pub struct MemberStatus {
 }
 
 impl<Rt: AsyncRuntime> Node<Rt> {
-    fn last_heard(&self) -> Option<Duration> {
-        let heard = *self.heard.lock();
+    /// Returns the time since the last sign of a working leader. A quorum's answer to this server is kept as one, since
+    /// openraft forgets it with the leadership.
+    fn last_heard(&self, quorum_acked: Option<Rt::Instant>) -> Option<Duration> {
+        let mut heard = self.heard.lock();
+        *heard = (*heard).max(quorum_acked);
         heard.map(|at| at.elapsed())
     }
 
@@ -158,6 +161,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         let members: Vec<MemberStatus> = members.collect();
         // A server that has stopped knows of none.
         let leader = metrics.current_leader.filter(|_| metrics.running_state.is_ok());
+        let heard = self.last_heard(metrics.last_quorum_acked.map(|at| at.into_inner()));
         Status {
             id: self.id,
             role: match metrics.state {
@@ -176,7 +180,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             changing: membership.get_joint_config().len() > 1
                 || metrics.membership_config != metrics.committed_membership_config,
             generation: self.group.generation(),
-            leader_heard: if metrics.state.is_leader() { None } else { self.last_heard() },
+            leader_heard: heard.filter(|_| !metrics.state.is_leader()),
             quorum_acked: metrics.last_quorum_acked.map(|at| at.elapsed()),
             members,
         }
