@@ -32,6 +32,7 @@ mod dev_loop;
 mod disks;
 mod drains;
 mod drills;
+mod elections;
 mod error_kinds;
 mod examples;
 mod followed_logs;
@@ -330,6 +331,7 @@ const DRILLS: &[Test] = &[
     ("a_server_with_another_gossip_key_gets_no_vote", servers::other_gossip_key_is_refused),
     ("a_leader_without_a_quorum_names_no_leader", recovery::a_leader_without_a_quorum_names_no_leader),
     ("a_last_server_goes_on_and_the_lost_ones_stay_away", recovery::two_of_three_are_lost),
+    ("no_read_is_refused_while_leadership_moves", elections::no_read_is_refused),
     ("reads_are_answered_without_a_quorum", servers::reads_without_a_quorum),
     ("a_damaged_log_vote_or_snapshot_is_named", servers::damage_is_named),
     ("a_dev_cluster_of_two_regions_suffers_on_demand", dev::regions_suffer_on_demand),

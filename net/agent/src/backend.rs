@@ -27,13 +27,13 @@ use model::{JobLimits, NodeId, Timestamp};
 use server::{NodePath, Server, WriteError};
 use state::watch::WatchKey;
 use state::{Applied, Command, Origin, Snapshot, State};
-use tokio::time::Instant;
 use trust::Trust;
 use wire::http::ListenerKind;
 use wire::{Endpoint, Http, Pool, Region};
 
-use crate::api_errors::{unavailable, unsupported};
+use crate::api_errors::unsupported;
 use crate::contact::contact_of;
+use crate::election::{self, LEADER_TIMEOUT};
 use crate::expiry::Certificates;
 use crate::local_client::ApiClient;
 use crate::new_hosts::NewHosts;
@@ -41,10 +41,6 @@ use crate::reload::Reload;
 use crate::server_link::QuicLink;
 use crate::tokens::{self, CHECKED, Tokens};
 
-/// The time that a request waits for a leader before it is refused.
-pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time between two looks for a leader.
-const PAUSE: Duration = Duration::from_millis(20);
 /// Connections to other agents for requests that are passed on.
 const MAX_PEERS: usize = 256;
 
@@ -149,48 +145,6 @@ impl AgentBackend {
     pub(crate) fn server(&self) -> Result<&Server, ApiError> {
         self.server.as_ref().ok_or_else(|| unsupported("this agent is not a server"))
     }
-
-    /// The leader's address, as soon as somebody leads. Empty when it is this server.
-    async fn leader_address(&self) -> Result<String, ApiError> {
-        let server = self.server()?;
-        let deadline = Instant::now() + LEADER_TIMEOUT;
-        loop {
-            if server.is_leader() {
-                return Ok(String::new());
-            }
-            let leadership = server.leadership();
-            // One that was lost is named until there is another.
-            let is_heard = !leadership.leading && contact_of(server).known_leader;
-            if let Some(leader) = leadership.leader.filter(|_| is_heard) {
-                return Ok(leader.info.address);
-            }
-            // An election is over sooner: whoever asks need not wait for one that cannot be won.
-            let is_lost = server.view().status.leader_heard.is_some_and(|ago| ago >= LEADER_TIMEOUT);
-            if is_lost || Instant::now() >= deadline {
-                return Err(self.no_leader());
-            }
-            server.until_leader(PAUSE).await;
-        }
-    }
-
-    /// Says that nobody leads, and why. Clients know by the first words that they may ask for what one server knows.
-    fn no_leader(&self) -> ApiError {
-        match &self.server {
-            Some(server) => unavailable(format!("rpc error: No cluster leader: {}", server.why_no_leader())),
-            None => ApiError::no_leader(),
-        }
-    }
-
-    /// Waits until another server leads than the one at `address`, and that one had time to answer: a dead one never
-    /// does, and its connection is given up much later.
-    async fn succeeded(&self, address: &str) {
-        const TO_ANSWER: Duration = Duration::from_millis(200);
-        let Ok(server) = self.server() else { return std::future::pending().await };
-        while server.leadership().leader.is_none_or(|leader| leader.info.address == address) {
-            tokio::time::sleep(PAUSE).await;
-        }
-        tokio::time::sleep(TO_ANSWER).await;
-    }
 }
 
 impl Watch for AgentBackend {
@@ -235,6 +189,10 @@ impl Backend for AgentBackend {
         }
     }
 
+    fn find_leader(&self) -> BoxFuture<'_, Result<Option<String>, ApiError>> {
+        async move { election::find_leader(self.server()?).await }.boxed()
+    }
+
     fn contact(&self) -> Contact {
         self.server.as_ref().map_or(Contact { known_leader: false, last_contact_ms: 0 }, contact_of)
     }
@@ -247,7 +205,7 @@ impl Backend for AgentBackend {
                 Consistency::Default => false,
                 Consistency::Consistent => true,
             };
-            server.barrier(quorum).await.map_err(|_| self.no_leader())
+            election::barrier(server, quorum).await
         }
         .boxed()
     }
@@ -301,16 +259,14 @@ impl Backend for AgentBackend {
         async move {
             match to {
                 Destination::Region(region) => self.to_region(&region, request).await,
-                Destination::Leader => match self.leader_address().await?.as_str() {
-                    // Leadership came here meanwhile; the caller asks again.
-                    "" => Err(ApiError::no_leader()),
-                    address if request.method().is_safe() => self.pass_to(address, request).await,
-                    address => tokio::select! {
-                        answer = self.pass_to(address, request) => answer,
-                        () = self.succeeded(address) => Err(ApiError::internal(
-                            "rpc error: another server leads: whether the write was carried out is not known",
-                        )),
-                    },
+                Destination::Leader(address) if request.method().is_safe() => {
+                    self.pass_to(&address, request).await
+                }
+                Destination::Leader(address) => tokio::select! {
+                    answer = self.pass_to(&address, request) => answer,
+                    () = election::succeeded(self.server()?, &address) => Err(ApiError::internal(
+                        "rpc error: another server leads: whether the write was carried out is not known",
+                    )),
                 },
                 Destination::Server => self.pass_to_one(&self.region, &self.servers_to_ask(), request).await,
             }
@@ -371,9 +327,9 @@ impl Cluster for AgentBackend {
         command: Command,
     ) -> BoxFuture<'_, Result<Arc<Applied>, ApiError>> {
         async move {
-            let written = self.server()?.propose(origin, command).await;
-            written.map_err(|error| match error {
-                WriteError::NotLeader => self.no_leader(),
+            let server = self.server()?;
+            server.propose(origin, command).await.map_err(|error| match error {
+                WriteError::NotLeader => election::no_leader(server),
                 WriteError::Busy => ApiError::new(http::StatusCode::TOO_MANY_REQUESTS, error.to_string()),
                 WriteError::Unknown | WriteError::Refused(_) => ApiError::internal(error.to_string()),
             })

@@ -15,6 +15,7 @@ mod csi_publisher;
 pub mod dev;
 mod diagnostics;
 mod discovery;
+mod election;
 mod error;
 mod expiry;
 mod federation;

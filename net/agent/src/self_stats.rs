@@ -7,8 +7,9 @@ use http_api::cluster::Cluster as _;
 use model::Nanos;
 use serde_json::{Value, json};
 
-use crate::backend::{AgentBackend, LEADER_TIMEOUT};
+use crate::backend::AgentBackend;
 use crate::diagnostics::runtime;
+use crate::election::LEADER_TIMEOUT;
 
 impl AgentBackend {
     pub(crate) fn figures(&self) -> Value {

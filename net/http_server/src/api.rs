@@ -24,14 +24,15 @@ use crate::answer::{AnswerBudget, Charge, ResponseFormat, SharedAnswers, render,
 use crate::audit::{Audit, CheckedNamespace, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::body::BodyMemory;
+use crate::dispatch::{Dispatched, dispatch};
 use crate::fair_pool::Owner;
 use crate::query::Consistency;
 use crate::requests::{Measured, Target};
 use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMatch, clean};
 use crate::streams::{EVENT_STREAM, Streams, until_revoked};
 use crate::{
-    ApiError, Backend, Call, Destination, Guard, GuardError, Position, Query, Reply, RouteTable,
-    answer::ReplyBody, cors, cut_off, forward, requests,
+    ApiError, Backend, Call, Guard, GuardError, Query, Reply, RouteTable, answer::ReplyBody, cors, cut_off,
+    forward, requests,
 };
 
 /// The time limit for resolving the token of a request that is audited.
@@ -244,19 +245,12 @@ impl<B: Backend + ?Sized> Api<B> {
         let query = Query::parse(request.uri().query().unwrap_or_default())?;
 
         let backend = &self.0.backend;
-        let unchecked =
-            route.scope == Scope::Object && forwarded.is_none() && backend.delegates_authorization();
-        let elsewhere = self.elsewhere(route, &query);
-        if let Some(destination) = elsewhere.or_else(|| unchecked.then_some(Destination::Server)) {
-            if let Some(forwarded) = forwarded {
-                request.extensions_mut().insert(forwarded);
+        let mut request = match dispatch(&**backend, route, &query, forwarded.as_ref(), request).await? {
+            Dispatched::Here(request) => request,
+            Dispatched::Answered(response) => {
+                return Ok(Routed::Replied(Reply::new(ReplyBody::Response(Box::new(response)))));
             }
-            if let (Destination::Region(region), Reach::AuthoritativeRegion) = (&destination, route.reach) {
-                forward::name_region(&mut request, region);
-            }
-            let response = backend.forward(destination, request).await?;
-            return Ok(Routed::Replied(Reply::new(ReplyBody::Response(Box::new(response)))));
-        }
+        };
         if route.reach == Reach::Region {
             backend.prepare_read(query.consistency).await?;
         }
@@ -370,32 +364,6 @@ impl<B: Backend + ?Sized> Api<B> {
             metrics::time("nomad.nomad.acl.resolve_token", start);
         }
         authorize(asked.caller.clone(), permit, route.capability, route.scope, &asked.query)
-    }
-
-    /// Decides whether a request has to be answered elsewhere.
-    fn elsewhere(&self, route: &Route<B>, query: &Query) -> Option<Destination> {
-        let backend = &self.0.backend;
-        let authority =
-            Some(backend.authoritative_region()).filter(|authority| *authority != backend.region());
-        let wanted = match route.reach {
-            Reach::AuthoritativeRegion => authority.or(query.region.as_deref()),
-            Reach::Agent | Reach::Server | Reach::Region | Reach::Leader => query.region.as_deref(),
-        };
-        let is_other = |region: &&str| !region.eq_ignore_ascii_case(backend.region());
-        if let Some(region) = wanted.filter(|region| is_other(region) && route.minds_region(query)) {
-            return Some(Destination::Region(region.to_owned()));
-        }
-        let needs_leader = match route.reach {
-            Reach::Agent => return None,
-            Reach::Server => false,
-            Reach::Region => query.consistency != Consistency::Stale,
-            Reach::Leader | Reach::AuthoritativeRegion => true,
-        };
-        match backend.position() {
-            Position::Leader => None,
-            Position::Follower => needs_leader.then_some(Destination::Leader),
-            Position::Client => Some(Destination::Server),
-        }
     }
 }
 

@@ -52,8 +52,8 @@ pub enum Position {
 pub enum Destination {
     /// Any server of another region.
     Region(String),
-    /// The leader of this region.
-    Leader,
+    /// The leader of this region, at its address for agents.
+    Leader(String),
     /// Any server of this region.
     Server,
 }
@@ -84,6 +84,9 @@ pub trait Backend: Watch {
 
     /// Returns the agent's present position.
     fn position(&self) -> Position;
+
+    /// Waits for the end of an election, and returns the leader's address; none if this server has won. Fails if nobody leads.
+    fn find_leader(&self) -> BoxFuture<'_, Result<Option<String>, ApiError>>;
 
     /// Returns how fresh the local state is.
     fn contact(&self) -> Contact;

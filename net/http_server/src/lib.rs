@@ -21,6 +21,7 @@ pub mod body;
 mod call;
 mod cors;
 mod cut_off;
+mod dispatch;
 mod error;
 pub mod exec;
 mod fair_pool;

@@ -16,6 +16,8 @@ use parking_lot::Mutex;
 use wire::http::ListenerKind;
 use wire::{Connection, Http};
 
+const LEADER: &str = "leader:4647";
+
 pub(crate) struct Agent {
     position: Position,
     leader: Mutex<Option<Connection<Http>>>,
@@ -41,6 +43,10 @@ impl Backend for Agent {
         self.position
     }
 
+    fn find_leader(&self) -> BoxFuture<'_, Result<Option<String>, ApiError>> {
+        Box::pin(async { Ok(Some(LEADER.to_owned())) })
+    }
+
     fn contact(&self) -> Contact {
         Contact { known_leader: true, last_contact_ms: 0 }
     }
@@ -52,7 +58,7 @@ impl Backend for Agent {
     fn forward(&self, to: Destination, request: Request) -> BoxFuture<'_, Result<Response, ApiError>> {
         let leader = self.leader.lock().clone();
         Box::pin(async move {
-            assert_eq!(to, Destination::Leader);
+            assert_eq!(to, Destination::Leader(LEADER.to_owned()));
             forward::pass_on(&leader.ok_or_else(ApiError::no_leader)?, request).await
         })
     }

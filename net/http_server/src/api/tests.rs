@@ -9,6 +9,7 @@ use axum::response::Response;
 use expect_test::{Expect, expect};
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
+use parking_lot::Mutex;
 use serde_json::json;
 use tower::ServiceExt;
 use wire::http::ListenerKind;
@@ -17,18 +18,24 @@ use super::*;
 use crate::authorize::{Capability, On, Permit, Scope};
 use crate::query::Consistency;
 use crate::route::{Method, handler};
-use crate::{Contact, Watch};
+use crate::{Contact, Destination, Position, Watch};
 
 /// An agent without a state: it says where it would forward to.
 struct Agent {
     position: Position,
+    /// The leaders that it finds as a follower, one after the other; beyond them it wins the election itself.
+    leaders: Mutex<std::slice::Iter<'static, &'static str>>,
     /// Whether the token "guest" is no longer valid.
     expired: AtomicBool,
 }
 
 impl Agent {
     fn at(position: Position) -> Arc<Agent> {
-        Arc::new(Agent { position, expired: AtomicBool::new(false) })
+        Self::finding(position, &["other:4647"])
+    }
+
+    fn finding(position: Position, leaders: &'static [&'static str]) -> Arc<Agent> {
+        Arc::new(Agent { position, leaders: Mutex::new(leaders.iter()), expired: AtomicBool::new(false) })
     }
 }
 
@@ -62,6 +69,10 @@ impl Backend for Agent {
         self.position
     }
 
+    fn find_leader(&self) -> BoxFuture<'_, Result<Option<String>, ApiError>> {
+        Box::pin(async { Ok(self.leaders.lock().next().map(|address| (*address).to_owned())) })
+    }
+
     fn contact(&self) -> Contact {
         Contact { known_leader: true, last_contact_ms: 0 }
     }
@@ -74,6 +85,9 @@ impl Backend for Agent {
         Box::pin(async move {
             if to == Destination::Region("atlantis".to_owned()) {
                 return Err(ApiError::no_region());
+            }
+            if to == Destination::Leader("dead".to_owned()) {
+                return Err(ApiError::internal("rpc error: timed out"));
             }
             Ok(Response::new(Body::from(format!("forwarded to {to:?}"))))
         })
@@ -145,7 +159,11 @@ fn routes() -> RouteTable<Agent> {
 
 /// Sends `METHOD PATH | header: value | … | > body` and returns the answer as text.
 async fn ask(position: Position, request: &str) -> String {
-    let api = Api::new(ApiConfig::default(), routes(), Agent::at(position));
+    ask_agent(Agent::at(position), request).await
+}
+
+async fn ask_agent(agent: Arc<Agent>, request: &str) -> String {
+    let api = Api::new(ApiConfig::default(), routes(), agent);
     let mut parts = request.split(" | ");
     let (method, path) = parts.next().unwrap().split_once(' ').unwrap();
     let mut builder = Request::builder().method(method).uri(path);
@@ -265,11 +283,11 @@ async fn requests_go_where_they_can_be_answered() {
         Leader GET /v1/jobs?region=global: here
         Leader GET /v1/jobs?region=atlantis: No path to region
         Leader GET /v1/large?region=eu: here
-        Follower GET /v1/jobs: forwarded to Leader
+        Follower GET /v1/jobs: forwarded to Leader("other:4647")
         Follower GET /v1/jobs?stale: here
-        Follower PUT /v1/jobs: forwarded to Leader
+        Follower PUT /v1/jobs: forwarded to Leader("other:4647")
         Follower GET /v1/jobs?region=eu: forwarded to Region("eu")
-        Follower GET /v1/jobs?region=global: forwarded to Leader
+        Follower GET /v1/jobs?region=global: forwarded to Leader("other:4647")
         Follower GET /v1/jobs?region=atlantis: No path to region
         Follower GET /v1/large?region=eu: here
         Client GET /v1/jobs: forwarded to Server
@@ -281,6 +299,28 @@ async fn requests_go_where_they_can_be_answered() {
         Client GET /v1/large?region=eu: here
     "#]]
     .assert_eq(&seen);
+}
+
+#[tokio::test]
+async fn the_winner_of_an_election_answers_what_waited_for_it() {
+    for request in ["GET /v1/jobs", "PUT /v1/jobs | > {\"Job\": {\"ID\": \"x\"}}"] {
+        let answer = ask_agent(Agent::finding(Position::Follower, &[]), request).await;
+        assert!(answer.starts_with("200") && answer.contains("\"ID\""), "{answer}");
+    }
+}
+
+#[tokio::test]
+async fn only_a_plain_read_is_sent_again_when_its_leader_is_dead() {
+    for (request, leaders, expected) in [
+        ("GET /v1/jobs", &["dead", "next"][..], "forwarded to Leader(\"next\")"),
+        ("GET /v1/jobs", &["dead"], "\"ID\""),
+        ("GET /v1/jobs", &["dead", "dead", "next"], "timed out"),
+        ("GET /v1/jobs?index=9", &["dead", "next"], "timed out"),
+        ("PUT /v1/jobs", &["dead", "next"], "timed out"),
+    ] {
+        let answer = ask_agent(Agent::finding(Position::Follower, leaders), request).await;
+        assert!(answer.contains(expected), "{request} to {leaders:?}: {answer}");
+    }
 }
 
 #[tokio::test]

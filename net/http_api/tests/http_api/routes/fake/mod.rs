@@ -170,6 +170,10 @@ impl Backend for Fake {
         Position::Leader
     }
 
+    fn find_leader(&self) -> BoxFuture<'_, Result<Option<String>, ApiError>> {
+        Box::pin(async { Ok(None) })
+    }
+
     fn contact(&self) -> Contact {
         Contact { known_leader: *self.knows_leader.lock(), last_contact_ms: 0 }
     }

@@ -1,0 +1,57 @@
+//! Requests that meet an election.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+
+use crate::cluster::SETTLE;
+use crate::http::Request;
+use crate::process::{eventually, nomadctl};
+use crate::separate::Hosts;
+
+const HANDOVERS: usize = 9;
+
+/// The old leader, the new one and the third server each answer every read, as do the survivors of a killed leader.
+pub(crate) fn no_read_is_refused() {
+    let mut hosts = Hosts::new("elections", 3, 0);
+    let first = hosts.await_leader();
+    let addresses = [0, 1, 2].map(|server| hosts.http(server));
+    let ids = [0, 1, 2].map(|server| hosts.id(server));
+    for address in &addresses {
+        eventually(SETTLE, || read(address).ok());
+    }
+
+    let is_done = AtomicBool::new(false);
+    let refusals: Vec<String> = thread::scope(|scope| {
+        let readers = addresses.each_ref().map(|address| scope.spawn(|| refusals(address, &is_done)));
+        let handovers = scope.spawn(|| {
+            for next in (first + 1..).take(HANDOVERS).map(|turn| turn % 3) {
+                let transfer = ["operator", "raft", "transfer-leadership", "-peer-id", &ids[next]];
+                eventually(SETTLE, || (nomadctl(&addresses[next], &transfer).code == 0).then_some(()));
+                eventually(SETTLE, || read(&addresses[next]).ok());
+            }
+        });
+        let handed_over = handovers.join();
+        is_done.store(true, Ordering::Relaxed);
+        handed_over.unwrap();
+        readers.into_iter().flat_map(|reader| reader.join().unwrap()).collect()
+    });
+    assert_eq!(refusals, Vec::<String>::new());
+
+    let killed = hosts.await_leader();
+    hosts.kill_server(killed);
+    for survivor in [killed + 1, killed + 2] {
+        assert_eq!(read(&addresses[survivor % 3]), Ok(()));
+    }
+    hosts.stop();
+}
+
+fn refusals(address: &str, is_done: &AtomicBool) -> Vec<String> {
+    let reads = std::iter::repeat_with(|| read(address)).take_while(|_| !is_done.load(Ordering::Relaxed));
+    reads.filter_map(Result::err).collect()
+}
+
+fn read(address: &str) -> Result<(), String> {
+    let response = Request::new("GET", &format!("{address}/v1/jobs")).send();
+    let response = response.map_err(|error| error.to_string())?;
+    if response.status == 200 { Ok(()) } else { Err(String::from_utf8_lossy(&response.body).into_owned()) }
+}

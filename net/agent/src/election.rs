@@ -1,0 +1,75 @@
+//! Requests that meet an election: they wait for its end.
+//!
+//! Limits: a request waits for [`LEADER_TIMEOUT`], and not at all on a server that lost its leader longer ago than that.
+//! A write that a leader has begun is not repeated when another takes over.
+
+use std::time::Duration;
+
+use http_api::ApiError;
+use raft::{ReadError, Role};
+use server::Server;
+use tokio::time::{Instant, sleep};
+
+use crate::api_errors::unavailable;
+use crate::contact::contact_of;
+
+/// The time that a request waits for a leader before it is refused.
+pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time between two looks for a leader.
+const PAUSE: Duration = Duration::from_millis(20);
+
+/// Returns the leader's address as soon as somebody leads; none if that is this server.
+pub(crate) async fn find_leader(server: &Server) -> Result<Option<String>, ApiError> {
+    let started = Instant::now();
+    loop {
+        if server.is_leader() {
+            return Ok(None);
+        }
+        let leadership = server.leadership();
+        // One that was lost is named until there is another.
+        let is_heard = !leadership.leading && contact_of(server).known_leader;
+        if let Some(leader) = leadership.leader.filter(|_| is_heard) {
+            return Ok(Some(leader.info.address));
+        }
+        if is_overdue(server, started) {
+            return Err(no_leader(server));
+        }
+        server.until_leader(PAUSE).await;
+    }
+}
+
+/// Waits until a read of the local state sees every write that was answered before, also if the leader changes meanwhile.
+pub(crate) async fn barrier(server: &Server, quorum: bool) -> Result<(), ApiError> {
+    let started = Instant::now();
+    loop {
+        match server.barrier(quorum).await {
+            Ok(()) => return Ok(()),
+            Err(ReadError::NotLeader { .. } | ReadError::Unavailable) if !is_overdue(server, started) => {
+                sleep(PAUSE).await;
+            }
+            Err(_) => return Err(no_leader(server)),
+        }
+    }
+}
+
+/// Waits until another server leads than the one at `address`, and that one had time to answer: a dead one never
+/// does, and its connection is given up much later.
+pub(crate) async fn succeeded(server: &Server, address: &str) {
+    const TO_ANSWER: Duration = Duration::from_millis(200);
+    while server.leadership().leader.is_none_or(|leader| leader.info.address == address) {
+        sleep(PAUSE).await;
+    }
+    sleep(TO_ANSWER).await;
+}
+
+/// Says that nobody leads, and why. Clients know by the first words that they may ask for what one server knows.
+pub(crate) fn no_leader(server: &Server) -> ApiError {
+    unavailable(format!("rpc error: No cluster leader: {}", server.why_no_leader()))
+}
+
+/// Whether an election would be over by now: whoever asks need not wait for one that cannot be won.
+fn is_overdue(server: &Server, started: Instant) -> bool {
+    let status = server.view().status;
+    let silence = status.leader_contact().unwrap_or_default();
+    status.role == Role::Stopped || silence.max(started.elapsed()) >= LEADER_TIMEOUT
+}
