@@ -79,6 +79,8 @@ pub(crate) fn merge_updates(
         let Some(alloc) = state.alloc(update.id).filter(|alloc| alloc.node == node) else { continue };
         // A client repeats its verdict in every report; one that an operator gave since then stands.
         update.healthy = update.healthy.filter(|(_, time)| !is_judged_after(alloc, *time, now));
+        // A restarted agent judges anew, but older servers would take that for a repair of the failed deployment.
+        update.healthy = update.healthy.filter(|_| !state.would_forget_failure(alloc));
         if update.status == ClientStatus::Failed {
             date_failure(alloc, now, &mut update);
         }

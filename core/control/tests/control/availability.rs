@@ -21,7 +21,7 @@ pub(crate) fn service() -> Twins {
     Twins::run(4, job)
 }
 
-fn restart(twins: &mut Twins, known: u8) -> Result<(), RequestError> {
+pub(crate) fn restart(twins: &mut Twins, known: u8) -> Result<(), RequestError> {
     let request = RestartJob { key: twins.key(), groups: Vec::new(), batch_size: 1, known };
     twins.cluster.commit(request::restart_job(&twins.cluster.state, request)?);
     Ok(())
@@ -135,21 +135,6 @@ fn a_drain_and_a_restart_take_turns() {
     assert_eq!((restarting(&twins), twins.live()[2].previous), (vec![], drained.id));
     twins.obey();
     assert_eq!(restarting(&twins), [1]);
-}
-
-#[test]
-fn stop_and_run_starts_a_service_that_has_used_up_its_attempts() {
-    let mut job = counted("db", 1);
-    job.task_groups[0].reschedule.as_mut().unwrap().unlimited = false;
-    let mut twins = Twins::run(1, job);
-    twins.end(&twins.live()[0], true);
-    twins.submit();
-    assert_eq!(twins.live().len(), 0);
-
-    twins.stop();
-    twins.submit();
-    assert_eq!(twins.live().len(), 1);
-    assert_eq!(twins.live()[0].reschedule(), None);
 }
 
 #[test]
@@ -435,28 +420,4 @@ fn a_restart_waits_for_an_instance_that_has_flapped_since_its_turn() {
 
     twins.cluster.pass(Nanos::from_mins(1));
     assert_eq!(restarting(&twins), [2]);
-}
-
-#[test]
-fn a_lower_count_does_not_resume_a_failed_deployment_whose_instance_was_repaired() {
-    let mut twins = service();
-    twins.edit();
-    let first = testkit::running((*twins.live()[0]).clone(), twins.cluster.now);
-    let (tasks, healthy) = (Arc::clone(&first.tasks), Some((false, twins.cluster.now)));
-    twins.report(&first, AllocUpdate { tasks, healthy, ..testkit::update(first.id, ClientStatus::Running) });
-    let failure = request::fail_deployment(
-        &twins.cluster.state,
-        twins.cluster.now,
-        first.deployment,
-        model::EvalId(1_000),
-    );
-    twins.cluster.commit(failure.expect("it is active"));
-
-    restart(&mut twins, FEATURE_LEVEL).unwrap();
-    (0..3).for_each(|number| twins.recover(&twins.live()[number]));
-    twins.job.task_groups[0].count = 2;
-    twins.submit();
-    twins.recover(&twins.live()[0]);
-    twins.cluster.pass(Nanos::from_mins(1));
-    assert_eq!((updated(&twins), twins.live().len()), (vec![0], 2));
 }

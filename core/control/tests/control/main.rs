@@ -19,6 +19,7 @@ mod deployments;
 mod drains;
 mod ended_services;
 mod events;
+mod failures;
 mod fair_shares;
 mod farm;
 mod full_nodes;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Eval, Job, Timestamp};
+use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Eval, EvalStatus, Job, Timestamp};
 use state::State;
 
 /// One job in one evaluation.
@@ -29,17 +29,24 @@ impl Scope<'_> {
 
     /// Whether a failed allocation of a service is left from before the job was last stopped. Its attempts and delays are void.
     pub(crate) fn failed_before_stop(&self, alloc: &Alloc) -> bool {
-        let was_stopped = || {
-            let versions = || self.snapshot.job_versions(&self.eval.job);
-            let stopped_at =
-                versions().filter(|job| job.stop).map(|job| job.job_modify_index).max().unwrap_or(0);
-            // A new version can overtake the stop, so that the allocation runs on and fails like any other.
-            let has_outlived =
-                versions().any(|job| (stopped_at + 1..alloc.modify_index).contains(&job.job_modify_index));
-            alloc.job.create_index != self.job.create_index
-                || (stopped_at > alloc.create_index && !has_outlived)
-        };
-        !self.batch && alloc.client == ClientStatus::Failed && !alloc.desired.is_terminal() && was_stopped()
+        !self.batch
+            && alloc.client == ClientStatus::Failed
+            && !alloc.desired.is_terminal()
+            && (alloc.job.create_index != self.job.create_index || self.ended_before_last_stop(alloc))
+    }
+
+    /// A new version can overtake a stop, so that an allocation runs on and fails like any other.
+    fn ended_before_last_stop(&self, alloc: &Alloc) -> bool {
+        let versions = || self.snapshot.job_versions(&self.eval.job);
+        let stopped_at = versions().filter(|job| job.stop).map(|job| job.job_modify_index).max();
+        let Some(stopped_at) = stopped_at.filter(|at| *at > alloc.create_index) else { return false };
+        let resumed_at = versions().map(|job| job.job_modify_index).filter(|at| *at > stopped_at).min();
+        let Some(resumed_at) = resumed_at.filter(|at| *at < alloc.modify_index) else { return true };
+
+        // It was reported on since. Had it still been running, an evaluation of the stopped job would have stopped it.
+        self.snapshot.evals_of_job(&self.eval.job).any(|eval| {
+            eval.status == EvalStatus::Complete && (stopped_at..resumed_at).contains(&eval.snapshot_index)
+        })
     }
 
     /// Whether the deployment waits for somebody.

@@ -9,11 +9,8 @@ use model::{
 };
 
 use super::ApplyError;
+use crate::availability::KEEPS_FAILURES;
 use crate::txn::Txn;
-
-/// The feature level from which a failed deployment goes on counting a repaired instance as unhealthy. That count keeps a lower
-/// `count` from resuming its rollout.
-const KEEPS_FAILURES: u8 = 3;
 
 impl Txn<'_> {
     /// The deployment, if anything still happens to it.

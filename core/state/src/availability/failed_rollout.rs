@@ -7,7 +7,19 @@ use model::{Alloc, Deployment, DeploymentStatus, Job, JobKind, TaskGroup, needs_
 use crate::State;
 use crate::apply::is_same_specification;
 
+/// The feature level from which a failed deployment goes on counting a repaired instance as unhealthy. That count keeps a lower
+/// `count` from resuming its rollout.
+pub(crate) const KEEPS_FAILURES: u8 = 3;
+
 impl State {
+    /// Whether a failed deployment would no longer count `alloc` among its failures if that were reported healthy.
+    #[must_use]
+    pub fn would_forget_failure(&self, alloc: &Alloc) -> bool {
+        self.level < KEEPS_FAILURES
+            && alloc.health.is_some_and(|health| health.healthy == Some(false))
+            && self.deployment(alloc.deployment).is_some_and(|own| own.status == DeploymentStatus::Failed)
+    }
+
     /// Whether the failure of `latest`, the deployment of an earlier version, still holds for `job`. One without unhealthy
     /// instances does not: it may only have lacked room, which a lower count cures.
     #[must_use]

@@ -15,4 +15,5 @@ pub use checks::HealthBlock;
 pub use condition::Condition;
 pub use count::Availability;
 pub use doubt::is_in_grace;
+pub(crate) use failed_rollout::KEEPS_FAILURES;
 pub use wait::Wait;
