@@ -7,6 +7,7 @@
 //! Limits: white space and the order of nothing else; native syntax only. A text that does not parse is refused.
 
 mod align;
+mod comment;
 mod cost;
 mod directive;
 mod format_text;
@@ -20,6 +21,7 @@ mod token;
 
 pub use format_text::{format_text, layout};
 
+pub(crate) use comment::without_final_comments;
 pub(crate) use cost::{Excess, KeyComparisons, find_excess};
 pub(crate) use heredoc::{Heredoc, heredocs};
 pub(crate) use scan::Production;

@@ -14,7 +14,7 @@ use super::prepare::{Origin, prepare};
 use super::split::split_items;
 use super::tree::{Body, Expr, Syntax};
 use crate::diagnostic::{Diagnostic, Failed, Report};
-use crate::format::{KeyComparisons, Production, find_excess};
+use crate::format::{KeyComparisons, Production, find_excess, without_final_comments};
 use crate::limits::Budget;
 use crate::source::SourceMap;
 use crate::span::{FileId, Span};
@@ -73,14 +73,15 @@ pub(crate) fn read_expression(
     let text = checked_text(sources, file, budget, report)?;
     let text = &*prepare(text, Production::Expression, Origin::File(file), report)?;
     let lead = text.len() - text.trim_start().len();
-    match parse_expr(text.trim()) {
+    let text = without_final_comments(text).trim();
+    match parse_expr(text) {
         Ok(expr) => {
             let before = report.mark();
-            let lowering = Lowering { file, text: text.trim(), places: Places::Shifted(lead), report };
+            let lowering = Lowering { file, text, places: Places::Shifted(lead), report };
             let expr = lowering.expr(expr);
             if report.mark() > before { Err(Failed) } else { Ok(expr) }
         }
-        Err(error) => Err(report.fail(explain(sources, file, lead, text.trim(), &error))),
+        Err(error) => Err(report.fail(explain(sources, file, lead, text, &error))),
     }
 }
 
@@ -92,11 +93,9 @@ pub(crate) fn read_quoted_expression(
     report: &Report,
 ) -> Result<Expr, Failed> {
     let text = prepare(text, Production::Expression, Origin::String(span, budget), report)?;
-    match parse_expr(text.trim()) {
-        Ok(expr) => {
-            Ok(Lowering { file: span.file, text: text.trim(), places: Places::Fixed(span), report }
-                .expr(expr))
-        }
+    let text = without_final_comments(&text).trim();
+    match parse_expr(text) {
+        Ok(expr) => Ok(Lowering { file: span.file, text, places: Places::Fixed(span), report }.expr(expr)),
         Err(error) => {
             let detail = format!("The expression in this string does not parse: {}.", error.message());
             Err(report.fail(Diagnostic::error(span, "Invalid expression", detail)))

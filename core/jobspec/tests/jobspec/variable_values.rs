@@ -37,3 +37,11 @@ fn a_loop_may_use_no_other_variables() {
 fn a_heredoc_ends_at_the_first_line_that_is_only_its_marker() {
     assert_eq!(read("[<<E\nE\n, <<E\na\nE x\nE\n]"), ["|a\nE x\n"; 3]);
 }
+
+#[test]
+fn a_comment_may_follow_the_value() {
+    for comment in ["# b", "// b\n# c\n", "/* b */"] {
+        assert_eq!(read(&format!("[\"a # \"] {comment}")), ["a # "; 3], "{comment}");
+    }
+    assert!(read(r#"["a"] /* b"#).iter().all(|outcome| outcome != "a"));
+}
