@@ -1,4 +1,5 @@
-//! Mistakes in a job that servers accept and that fail a task on its client: unknown driver keys and template functions, and CRLF in scripts.
+//! Mistakes in a job that servers accept and that fail a task on its client: unknown driver keys and template functions, volumes
+//! without a root to mount them in, and CRLF in scripts.
 //!
 //! Limits: built-in drivers and embedded templates only. Values are not checked, since they are interpolated on the client.
 
@@ -15,6 +16,7 @@ pub(super) fn lint_job(job: &Job) -> Vec<String> {
             let problems = lint_config(task)
                 .into_iter()
                 .chain(task.templates.iter().flat_map(lint_template))
+                .chain(lint_mounts(task))
                 .chain(lint_line_endings(task));
             warnings.extend(
                 problems.map(|problem| format!("group {:?} task {:?}: {problem}", group.name, task.name)),
@@ -46,6 +48,12 @@ fn unknown_keys(path: &str, fields: &[Field], config: &ConfigMap) -> Vec<String>
         }
     }
     problems
+}
+
+fn lint_mounts(task: &Task) -> Option<String> {
+    let has_no_root = matches!(task.driver.as_str(), "raw_exec" | "qemu");
+    (has_no_root && !task.volume_mounts.is_empty())
+        .then(|| format!("driver {} cannot mount volumes: its tasks have no root of their own", task.driver))
 }
 
 /// Heredocs keep the line endings of their file, and a shell takes the CR for part of a word.
@@ -80,6 +88,20 @@ mod tests {
 
     use super::lint_job;
 
+    fn count_warnings(task: &serde_json::Value) -> usize {
+        let job = json!({ "ID": "j", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+        lint_job(&JobDraft::from_json(&job).unwrap().into_job("global")).len()
+    }
+
+    #[test]
+    fn a_volume_mount_without_a_root_gets_a_warning() {
+        for (driver, warnings) in [("raw_exec", 1), ("qemu", 1), ("exec", 0), ("docker", 0)] {
+            let task =
+                json!({ "Driver": driver, "VolumeMounts": [{ "Volume": "data", "Destination": "/data" }] });
+            assert_eq!(count_warnings(&task), warnings, "{driver}");
+        }
+    }
+
     #[test]
     fn a_script_with_crlf_gets_a_warning() {
         for (task, warnings) in [
@@ -88,9 +110,7 @@ mod tests {
             (json!({ "Templates": [{ "EmbeddedTmpl": "#!/bin/sh\r\n" }] }), 1),
             (json!({ "Templates": [{ "EmbeddedTmpl": "a,b\r\n" }] }), 0),
         ] {
-            let job = json!({ "ID": "j", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
-            let draft = JobDraft::from_json(&job).unwrap();
-            assert_eq!(lint_job(&draft.into_job("global")).len(), warnings, "{job}");
+            assert_eq!(count_warnings(&task), warnings, "{task}");
         }
     }
 }
