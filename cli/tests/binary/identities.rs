@@ -335,6 +335,7 @@ pub(crate) fn idle_service() {
     });
     let delete_team = || ("DELETE", "/v1/namespace/team", Value::Null);
     regions.await_status(EAST, ROOT, delete_team(), "500");
+    regions.await_status(EAST, ROOT, get("/v1/namespace/team"), "200");
 
     regions.snapshot(EAST, "restore");
     regions.await_status(EAST, ROOT, create("later"), "200");
