@@ -5,7 +5,8 @@
 
 use std::io;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
 
 use futures::future::join;
 use openraft::AsyncRuntime;
@@ -18,6 +19,9 @@ use crate::group::Group;
 use crate::snapshot::{Incoming, Snapshots, Stored};
 use crate::wal::{Limits, LogId, SnapshotMeta, Wal, generation_of};
 use crate::{Config, Identity, Machine, OpenError, StartError, Transport};
+
+/// The longest time that the commit index waits for the disk.
+const MARKS_EVERY: Duration = Duration::from_secs(1);
 
 /// The contents of an opened data directory.
 struct Opened {
@@ -85,6 +89,7 @@ pub(super) async fn start<Rt: AsyncRuntime>(
     if known {
         raft.trigger().elect(true).await.map_err(|error| StartError::Restore(error.to_string()))?;
     }
+    drop(Rt::spawn(write_marks::<Rt>(Arc::downgrade(&wal))));
     Ok(Node {
         id,
         config,
@@ -101,6 +106,16 @@ pub(super) async fn start<Rt: AsyncRuntime>(
         snapshot_mark: AtomicU64::new(0),
         writer: Mutex::new(Some(writer)),
     })
+}
+
+/// Saves the commit index of an idle log, until that is dropped. A server that crashes and finds no leader shows only what its own
+/// log calls committed, and would otherwise take back its last write, such as the deletion of a token.
+async fn write_marks<Rt: AsyncRuntime>(wal: Weak<Wal>) {
+    loop {
+        Rt::sleep(MARKS_EVERY).await;
+        let Some(wal) = wal.upgrade() else { return };
+        wal.write_marks();
+    }
 }
 
 async fn open(

@@ -123,7 +123,12 @@ impl Wal {
         })
     }
 
-    /// Notes how far entries are committed; written together with what comes next.
+    /// Starts writing the marks that would otherwise go with the next entries.
+    pub(crate) fn write_marks(&self) {
+        self.shared.hurry();
+    }
+
+    /// Notes how far entries are committed; written together with what comes next, or by [`Self::write_marks`].
     pub(crate) fn save_committed(&self, committed: LogId) -> io::Result<()> {
         self.shared.push(None, |log, queue| {
             log.committed = Some(committed);

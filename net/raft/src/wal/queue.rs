@@ -97,6 +97,21 @@ impl Shared {
         Ok(())
     }
 
+    /// Has the records that nobody waits for written now.
+    pub(super) fn hurry(&self) {
+        let waker = {
+            let mut inner = self.lock();
+            if inner.queue.records.is_empty() {
+                return;
+            }
+            inner.urgent = true;
+            inner.writer.take()
+        };
+        if let Some(waker) = waker {
+            waker.wake();
+        }
+    }
+
     /// Waits until something must become durable and takes all that is queued; `None` once the log is closed and
     /// everything was taken.
     pub(super) async fn next_batch(&self) -> Option<Batch> {

@@ -1,8 +1,9 @@
 //! Replay of the log after a restart.
 
+use raft::offline::Directory;
 use raft::{Config, Encoded};
 
-use crate::rig::{Rig, config, eventually, write};
+use crate::rig::{Rig, agree, config, eventually, write};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn readers_see_nothing_of_a_restarted_server_before_its_log_is_replayed() {
@@ -44,4 +45,23 @@ async fn the_log_from_before_a_restart_counts_towards_the_next_snapshot() {
         write(&servers, &large).await;
     }
     eventually("a snapshot", || servers[0].raft.status().snapshot).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_disk_of_every_idle_server_has_the_last_write_as_committed() {
+    let rig = Rig::new();
+    let servers = rig.group(3, |_| ()).await;
+    let index = write(&servers, "the last one").await;
+    agree(&servers).await;
+
+    for server in &servers {
+        eventually("the commit index on the disk", || {
+            let after_crash = tempfile::tempdir().unwrap();
+            for file in std::fs::read_dir(&server.dir).unwrap().flatten() {
+                std::fs::copy(file.path(), after_crash.path().join(file.file_name())).ok()?;
+            }
+            Directory::read(after_crash.path()).ok()?.committed.filter(|committed| *committed >= index)
+        })
+        .await;
+    }
 }
