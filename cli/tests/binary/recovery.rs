@@ -18,6 +18,12 @@ pub(crate) fn a_leader_without_a_quorum_names_no_leader() {
     (0..3).filter(|server| *server != leader).for_each(|server| hosts.kill_server(server));
     eventually(SETTLE, || get(&hosts.http(leader), "/v1/status/leader").eq("").then_some(()));
     assert_eq!(get(&hosts.http(leader), "/v1/agent/self")["stats"]["nomad"]["leader_addr"], "");
+
+    hosts.kill_server(leader);
+    let follower = (leader + 1) % 3;
+    hosts.start_server(follower);
+    let named = || Some(get(&hosts.http(follower), "/v1/status/leader")).filter(|named| named.is_string());
+    assert_eq!(eventually(SETTLE, named), "", "a restarted follower names no leader either");
 }
 
 /// Two of three servers lose their directories. The third is recovered as the help says, new ones join it, and what comes

@@ -104,7 +104,9 @@ impl Status {
     /// another, which without a quorum is for ever.
     #[must_use]
     pub fn live_leader(&self, patience: Duration) -> Option<&Member> {
-        self.leader.as_ref().filter(|_| self.leader_contact().is_none_or(|ago| ago < patience))
+        // After a restart a follower names the leader of its last vote, without having heard from it.
+        let is_live = self.leader_contact().map_or(self.role == Role::Leader, |ago| ago < patience);
+        self.leader.as_ref().filter(|_| is_live)
     }
 }
 
