@@ -326,7 +326,14 @@ impl<B: Backend + ?Sized> Api<B> {
         asked: MatchedRequest,
         body: Body,
     ) -> Result<Running<'a, B>, ApiError> {
-        let authorized = self.check(route, &asked).await?;
+        let authorized = match self.check(route, &asked).await {
+            // A leader that was replaced without knowing it lacks the newest tokens. Reads have passed this barrier already.
+            Err(_) if matches!(route.reach, Reach::Leader | Reach::AuthoritativeRegion) => {
+                self.0.backend.prepare_read(Consistency::Default).await?;
+                self.check(route, &asked).await?
+            }
+            checked => checked?,
+        };
         let is_read = asked.parts.method == Method::GET && (asked.query.index > 0 || body.is_end_stream());
         let again = is_read.then(|| Box::new(asked.clone()));
         let pretty = asked.query.pretty;

@@ -27,6 +27,8 @@ struct Agent {
     leaders: Mutex<std::slice::Iter<'static, &'static str>>,
     /// Whether the token "guest" is no longer valid.
     expired: AtomicBool,
+    /// Whether it has passed a read barrier, before which it does not know the token "new".
+    has_caught_up: AtomicBool,
 }
 
 impl Agent {
@@ -35,7 +37,8 @@ impl Agent {
     }
 
     fn finding(position: Position, leaders: &'static [&'static str]) -> Arc<Agent> {
-        Arc::new(Agent { position, leaders: Mutex::new(leaders.iter()), expired: AtomicBool::new(false) })
+        let leaders = Mutex::new(leaders.iter());
+        Arc::new(Agent { position, leaders, expired: false.into(), has_caught_up: false.into() })
     }
 }
 
@@ -78,6 +81,7 @@ impl Backend for Agent {
     }
 
     fn prepare_read(&self, _: Consistency) -> BoxFuture<'_, Result<(), ApiError>> {
+        self.has_caught_up.store(true, Ordering::Relaxed);
         Box::pin(async { Ok(()) })
     }
 
@@ -97,6 +101,9 @@ impl Backend for Agent {
         Box::pin(async move {
             Ok(match caller.token.as_ref().map(Token::secret) {
                 Some("guest") if self.expired.load(Ordering::Relaxed) => {
+                    return Err(ApiError::permission_denied());
+                }
+                Some("new") if !self.has_caught_up.load(Ordering::Relaxed) => {
                     return Err(ApiError::permission_denied());
                 }
                 Some("reader" | "guest") => Arc::new(Reader) as Arc<dyn Permit>,
@@ -321,6 +328,12 @@ async fn only_a_plain_read_is_sent_again_when_its_leader_is_dead() {
         let answer = ask_agent(Agent::finding(Position::Follower, leaders), request).await;
         assert!(answer.contains(expected), "{request} to {leaders:?}: {answer}");
     }
+}
+
+#[tokio::test]
+async fn a_leader_catches_up_before_it_refuses_the_token_of_a_write() {
+    let answer = ask(Position::Leader, "PUT /v1/jobs | x-nomad-token: new | > {}").await;
+    assert!(answer.starts_with("200"), "{answer}");
 }
 
 #[tokio::test]
