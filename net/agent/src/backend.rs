@@ -260,7 +260,12 @@ impl Backend for AgentBackend {
             match to {
                 Destination::Region(region) => self.to_region(&region, request).await,
                 Destination::Leader(address) if request.method().is_safe() => {
-                    self.pass_to(&address, request).await
+                    let answer = self.pass_to(&address, request).await;
+                    if answer.is_err() {
+                        // Over TCP a death shows at once, and a second try would go to the same server.
+                        election::given_up(self.server()?, &address).await;
+                    }
+                    answer
                 }
                 Destination::Leader(address) => tokio::select! {
                     answer = self.pass_to(&address, request) => answer,

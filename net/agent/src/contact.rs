@@ -5,12 +5,13 @@ use std::time::Duration;
 use http_api::Contact;
 use server::Server;
 
+/// The silence after which a leader counts as unknown.
+pub(crate) const FRESH: Duration = Duration::from_secs(2);
 /// The last contact of a server that has heard from no leader since its start: the longest time that Nomad's clients can parse.
 const NEVER_MS: u64 = 9_223_372_036_854;
 
 /// Returns the freshness of a server's state. A leader counts as unknown if no quorum confirms it or if it has gone silent.
 pub(crate) fn contact_of(server: &Server) -> Contact {
-    const FRESH: Duration = Duration::from_secs(2);
     let status = server.view().status;
     let leads = status.leader.as_ref().is_some_and(|leader| leader.id == status.id);
     let ago = status.leader_contact();

@@ -11,7 +11,7 @@ use server::Server;
 use tokio::time::{Instant, sleep};
 
 use crate::api_errors::unavailable;
-use crate::contact::contact_of;
+use crate::contact::{FRESH, contact_of};
 
 /// The time that a request waits for a leader before it is refused.
 pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,6 +49,15 @@ pub(crate) async fn barrier(server: &Server, quorum: bool) -> Result<(), ApiErro
             }
             Err(_) => return Err(no_leader(server)),
         }
+    }
+}
+
+/// Waits until a leader that did not answer is no longer named, or for as long as a dead one would be.
+pub(crate) async fn given_up(server: &Server, address: &str) {
+    let deadline = Instant::now() + FRESH;
+    let is_named = || server.leadership().leader.is_some_and(|leader| leader.info.address == address);
+    while is_named() && contact_of(server).known_leader && Instant::now() < deadline {
+        sleep(PAUSE).await;
     }
 }
 
