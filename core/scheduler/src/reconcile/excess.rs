@@ -1,5 +1,6 @@
 //! Selection of the allocations to stop when there are too many.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -10,6 +11,7 @@ use super::canary::take;
 use super::doubles;
 use super::names::Names;
 use super::outcome::{GroupOutcome, Stop};
+use super::reschedule::is_held_back;
 use super::scope::Scope;
 
 /// The allocations of a group that could stop.
@@ -82,30 +84,33 @@ impl Excess<'_> {
         taken.extend(take_some(self.untainted, left, may_go));
         if !self.is_stateful && !scope.batch {
             let staying = self.untainted.iter_mut().filter(|alloc| counted(alloc)).collect();
-            keep_one_working(scope, staying, &mut taken, names);
+            keep_working(scope, staying, &mut taken, names);
         }
         stop(taken);
         doubles
     }
 }
 
-/// Swaps a faulty instance for a working one if only faulty ones would stay. Nothing less is worth a gap in the numbers, by which
-/// tasks may divide their work.
-fn keep_one_working(
+/// Swaps faulty instances for working ones: those that a failed rollout never repairs, or else one if only faulty ones would stay.
+/// Nothing less is worth a gap in the numbers, by which tasks may divide their work.
+fn keep_working(
     scope: &Scope<'_>,
     staying: Vec<&mut Arc<Alloc>>,
     stopping: &mut [Arc<Alloc>],
     names: &mut Names,
 ) {
-    if !staying.iter().all(|alloc| is_faulty(scope, alloc)) {
-        return;
-    }
+    let stays_down = |alloc: &Alloc| scope.inherits_failure() && is_held_back(scope, alloc);
+    let (mut faulty, sound): (Vec<_>, Vec<_>) =
+        staying.into_iter().partition(|alloc| is_faulty(scope, alloc));
+    faulty.sort_by_key(|alloc| Reverse((stays_down(alloc), alloc.index)));
+    let swaps = faulty.iter().filter(|alloc| stays_down(alloc)).count().max(usize::from(sound.is_empty()));
+
     let works = |alloc: &Alloc| {
         Condition::of(scope.snapshot, scope.now, alloc).is_serving() && !is_faulty(scope, alloc)
     };
-    let working = stopping.iter_mut().filter(|alloc| works(alloc)).min_by_key(|alloc| alloc.index);
-    let faulty = staying.into_iter().max_by_key(|alloc| alloc.index);
-    if let Some((working, faulty)) = working.zip(faulty) {
+    let mut working: Vec<_> = stopping.iter_mut().filter(|alloc| works(alloc)).collect();
+    working.sort_by_key(|alloc| alloc.index);
+    for (working, faulty) in working.into_iter().zip(faulty).take(swaps) {
         names.release(faulty.index);
         names.take(working.index);
         std::mem::swap(working, faulty);

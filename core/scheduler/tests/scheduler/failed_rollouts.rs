@@ -183,6 +183,50 @@ fn a_lower_count_takes_effect_without_trying_a_failed_version_again() {
 }
 
 #[test]
+fn a_lower_count_stops_the_broken_instances_of_a_version_that_works_in_part() {
+    let group = r#""Group": {"Update": {"MaxParallel": 1}}"#;
+    for second in ["running", "failed ended=999"] {
+        let decided = decisions(&format!(
+            r#"
+            node a
+            job web service count=4 {{"Stable": true, {group}}}
+            version web count=4 cpu=600 {{{group}}}
+            version web count=2 cpu=600 {{{group}}}
+            alloc web 0 a running healthy v=1 deployment=1
+            alloc web 1 a {second} unhealthy v=1 deployment=1
+            alloc web 2 a running healthy v=0
+            alloc web 3 a running healthy v=0
+            deployment web 1 v=1 {{"Status": "failed", "DesiredTotal": 4, "Healthy": 1, "Unhealthy": 1}}
+            eval web job-scaling
+            "#
+        ));
+        let stopped = stopped(&decided);
+        assert!(stopped.contains(&"web/3") && !stopped.contains(&"web/2"), "{second}: {decided}");
+        assert!(!decided.contains("place g") && !decided.contains("deployment of"), "{second}: {decided}");
+    }
+}
+
+#[test]
+fn a_faulty_instance_of_the_stable_version_keeps_its_number_through_a_lower_count() {
+    let group = r#""Group": {"Update": {"MaxParallel": 1}}"#;
+    let decided = decisions(&format!(
+        r#"
+        node a
+        job web service count=4 {{"Stable": true, {group}}}
+        version web count=4 cpu=600 {{{group}}}
+        version web count=3 cpu=600 {{{group}}}
+        alloc web 0 a running unhealthy v=1 deployment=1
+        alloc web 1 a running unhealthy v=0
+        alloc web 2 a running healthy v=0
+        alloc web 3 a running healthy v=0
+        deployment web 1 v=1 {{"Status": "failed", "DesiredTotal": 4, "Unhealthy": 1}}
+        eval web job-scaling
+        "#
+    ));
+    assert_eq!(stopped(&decided), ["web/0"], "{decided}");
+}
+
+#[test]
 fn a_higher_count_tries_a_failed_version_again_without_stopping_a_healthy_instance() {
     for canary in [0, 1] {
         let decided = after_failure(canary, 1, "count=5 cpu=600");
