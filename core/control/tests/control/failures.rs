@@ -85,13 +85,14 @@ fn failed_rollout() -> Twins {
     twins
 }
 
-#[track_caller]
-fn assert_lower_count_spares_stable_instance(twins: &mut Twins) {
+/// Lowers the count to two, and returns the numbers that then have the failed version.
+fn scale_in(twins: &mut Twins) -> Vec<u32> {
     twins.job.task_groups[0].count = 2;
     twins.submit();
     twins.recover(&twins.live()[0]);
     twins.cluster.pass(Nanos::from_mins(1));
-    assert_eq!((updated(twins), twins.live().len()), (vec![0], 2));
+    assert_eq!(twins.live().len(), 2);
+    updated(twins)
 }
 
 #[test]
@@ -99,7 +100,7 @@ fn a_lower_count_does_not_resume_a_failed_deployment_whose_instance_was_repaired
     let mut twins = failed_rollout();
     restart(&mut twins, FEATURE_LEVEL).unwrap();
     (0..3).for_each(|number| twins.recover(&twins.live()[number]));
-    assert_lower_count_spares_stable_instance(&mut twins);
+    assert_eq!(scale_in(&mut twins), [0]);
 }
 
 #[test]
@@ -107,5 +108,5 @@ fn a_lower_count_does_not_resume_a_failed_deployment_whose_instance_was_judged_a
     let mut twins = failed_rollout();
     twins.recover(&twins.live()[0]);
     assert!(twins.cluster.state.level < 3, "the cluster can still be downgraded");
-    assert_lower_count_spares_stable_instance(&mut twins);
+    assert_eq!(scale_in(&mut twins), Vec::<u32>::new(), "its verdict stands, so it is the one to stop");
 }
