@@ -17,7 +17,7 @@ pub(crate) fn no_read_is_refused() {
     let addresses = [0, 1, 2].map(|server| hosts.http(server));
     let ids = [0, 1, 2].map(|server| hosts.id(server));
     for address in &addresses {
-        eventually(SETTLE, || read(address).ok());
+        eventually(SETTLE, || refusal(address).is_none().then_some(()));
     }
 
     let is_done = AtomicBool::new(false);
@@ -27,7 +27,7 @@ pub(crate) fn no_read_is_refused() {
             for next in (first + 1..).take(HANDOVERS).map(|turn| turn % 3) {
                 let transfer = ["operator", "raft", "transfer-leadership", "-peer-id", &ids[next]];
                 eventually(SETTLE, || (nomadctl(&addresses[next], &transfer).code == 0).then_some(()));
-                eventually(SETTLE, || read(&addresses[next]).ok());
+                eventually(SETTLE, || refusal(&addresses[next]).is_none().then_some(()));
             }
         });
         let handed_over = handovers.join();
@@ -40,18 +40,21 @@ pub(crate) fn no_read_is_refused() {
     let killed = hosts.await_leader();
     hosts.kill_server(killed);
     for survivor in [killed + 1, killed + 2] {
-        assert_eq!(read(&addresses[survivor % 3]), Ok(()));
+        assert_eq!(refusal(&addresses[survivor % 3]), None);
     }
     hosts.stop();
 }
 
 fn refusals(address: &str, is_done: &AtomicBool) -> Vec<String> {
-    let reads = std::iter::repeat_with(|| read(address)).take_while(|_| !is_done.load(Ordering::Relaxed));
-    reads.filter_map(Result::err).collect()
+    let reads = std::iter::repeat_with(|| refusal(address)).take_while(|_| !is_done.load(Ordering::Relaxed));
+    reads.flatten().collect()
 }
 
-fn read(address: &str) -> Result<(), String> {
-    let response = Request::new("GET", &format!("{address}/v1/jobs")).send();
-    let response = response.map_err(|error| error.to_string())?;
-    if response.status == 200 { Ok(()) } else { Err(String::from_utf8_lossy(&response.body).into_owned()) }
+/// Reads the jobs, and returns what was said instead if that fails.
+fn refusal(address: &str) -> Option<String> {
+    match Request::new("GET", &format!("{address}/v1/jobs")).send() {
+        Ok(response) if response.status == 200 => None,
+        Ok(response) => Some(String::from_utf8_lossy(&response.body).into_owned()),
+        Err(error) => Some(error.to_string()),
+    }
 }

@@ -261,7 +261,8 @@ impl DevCluster {
             self.servers(region).filter_map(|one| one.agent.as_ref()?.server.as_ref()).collect();
         loop {
             // Servers that resume all stand for election, and one that still does may depose the first winner.
-            let is_contested = servers.iter().any(|one| one.view().status.role == raft::Role::Candidate);
+            let is_contested =
+                servers.iter().any(|server| server.view().status.role == raft::Role::Candidate);
             let leader = servers.iter().find(|server| server.is_leader() && !is_contested);
             let ready = leader.map_or(0, |leader| {
                 leader.snapshot().nodes().filter(|node| node.status == NodeStatus::Ready).count()
