@@ -76,39 +76,28 @@ impl Shared {
         waiting: Option<Completion>,
         change: impl FnOnce(&mut LogState, &mut Vec<Queued>),
     ) -> io::Result<()> {
-        let waker = {
-            let mut inner = self.lock();
-            if let Some(reason) = &inner.failed {
-                return Err(io::Error::other(reason.clone()));
-            }
-            if inner.closed {
-                return Err(io::Error::other("the log is closed"));
-            }
-            let Inner { log, queue, .. } = &mut *inner;
-            change(log, &mut queue.records);
-            let Some(waiting) = waiting else { return Ok(()) };
+        let mut inner = self.lock();
+        if let Some(reason) = &inner.failed {
+            return Err(io::Error::other(reason.clone()));
+        }
+        if inner.closed {
+            return Err(io::Error::other("the log is closed"));
+        }
+
+        let Inner { log, queue, .. } = &mut *inner;
+        change(log, &mut queue.records);
+        if let Some(waiting) = waiting {
             inner.queue.waiting.push(waiting);
-            inner.urgent = true;
-            inner.writer.take()
-        };
-        if let Some(waker) = waker {
-            waker.wake();
+            start_writing(inner);
         }
         Ok(())
     }
 
     /// Has the records that nobody waits for written now.
     pub(super) fn hurry(&self) {
-        let waker = {
-            let mut inner = self.lock();
-            if inner.queue.records.is_empty() {
-                return;
-            }
-            inner.urgent = true;
-            inner.writer.take()
-        };
-        if let Some(waker) = waker {
-            waker.wake();
+        let inner = self.lock();
+        if !inner.queue.records.is_empty() {
+            start_writing(inner);
         }
     }
 
@@ -153,5 +142,15 @@ impl Shared {
         for waiting in rest {
             waiting(Err(io::Error::other(error.to_string())));
         }
+    }
+}
+
+/// Wakes the writer for everything that is queued, after releasing the lock that it needs.
+fn start_writing(mut inner: MutexGuard<'_, Inner>) {
+    inner.urgent = true;
+    let writer = inner.writer.take();
+    drop(inner);
+    if let Some(writer) = writer {
+        writer.wake();
     }
 }
