@@ -32,6 +32,10 @@ pub trait Machine: Send + Sync + 'static {
     /// been replayed. A machine that shows each entry at once has nothing to do.
     fn publish(&self) {}
 
+    /// Takes note, at a start, of the commands behind the last one that the log calls committed, each with its index. They may have
+    /// been committed and answered just before a crash, or may never be. They must not change the state.
+    fn note_unconfirmed(&self, _commands: &[(u64, Encoded)]) {}
+
     /// Returns an immutable handle to the present state, in constant time.
     fn freeze(&self) -> Box<dyn Frozen>;
 

@@ -111,21 +111,9 @@ fn logged(entry: Entry, unfinished: &mut Unfinished) -> Logged {
     let id = entry.log_id;
     let content = match entry.payload {
         Payload::Blank => Content::Blank,
-        Payload::Normal(command) => match command.part {
-            None => Content::Command(command.bytes),
-            Some(part) => {
-                if !unfinished.goes_on(id, part) {
-                    unfinished.take();
-                }
-                // The beginning of the log may hold the end of a command.
-                let whole = unfinished.goes_on(id, part).then(|| unfinished.add(id, part, command, None));
-                let whole = whole.flatten().map(|whole| Content::Command(whole.bytes));
-                if whole.is_some() {
-                    unfinished.take();
-                }
-                whole.unwrap_or(Content::Part)
-            }
-        },
+        Payload::Normal(command) => {
+            unfinished.assemble(id, command).map_or(Content::Part, |whole| Content::Command(whole.bytes))
+        }
         Payload::Membership(group) => {
             Content::Membership(group.nodes().map(|(_, info)| info.info().name).collect())
         }

@@ -101,6 +101,22 @@ impl Unfinished {
         })
     }
 
+    /// Takes the next command of a log that is only read, and returns it if it is whole, or the command that it completes.
+    pub(crate) fn assemble(&mut self, id: LogId, command: Encoded) -> Option<Encoded> {
+        let Some(part) = command.part else { return Some(command) };
+        if !self.goes_on(id, part) {
+            self.take();
+        }
+        // The beginning of the log may hold the end of a command.
+        if !self.goes_on(id, part) {
+            return None;
+        }
+
+        let whole = self.add(id, part, command, None)?;
+        self.take();
+        Some(whole)
+    }
+
     /// Forgets all parts and returns the indexes of their entries.
     pub(crate) fn take(&mut self) -> Range<u64> {
         let unfinished = std::mem::take(self);

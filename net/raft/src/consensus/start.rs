@@ -109,7 +109,7 @@ pub(super) async fn start<Rt: AsyncRuntime>(
 }
 
 /// Saves the commit index of an idle log, until that is dropped. A server that crashes and finds no leader shows only what its own
-/// log calls committed, and would otherwise take back its last write, such as the deletion of a token.
+/// log calls committed, and would otherwise lack its last write, however old that is.
 async fn write_marks<Rt: AsyncRuntime>(wal: Weak<Wal>) {
     loop {
         Rt::sleep(MARKS_EVERY).await;

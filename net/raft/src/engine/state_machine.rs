@@ -99,7 +99,19 @@ impl StateMachine {
         if self.applied.is_some() {
             self.machine.publish();
         }
+        self.machine.note_unconfirmed(&self.unconfirmed()?);
         Ok(())
+    }
+
+    /// Returns the commands of the log that the machine has not been given.
+    fn unconfirmed(&self) -> io::Result<Vec<(u64, Encoded)>> {
+        let first = self.settled().map_or(0, |id| id.index + 1);
+        let mut unfinished = Unfinished::default();
+        let commands = self.wal.read(first..u64::MAX, usize::MAX)?.into_iter().filter_map(|entry| {
+            let Payload::Normal(command) = entry.payload else { return None };
+            Some((entry.log_id.index, unfinished.assemble(entry.log_id, command)?))
+        });
+        Ok(commands.collect())
     }
 
     fn builder(&self) -> Builder {

@@ -3,7 +3,7 @@
 use raft::offline::Directory;
 use raft::{Config, Encoded};
 
-use crate::rig::{Rig, agree, config, eventually, write};
+use crate::rig::{Rig, agree, config, eventually, leader, write};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn readers_see_nothing_of_a_restarted_server_before_its_log_is_replayed() {
@@ -64,4 +64,32 @@ async fn the_disk_of_every_idle_server_has_the_last_write_as_committed() {
         })
         .await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restarted_server_is_told_of_the_commands_beyond_its_commit_index() {
+    let rig = Rig::new();
+    let mut servers = rig.group(3, |config| config.entry_bytes = 1_000).await;
+    let committed = write(&servers, "committed").await;
+    agree(&servers).await;
+
+    let id = leader(&servers).await.raft.id();
+    let cut_off = servers.remove(servers.iter().position(|server| server.raft.id() == id).unwrap());
+    rig.switch.unplug(id);
+    let commands = ["whole".to_owned(), "in three parts".repeat(200)];
+    let proposal = cut_off.raft.propose_many(commands.iter().cloned().map(Encoded::new).collect());
+    let appended =
+        eventually("their entries", || cut_off.raft.status().last_log.filter(|last| *last >= committed + 4));
+    tokio::select! {
+        outcome = proposal => panic!("nobody answers this leader: {outcome:?}"),
+        _ = appended => {}
+    }
+
+    let name = cut_off.info.name.clone();
+    for server in servers.into_iter().chain([cut_off]) {
+        rig.stop(server).await;
+    }
+    let restarted = rig.start(config(&name)).await;
+    assert_eq!(restarted.ledger.commands(), ["committed"]);
+    assert_eq!(restarted.ledger.unconfirmed(), commands);
 }

@@ -29,6 +29,8 @@ pub(crate) struct Ledger {
     ahead: Arc<AtomicUsize>,
     /// The number of commands at each publication to readers.
     shown: Arc<Mutex<Vec<usize>>>,
+    /// The commands that the log had beyond its commit index at the start.
+    unconfirmed: Arc<Mutex<Vec<Bytes>>>,
     old: bool,
 }
 
@@ -43,6 +45,10 @@ impl Ledger {
 
     pub(crate) fn shown(&self) -> Vec<usize> {
         self.shown.lock().clone()
+    }
+
+    pub(crate) fn unconfirmed(&self) -> Vec<Bytes> {
+        self.unconfirmed.lock().clone()
     }
 
     pub(crate) fn decoded_ahead(&self) -> usize {
@@ -76,6 +82,10 @@ impl Machine for Ledger {
     fn publish(&self) {
         let count = self.state.lock().1.len();
         self.shown.lock().push(count);
+    }
+
+    fn note_unconfirmed(&self, commands: &[(u64, Encoded)]) {
+        *self.unconfirmed.lock() = commands.iter().map(|(_, command)| command.bytes.clone()).collect();
     }
 
     fn freeze(&self) -> Box<dyn Frozen> {
