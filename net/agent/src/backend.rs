@@ -212,6 +212,12 @@ impl Backend for AgentBackend {
 
     fn authenticate<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Arc<dyn Permit>, ApiError>> {
         async move {
+            // Rights may have been taken away just before a crash, and only a leader can tell.
+            if let Some(server) = &self.server
+                && server.unconfirmed().is_some_and(|state| access::differs_in(self, &state, caller))
+            {
+                election::barrier(server, false).await?;
+            }
             if self.server.is_some() || !self.tokens.settings.enabled {
                 return access::authenticate(self, caller);
             }
@@ -230,7 +236,7 @@ impl Backend for AgentBackend {
             let caller = Caller { token: Some(token.clone()), via: ListenerKind::Unix, forwarded: None };
             let answer = match &self.server {
                 _ if self.tokens.settings.enabled => self.authenticate(&caller).await.map(|_| true),
-                Some(_) => Ok(self.identify(token.secret()).is_some()),
+                Some(server) => Ok(self.identify(&server.snapshot(), token.secret()).is_some()),
                 None if token.is_identity() => tokens::is_valid(self, token.secret()).await,
                 None => Ok(false),
             };
@@ -305,8 +311,8 @@ impl Cluster for AgentBackend {
         &self.tokens.logins
     }
 
-    fn identify(&self, token: &str) -> Option<Identity> {
-        let workload = self.server.as_ref()?.workload(token)?;
+    fn identify(&self, state: &State, token: &str) -> Option<Identity> {
+        let workload = self.server.as_ref()?.workload(state, token)?;
         Some(Identity { workload: (&workload).into(), ends: workload.ends })
     }
 

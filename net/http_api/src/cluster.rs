@@ -20,7 +20,7 @@ use model::{
 };
 use serde_json::Value;
 use state::watch::WatchKey;
-use state::{Applied, Command, Origin, Snapshot};
+use state::{Applied, Command, Origin, Snapshot, State};
 
 use crate::SearchLimits;
 use crate::access::{AclSettings, Identity};
@@ -160,9 +160,9 @@ pub trait Cluster:
     /// Returns the logins through a browser that were begun here.
     fn logins(&self) -> &login::Pending;
 
-    /// Checks the identity token of a task; none if it is not one of this region's that is still valid.
-    fn identify(&self, token: &str) -> Option<Identity> {
-        let _ = token;
+    /// Checks the identity token of a task; none if it is not one of this region's that is valid in `state`.
+    fn identify(&self, state: &State, token: &str) -> Option<Identity> {
+        let _ = (state, token);
         None
     }
 

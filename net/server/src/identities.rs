@@ -80,13 +80,6 @@ impl Local {
         wanted.iter().map(sign).collect()
     }
 
-    /// Checks a token that the servers signed, and returns its claims.
-    pub(crate) fn verify(&self, token: &str) -> Result<Value, TokenError> {
-        let state = self.store.snapshot();
-        let key = key_of_token(token).and_then(|id| state.root_key(id)).ok_or(TokenError::Malformed)?;
-        verify_token(token, &key.public, now())
-    }
-
     pub(crate) fn active_key(&self, state: &State) -> Result<RootKeyId, SignError> {
         let active = state.active_root_key().filter(|key| self.keyring.holds(key.id));
         active.map(|key| key.id).ok_or(SignError::NoKey)
@@ -94,19 +87,17 @@ impl Local {
 }
 
 impl Server {
-    /// The workload that a token names, if the servers signed it, its time is not over and the workload still runs.
+    /// The workload that a token names, if the servers signed it, its time is not over and the workload runs in `state`.
     #[must_use]
-    pub fn workload(&self, token: &str) -> Option<Workload> {
-        identity::workload_of(&self.snapshot(), &self.verify(token).ok()?)
+    pub fn workload(&self, state: &State, token: &str) -> Option<Workload> {
+        identity::workload_of(state, &verify(state, token).ok()?)
     }
+}
 
-    /// Checks a token that the servers signed, and returns its claims.
-    ///
-    /// # Errors
-    /// It is none of this cluster, or its time is over.
-    pub fn verify(&self, token: &str) -> Result<Value, TokenError> {
-        self.local().verify(token)
-    }
+/// Checks a token against the root keys of `state`, and returns its claims.
+pub(crate) fn verify(state: &State, token: &str) -> Result<Value, TokenError> {
+    let key = key_of_token(token).and_then(|id| state.root_key(id)).ok_or(TokenError::Malformed)?;
+    verify_token(token, &key.public, now())
 }
 
 /// The same on a thread that may block.

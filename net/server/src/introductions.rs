@@ -4,7 +4,7 @@ use control::introduction::{Expected, TtlError, introduces};
 use keyring::KeyringError;
 use model::{Enforcement, IntroductionRules, Node, Secret};
 
-use crate::identities::SignError;
+use crate::identities::{SignError, verify};
 use crate::peers::Local;
 use crate::seed::{now, random};
 use crate::server_handle::Server;
@@ -55,7 +55,7 @@ impl Local {
         }
         let problem = match introduction {
             None => "it has no introduction token".to_owned(),
-            Some(token) => match self.verify(token.reveal()) {
+            Some(token) => match verify(&state, token.reveal()) {
                 Err(error) => format!("its introduction token is not valid: {error}"),
                 Ok(claims) if !introduces(&claims, &self.signs_as.region, node) => {
                     "its introduction token is for another name or pool".to_owned()

@@ -16,11 +16,13 @@ use model::lookup::{
     Finding, Findings, FoundService, Items, LookUp, MAX_QUESTIONS, Question, VariableRevision,
 };
 use model::{Name, NodeId, Variable, VariableKey};
+use raft::Barrier;
 use state::watch::WatchKey;
 use state::{State, Table};
 use wire::frame::Refusal;
 
 use crate::clients::ClientContext;
+use crate::store::Store;
 
 /// Longest wait for something newer; well below the time that a client gives a call.
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -36,6 +38,12 @@ pub(crate) async fn look_up(
     if asked.questions.len() > MAX_QUESTIONS {
         return Err(Refusal::new(400, format!("more than {MAX_QUESTIONS} questions in one message")));
     }
+    // Rights may have been taken away just before a crash, and only a leader can tell.
+    if context.acl_enabled && has_unconfirmed_rights(&context.store, asked) {
+        let barrier = context.calls.local.barrier(Barrier::Lease).await;
+        barrier.map_err(|error| Refusal::new(503, error.to_string()))?;
+    }
+
     let mut snapshot = context.store.snapshot();
     if asked.newer_than >= index_of(&snapshot) && asked.newer_than > 0 {
         let keys = TABLES.map(WatchKey::Table);
@@ -45,6 +53,12 @@ pub(crate) async fn look_up(
         snapshot = context.store.snapshot();
     }
     answer(&snapshot, &context.calls.local.keyring, context.acl_enabled, node, asked)
+}
+
+fn has_unconfirmed_rights(store: &Store, request: &LookUp) -> bool {
+    let permit =
+        |state: &State| state.alloc(request.alloc).map(|alloc| permit_of_task(state, alloc, &request.task));
+    store.unconfirmed().is_some_and(|state| permit(&state) != permit(&store.snapshot()))
 }
 
 fn index_of(state: &State) -> u64 {

@@ -84,6 +84,13 @@ pub(crate) enum ProposeFailure {
 }
 
 impl Local {
+    /// Waits until the snapshot has everything that was committed before the call.
+    pub(crate) async fn barrier(&self, barrier: raft::Barrier) -> Result<(), raft::ReadError> {
+        self.consensus.barrier(barrier).await?;
+        self.store.confirm();
+        Ok(())
+    }
+
     /// Has the region agree on a command of its own.
     pub(crate) async fn propose(&self, command: Command) -> Result<Arc<Applied>, ProposeFailure> {
         self.propose_for(None, command).await

@@ -218,7 +218,14 @@ impl Server {
     /// Nobody leads, or no quorum answers.
     pub async fn barrier(&self, quorum: bool) -> Result<(), ReadError> {
         let barrier = if quorum { Barrier::Quorum } else { Barrier::Lease };
-        self.inner.consensus.barrier(barrier).await.map(|_| ())
+        self.inner.calls.local.barrier(barrier).await
+    }
+
+    /// Returns the state that this server may have shown before it crashed: the snapshot, and the last entries of its log, of which
+    /// it does not know whether they were committed. There is none after a [`barrier`](Self::barrier).
+    #[must_use]
+    pub fn unconfirmed(&self) -> Option<Snapshot> {
+        self.inner.store.unconfirmed()
     }
 
     /// Returns the health of the servers as of this server's last check; none unless it leads.

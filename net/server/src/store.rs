@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use arc_swap::ArcSwap;
+use arc_swap::{ArcSwap, ArcSwapOption};
 use history::Observation;
 use history_store::HistoryStore;
 use parking_lot::Mutex;
@@ -23,6 +23,8 @@ pub(crate) struct Store {
     /// The index that readers saw when the store last started over; they never see an older one.
     seen: AtomicU64,
     newest: ArcSwap<State>,
+    /// The state that the whole log led to at the start, until `newest` is known to have caught up.
+    unconfirmed: ArcSwapOption<State>,
     news: Mutex<News>,
     arrived: Notify,
     index: watch::Sender<u64>,
@@ -33,6 +35,7 @@ impl Default for Store {
     fn default() -> Self {
         Self {
             newest: ArcSwap::from_pointee(State::new()),
+            unconfirmed: ArcSwapOption::empty(),
             working: Mutex::default(),
             seen: AtomicU64::new(0),
             news: Mutex::default(),
@@ -57,6 +60,20 @@ impl Store {
     #[must_use]
     pub(crate) fn snapshot(&self) -> Snapshot {
         self.newest.load_full()
+    }
+
+    /// The state that this server may have shown before it crashed, if that could be ahead of the newest snapshot.
+    #[must_use]
+    pub(crate) fn unconfirmed(&self) -> Option<Snapshot> {
+        self.unconfirmed.load_full()
+    }
+
+    /// Notes that the newest snapshot has everything that was committed before the start.
+    pub(crate) fn confirm(&self) {
+        // Replacing a value costs far more than reading it, and every read comes here.
+        if self.unconfirmed.load().is_some() {
+            self.unconfirmed.store(None);
+        }
     }
 
     /// Follows the index of the newest snapshot.
@@ -118,11 +135,25 @@ impl Machine for Store {
         }
         fresh.applied.retain(|applied| applied.index > seen);
         self.newest.store(snapshot);
+        if self.unconfirmed().is_some_and(|unconfirmed| unconfirmed.index <= index) {
+            self.confirm();
+        }
         if !fresh.is_empty() {
             self.news.lock().extend(fresh);
             self.arrived.notify_one();
         }
         self.index.send_replace(index);
+    }
+
+    fn note_unconfirmed(&self, commands: &[(u64, Encoded)]) {
+        let mut state = self.working.lock().state().clone();
+        for (index, command) in commands {
+            // One that cannot be decoded stops this server if it is ever committed.
+            let Ok(entry) = codec::decode(&command.bytes) else { break };
+            state.apply(*index, &entry);
+        }
+        let is_ahead = state.index > self.snapshot().index;
+        self.unconfirmed.store(is_ahead.then(|| Arc::new(state)));
     }
 
     fn freeze(&self) -> Box<dyn Frozen> {
@@ -206,6 +237,21 @@ mod tests {
         );
         apply(4..=7);
         assert_eq!((store.snapshot().index, *store.watch_index().borrow()), (7, 7));
+    }
+
+    #[test]
+    fn unconfirmed_commands_are_kept_apart_until_the_log_is_committed_as_far() {
+        let store = Store::default();
+        let entry = Entry::new(model::Timestamp(1), Command::UpsertEvals(Vec::new()));
+        store.note_unconfirmed(&[(2, Encoded::new(codec::encode(&entry).expect("it is small")))]);
+        let indexes = || (store.snapshot().index, store.unconfirmed().map(|state| state.index));
+        assert_eq!(indexes(), (0, Some(2)));
+
+        for (index, unconfirmed) in [(1, Some(2)), (2, None)] {
+            store.applied(index);
+            store.publish();
+            assert_eq!(indexes(), (index, unconfirmed));
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@ mod describe;
 mod resolve;
 
 pub use describe::from_description;
-pub use resolve::{AclSettings, Identity, authenticate, revoked};
+pub use resolve::{AclSettings, Identity, authenticate, differs_in, revoked};
 
 pub(crate) use describe::{TokenRights, describe};
 pub(crate) use resolve::{ANONYMOUS, policy_names};

@@ -67,7 +67,7 @@ fn resolve<C: Cluster + ?Sized>(
     };
     let now = cluster.now();
     if token.is_identity() {
-        let identity = cluster.identify(token.secret()).ok_or_else(ApiError::permission_denied)?;
+        let identity = cluster.identify(state, token.secret()).ok_or_else(ApiError::permission_denied)?;
         let expired = identity.ends.is_some_and(|ends| ends <= now);
         return if expired { Err(ApiError::permission_denied()) } else { Ok(of_workload(state, identity)) };
     }
@@ -113,6 +113,12 @@ pub fn authenticate<C: Cluster + ?Sized>(cluster: &C, caller: &Caller) -> Result
         return Ok(Arc::clone(&*WITHOUT_ACLS));
     }
     Ok(Arc::new(resolve(cluster, &cluster.snapshot(), caller.token.as_ref())?))
+}
+
+/// Whether a caller has other rights in `other` than in the newest state.
+pub fn differs_in<C: Cluster + ?Sized>(cluster: &C, other: &State, caller: &Caller) -> bool {
+    let access = |state: &State| resolve(cluster, state, caller.token.as_ref()).ok();
+    cluster.acl().enabled && access(other) != access(&cluster.snapshot())
 }
 
 /// Completes when a caller may do something else than `permit` says, or nothing any more, for

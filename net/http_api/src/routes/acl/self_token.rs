@@ -75,7 +75,8 @@ async fn mine<C: Cluster>(call: Call<C>) -> Result<Json<AclTokenDetails<'static>
 async fn permit<C: Cluster>(call: Call<C>) -> Result<Json<TokenRights>, ApiError> {
     if !call.backend.acl().enabled {
         let identity = call.authorized.caller().token.as_ref().filter(|token| token.is_identity());
-        let valid = identity.is_none_or(|token| call.backend.identify(token.secret()).is_some());
+        let state = call.backend.snapshot();
+        let valid = identity.is_none_or(|token| call.backend.identify(&state, token.secret()).is_some());
         let off = ApiError::bad_request("ACL support disabled").with_kind(ErrorKind::Unsupported);
         return Err(if valid { off } else { ApiError::permission_denied() });
     }

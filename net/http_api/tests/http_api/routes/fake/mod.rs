@@ -225,9 +225,9 @@ impl Cluster for Fake {
     }
 
     /// An identity of this test: `workload.NAMESPACE.JOB`. It ends when that job is stopped.
-    fn identify(&self, token: &str) -> Option<Identity> {
+    fn identify(&self, state: &State, token: &str) -> Option<Identity> {
         let (namespace, job) = token.strip_prefix("workload.")?.split_once('.')?;
-        if self.snapshot().job(&model::JobKey::new(namespace, job)).is_some_and(|job| job.stop) {
+        if state.job(&model::JobKey::new(namespace, job)).is_some_and(|job| job.stop) {
             return None;
         }
         let (group, task) = ("g".to_owned(), "t".to_owned());
