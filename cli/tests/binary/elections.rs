@@ -2,13 +2,16 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
+use std::time::Duration;
 
 use crate::cluster::SETTLE;
 use crate::http::Request;
-use crate::process::{eventually, nomadctl};
+use crate::process::{eventually, nomadctl, signal};
 use crate::separate::Hosts;
 
 const HANDOVERS: usize = 9;
+/// Longer than the silence after which a server takes its leader for lost.
+const PAUSE: Duration = Duration::from_secs(6);
 
 /// The old leader, the new one and the third server each answer every read, as do the survivors of a killed leader.
 pub(crate) fn no_read_is_refused() {
@@ -42,6 +45,24 @@ pub(crate) fn no_read_is_refused() {
     for survivor in [killed + 1, killed + 2] {
         assert_eq!(refusal(&addresses[survivor % 3]), None);
     }
+    hosts.stop();
+}
+
+/// The reads that reach a server while it is paused are answered when it goes on.
+pub(crate) fn paused_server_answers() {
+    let mut hosts = Hosts::new("paused-server", 3, 0);
+    let follower = (hosts.await_leader() + 1) % 3;
+    let address = hosts.http(follower);
+    eventually(SETTLE, || refusal(&address).is_none().then_some(()));
+
+    signal(hosts.server_pid(follower), "STOP");
+    let refusals: Vec<String> = thread::scope(|scope| {
+        let readers: Vec<_> = (0..8).map(|_| scope.spawn(|| refusal(&address))).collect();
+        thread::sleep(PAUSE);
+        signal(hosts.server_pid(follower), "CONT");
+        readers.into_iter().filter_map(|reader| reader.join().unwrap()).collect()
+    });
+    assert_eq!(refusals, Vec::<String>::new());
     hosts.stop();
 }
 

@@ -70,6 +70,7 @@ mod reload;
 mod restored_ca;
 mod restores;
 mod returns;
+mod revocations;
 mod rollout;
 mod separate;
 mod servers;
@@ -332,6 +333,8 @@ const DRILLS: &[Test] = &[
     ("a_leader_without_a_quorum_names_no_leader", recovery::a_leader_without_a_quorum_names_no_leader),
     ("a_last_server_goes_on_and_the_lost_ones_stay_away", recovery::two_of_three_are_lost),
     ("no_read_is_refused_while_leadership_moves", elections::no_read_is_refused),
+    ("a_paused_server_waits_for_its_leader_before_it_refuses", elections::paused_server_answers),
+    ("a_token_deleted_just_before_a_crash_stays_deleted", revocations::deletion_outlasts_a_crash),
     ("reads_are_answered_without_a_quorum", servers::reads_without_a_quorum),
     ("a_damaged_log_vote_or_snapshot_is_named", servers::damage_is_named),
     ("a_dev_cluster_of_two_regions_suffers_on_demand", dev::regions_suffer_on_demand),
