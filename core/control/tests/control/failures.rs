@@ -10,8 +10,8 @@ use crate::availability::{restart, service, updated};
 use crate::servers::{counted, stop};
 use crate::twins::Twins;
 
-/// A stopped service, and its only instance, which had used up its attempts.
-fn stopped_after_failure() -> (Twins, Arc<Alloc>) {
+/// A service, and its only instance, which has used up its attempts.
+fn failed_for_good() -> (Twins, Arc<Alloc>) {
     let mut job = counted("db", 1);
     job.task_groups[0].reschedule.as_mut().expect("every group has the block").unlimited = false;
     let mut twins = Twins::run(1, job);
@@ -19,7 +19,11 @@ fn stopped_after_failure() -> (Twins, Arc<Alloc>) {
     twins.end(&failed, true);
     twins.submit();
     assert_eq!(twins.live().len(), 0);
+    (twins, failed)
+}
 
+fn stopped_after_failure() -> (Twins, Arc<Alloc>) {
+    let (mut twins, failed) = failed_for_good();
     twins.stop();
     (twins, failed)
 }
@@ -36,6 +40,17 @@ fn before_scheduling(twins: &mut Twins, changes: impl FnOnce(&mut Twins)) {
 fn stop_and_run_starts_a_service_that_has_used_up_its_attempts() {
     let (mut twins, _) = stopped_after_failure();
     twins.submit();
+    assert_eq!(twins.live().len(), 1);
+    assert_eq!(twins.live()[0].reschedule(), None);
+}
+
+#[test]
+fn scaling_to_zero_and_back_starts_a_service_that_has_used_up_its_attempts() {
+    let (mut twins, _) = failed_for_good();
+    for count in [0, 1] {
+        twins.job.task_groups[0].count = count;
+        twins.submit();
+    }
     assert_eq!(twins.live().len(), 1);
     assert_eq!(twins.live()[0].reschedule(), None);
 }
@@ -75,14 +90,21 @@ fn an_instance_that_outlives_an_overtaken_stop_is_rescheduled_like_any_other() {
 /// Three instances, of which the first has the new version and has failed its deployment.
 fn failed_rollout() -> Twins {
     let mut twins = service();
+    fail_rollout(&mut twins);
+    twins
+}
+
+/// Submits a version whose first instance is unhealthy, and fails its deployment.
+pub(crate) fn fail_rollout(twins: &mut Twins) {
     twins.edit();
-    let first = testkit::running((*twins.live()[0]).clone(), twins.cluster.now);
+    let updated =
+        twins.live().into_iter().find(|alloc| alloc.job.version > 0).expect("the rollout has begun");
+    let first = testkit::running(Arc::unwrap_or_clone(updated), twins.cluster.now);
     let (tasks, healthy) = (Arc::clone(&first.tasks), Some((false, twins.cluster.now)));
     twins.report(&first, AllocUpdate { tasks, healthy, ..testkit::update(first.id, ClientStatus::Running) });
     let failure =
         request::fail_deployment(&twins.cluster.state, twins.cluster.now, first.deployment, EvalId(1_000));
     twins.cluster.commit(failure.expect("it is active"));
-    twins
 }
 
 /// Lowers the count to two, and returns the numbers that then have the failed version.

@@ -27,7 +27,8 @@ impl Scope<'_> {
         alloc.job.version == self.job.version && alloc.job.create_index == self.job.create_index
     }
 
-    /// Whether a failed allocation of a service is left from before the job was last stopped. Its attempts and delays are void.
+    /// Whether a failed allocation of a service is left from before its group was last stopped or scaled to zero. Its attempts and
+    /// delays are void.
     pub(crate) fn failed_before_stop(&self, alloc: &Alloc) -> bool {
         !self.batch
             && alloc.client == ClientStatus::Failed
@@ -38,7 +39,8 @@ impl Scope<'_> {
     /// A new version can overtake a stop, so that an allocation runs on and fails like any other.
     fn ended_before_last_stop(&self, alloc: &Alloc) -> bool {
         let versions = || self.snapshot.job_versions(&self.eval.job);
-        let stopped_at = versions().filter(|job| job.stop).map(|job| job.job_modify_index).max();
+        let stops = |job: &Job| job.stop || job.group(&alloc.group).is_some_and(|group| group.count == 0);
+        let stopped_at = versions().filter(|job| stops(job)).map(|job| job.job_modify_index).max();
         let Some(stopped_at) = stopped_at.filter(|at| *at > alloc.create_index) else { return false };
         let resumed_at = versions().map(|job| job.job_modify_index).filter(|at| *at > stopped_at).min();
         let Some(resumed_at) = resumed_at.filter(|at| *at < alloc.modify_index) else { return true };
