@@ -5,6 +5,7 @@ use state::apply::JobRegistration;
 use state::{Command, State};
 
 use super::admission::check_namespace_priority;
+use super::scale_in::check_scale_in;
 use super::{AdmittedJob, RequestError};
 
 /// Priority of an evaluation whose job says none.
@@ -60,7 +61,7 @@ pub struct EvaluateJob {
 /// The command that registers a job, with its evaluation.
 ///
 /// # Errors
-/// The priority is out of range, or the stored job has another index than the caller expects.
+/// The priority is out of range, the stored job has another index than the caller expects, or a lower count would take a service down.
 pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Result<Command, RequestError> {
     let RegisterJob { job, submission, enforce_index, eval_priority, eval, .. } = request;
     let mut job = job.into_job();
@@ -86,6 +87,7 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
             }
         }
     }
+    check_scale_in(state, now, &job)?;
     job.submit_time = Some(now.0);
     let eval = (!job.is_parent()).then(|| {
         let priority = eval_priority.unwrap_or_else(|| priority_of(&job));

@@ -16,6 +16,7 @@ mod node;
 mod plan;
 mod restart;
 mod scale;
+mod scale_in;
 mod suspend;
 mod volume;
 

@@ -8,6 +8,7 @@ use state::{Command, State};
 
 use super::admission::check_growth;
 use super::job::{check_index, eval_of};
+use super::scale_in::check_scale_in;
 use super::{Operation, RequestError, admit};
 
 /// The reason for refusing to scale a group.
@@ -58,6 +59,28 @@ pub enum ScaleError {
         /// The policy's maximum.
         max: i64,
     },
+    /// The numbers that would stay are all down, and each has data of its own.
+    #[error(
+        "a count of {count} would stop every working instance of group {group:?}: it has sticky disks or volumes, so it keeps its \
+         lowest numbers, and those are down. Repair them first, after a failed deployment with `nomadctl job revert`"
+    )]
+    OnlyBrokenLeft {
+        /// The group's name.
+        group: String,
+        /// The requested count.
+        count: i64,
+    },
+    /// The instances that would stay would all get a version that has failed.
+    #[error(
+        "a count of {count} would replace every working instance of group {group:?} with a version that was unhealthy in its deployment. \
+         Go back to a stable one first, with `nomadctl job revert`"
+    )]
+    RetriesFailure {
+        /// The group's name.
+        group: String,
+        /// The requested count.
+        count: i64,
+    },
 }
 
 /// A group to scale.
@@ -88,7 +111,7 @@ pub struct ScaleJob {
 /// The command that scales a group.
 ///
 /// # Errors
-/// The group is not there, its policy or a deployment forbids the count, or the request contradicts itself.
+/// The group is not there, its policy, a deployment or its broken instances forbid the count, or the request contradicts itself.
 pub fn scale_job(state: &State, now: Timestamp, request: ScaleJob) -> Result<Command, RequestError> {
     if request.group.is_empty() {
         return Err(ScaleError::NoGroup.into());
@@ -117,6 +140,9 @@ pub fn scale_job(state: &State, now: Timestamp, request: ScaleJob) -> Result<Com
             by: RegisteredBy::Caller,
         })
     });
+    if let Some(registration) = &registration {
+        check_scale_in(state, now, &registration.job)?;
+    }
     let event = Box::new(ScalingEvent {
         time: now,
         count: request.count,

@@ -270,7 +270,7 @@ fn dispatches_that_break_the_rules_are_refused() {
     assert_eq!(refused.to_string(), "Specified job \"resize\" is stopped");
 }
 
-fn scale(key: &JobKey, count: Option<i64>) -> ScaleJob {
+pub(crate) fn scale(key: &JobKey, count: Option<i64>) -> ScaleJob {
     ScaleJob {
         key: key.clone(),
         group: testkit::job("web").task_groups[0].name.clone(),

@@ -46,6 +46,7 @@ mod repairs;
 mod requests;
 mod rollbacks;
 mod root_keys;
+mod scale_in;
 mod servers;
 mod shares;
 mod short_faults;

@@ -9,7 +9,7 @@ use crate::servers::counted;
 use crate::twins::Twins;
 
 /// Each instance needs a node of its own.
-fn database(count: i64, migrate: bool) -> Job {
+pub(crate) fn database(count: i64, migrate: bool) -> Job {
     let mut job = counted("db", count);
     job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate, size_mb: 60_000 });
     job

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, StopReason};
-use state::availability::Condition;
+use state::availability::{is_faulty, is_working};
 
 use super::canary::take;
 use super::doubles;
@@ -101,35 +101,20 @@ fn keep_working(
 ) {
     let stays_down = |alloc: &Alloc| scope.inherits_failure() && is_held_back(scope, alloc);
     let (mut faulty, sound): (Vec<_>, Vec<_>) =
-        staying.into_iter().partition(|alloc| is_faulty(scope, alloc));
+        staying.into_iter().partition(|alloc| is_faulty(scope.snapshot, scope.now, alloc));
     faulty.sort_by_key(|alloc| Reverse((stays_down(alloc), alloc.index)));
     let swaps = faulty.iter().filter(|alloc| stays_down(alloc)).count().max(usize::from(sound.is_empty()));
+    if swaps == 0 {
+        return;
+    }
 
-    let works = |alloc: &Alloc| {
-        Condition::of(scope.snapshot, scope.now, alloc).is_serving() && !is_faulty(scope, alloc)
-    };
-    let mut working: Vec<_> = stopping.iter_mut().filter(|alloc| works(alloc)).collect();
+    let mut working: Vec<_> =
+        stopping.iter_mut().filter(|alloc| is_working(scope.snapshot, scope.now, alloc)).collect();
     working.sort_by_key(|alloc| alloc.index);
     for (working, faulty) in working.into_iter().zip(faulty).take(swaps) {
         names.release(faulty.index);
         names.take(working.index);
         std::mem::swap(working, faulty);
-    }
-}
-
-/// Whether an instance has failed and not recovered. One in a crash loop is often just starting again.
-fn is_faulty(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    match Condition::of(scope.snapshot, scope.now, alloc) {
-        Condition::Crashed | Condition::FailingChecks | Condition::Unhealthy => true,
-        Condition::Starting | Condition::Unproven => {
-            alloc.health.is_some_and(|health| health.healthy == Some(false))
-                || alloc.tasks.values().any(|task| task.restarts > 0)
-                || scope
-                    .snapshot
-                    .alloc(alloc.previous)
-                    .is_some_and(|previous| previous.client == ClientStatus::Failed)
-        }
-        Condition::Unreachable | Condition::Restarting | Condition::Leaving | Condition::Available => false,
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Limits: gangs and dependent groups change their size only by moving to the new version, so their jobs always try again.
 
-use model::{Alloc, Deployment, DeploymentStatus, Job, JobKind, TaskGroup, needs_replacement};
+use model::{Alloc, Deployment, DeploymentStatus, Job, JobKind, needs_replacement};
 
 use crate::State;
 use crate::apply::is_same_specification;
@@ -24,12 +24,7 @@ impl State {
     /// instances does not: it may only have lacked room, which a lower count cures.
     #[must_use]
     pub fn inherits_failure(&self, job: &Job, latest: &Deployment) -> bool {
-        let has_failed = latest.status == DeploymentStatus::Failed
-            && latest.job_create_index == job.create_index
-            && latest.job_version < job.version
-            && latest.groups.values().any(|group| group.unhealthy > 0);
-        let is_coupled = |group: &TaskGroup| group.gang.is_some() || job.is_dependent(&group.name);
-        if !has_failed || job.kind() != JobKind::Service || job.task_groups.iter().any(is_coupled) {
+        if !has_broken_instances(job, latest) || latest.job_version >= job.version || is_coupled(job) {
             return false;
         }
 
@@ -44,6 +39,47 @@ impl State {
             && since.windows(2).all(|pair| only_lowers_counts(pair[0], pair[1]))
             && self.allocs_of_job(&latest.job).any(|alloc| is_at_risk(alloc))
     }
+
+    /// Whether registering `job` would start a rollout of tasks that were unhealthy in `group`, and have not been deployed since.
+    #[must_use]
+    pub fn would_retry_failure(&self, job: &Job, group: &str) -> bool {
+        let key = job.key();
+        let Some((stored, latest)) = self.job(&key).zip(self.latest_deployment(&key)) else { return false };
+        let is_halted = self.inherits_failure(stored, latest)
+            || (latest.job_version == stored.version
+                && has_broken_instances(stored, latest)
+                && !is_coupled(stored));
+        if is_halted && only_lowers_counts(stored, job) {
+            return false;
+        }
+
+        let has_same_tasks = |deployment: &Deployment| {
+            let version = self.job_version(&key, deployment.job_version);
+            deployment.job_create_index == stored.create_index
+                && version.is_some_and(|version| !needs_replacement(version, job, group))
+        };
+        let has_succeeded = |deployment: &Deployment| deployment.status == DeploymentStatus::Successful;
+        let was_unhealthy =
+            |deployment: &Deployment| deployment.groups.get(group).is_some_and(|state| state.unhealthy > 0);
+        self.deployments_of_job(&key)
+            .filter(|deployment| {
+                has_same_tasks(deployment) && (has_succeeded(deployment) || was_unhealthy(deployment))
+            })
+            .max_by_key(|deployment| deployment.create_index)
+            .is_some_and(|deployment| !has_succeeded(deployment))
+    }
+}
+
+/// Whether a deployment of a service has failed with unhealthy instances.
+fn has_broken_instances(job: &Job, deployment: &Deployment) -> bool {
+    job.kind() == JobKind::Service
+        && deployment.status == DeploymentStatus::Failed
+        && deployment.job_create_index == job.create_index
+        && deployment.groups.values().any(|group| group.unhealthy > 0)
+}
+
+fn is_coupled(job: &Job) -> bool {
+    job.task_groups.iter().any(|group| group.gang.is_some() || job.is_dependent(&group.name))
 }
 
 fn only_lowers_counts(before: &Job, after: &Job) -> bool {

@@ -8,6 +8,7 @@ mod condition;
 mod count;
 mod doubt;
 mod failed_rollout;
+mod faults;
 mod victims;
 mod wait;
 
@@ -16,4 +17,5 @@ pub use condition::Condition;
 pub use count::Availability;
 pub use doubt::is_in_grace;
 pub(crate) use failed_rollout::KEEPS_FAILURES;
+pub use faults::{is_faulty, is_working};
 pub use wait::Wait;

@@ -102,7 +102,9 @@ fn launch_kind(error: &LaunchError) -> ErrorKind {
 fn scale_kind(error: &ScaleError) -> ErrorKind {
     match error {
         ScaleError::UnknownGroup(..) => ErrorKind::NotFound,
-        ScaleError::ActiveDeployment(..) => ErrorKind::Conflict,
+        ScaleError::ActiveDeployment(..)
+        | ScaleError::OnlyBrokenLeft { .. }
+        | ScaleError::RetriesFailure { .. } => ErrorKind::Conflict,
         ScaleError::NoGroup
         | ScaleError::CountWithError
         | ScaleError::NegativeCount

@@ -95,6 +95,10 @@ pub(super) async fn plan_with<C: Cluster>(
     let stored = old.as_ref().filter(|_| may_read).and_then(|old| state.source_of(old)).cloned();
     let sources = stored.zip(body.submission.and_then(|sent| sent.source));
 
+    let refusal =
+        report.refused_count.iter().map(|error| format!("Running this job would be refused: {error}"));
+    let warnings: Vec<String> = refusal.chain(job.warnings().iter().cloned()).collect();
+
     let with_diff = body.diff;
     let answer = move || {
         let annotations = report.annotations.as_ref();
@@ -107,7 +111,7 @@ pub(super) async fn plan_with<C: Cluster>(
             index,
             job_modify_index: old.as_ref().map_or(0, |old| old.job_modify_index),
             next_periodic_launch: next_launch(&job, now),
-            warnings: join_warnings(job.warnings()),
+            warnings: join_warnings(&warnings),
             explained,
             dependencies: report.dependencies.iter().map(views::describe_dependency).collect(),
             sources,

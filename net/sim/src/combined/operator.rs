@@ -22,7 +22,7 @@ use super::world::{Hit, World};
 const DEADLINES: [i64; 5] = [-1, 0, 20, 300, 3_600];
 
 impl World {
-    pub(super) fn submit(&mut self, file: usize) -> Hit {
+    pub(super) fn submit(&mut self, file: usize) -> Option<Hit> {
         let (state, parsed) = (&self.servers.state, self.files[file].parse());
         let job = request::admit(state, parsed.clone(), Operation::Register(&submitter()))
             .expect("generated jobs are valid");
@@ -35,13 +35,15 @@ impl World {
             eval_priority: None,
             eval: self.ids.next_id(),
         };
-        let command =
-            request::register_job(state, self.date(), request).expect("an admitted job can be registered");
-        self.servers.propose(command);
-        Hit::Job(Arc::new(parsed))
+        let command = request::register_job(state, self.date(), request);
+        assert!(
+            matches!(command, Ok(_) | Err(RequestError::Scale(_))),
+            "only its count keeps an admitted job from being registered"
+        );
+        self.ask(&Arc::new(parsed), command)
     }
 
-    pub(super) fn run_file(&mut self, event: Event) -> Hit {
+    pub(super) fn run_file(&mut self, event: Event) -> Option<Hit> {
         let position = self.random.pick(0..self.files.len() as u64) as usize;
         let file = &mut self.files[position];
         file.revision += u64::from(event == Event::EditInPlace);
@@ -80,7 +82,7 @@ impl World {
             management: true,
             eval: self.ids.next_id(),
         };
-        self.ask(job, request::scale_job(state, self.date(), request)).or_else(|| Some(self.submit(position)))
+        self.ask(job, request::scale_job(state, self.date(), request)).or_else(|| self.submit(position))
     }
 
     pub(super) fn promote(&mut self, state: &State) -> Option<Hit> {

@@ -271,7 +271,7 @@ impl World {
     fn bring(&mut self, event: Event) {
         let state = Arc::clone(&self.servers.state);
         let hit = match event {
-            Event::Edit | Event::EditInPlace | Event::BadEdit | Event::Retry => Some(self.run_file(event)),
+            Event::Edit | Event::EditInPlace | Event::BadEdit | Event::Retry => self.run_file(event),
             Event::Revert => self.revert(&state),
             Event::Scale => self.scale(&state),
             Event::Promote => self.promote(&state),

@@ -9,6 +9,7 @@ mod progress;
 mod rebalancing;
 mod recoveries;
 mod returns;
+mod scale_in;
 mod shortcuts;
 mod system_versions;
 pub(super) mod timers;
@@ -56,6 +57,7 @@ impl Judge {
         self.limits.check(commit)?;
         contention::check_quota_order(commit)?;
         rebalancing::check(commit)?;
+        scale_in::check(commit)?;
         drains::check(commit, hosts)
     }
 

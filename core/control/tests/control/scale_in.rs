@@ -1,0 +1,151 @@
+//! Lower counts that would leave a service without a working instance.
+
+use control::request::{self, AdmittedJob, Operation, RegisterJob, RequestError, ScaleError};
+use model::{AllocUpdate, ClientStatus, EvalId, Nanos};
+
+use crate::dependencies::after;
+use crate::failures::fail_rollout;
+use crate::launches::scale;
+use crate::servers::{counted, register};
+use crate::sticky_disks::database;
+use crate::twins::Twins;
+
+/// Returns the refusal of a count, on which scaling, planning and running the job have to agree.
+fn refusal(twins: &Twins, count: i64) -> Option<RequestError> {
+    let (state, now) = (&twins.cluster.state, twins.cluster.now);
+    let job = with_count(twins, count);
+
+    let scaled = request::scale_job(state, now, scale(&twins.key(), Some(count))).err();
+    let planned = request::plan_job(state, now, job.clone(), 1).expect("a plan only warns");
+    assert_eq!(planned.refused_count.map(RequestError::from), scaled);
+    assert_eq!(refusal_to_run(twins, job), scaled);
+    scaled
+}
+
+fn with_count(twins: &Twins, count: i64) -> AdmittedJob {
+    let mut job = twins.job.clone();
+    job.task_groups[0].count = count;
+    request::admit(&twins.cluster.state, job, Operation::Simulate { region: "global" }).expect("admitted")
+}
+
+fn refusal_to_run(twins: &Twins, job: AdmittedJob) -> Option<RequestError> {
+    let registration = RegisterJob {
+        job,
+        submission: None,
+        enforce_index: None,
+        preserve_counts: false,
+        preserve_resources: false,
+        eval_priority: None,
+        eval: EvalId(6),
+    };
+    request::register_job(&twins.cluster.state, twins.cluster.now, registration).err()
+}
+
+fn retries_failure(twins: &Twins, count: i64) -> RequestError {
+    ScaleError::RetriesFailure { group: twins.job.task_groups[0].name.clone(), count }.into()
+}
+
+fn only_broken_left(twins: &Twins, count: i64) -> RequestError {
+    ScaleError::OnlyBrokenLeft { group: twins.job.task_groups[0].name.clone(), count }.into()
+}
+
+#[test]
+fn a_group_with_data_is_not_reduced_to_the_instance_that_failed_its_rollout() {
+    let mut twins = Twins::run(4, database(4, false));
+    fail_rollout(&mut twins);
+    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+    for count in [0, 2, 3, 5] {
+        assert_eq!(refusal(&twins, count), None, "{count}");
+    }
+}
+
+#[test]
+fn a_group_with_data_is_reduced_once_its_first_instance_is_back() {
+    let mut twins = Twins::run(3, database(2, false));
+    twins.end(&twins.live()[0], true);
+    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+
+    twins.cluster.pass(Nanos::from_mins(1));
+    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)), "its replacement has yet to start");
+    twins.obey();
+    assert_eq!(refusal(&twins, 1), None);
+}
+
+#[test]
+fn a_group_with_data_is_not_reduced_to_an_instance_without_a_place() {
+    let mut twins = Twins::run(2, database(2, true));
+    twins.drain(twins.live()[0].node, true);
+    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+    twins.obey();
+    assert_eq!(twins.live().len(), 1);
+    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+}
+
+#[test]
+fn a_group_that_is_all_down_can_be_reduced() {
+    let mut twins = Twins::run(2, database(2, false));
+    twins.live().iter().for_each(|alloc| twins.crash(alloc));
+    assert_eq!(refusal(&twins, 1), None);
+}
+
+#[test]
+fn a_repair_may_come_with_a_lower_count() {
+    let mut twins = Twins::run(3, database(3, false));
+    fail_rollout(&mut twins);
+    twins.job.task_groups[0].count = 1;
+    twins.edit();
+    twins.obey();
+    let live: Vec<_> = twins.live().iter().map(|alloc| (alloc.index, alloc.job.version)).collect();
+    assert_eq!(live, [(0, 2)]);
+}
+
+#[test]
+fn a_group_without_data_can_be_reduced_after_a_failed_rollout() {
+    let mut twins = Twins::run(3, counted("db", 3));
+    fail_rollout(&mut twins);
+    assert_eq!(refusal(&twins, 1), None);
+}
+
+#[test]
+fn a_dependent_group_is_not_reduced_to_what_the_failed_version_would_replace_at_once() {
+    let mut twins = Twins::run(3, after("cache", "healthy", counted("db", 3)));
+    register(&mut twins.cluster, counted("cache", 1), 500);
+    twins.obey();
+    twins.obey();
+    assert_eq!(refusal(&twins, 1), None);
+
+    fail_rollout(&mut twins);
+    assert_eq!(refusal(&twins, 1), Some(retries_failure(&twins, 1)));
+    assert_eq!(refusal(&twins, 2), None);
+
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    assert_eq!(
+        refusal_to_run(&twins, with_count(&twins, 1)),
+        Some(retries_failure(&twins, 1)),
+        "in two steps"
+    );
+}
+
+#[test]
+fn an_edit_beside_a_lower_count_does_not_give_the_last_instance_the_failed_version() {
+    let mut twins = Twins::run(3, counted("db", 3));
+    fail_rollout(&mut twins);
+    twins.job.priority += 1;
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), Some(retries_failure(&twins, 1)));
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 2)), None);
+}
+
+#[test]
+fn a_count_may_drop_to_an_instance_that_works_with_the_new_version() {
+    let mut twins = Twins::run(3, counted("db", 3));
+    twins.edit();
+    twins.obey();
+    let second = twins.live().remove(1);
+    assert_eq!((second.index, second.job.version), (1, 1));
+    let healthy = Some((false, twins.cluster.now));
+    twins.report(&second, AllocUpdate { healthy, ..testkit::update(second.id, ClientStatus::Running) });
+
+    twins.job.priority += 1;
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), None);
+}
