@@ -1,6 +1,6 @@
 //! Requests that meet an election: they wait for its end.
 //!
-//! Limits: a request waits for [`LEADER_TIMEOUT`], or less on a server that lost its leader earlier, and then for [`LAST_CHANCE`].
+//! Limits: a request waits for [`LEADER_TIMEOUT`], or less on a server that lost its leader earlier, and then for [`RECONNECT_GRACE`].
 //! A write that a leader has begun is not repeated when another takes over.
 
 use std::time::Duration;
@@ -16,13 +16,13 @@ use crate::contact::{FRESH, contact_of};
 /// The time that a request waits for a leader before it is refused.
 pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time in which a server that was paused hears from its leader again. Until then it looks like one that has lost it.
-const LAST_CHANCE: Duration = Duration::from_millis(500);
+const RECONNECT_GRACE: Duration = Duration::from_millis(500);
 /// Time between two looks for a leader.
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Returns the leader's address as soon as somebody leads; none if that is this server.
 pub(crate) async fn find_leader(server: &Server) -> Result<Option<String>, ApiError> {
-    let mut wait = Wait::begin();
+    let mut wait = LeaderWait::begin();
     loop {
         if server.is_leader() {
             return Ok(None);
@@ -33,7 +33,7 @@ pub(crate) async fn find_leader(server: &Server) -> Result<Option<String>, ApiEr
         if let Some(leader) = leadership.leader.filter(|_| is_heard) {
             return Ok(Some(leader.info.address));
         }
-        if wait.is_over(server) {
+        if wait.gives_up(server) {
             return Err(no_leader(server));
         }
         server.until_leader(PAUSE).await;
@@ -42,11 +42,11 @@ pub(crate) async fn find_leader(server: &Server) -> Result<Option<String>, ApiEr
 
 /// Waits until a read of the local state sees every write that was answered before, also if the leader changes meanwhile.
 pub(crate) async fn barrier(server: &Server, quorum: bool) -> Result<(), ApiError> {
-    let mut wait = Wait::begin();
+    let mut wait = LeaderWait::begin();
     loop {
         match server.barrier(quorum).await {
             Ok(()) => return Ok(()),
-            Err(ReadError::NotLeader { .. } | ReadError::Unavailable) if !wait.is_over(server) => {
+            Err(ReadError::NotLeader { .. } | ReadError::Unavailable) if !wait.gives_up(server) => {
                 sleep(PAUSE).await;
             }
             Err(_) => return Err(no_leader(server)),
@@ -79,24 +79,25 @@ pub(crate) fn no_leader(server: &Server) -> ApiError {
 }
 
 /// The wait of one request for a leader.
-struct Wait {
+struct LeaderWait {
     started: Instant,
     /// The time at which the request first found the election overdue.
     overdue_since: Option<Instant>,
 }
 
-impl Wait {
+impl LeaderWait {
     fn begin() -> Self {
         Self { started: Instant::now(), overdue_since: None }
     }
 
-    /// Whether an election would be over by now: whoever asks need not wait for one that cannot be won.
-    fn is_over(&mut self, server: &Server) -> bool {
+    /// Returns true once an election has been overdue for [`RECONNECT_GRACE`]: nobody should wait for one that cannot be won.
+    fn gives_up(&mut self, server: &Server) -> bool {
         let status = server.view().status;
         let silence = status.leader_contact().unwrap_or_default();
         if silence.max(self.started.elapsed()) >= LEADER_TIMEOUT {
             self.overdue_since.get_or_insert_with(Instant::now);
         }
-        status.role == Role::Stopped || self.overdue_since.is_some_and(|since| since.elapsed() >= LAST_CHANCE)
+        status.role == Role::Stopped
+            || self.overdue_since.is_some_and(|since| since.elapsed() >= RECONNECT_GRACE)
     }
 }

@@ -25,7 +25,7 @@ pub struct PlanReport {
     /// The dependencies that groups would wait for, or fail by.
     pub dependencies: Vec<UnmetDependency>,
     /// The reason why a lower count would be refused. The job can still be run with the counts that it has now.
-    pub refused_count: Option<ScaleError>,
+    pub scale_in_refusal: Option<ScaleError>,
 }
 
 /// Runs the production scheduler on a copy of the state in which `job` is registered. Nothing else changes.
@@ -38,7 +38,7 @@ pub fn plan_job(
     job: AdmittedJob,
     seed: u128,
 ) -> Result<PlanReport, RequestError> {
-    let refused_count = check_scale_in(state, now, &job).err();
+    let scale_in_refusal = check_scale_in(state, now, &job).err();
     let key = job.key();
     let id = EvalId::derive(&[seed]);
     let mut eval = new_eval(now, id, key.clone(), job.kind(), priority_of(&job), EvalTrigger::JobRegister);
@@ -54,7 +54,7 @@ pub fn plan_job(
         failed: outcome.eval.failed,
         created: outcome.created.into_iter().map(of_dry_run).collect(),
         dependencies: DependencyChecker::new(&resolved).unmet_of_job(&key),
-        refused_count,
+        scale_in_refusal,
     };
 
     // Held groups are shown with what they will do once released. How much room they will find then is not known.

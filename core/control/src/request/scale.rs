@@ -62,9 +62,10 @@ pub enum ScaleError {
     /// The numbers that would stay are all down, and each has data of its own.
     #[error(
         "a count of {count} would stop every working instance of group {group:?}: it has sticky disks or volumes, so it keeps its \
-         lowest numbers, and those are down. Repair them first, after a failed deployment with `nomadctl job revert`"
+         lowest numbers, and those are down. Bring one of them up first, or scale to 0 if the service may stop. After a failed deployment, \
+         `nomadctl job revert` restores the stable version"
     )]
-    OnlyBrokenLeft {
+    NoneLeftUp {
         /// The group's name.
         group: String,
         /// The requested count.
@@ -73,7 +74,7 @@ pub enum ScaleError {
     /// The instances that would stay would all get a version that has failed.
     #[error(
         "a count of {count} would replace every working instance of group {group:?} with a version that was unhealthy in its deployment. \
-         Go back to a stable one first, with `nomadctl job revert`"
+         Lower the count once a deployment has succeeded: repair the job, or go back with `nomadctl job revert`"
     )]
     RetriesFailure {
         /// The group's name.

@@ -1,12 +1,15 @@
 //! Lower counts that would leave a service without a working instance.
 
+use control::Event;
 use control::request::{self, AdmittedJob, Operation, RegisterJob, RequestError, ScaleError};
-use model::{AllocUpdate, ClientStatus, EvalId, Nanos};
+use model::{AllocUpdate, ClientStatus, Disconnect, EvalId, Nanos, ReconcileRule};
+use testkit::node_id;
 
+use crate::cluster::Cluster;
 use crate::dependencies::after;
 use crate::failures::fail_rollout;
 use crate::launches::scale;
-use crate::servers::{counted, register};
+use crate::servers::{add_node, counted, hear_second, register};
 use crate::sticky_disks::database;
 use crate::twins::Twins;
 
@@ -17,7 +20,7 @@ fn refusal(twins: &Twins, count: i64) -> Option<RequestError> {
 
     let scaled = request::scale_job(state, now, scale(&twins.key(), Some(count))).err();
     let planned = request::plan_job(state, now, job.clone(), 1).expect("a plan only warns");
-    assert_eq!(planned.refused_count.map(RequestError::from), scaled);
+    assert_eq!(planned.scale_in_refusal.map(RequestError::from), scaled);
     assert_eq!(refusal_to_run(twins, job), scaled);
     scaled
 }
@@ -45,15 +48,15 @@ fn retries_failure(twins: &Twins, count: i64) -> RequestError {
     ScaleError::RetriesFailure { group: twins.job.task_groups[0].name.clone(), count }.into()
 }
 
-fn only_broken_left(twins: &Twins, count: i64) -> RequestError {
-    ScaleError::OnlyBrokenLeft { group: twins.job.task_groups[0].name.clone(), count }.into()
+fn none_left_up(twins: &Twins, count: i64) -> RequestError {
+    ScaleError::NoneLeftUp { group: twins.job.task_groups[0].name.clone(), count }.into()
 }
 
 #[test]
 fn a_group_with_data_is_not_reduced_to_the_instance_that_failed_its_rollout() {
     let mut twins = Twins::run(4, database(4, false));
     fail_rollout(&mut twins);
-    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)));
     for count in [0, 2, 3, 5] {
         assert_eq!(refusal(&twins, count), None, "{count}");
     }
@@ -63,10 +66,10 @@ fn a_group_with_data_is_not_reduced_to_the_instance_that_failed_its_rollout() {
 fn a_group_with_data_is_reduced_once_its_first_instance_is_back() {
     let mut twins = Twins::run(3, database(2, false));
     twins.end(&twins.live()[0], true);
-    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)));
 
     twins.cluster.pass(Nanos::from_mins(1));
-    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)), "its replacement has yet to start");
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)), "its replacement has yet to start");
     twins.obey();
     assert_eq!(refusal(&twins, 1), None);
 }
@@ -75,10 +78,36 @@ fn a_group_with_data_is_reduced_once_its_first_instance_is_back() {
 fn a_group_with_data_is_not_reduced_to_an_instance_without_a_place() {
     let mut twins = Twins::run(2, database(2, true));
     twins.drain(twins.live()[0].node, true);
-    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)));
     twins.obey();
     assert_eq!(twins.live().len(), 1);
-    assert_eq!(refusal(&twins, 1), Some(only_broken_left(&twins, 1)));
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)));
+}
+
+#[test]
+fn an_instance_that_came_back_after_it_was_replaced_counts_as_working() {
+    let mut job = database(1, false);
+    let (lost_after, reconcile) = (Some(Nanos::from_mins(60)), ReconcileRule::KeepOriginal.into());
+    job.task_groups[0].disconnect = Some(Disconnect { lost_after, reconcile, ..Disconnect::default() });
+    let mut twins = Twins { cluster: Cluster::new(1), job };
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    twins.obey();
+    let first = twins.live().remove(0);
+
+    add_node(&mut twins.cluster, 2);
+    hear_second(&mut twins.cluster, 60);
+    twins.cluster.send(Event::Pings(vec![node_id(1), node_id(2)]));
+    twins.recover(&first);
+    twins.obey();
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    twins.obey();
+
+    let live = twins.live();
+    assert_eq!((live[0].id, live[1].client), (first.id, ClientStatus::Running));
+    assert!(!live[0].next.is_none(), "it had a replacement");
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), None);
 }
 
 #[test]
@@ -120,6 +149,8 @@ fn a_dependent_group_is_not_reduced_to_what_the_failed_version_would_replace_at_
 
     twins.job.task_groups[0].count = 2;
     twins.submit();
+    let retried = twins.live().into_iter().find(|alloc| alloc.job.version == 2).unwrap();
+    twins.crash(&retried);
     assert_eq!(
         refusal_to_run(&twins, with_count(&twins, 1)),
         Some(retries_failure(&twins, 1)),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use model::{Alloc, StopReason, Timestamp};
+use state::availability;
 
 use super::canary::take;
 use super::outcome::{GroupOutcome, Stop};
@@ -24,14 +25,10 @@ impl Kinds {
 
     /// Gives up the numbers that a lower count cuts off, even while lower ones are missing, and replaces none beyond the count if there
     /// are too many. Another instance would have to go instead, with its data.
-    ///
-    /// One that was beyond the count of its own version already, as an adopted one can be, stands in for a lower number and stays.
     pub(super) fn drop_beyond(&mut self, count: usize, outcome: &mut GroupOutcome) {
         let has_too_many = self.all().filter(|alloc| !alloc.is_canary()).count() > count;
         let is_beyond = |alloc: &Alloc| alloc.index as usize >= count && !alloc.is_canary();
-        let is_cut_off = |alloc: &Alloc| {
-            is_beyond(alloc) && alloc.task_group().is_some_and(|own| i64::from(alloc.index) < own.count)
-        };
+        let is_cut_off = |alloc: &Alloc| availability::is_cut_off(alloc, count as i64);
         let ends = |alloc: &Alloc| is_cut_off(alloc) || (has_too_many && is_beyond(alloc));
         self.lost.retain(|alloc| !ends(alloc));
         let dropped =

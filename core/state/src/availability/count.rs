@@ -193,7 +193,8 @@ fn is_recovering(alloc: &Alloc, condition: Condition) -> bool {
 }
 
 /// Whether an allocation stands for an instance that should be running.
-fn is_instance(state: &State, alloc: &Alloc) -> bool {
+#[must_use]
+pub fn is_instance(state: &State, alloc: &Alloc) -> bool {
     let has_dropped_out = alloc.client_terminal() || alloc.client == ClientStatus::Unknown;
     if alloc.desired.is_terminal() || (has_dropped_out && !alloc.next.is_none()) {
         return false;

@@ -24,7 +24,7 @@ impl State {
     /// instances does not: it may only have lacked room, which a lower count cures.
     #[must_use]
     pub fn inherits_failure(&self, job: &Job, latest: &Deployment) -> bool {
-        if !has_broken_instances(job, latest) || latest.job_version >= job.version || is_coupled(job) {
+        if !has_failed_unhealthy(job, latest) || latest.job_version >= job.version || is_coupled(job) {
             return false;
         }
 
@@ -45,11 +45,7 @@ impl State {
     pub fn would_retry_failure(&self, job: &Job, group: &str) -> bool {
         let key = job.key();
         let Some((stored, latest)) = self.job(&key).zip(self.latest_deployment(&key)) else { return false };
-        let is_halted = self.inherits_failure(stored, latest)
-            || (latest.job_version == stored.version
-                && has_broken_instances(stored, latest)
-                && !is_coupled(stored));
-        if is_halted && only_lowers_counts(stored, job) {
+        if self.is_halted(stored, latest) && only_lowers_counts(stored, job) {
             return false;
         }
 
@@ -68,10 +64,19 @@ impl State {
             .max_by_key(|deployment| deployment.create_index)
             .is_some_and(|deployment| !has_succeeded(deployment))
     }
+
+    /// Whether the next version of `job` inherits the failure of `latest` if it only lowers counts.
+    fn is_halted(&self, job: &Job, latest: &Deployment) -> bool {
+        if latest.job_version == job.version {
+            has_failed_unhealthy(job, latest) && !is_coupled(job)
+        } else {
+            self.inherits_failure(job, latest)
+        }
+    }
 }
 
 /// Whether a deployment of a service has failed with unhealthy instances.
-fn has_broken_instances(job: &Job, deployment: &Deployment) -> bool {
+fn has_failed_unhealthy(job: &Job, deployment: &Deployment) -> bool {
     job.kind() == JobKind::Service
         && deployment.status == DeploymentStatus::Failed
         && deployment.job_create_index == job.create_index

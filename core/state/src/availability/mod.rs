@@ -8,14 +8,14 @@ mod condition;
 mod count;
 mod doubt;
 mod failed_rollout;
-mod faults;
+mod scale_in;
 mod victims;
 mod wait;
 
 pub use checks::HealthBlock;
 pub use condition::Condition;
-pub use count::Availability;
+pub use count::{Availability, is_instance};
 pub use doubt::is_in_grace;
 pub(crate) use failed_rollout::KEEPS_FAILURES;
-pub use faults::{is_faulty, is_working};
+pub use scale_in::{is_cut_off, is_faulty, is_working};
 pub use wait::Wait;

@@ -103,7 +103,7 @@ fn scale_kind(error: &ScaleError) -> ErrorKind {
     match error {
         ScaleError::UnknownGroup(..) => ErrorKind::NotFound,
         ScaleError::ActiveDeployment(..)
-        | ScaleError::OnlyBrokenLeft { .. }
+        | ScaleError::NoneLeftUp { .. }
         | ScaleError::RetriesFailure { .. } => ErrorKind::Conflict,
         ScaleError::NoGroup
         | ScaleError::CountWithError

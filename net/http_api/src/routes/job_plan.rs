@@ -96,7 +96,7 @@ pub(super) async fn plan_with<C: Cluster>(
     let sources = stored.zip(body.submission.and_then(|sent| sent.source));
 
     let refusal =
-        report.refused_count.iter().map(|error| format!("Running this job would be refused: {error}"));
+        report.scale_in_refusal.iter().map(|error| format!("Running this job would be refused: {error}"));
     let warnings: Vec<String> = refusal.chain(job.warnings().iter().cloned()).collect();
 
     let with_diff = body.diff;

@@ -49,7 +49,8 @@ pub(super) fn check(commit: &Commit) -> Verdict {
     };
     let (kept, cut_off): (Vec<_>, Vec<_>) = state
         .allocs_of_job(&key)
-        .filter(|alloc| !alloc.desired.is_terminal() && alloc.next.is_none() && !alloc.is_canary())
+        .filter(|alloc| !alloc.desired.is_terminal() && !alloc.is_canary())
+        .filter(|alloc| alloc.next.is_none() || alloc.client == ClientStatus::Running)
         .partition(|alloc| i64::from(alloc.index) < group.count);
 
     let keeps_only_failed = !kept.is_empty() && kept.iter().all(|alloc| has_failed(alloc));

@@ -1,9 +1,17 @@
-//! Instances that work and instances that are broken, for deciding which of them a lower count may leave.
+//! Instances under a lower count: those that it ends, those that are faulty, and those that work.
 
 use model::{Alloc, ClientStatus, Timestamp};
 
 use super::Condition;
 use crate::State;
+
+/// Whether a lower `count` of a group with data ends an instance. One that was beyond the count of its own version already, as an adopted
+/// one can be, stands in for a lower number and stays.
+#[must_use]
+pub fn is_cut_off(alloc: &Alloc, count: i64) -> bool {
+    !alloc.is_canary()
+        && alloc.task_group().is_some_and(|own| (count..own.count).contains(&i64::from(alloc.index)))
+}
 
 /// Whether an instance has failed and not recovered. One in a crash loop is often just starting again.
 #[must_use]
