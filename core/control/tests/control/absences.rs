@@ -41,6 +41,7 @@ fn a_job_is_changed_while_a_client_that_may_come_back_is_away() {
     let mut cluster = away(&patient);
     register(&mut cluster, web(2, &patient), 2);
     expect![[r#"
+        1 × eval alloc-reschedule pending
         2 × eval job-register complete
         1 × eval max-disconnect-timeout pending
         1 × eval node-update complete
@@ -63,7 +64,7 @@ fn an_allocation_that_failed_after_its_client_came_back_is_replaced() {
     report(&mut cluster, ClientStatus::Failed);
     expect![[r#"
         1 × eval alloc-failure complete
-        1 × eval alloc-reschedule pending
+        2 × eval alloc-reschedule pending
         1 × eval deployment-watcher complete
         1 × eval job-register complete
         1 × eval max-disconnect-timeout pending
@@ -95,4 +96,17 @@ fn nothing_is_placed_until_a_lost_client_has_stopped_its_tasks_by_itself() {
         2 × node-2 run/pending
     "#]]
     .assert_eq(&cluster.show("web"));
+}
+
+#[test]
+fn an_allocation_of_a_running_deployment_is_replaced_while_its_client_is_away() {
+    let patient = Disconnect { lost_after: Some(Nanos::from_mins(60)), ..Disconnect::default() };
+    let mut cluster = away(&patient);
+    hear_second(&mut cluster, 60);
+    let key = JobKey::new("default", "web");
+    assert!(cluster.state.latest_deployment(&key).unwrap().status.is_active());
+
+    let replacements: Vec<_> = cluster.state.allocs_on_node(node_id(2)).collect();
+    let [replacement] = replacements[..] else { panic!("{}", cluster.show("web")) };
+    assert_eq!(cluster.state.alloc(replacement.previous).unwrap().client, ClientStatus::Unknown);
 }

@@ -122,7 +122,9 @@ fn last_attempt_failed(alloc: &Alloc) -> bool {
 /// Looks at the deployment, the delay and the attempts.
 fn decide(scope: &Scope<'_>, sorted: &mut Sorted, alloc: Arc<Alloc>, failed: Timestamp) {
     let transition = alloc.transition();
-    if is_deployed(scope, &alloc) && !transition.should_reschedule() {
+    // A deployment decides about its own failures, but gets no report from a client that is away.
+    let is_away = !alloc.is_terminal() && !alloc.is_canary();
+    if is_deployed(scope, &alloc) && !transition.should_reschedule() && !is_away {
         sorted.stay.push(alloc);
         return;
     }
