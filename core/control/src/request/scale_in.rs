@@ -1,12 +1,12 @@
 //! The refusal of a lower count that would take a service down.
 //!
 //! The scheduler keeps a working instance where it can choose. It cannot where each number has its own data, nor where a lower count
-//! is a new deployment. Limits: a count of zero, or one that comes with other tasks, is not judged. Nor is a gang's, which restarts all
-//! its members.
+//! is a new deployment. Limits: a count of zero is not judged. Nor is a gang's, whose members all restart.
 
 use model::{Alloc, Job, JobKind, TaskGroup, Timestamp, needs_replacement};
+use scheduler::update_of;
 use state::State;
-use state::availability::{Condition, is_cut_off, is_faulty, is_instance, is_working};
+use state::availability::{is_cut_off, is_down, is_instance, is_working};
 
 use super::ScaleError;
 
@@ -21,15 +21,18 @@ pub(super) fn check_scale_in(state: &State, now: Timestamp, job: &Job) -> Result
 
     for group in &job.task_groups {
         let is_lower = stored.group(&group.name).is_some_and(|old| (1..old.count).contains(&group.count));
-        if !is_lower || needs_replacement(stored, job, &group.name) {
+        if !is_lower || group.gang.is_some() {
             continue;
         }
 
+        let has_new_tasks = needs_replacement(stored, job, &group.name);
+        let awaits_canaries = has_new_tasks && update_of(group).is_some_and(|update| update.canary > 0);
         let instances = instances(state, stored, &group.name);
-        if group.is_stateful() && leaves_none_up(state, now, group, &instances) {
+        if group.is_stateful() && !awaits_canaries && leaves_none_up(state, now, group, &instances) {
             return Err(ScaleError::NoneLeftUp { group: group.name.clone(), count: group.count });
         }
-        if state.would_retry_failure(job, &group.name)
+        if !has_new_tasks
+            && state.would_retry_failure(job, &group.name)
             && replaces_all_that_work(state, now, job, group, &instances)
         {
             return Err(ScaleError::RetriesFailure { group: group.name.clone(), count: group.count });
@@ -44,15 +47,10 @@ fn instances<'a>(state: &'a State, job: &Job, group: &str) -> Vec<&'a Alloc> {
     allocs.filter(|alloc: &&Alloc| &*alloc.group == group && is_instance(state, alloc)).collect()
 }
 
-/// Whether the count cuts off an instance that works, while every number below it is faulty, unreachable or has to leave its node.
+/// Whether the count cuts off an instance that works, while every number below it is down or has no place.
 fn leaves_none_up(state: &State, now: Timestamp, group: &TaskGroup, instances: &[&Alloc]) -> bool {
-    let is_down = |alloc: &Alloc| {
-        is_faulty(state, now, alloc)
-            || matches!(Condition::of(state, now, alloc), Condition::Unreachable | Condition::Leaving)
-    };
-
     instances.iter().any(|alloc| is_cut_off(alloc, group.count) && is_working(state, now, alloc))
-        && instances.iter().all(|alloc| is_cut_off(alloc, group.count) || is_down(alloc))
+        && instances.iter().all(|alloc| is_cut_off(alloc, group.count) || is_down(state, now, alloc))
 }
 
 /// Whether some instances work, and the first step of a deployment of `job` leaves none of them.
@@ -63,8 +61,8 @@ fn replaces_all_that_work(
     group: &TaskGroup,
     instances: &[&Alloc],
 ) -> bool {
-    let rolling = group.update.as_ref().filter(|update| update.max_parallel > 0);
-    let is_one_step = rolling.is_none_or(|update| update.canary == 0 && group.count <= update.max_parallel);
+    let is_one_step =
+        update_of(group).is_none_or(|update| update.canary == 0 && group.count <= update.max_parallel);
     let (outdated, current): (Vec<&Alloc>, Vec<&Alloc>) = instances
         .iter()
         .filter(|alloc| is_working(state, now, alloc))

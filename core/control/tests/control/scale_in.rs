@@ -118,14 +118,37 @@ fn a_group_that_is_all_down_can_be_reduced() {
 }
 
 #[test]
-fn a_repair_may_come_with_a_lower_count() {
+fn a_group_with_data_keeps_its_working_instances_until_a_repair_has_worked() {
     let mut twins = Twins::run(3, database(3, false));
     fail_rollout(&mut twins);
+    twins.job.task_groups[0].tasks[0].env.insert("EDIT".to_owned(), "repaired".to_owned());
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), Some(none_left_up(&twins, 1)));
+
+    twins.submit();
+    twins.obey();
+    twins.recover(&twins.live()[0]);
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), None);
+}
+
+#[test]
+fn a_lower_count_that_waits_for_canaries_may_come_with_a_repair() {
+    let mut twins = Twins::run(3, database(2, false));
+    twins.crash(&twins.live()[0]);
+    twins.job.task_groups[0].update.as_mut().unwrap().canary = 1;
     twins.job.task_groups[0].count = 1;
     twins.edit();
+    assert_eq!(twins.live().iter().filter(|alloc| alloc.job.version == 0).count(), 2);
+}
+
+#[test]
+fn a_group_with_data_is_not_reduced_to_a_replacement_that_has_yet_to_start() {
+    let mut twins = Twins::run(3, database(2, false));
+    twins.drain(twins.live()[0].node, true);
+    assert_eq!(twins.live()[0].client, ClientStatus::Pending);
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)));
+
     twins.obey();
-    let live: Vec<_> = twins.live().iter().map(|alloc| (alloc.index, alloc.job.version)).collect();
-    assert_eq!(live, [(0, 2)]);
+    assert_eq!(refusal(&twins, 1), None);
 }
 
 #[test]

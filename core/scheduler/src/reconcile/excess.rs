@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, StopReason};
-use state::availability::{is_faulty, is_working};
+use state::availability::{is_down, is_working};
 
 use super::canary::take;
 use super::doubles;
@@ -91,7 +91,7 @@ impl Excess<'_> {
     }
 }
 
-/// Swaps faulty instances for working ones: those that a failed rollout never repairs, or else one if only faulty ones would stay.
+/// Swaps instances that are down for working ones: those that a failed rollout never repairs, or else one if none that stays is up.
 /// Nothing less is worth a gap in the numbers, by which tasks may divide their work.
 fn keep_working(
     scope: &Scope<'_>,
@@ -100,10 +100,10 @@ fn keep_working(
     names: &mut Names,
 ) {
     let stays_down = |alloc: &Alloc| scope.inherits_failure() && is_held_back(scope, alloc);
-    let (mut faulty, sound): (Vec<_>, Vec<_>) =
-        staying.into_iter().partition(|alloc| is_faulty(scope.snapshot, scope.now, alloc));
-    faulty.sort_by_key(|alloc| Reverse((stays_down(alloc), alloc.index)));
-    let swaps = faulty.iter().filter(|alloc| stays_down(alloc)).count().max(usize::from(sound.is_empty()));
+    let (mut down, up): (Vec<_>, Vec<_>) =
+        staying.into_iter().partition(|alloc| is_down(scope.snapshot, scope.now, alloc));
+    down.sort_by_key(|alloc| Reverse((stays_down(alloc), alloc.index)));
+    let swaps = down.iter().filter(|alloc| stays_down(alloc)).count().max(usize::from(up.is_empty()));
     if swaps == 0 {
         return;
     }
@@ -111,10 +111,10 @@ fn keep_working(
     let mut working: Vec<_> =
         stopping.iter_mut().filter(|alloc| is_working(scope.snapshot, scope.now, alloc)).collect();
     working.sort_by_key(|alloc| alloc.index);
-    for (working, faulty) in working.into_iter().zip(faulty).take(swaps) {
-        names.release(faulty.index);
+    for (working, down) in working.into_iter().zip(down).take(swaps) {
+        names.release(down.index);
         names.take(working.index);
-        std::mem::swap(working, faulty);
+        std::mem::swap(working, down);
     }
 }
 

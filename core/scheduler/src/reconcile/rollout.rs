@@ -37,7 +37,9 @@ impl Updates {
     }
 }
 
-pub(super) fn update_of(group: &TaskGroup) -> Option<&Update> {
+/// Returns the `update` block of a group, unless it turns rolling updates off.
+#[must_use]
+pub fn update_of(group: &TaskGroup) -> Option<&Update> {
     group.update.as_ref().filter(|update| update.max_parallel > 0)
 }
 

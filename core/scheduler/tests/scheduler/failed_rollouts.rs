@@ -154,6 +154,24 @@ fn a_lower_count_keeps_the_last_working_instance_unless_numbers_own_data() {
     }
 }
 
+#[test]
+fn a_lower_count_keeps_a_working_instance_rather_than_one_that_is_away_or_moving() {
+    for first in [
+        "node b status=disconnected awaited\nalloc web 0 b running healthy v=0",
+        "alloc web 0 a complete v=0 desired=stop id=old\nalloc web 0 a pending v=0 previous=old",
+    ] {
+        let decided = decisions(&format!(
+            "node a
+            job web service count=2
+            version web count=1
+            {first}
+            alloc web 1 a running healthy v=0
+            eval web job-scaling"
+        ));
+        assert_eq!(stopped(&decided), ["web/0"], "{decided}");
+    }
+}
+
 /// Decides on the version that follows a failed one with three instances and `cpu=600`.
 fn after_failure(canary: u32, unhealthy: u32, change: &str) -> String {
     let group = format!(r#""Group": {{"Update": {{"MaxParallel": 1, "Canary": {canary}}}}}"#);

@@ -17,5 +17,5 @@ pub use condition::Condition;
 pub use count::{Availability, is_instance};
 pub use doubt::is_in_grace;
 pub(crate) use failed_rollout::KEEPS_FAILURES;
-pub use scale_in::{is_cut_off, is_faulty, is_working};
+pub use scale_in::{is_cut_off, is_down, is_working};
 pub use wait::Wait;

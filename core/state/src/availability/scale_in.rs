@@ -1,4 +1,4 @@
-//! Instances under a lower count: those that it ends, those that are faulty, and those that work.
+//! Instances under a lower count: those that it ends, those that are down, and those that work.
 
 use model::{Alloc, ClientStatus, Timestamp};
 
@@ -14,8 +14,7 @@ pub fn is_cut_off(alloc: &Alloc, count: i64) -> bool {
 }
 
 /// Whether an instance has failed and not recovered. One in a crash loop is often just starting again.
-#[must_use]
-pub fn is_faulty(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
+fn is_faulty(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
     match Condition::of(state, now, alloc) {
         Condition::Crashed | Condition::FailingChecks | Condition::Unhealthy => true,
         Condition::Starting | Condition::Unproven => {
@@ -25,6 +24,21 @@ pub fn is_faulty(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
         }
         Condition::Unreachable | Condition::Restarting | Condition::Leaving | Condition::Available => false,
     }
+}
+
+/// Whether an instance is faulty, unreachable, or on its way to a restart or another node. One that starts for the first time is not down.
+#[must_use]
+pub fn is_down(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
+    let is_interrupted = match Condition::of(state, now, alloc) {
+        Condition::Unreachable | Condition::Restarting | Condition::Leaving => true,
+        Condition::Starting => !alloc.previous.is_none(),
+        Condition::Crashed
+        | Condition::FailingChecks
+        | Condition::Unhealthy
+        | Condition::Unproven
+        | Condition::Available => false,
+    };
+    is_interrupted || is_faulty(state, now, alloc)
 }
 
 /// Whether an instance serves and shows no fault.
