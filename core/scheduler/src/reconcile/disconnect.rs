@@ -5,8 +5,8 @@ use std::iter::successors;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, ReconcileRule, RunState, StopReason,
-    Timestamp,
+    Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Job, Nanos, ReconcileRule, RunState, StopReason,
+    Timestamp, needs_replacement,
 };
 use state::State;
 
@@ -158,8 +158,14 @@ pub(super) fn is_outdated(scope: &Scope<'_>, alloc: &Alloc) -> bool {
         || transition.should_migrate()
         || transition.should_reschedule()
         || transition.force_reschedule == Some(true)
-        || alloc.job.version < scope.job.version
-        || alloc.job.create_index < scope.job.create_index
+        || is_behind(alloc, scope.job)
+}
+
+/// Whether an allocation has an older version than `job`. With a sticky disk only other tasks count: it would lose its data for a change,
+/// such as that of the count, which it can take in place.
+fn is_behind(alloc: &Alloc, job: &Job) -> bool {
+    let has_to_go = || alloc.sticky_disk().is_none() || needs_replacement(&alloc.job, job, &alloc.group);
+    alloc.job.create_index < job.create_index || (alloc.job.version < job.version && has_to_go())
 }
 
 /// Whether `other` replaces `alloc`, directly or through others that ended.
@@ -180,7 +186,7 @@ fn replaces(scope: &Scope<'_>, other: &Alloc, alloc: &Alloc) -> bool {
 
 /// Whether the replacement stays and the one that came back goes.
 fn keeps_replacement(alloc: &Alloc, replacement: &Alloc) -> bool {
-    if replacement.job.version > alloc.job.version || replacement.job.create_index > alloc.job.create_index {
+    if is_behind(alloc, &replacement.job) {
         return true;
     }
     let disconnect = alloc.task_group().and_then(|group| group.disconnect.as_ref());

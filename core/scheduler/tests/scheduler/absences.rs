@@ -103,3 +103,21 @@ fn batch_work_that_has_returned_and_finished_does_not_run_again() {
     let allocs = "alloc sum 0 a complete next=new\n alloc sum 0 b complete desired=stop id=new previous=0";
     check(&batch_work(true, "ready", allocs), &expect![""]);
 }
+
+#[test]
+fn a_returning_sticky_disk_outlasts_a_new_count_but_not_new_tasks() {
+    let group = r#""Group": {"EphemeralDisk": {"Sticky": true}, "Disconnect": {"LostAfter": 60000000000, "Reconcile": "keep_original"}}"#;
+    for (cpu, stopped) in [(500, "stop web/new"), (600, "stop web/0")] {
+        let decided = crate::decisions::decisions(&format!(
+            "node a
+            node b
+            job web service count=2 cpu=500 {{{group}}}
+            version web count=1 cpu={cpu} {{{group}}}
+            alloc web 0 a running v=0 unknown_at=990 next=new
+            alloc web 0 b running v=1 id=new previous=0
+            eval web node-update"
+        ));
+        let stops: Vec<_> = decided.lines().filter(|line| line.starts_with("stop")).collect();
+        assert!(matches!(stops[..], [stop] if stop.starts_with(stopped)), "{decided}");
+    }
+}
