@@ -166,8 +166,9 @@ impl DeploymentWatcher {
         let groups = deployment.groups.iter().filter(|_| deployment.status == DeploymentStatus::Running);
         groups
             .filter(|(name, _)| !is_healthy_below_count(state, deployment, name))
+            .filter(|(name, group)| !complete(group, scheduler::healthy_instances(state, deployment, name)))
             .map(|(_, group)| group)
-            .filter(|group| !complete(group) && !awaits_promotion(state, group))
+            .filter(|group| !awaits_promotion(state, group))
             .filter(|group| !group.require_progress_by.is_never())
             .map(|group| {
                 let end_of_grace = self.listening_since + self.grace.min(group.progress_deadline);
@@ -262,14 +263,14 @@ impl DeploymentWatcher {
     }
 }
 
-const fn complete(group: &DeploymentGroup) -> bool {
+const fn complete(group: &DeploymentGroup, healthy: u32) -> bool {
     let promoted = group.desired_canaries == 0 || group.promoted;
     let wanted = if group.desired_total > group.desired_canaries {
         group.desired_total
     } else {
         group.desired_canaries
     };
-    promoted && group.healthy >= wanted
+    promoted && healthy >= wanted
 }
 
 /// Whether a group belongs to a gang with `min`, and all its members that found room are healthy.

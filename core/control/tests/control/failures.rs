@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use control::request;
-use model::{Alloc, AllocUpdate, ClientStatus, EvalId, Nanos};
+use control::request::{self, StopAlloc};
+use model::{Alloc, AllocUpdate, ClientStatus, DeploymentStatus, EvalId, Nanos};
 use state::FEATURE_LEVEL;
 
 use crate::availability::{restart, service, updated};
@@ -131,4 +131,25 @@ fn a_lower_count_does_not_resume_a_failed_deployment_whose_instance_was_judged_a
     twins.recover(&twins.live()[0]);
     assert!(twins.cluster.state.level < 3, "the cluster can still be downgraded");
     assert_eq!(scale_in(&mut twins), Vec::<u32>::new(), "its verdict stands, so it is the one to stop");
+}
+
+#[test]
+fn an_instance_that_is_healthy_twice_does_not_stand_in_for_one_that_never_is() {
+    let mut twins = service();
+    twins.stop();
+    twins.submit();
+    let first = twins.live().remove(0);
+    twins.recover(&first);
+    twins.recover(&twins.live()[1]);
+    twins.cluster.pass(Nanos::from_secs(20));
+
+    let stop = StopAlloc { id: first.id, no_shutdown_delay: false, reschedule: false, eval: EvalId(1_000) };
+    twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).unwrap());
+    twins.end(&first, false);
+    twins.recover(&twins.live()[0]);
+    twins.cluster.pass(Nanos::from_mins(20));
+
+    let deployment = twins.cluster.state.deployment(first.deployment).unwrap();
+    assert_eq!(deployment.groups.values().map(|group| group.healthy).sum::<u32>(), 3);
+    assert_eq!(deployment.status, DeploymentStatus::Failed);
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, EvalTrigger, Job,
-    Name, Timestamp, needs_replacement,
+    Alloc, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, EvalTrigger,
+    Job, Name, Timestamp, needs_replacement,
 };
 use state::State;
 
@@ -115,6 +115,26 @@ pub(crate) fn settle(
 /// report of its health would then end the deployment.
 pub(crate) fn awaits_group(deployment: &Deployment, job: &Job, group: &str) -> bool {
     deployment.groups.contains_key(group) || !job.is_dependent(group)
+}
+
+/// Returns how many instances of a group have been healthy in a deployment. Its own count has an instance twice that was healthy, had to
+/// leave its node, and is healthy again.
+#[must_use]
+pub fn healthy_instances(state: &State, deployment: &Deployment, group: &str) -> u32 {
+    let Some(counts) = deployment.groups.get(group) else { return 0 };
+    if counts.placed <= counts.desired_total {
+        return counts.healthy;
+    }
+
+    let is_counted = |alloc: &Alloc| {
+        alloc.deployment == deployment.id
+            && &*alloc.group == group
+            && alloc.health.is_some_and(|health| health.healthy == Some(true))
+    };
+    let repeated = state.allocs_of_deployment(deployment.id).filter(|alloc| {
+        is_counted(alloc) && state.alloc(alloc.previous).is_some_and(|previous| is_counted(previous))
+    });
+    counts.healthy.saturating_sub(u32::try_from(repeated.count()).unwrap_or(u32::MAX))
 }
 
 /// Whether a dependent group has yet to begin its part of a running deployment.

@@ -9,7 +9,7 @@ use model::{
 };
 
 use super::canary::{clean_up, stop_superseded, take};
-use super::deployments::is_auto_revert;
+use super::deployments::{healthy_instances, is_auto_revert};
 use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
 use super::doubles::Bearers;
 use super::excess::Excess;
@@ -93,7 +93,7 @@ pub(crate) fn reconcile_group(
     outcome.deployment = new_deployment(scope, group, &state, &updates, had_version);
     let replaced = updates.replaced();
     outcome.in_place = updates.in_place;
-    outcome.complete = is_complete(&outcome, &state, &kinds.now, missing, replaced);
+    outcome.complete = is_complete(scope, &outcome, &state, &kinds.now, missing, replaced);
     outcome
 }
 
@@ -406,6 +406,7 @@ fn truncate(scope: &Scope<'_>, outcome: &mut GroupOutcome, count: usize) {
 }
 
 fn is_complete(
+    scope: &Scope<'_>,
     outcome: &GroupOutcome,
     state: &DeploymentGroup,
     now: &[Arc<Alloc>],
@@ -419,6 +420,13 @@ fn is_complete(
         && now.is_empty()
         && outcome.desired.reschedule_later == 0
         && missing_canaries == 0;
-    let healthy = state.healthy >= state.desired_total.max(state.desired_canaries);
-    quiet && healthy && (state.desired_canaries == 0 || state.promoted)
+    let healthy = || {
+        scope
+            .deployment
+            .as_ref()
+            .map_or(0, |deployment| healthy_instances(scope.snapshot, deployment, &outcome.group))
+    };
+    quiet
+        && healthy() >= state.desired_total.max(state.desired_canaries)
+        && (state.desired_canaries == 0 || state.promoted)
 }

@@ -25,6 +25,7 @@ mod surplus;
 mod taint;
 
 pub(crate) use delay::{next_tracker, will_be_rescheduled};
+pub use deployments::healthy_instances;
 pub(crate) use deployments::{Deployments, awaits_group, describe, is_auto_revert, is_joining, join, settle};
 pub(crate) use disconnect::is_superseded;
 pub(crate) use followup::Followups;
