@@ -62,8 +62,8 @@ pub enum ScaleError {
     /// The numbers that would stay are all down, and each has data of its own.
     #[error(
         "a count of {count} would stop every working instance of group {group:?}: it has sticky disks or volumes, so it keeps its \
-         lowest numbers, and none of those is healthy now. Bring one of them up first, or scale to 0 if the service may stop. After a failed deployment, \
-         `nomadctl job revert` restores the stable version"
+         lowest numbers, and none of those is healthy now. Wait for one of them, or first run a repaired or stable version \
+         with the present count. Scale to 0 if the service may stop"
     )]
     NoneLeftUp {
         /// The group's name.

@@ -6,7 +6,7 @@
 use model::{Alloc, Job, JobKind, TaskGroup, Timestamp, needs_replacement};
 use scheduler::update_of;
 use state::State;
-use state::availability::{is_cut_off, is_down, is_instance, is_working};
+use state::availability::{is_cut_off, is_instance, is_working};
 
 use super::ScaleError;
 
@@ -25,10 +25,10 @@ pub(super) fn check_scale_in(state: &State, now: Timestamp, job: &Job) -> Result
             continue;
         }
 
-        let has_new_tasks = needs_replacement(stored, job, &group.name);
-        let awaits_canaries = has_new_tasks && update_of(group).is_some_and(|update| update.canary > 0);
         let instances = instances(state, stored, &group.name);
-        if group.is_stateful() && !awaits_canaries && leaves_none_up(state, now, group, &instances) {
+        let has_new_tasks = needs_replacement(stored, job, &group.name);
+        let is_deferred = has_new_tasks && awaits_canaries(state, job, group, &instances);
+        if group.is_stateful() && !is_deferred && leaves_none_up(state, now, group, &instances) {
             return Err(ScaleError::NoneLeftUp { group: group.name.clone(), count: group.count });
         }
         if !has_new_tasks
@@ -47,10 +47,23 @@ fn instances<'a>(state: &'a State, job: &Job, group: &str) -> Vec<&'a Alloc> {
     allocs.filter(|alloc: &&Alloc| &*alloc.group == group && is_instance(state, alloc)).collect()
 }
 
-/// Whether the count cuts off an instance that works, while every number below it is down or has no place.
+/// Whether the count cuts off every instance that works.
 fn leaves_none_up(state: &State, now: Timestamp, group: &TaskGroup, instances: &[&Alloc]) -> bool {
-    instances.iter().any(|alloc| is_cut_off(alloc, group.count) && is_working(state, now, alloc))
-        && instances.iter().all(|alloc| is_cut_off(alloc, group.count) || is_down(state, now, alloc))
+    let mut working = instances.iter().filter(|alloc| is_working(state, now, alloc)).peekable();
+    working.peek().is_some() && working.all(|alloc| is_cut_off(alloc, group.count))
+}
+
+/// Whether the count only drops once canaries are promoted. There are none without an instance to replace, and may be none for a rollback.
+fn awaits_canaries(state: &State, job: &Job, group: &TaskGroup, instances: &[&Alloc]) -> bool {
+    let is_replaced = |alloc: &&Alloc| {
+        i64::from(alloc.index) < group.count && needs_replacement(&alloc.job, job, &group.name)
+    };
+    let is_rollback =
+        state.job_versions(&job.key()).any(|old| old.stable && !needs_replacement(old, job, &group.name));
+
+    update_of(group).is_some_and(|update| update.canary > 0)
+        && !is_rollback
+        && instances.iter().any(is_replaced)
 }
 
 /// Whether some instances work, and the first step of a deployment of `job` leaves none of them.

@@ -141,6 +141,16 @@ fn a_lower_count_that_waits_for_canaries_may_come_with_a_repair() {
 }
 
 #[test]
+fn canaries_excuse_no_lower_count_when_there_is_nothing_for_them_to_replace() {
+    let mut twins = Twins::run(2, database(2, true));
+    twins.drain(twins.live()[0].node, true);
+    twins.obey();
+    twins.job.task_groups[0].update.as_mut().unwrap().canary = 1;
+    twins.job.task_groups[0].tasks[0].env.insert("EDIT".to_owned(), "new".to_owned());
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), Some(none_left_up(&twins, 1)));
+}
+
+#[test]
 fn a_group_with_data_is_not_reduced_to_a_replacement_that_has_yet_to_start() {
     let mut twins = Twins::run(3, database(2, false));
     twins.drain(twins.live()[0].node, true);
