@@ -32,6 +32,14 @@ impl<'a> Disruptions<'a> {
         Self { state, now, in_flight, jobs: BTreeMap::new() }
     }
 
+    /// Whether a plan in flight stops an allocation.
+    pub(crate) fn is_being_stopped(&mut self, alloc: &Alloc) -> bool {
+        let in_flight = self.in_flight;
+        // The count is asked first, since it is quicker than a search of the plans.
+        self.group_of(HealthBlock::Migrate, alloc).condition(alloc.id) == Condition::Leaving
+            && in_flight.iter().flat_map(|plan| &plan.stops).any(|stop| stop.id == alloc.id)
+    }
+
     /// Returns the group of an allocation. Its job is counted when it is first needed, and again for another `block`.
     pub(crate) fn group_of(&mut self, block: HealthBlock, alloc: &Alloc) -> &mut Availability<'a> {
         let Self { state, now, in_flight, .. } = *self;

@@ -167,6 +167,12 @@ impl<'a> Moves<'a> {
         let earlier = std::mem::take(in_doubt);
         let mut waiting = BTreeMap::new();
         for alloc in self.candidates.drain(..) {
+            // It counts as gone, so no limit would protect it, but that plan may yet be refused.
+            if disruptions.is_being_stopped(alloc) {
+                waiting.entry((alloc.node, alloc.job_key(), &alloc.group)).or_insert(alloc);
+                continue;
+            }
+
             let group = disruptions.group_of(HealthBlock::Migrate, alloc);
             let condition = group.condition(alloc.id);
             // The wait for a silent client has a bound of its own.
