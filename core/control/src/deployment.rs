@@ -34,8 +34,8 @@ const WAIT_FOR_REST: Nanos = Nanos::from_secs(1);
 /// The progress of a deployment that has been acted on.
 #[derive(Debug, Clone, Copy, Default)]
 struct DeploymentProgress {
-    /// Healthy allocations at the last look.
-    healthy: u32,
+    /// Its [`progress`] at the last look.
+    progress: u32,
     /// The end of the pause after its last evaluation.
     paused_until: Option<Timestamp>,
     /// The end of [`WAIT_FOR_REST`].
@@ -114,7 +114,7 @@ impl DeploymentWatcher {
     /// Notes that a proposal for a deployment was lost, so that the next check proposes it again.
     pub fn lost(&mut self, state: &State, id: DeploymentId) {
         if let Some(seen) = self.seen.get_mut(&id) {
-            seen.healthy = 0;
+            seen.progress = 0;
         }
         for alloc in state.allocs_of_deployment(id) {
             self.marked.remove(&alloc.id);
@@ -201,7 +201,7 @@ impl DeploymentWatcher {
         self.deadlines.extend(next.map(|at| (at, id)));
     }
 
-    /// Wakes the scheduler when more allocations are healthy than at the last look.
+    /// Wakes the scheduler when a deployment has made [`progress`] since the last look.
     fn drive_on(
         &mut self,
         state: &State,
@@ -209,10 +209,10 @@ impl DeploymentWatcher {
         ids: &mut EvalIds,
         deployment: &Deployment,
     ) -> Option<Command> {
-        let healthy = deployment.groups.values().map(|group| group.healthy).sum();
+        let progress = progress(deployment);
         let seen = self.seen.entry(deployment.id).or_default();
-        if healthy <= seen.healthy {
-            seen.healthy = healthy;
+        if progress <= seen.progress {
+            seen.progress = progress;
             return None;
         }
 
@@ -227,7 +227,7 @@ impl DeploymentWatcher {
             return None;
         }
         let size: u32 = deployment.groups.values().map(|group| group.desired_total).sum();
-        seen.healthy = healthy;
+        seen.progress = progress;
         seen.waits_until = None;
         seen.paused_until = (size > SMALL).then(|| now + Nanos(PAUSE_FOR_EACH.0 * i64::from(size)));
         let eval = follow_up(state, now, deployment.id, ids.next_id())?;
@@ -261,6 +261,16 @@ impl DeploymentWatcher {
         eval.deployment = deployment.id;
         Some(Command::SetAllocTransitions { transitions, evals: vec![eval] })
     }
+}
+
+/// Counts the healthy allocations and, once they are enough, those that join beyond the total. One of these may be on a client that
+/// is away, so that no report of it would have the scheduler end the deployment.
+fn progress(deployment: &Deployment) -> u32 {
+    let groups = || deployment.groups.values();
+    let has_enough = groups().all(|group| complete(group, group.healthy));
+    let surplus =
+        groups().filter(|_| has_enough).map(|group| group.placed.saturating_sub(group.desired_total));
+    groups().map(|group| group.healthy).chain(surplus).sum()
 }
 
 const fn complete(group: &DeploymentGroup, healthy: u32) -> bool {

@@ -2,7 +2,7 @@
 
 use control::Event;
 use control::request::{self, AdmittedJob, Operation, RegisterJob, RequestError, ScaleError};
-use model::{AllocUpdate, ClientStatus, Disconnect, EvalId, Nanos, ReconcileRule};
+use model::{AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, EvalId, Nanos, ReconcileRule};
 use testkit::node_id;
 
 use crate::cluster::Cluster;
@@ -108,6 +108,31 @@ fn an_instance_that_came_back_after_it_was_replaced_counts_as_working() {
     assert_eq!((live[0].id, live[1].client), (first.id, ClientStatus::Running));
     assert!(!live[0].next.is_none(), "it had a replacement");
     assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), None);
+}
+
+#[test]
+fn the_deployment_of_a_lower_count_ends_although_a_client_is_away() {
+    let mut job = counted("db", 1);
+    job.task_groups[0].disconnect =
+        Some(Disconnect { lost_after: Some(Nanos::from_mins(60)), ..Disconnect::default() });
+    let mut twins = Twins { cluster: Cluster::new(1), job };
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    twins.obey();
+    add_node(&mut twins.cluster, 2);
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    twins.live().iter().for_each(|alloc| twins.recover(alloc));
+    let second = twins.live().remove(1);
+    assert_eq!(second.node, node_id(2));
+
+    hear_second(&mut twins.cluster, 60);
+    twins.job.task_groups[0].count = 1;
+    twins.submit();
+    twins.recover(&second);
+    hear_second(&mut twins.cluster, 20);
+    let deployment = twins.cluster.state.latest_deployment(&twins.key()).unwrap();
+    assert_eq!((deployment.job_version, deployment.status), (2, DeploymentStatus::Successful));
 }
 
 #[test]
