@@ -40,6 +40,10 @@ impl World {
             matches!(command, Ok(_) | Err(RequestError::Scale(_))),
             "only its count keeps an admitted job from being registered"
         );
+        // The refusal's advice is to keep the present count.
+        if let (Err(_), Some(stored)) = (&command, state.job(&parsed.key())) {
+            self.files[file].count = stored.task_groups[0].count.cast_unsigned();
+        }
         self.ask(&Arc::new(parsed), command)
     }
 
