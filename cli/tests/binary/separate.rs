@@ -82,10 +82,8 @@ impl Hosts {
         hosts.await_leader();
         let ready = |node: &&serde_json::Value| node["Status"] == "ready";
         eventually(SETTLE, || {
-            let nodes = Request::new("GET", &format!("{}/v1/nodes", hosts.http(0))).send().ok()?;
-            // With ACLs there is no token yet.
-            let is_closed = nodes.status == 403;
-            (is_closed || nodes.json().as_array()?.iter().filter(ready).count() == clients).then_some(())
+            let nodes = get(&hosts.http(0), "/v1/nodes");
+            (clients == 0 || nodes.as_array()?.iter().filter(ready).count() == clients).then_some(())
         });
         hosts
     }
