@@ -105,7 +105,12 @@ fn new_deployment(
     updates: &Updates,
     had_version: bool,
 ) -> Option<DeploymentGroup> {
-    let changes = !updates.destructive.is_empty() || !updates.in_place.is_empty();
+    // An instance that was away catches up in place. A second deployment would wait in vain for the others.
+    let was_deployed = scope.old_deployment.as_ref().is_some_and(|old| {
+        (old.job_create_index, old.job_version) == (scope.job.create_index, scope.job.version)
+            && old.groups.contains_key(group.name.as_str())
+    });
+    let changes = !updates.destructive.is_empty() || (!updates.in_place.is_empty() && !was_deployed);
     let desired_total = state.desired_total.saturating_sub(updates.failed);
     let deploys = update_of(group).is_some() && !scope.batch && desired_total > 0;
     (scope.deployment.is_none() && deploys && (!had_version || changes))

@@ -121,3 +121,24 @@ fn a_returning_sticky_disk_outlasts_a_new_count_but_not_new_tasks() {
         assert!(matches!(stops[..], [stop] if stop.starts_with(stopped)), "{decided}");
     }
 }
+
+#[test]
+fn a_returning_instance_catches_up_without_a_second_deployment() {
+    let group = r#""Group": {"Update": {"MaxParallel": 1}, "EphemeralDisk": {"Sticky": true},
+        "Disconnect": {"LostAfter": 60000000000, "Reconcile": "keep_original"}}"#
+        .replace('\n', "");
+    let decided = crate::decisions::decisions(&format!(
+        r#"
+        node a
+        node b
+        job web service count=1 {{{group}}}
+        version web count=2 {{{group}}}
+        alloc web 0 a running v=0 unknown_at=990 next=new
+        alloc web 0 b running healthy v=1 deployment=1 id=new previous=0
+        alloc web 1 b running healthy v=1 deployment=1
+        deployment web 1 v=1 {{"Status": "successful", "DesiredTotal": 2, "Healthy": 2}}
+        eval web node-update
+        "#
+    ));
+    assert!(decided.contains("stop web/new") && !decided.contains("deployment of"), "{decided}");
+}
