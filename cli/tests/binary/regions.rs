@@ -290,7 +290,9 @@ fn leader_dies_during_forwarded_writes(world: &World) {
         drop(over);
         writers.into_iter().flat_map(|writer| writer.join().unwrap()).collect()
     });
-    let kept = world.get(1, 1, "/v1/jobs?region=east&prefix=w-");
+    // This server may still pass a request on to the dead one.
+    let list = || world.get(1, 1, "/v1/jobs?region=east&prefix=w-");
+    let kept = eventually(SETTLE, || Some(list()).filter(serde_json::Value::is_array));
     let kept: Vec<&str> = kept.as_array().unwrap().iter().filter_map(|job| job["ID"].as_str()).collect();
     let lost: Vec<&String> = acknowledged.iter().filter(|id| !kept.contains(&id.as_str())).collect();
     assert!(lost.is_empty(), "of {} acknowledged jobs are lost: {lost:?}", acknowledged.len());
