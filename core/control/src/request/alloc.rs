@@ -81,6 +81,7 @@ pub(crate) fn merge_updates(
         update.healthy = update.healthy.filter(|(_, time)| !is_judged_after(alloc, *time, now));
         // A restarted agent judges anew, but older servers would take that for a repair of the failed deployment.
         update.healthy = update.healthy.filter(|_| !state.would_forget_failure(alloc));
+        update.healthy = update.healthy.filter(|_| !has_passed_for_good(state, alloc));
         if update.status == ClientStatus::Failed {
             date_failure(alloc, now, &mut update);
         }
@@ -105,6 +106,13 @@ fn is_judged_after(alloc: &Alloc, time: Timestamp, now: Timestamp) -> bool {
     let is_future = |date: Timestamp| date.since(now) > REPORT_DELAY;
     let judged = alloc.health.filter(|health| health.healthy.is_some()).map(|health| health.time);
     judged.is_some_and(|judged| judged > time || (is_future(time) && !is_future(judged)))
+}
+
+/// Whether an allocation was healthy in a deployment that is over. A client that has lost that verdict, as after a restore or an upgrade,
+/// judges anew, and takes a stop for a failure.
+fn has_passed_for_good(state: &State, alloc: &Alloc) -> bool {
+    alloc.health.is_some_and(|health| health.healthy == Some(true))
+        && state.deployment(alloc.deployment).is_some_and(|deployment| !deployment.status.is_active())
 }
 
 /// Dates the end of a failed allocation by the servers' clock, on which its reschedule delay is measured.

@@ -2,12 +2,15 @@
 
 use control::{Event, LeaderCall, request};
 use expect_test::expect;
-use model::{AllocUpdate, ClientStatus, Deployment, EvalTrigger, Job, JobKey, Nanos, Reschedule};
+use model::{
+    AllocUpdate, ClientStatus, Deployment, DeploymentStatus, EvalTrigger, Job, JobKey, Nanos, Reschedule,
+};
 use state::Command;
 use testkit::{eval_id, node_id};
 
 use crate::cluster::{Cluster, Consensus};
 use crate::servers::{add_node, counted, register, report_all_healthy};
+use crate::twins::Twins;
 
 fn deployment(cluster: &Cluster) -> &Deployment {
     cluster.state.latest_deployment(&JobKey::new("default", "web")).expect("a deployment")
@@ -185,4 +188,17 @@ fn the_verdict_of_an_operator_outlasts_the_one_that_a_client_repeats() {
         request::set_alloc_health(&cluster.state, cluster.now, rollout, vec![], vec![id], eval_id(2));
     cluster.commit(verdict.expect("it is active"));
     assert_eq!(report(&mut cluster), Some(false));
+}
+
+#[test]
+fn a_late_verdict_does_not_rewrite_a_deployment_that_is_over() {
+    let mut twins = Twins::run(1, counted("web", 1));
+    twins.cluster.pass(Nanos::from_secs(2));
+    assert_eq!(deployment(&twins.cluster).status, DeploymentStatus::Successful);
+
+    let alloc = twins.live().remove(0);
+    let healthy = Some((false, twins.cluster.now));
+    twins.report(&alloc, AllocUpdate { healthy, ..testkit::update(alloc.id, ClientStatus::Running) });
+    let counts = &deployment(&twins.cluster).groups["web"];
+    assert_eq!((counts.healthy, counts.unhealthy), (1, 0));
 }
