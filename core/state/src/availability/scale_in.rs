@@ -14,8 +14,8 @@ pub fn is_cut_off(alloc: &Alloc, count: i64) -> bool {
 }
 
 /// Whether an instance has failed and not recovered. One in a crash loop is often just starting again.
-fn is_faulty(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
-    match Condition::of(state, now, alloc) {
+fn is_faulty(state: &State, alloc: &Alloc, condition: Condition) -> bool {
+    match condition {
         Condition::Crashed | Condition::FailingChecks | Condition::Unhealthy => true,
         Condition::Starting | Condition::Unproven => {
             alloc.health.is_some_and(|health| health.healthy == Some(false))
@@ -29,7 +29,8 @@ fn is_faulty(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
 /// Whether an instance is faulty, unreachable, or on its way to a restart or another node. One that starts for the first time is not down.
 #[must_use]
 pub fn is_down(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
-    let is_interrupted = match Condition::of(state, now, alloc) {
+    let condition = Condition::of(state, now, alloc);
+    let is_interrupted = match condition {
         Condition::Unreachable | Condition::Restarting | Condition::Leaving => true,
         Condition::Starting => !alloc.previous.is_none(),
         Condition::Crashed
@@ -38,11 +39,12 @@ pub fn is_down(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
         | Condition::Unproven
         | Condition::Available => false,
     };
-    is_interrupted || is_faulty(state, now, alloc)
+    is_interrupted || is_faulty(state, alloc, condition)
 }
 
 /// Whether an instance serves and shows no fault.
 #[must_use]
 pub fn is_working(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
-    Condition::of(state, now, alloc).is_serving() && !is_faulty(state, now, alloc)
+    let condition = Condition::of(state, now, alloc);
+    condition.is_serving() && !is_faulty(state, alloc, condition)
 }
