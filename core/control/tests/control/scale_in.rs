@@ -1,15 +1,15 @@
 //! Lower counts that would leave a service without a working instance.
 
 use control::Event;
-use control::request::{self, AdmittedJob, Operation, RegisterJob, RequestError, ScaleError};
-use model::{AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, EvalId, Nanos, ReconcileRule};
+use control::request::{self, AdmittedJob, Operation, RequestError, ScaleError};
+use model::{AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, Nanos, ReconcileRule};
 use testkit::node_id;
 
 use crate::cluster::Cluster;
 use crate::dependencies::after;
 use crate::failures::fail_rollout;
 use crate::launches::scale;
-use crate::servers::{add_node, counted, hear_second, register};
+use crate::servers::{add_node, counted, hear_second, register, request_registration};
 use crate::sticky_disks::database;
 use crate::twins::Twins;
 
@@ -32,16 +32,7 @@ fn with_count(twins: &Twins, count: i64) -> AdmittedJob {
 }
 
 fn refusal_to_run(twins: &Twins, job: AdmittedJob) -> Option<RequestError> {
-    let registration = RegisterJob {
-        job,
-        submission: None,
-        enforce_index: None,
-        preserve_counts: false,
-        preserve_resources: false,
-        eval_priority: None,
-        eval: EvalId(6),
-    };
-    request::register_job(&twins.cluster.state, twins.cluster.now, registration).err()
+    request_registration(&twins.cluster, job, 6).err()
 }
 
 fn retries_failure(twins: &Twins, count: i64) -> RequestError {

@@ -1,6 +1,6 @@
 //! A whole server: registration, placement, silence of nodes, leadership.
 
-use control::request::{self, DeregisterJob, Operation, RegisterJob};
+use control::request::{self, AdmittedJob, DeregisterJob, Operation, RegisterJob, RequestError};
 use control::{EvalIds, Event, LeaderCall};
 use expect_test::expect;
 use model::{ClientStatus, Job, JobKey, Nanos, Node, NodeStatus};
@@ -13,6 +13,15 @@ use crate::cluster::Cluster;
 pub(crate) fn register(cluster: &mut Cluster, job: Job, eval: u64) {
     let job =
         request::admit(&cluster.state, job, Operation::Simulate { region: "global" }).expect("admitted");
+    let command = request_registration(cluster, job, eval).expect("valid in a test");
+    cluster.commit(command);
+}
+
+pub(crate) fn request_registration(
+    cluster: &Cluster,
+    job: AdmittedJob,
+    eval: u64,
+) -> Result<Command, RequestError> {
     let request = RegisterJob {
         job,
         submission: None,
@@ -22,8 +31,7 @@ pub(crate) fn register(cluster: &mut Cluster, job: Job, eval: u64) {
         eval_priority: None,
         eval: eval_id(eval),
     };
-    let command = request::register_job(&cluster.state, cluster.now, request).expect("valid in a test");
-    cluster.commit(command);
+    request::register_job(&cluster.state, cluster.now, request)
 }
 
 /// Stops a job of the default namespace.
