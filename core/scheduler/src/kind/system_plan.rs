@@ -25,7 +25,7 @@ use crate::feasible::DistinctProperty;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{Deployments, Followups, Stop, Taint, lost_after, taint};
+use crate::reconcile::{Deployments, Followups, Stop, Taint, lost_after, taint, update_of};
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
@@ -324,7 +324,7 @@ impl SystemWriter<'_, '_> {
     }
 
     pub(super) fn update_of(&self, group: &str) -> Option<&Update> {
-        self.job.group(group).and_then(|group| group.update.as_ref()).filter(|update| update.max_parallel > 0)
+        self.job.group(group).and_then(update_of)
     }
 
     /// Returns the number of `replaced` that may be replaced now, and whether they are canaries.
