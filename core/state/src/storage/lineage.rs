@@ -6,12 +6,13 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup};
+use model::{Alloc, AllocId, ClientStatus, Job, LifecycleHook, NodeId, TaskGroup};
 
 use super::VolumeOwners;
 use crate::State;
 
-const MAX_CHAIN: usize = 1_024;
+/// Replacements of replacements that are followed.
+pub const MAX_CHAIN: usize = 1_024;
 
 impl State {
     /// Returns an allocation and those that it replaces, newest first, up to the first that has started.
@@ -19,6 +20,18 @@ impl State {
         let first = if newest.is_none() { None } else { self.alloc(newest) };
         successors(first, |alloc| if has_started(alloc) { None } else { self.alloc(alloc.previous) })
             .take(MAX_CHAIN)
+    }
+
+    /// Whether an allocation has replaced, directly or after others, one that may yet come back from a disconnected client.
+    pub(super) fn stands_in_for_absent(&self, alloc: &Alloc) -> bool {
+        let is_absent = |earlier: &Alloc| {
+            let mark = earlier.rare.as_ref().and_then(|rare| rare.states.last());
+            !earlier.is_terminal() && mark.is_some_and(|mark| mark.status == ClientStatus::Unknown)
+        };
+        alloc.task_group().is_some_and(|group| group.disconnect.is_some())
+            && successors(self.alloc(alloc.previous), |earlier| self.alloc(earlier.previous))
+                .take(MAX_CHAIN)
+                .any(|earlier| is_absent(earlier))
     }
 
     /// Returns the node with the data of an instance, whose next allocation replaces `previous`.

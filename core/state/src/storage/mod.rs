@@ -12,5 +12,6 @@ mod volumes;
 
 pub use csi_queue::CsiQueue;
 pub use disks::{took_over_at, unclaimed_disks};
+pub use lineage::MAX_CHAIN;
 pub use retention::Retention;
 pub use volumes::VolumeOwners;

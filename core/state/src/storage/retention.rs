@@ -47,11 +47,13 @@ impl<'a> Retention<'a> {
         Some(if may_move { DiskNeed::Remote } else { DiskNeed::Local })
     }
 
-    /// Whether the record of an ended allocation has to stay: it leads a later one to its data or version, or to one that is still stopping.
+    /// Whether the record of an ended allocation has to stay: it leads a later one to its data or version, or to one that is still stopping
+    /// or may come back.
     pub fn keeps_record(&mut self, alloc: &Alloc) -> bool {
         let is_waiting = |heir: &Alloc| heir.client == ClientStatus::Pending && !heir.is_terminal();
         self.state.unstarted_successors(alloc).any(|heir| is_waiting(heir))
             || self.disk(alloc).is_some()
+            || self.state.stands_in_for_absent(alloc)
             || self.names_volume_owner(alloc)
             || self.may_return_during_rollout(alloc)
     }
