@@ -127,14 +127,15 @@ impl Drainer {
         }
 
         for alloc in moves.pace(disruptions, &mut self.in_doubt) {
-            if !waits.contains_key(&alloc.node)
-                && let Some(wait) = disruptions
-                    .group_of(HealthBlock::Migrate, alloc)
-                    .wait()
-                    .filter(|wait| !wait.is_routine(now))
-            {
-                waits.insert(alloc.node, without_names(alloc, wait));
+            if waits.contains_key(&alloc.node) {
+                continue;
             }
+            let wait = if may_return(state, now, alloc) {
+                Some(Wait::Instance(alloc, Condition::Unreachable))
+            } else {
+                disruptions.group_of(HealthBlock::Migrate, alloc).wait().filter(|wait| !wait.is_routine(now))
+            };
+            waits.extend(wait.map(|wait| (alloc.node, without_names(alloc, wait))));
         }
         commands.extend(nodes().filter_map(|node| announce_wait(now, node, waits.get(&node.id)?)));
         commands.extend(moves.commands(state, now, ids));
@@ -167,8 +168,8 @@ impl<'a> Moves<'a> {
         let earlier = std::mem::take(in_doubt);
         let mut waiting = BTreeMap::new();
         for alloc in self.candidates.drain(..) {
-            // It counts as gone, so no limit would protect it, but that plan may yet be refused.
-            if disruptions.is_being_stopped(alloc) {
+            // No limit would protect one that counts as gone, but the plan that stops it may yet be refused.
+            if disruptions.is_being_stopped(alloc) || may_return(state, now, alloc) {
                 waiting.entry((alloc.node, alloc.job_key(), &alloc.group)).or_insert(alloc);
                 continue;
             }
@@ -205,6 +206,13 @@ impl<'a> Moves<'a> {
             })
             .collect()
     }
+}
+
+/// Whether an allocation is on a silent client, and `disconnect` decides its fate. It cannot move until the client returns, and marks that
+/// were set meanwhile would all take effect at once.
+fn may_return(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
+    alloc.task_group().is_some_and(|group| group.disconnect.is_some())
+        && Condition::of(state, now, alloc) == Condition::Unreachable
 }
 
 /// Has an allocation leave its node. Batch work is not repeated elsewhere.
