@@ -209,7 +209,7 @@ impl DeploymentWatcher {
         ids: &mut EvalIds,
         deployment: &Deployment,
     ) -> Option<Command> {
-        let progress = progress(deployment);
+        let progress = progress(state, deployment);
         let seen = self.seen.entry(deployment.id).or_default();
         if progress <= seen.progress {
             seen.progress = progress;
@@ -263,14 +263,10 @@ impl DeploymentWatcher {
     }
 }
 
-/// Counts the healthy allocations and, once they are enough, those that join beyond the total. One of these may be on a client that
-/// is away, so that no report of it would have the scheduler end the deployment.
-fn progress(deployment: &Deployment) -> u32 {
-    let groups = || deployment.groups.values();
-    let has_enough = groups().all(|group| complete(group, group.healthy));
-    let surplus =
-        groups().filter(|_| has_enough).map(|group| group.placed.saturating_sub(group.desired_total));
-    groups().map(|group| group.healthy).chain(surplus).sum()
+/// Counts the allocations that were found healthy, and those that the deployment does not wait for.
+fn progress(state: &State, deployment: &Deployment) -> u32 {
+    let groups = deployment.groups.iter();
+    groups.map(|(name, group)| group.healthy + scheduler::excused_instances(state, deployment, name)).sum()
 }
 
 const fn complete(group: &DeploymentGroup, healthy: u32) -> bool {

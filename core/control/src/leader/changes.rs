@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, DeploymentId, EvalId, EvalStatus, JobKey, Name, NodeId, NodeStatus, Timestamp, VariableKey,
+    Alloc, ClientStatus, DeploymentId, EvalId, EvalStatus, JobKey, Name, NodeId, NodeStatus, Timestamp,
+    VariableKey,
 };
 use scheduler::DispatchLimit;
 use state::{Applied, Change, Snapshot};
@@ -217,7 +218,7 @@ impl Leader {
         if by_client && ended_while_wanted(alloc) {
             touched.ended_services.insert(alloc.job_key());
         }
-        if by_client && !alloc.deployment.is_none() {
+        if (by_client || alloc.client == ClientStatus::Unknown) && !alloc.deployment.is_none() {
             touched.deployments.insert(alloc.deployment);
         }
         if alloc.is_terminal()

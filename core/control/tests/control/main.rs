@@ -44,6 +44,7 @@ mod rebalancing;
 mod reference;
 mod repairs;
 mod requests;
+mod returns;
 mod rollbacks;
 mod root_keys;
 mod scale_in;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
-    Alloc, Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, EvalTrigger,
-    Job, Name, Timestamp, needs_replacement,
+    Deployment, DeploymentGroup, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, EvalTrigger, Job,
+    Name, Timestamp, needs_replacement,
 };
 use state::State;
 
@@ -117,26 +117,6 @@ pub(crate) fn awaits_group(deployment: &Deployment, job: &Job, group: &str) -> b
     deployment.groups.contains_key(group) || !job.is_dependent(group)
 }
 
-/// Returns how many instances of a group have been healthy in a deployment. Its own count has an instance twice that was healthy, had to
-/// leave its node, and is healthy again.
-#[must_use]
-pub fn healthy_instances(state: &State, deployment: &Deployment, group: &str) -> u32 {
-    let Some(counts) = deployment.groups.get(group) else { return 0 };
-    if counts.placed <= counts.desired_total {
-        return counts.healthy;
-    }
-
-    let is_counted = |alloc: &Alloc| {
-        alloc.deployment == deployment.id
-            && &*alloc.group == group
-            && alloc.health.is_some_and(|health| health.healthy == Some(true))
-    };
-    let repeated = state.allocs_of_deployment(deployment.id).filter(|alloc| {
-        is_counted(alloc) && state.alloc(alloc.previous).is_some_and(|previous| is_counted(previous))
-    });
-    counts.healthy.saturating_sub(u32::try_from(repeated.count()).unwrap_or(u32::MAX))
-}
-
 /// Whether a dependent group has yet to begin its part of a running deployment.
 pub(crate) fn is_joining(deployment: &Deployment, job: &Job, group: &str) -> bool {
     deployment.status == DeploymentStatus::Running
@@ -164,12 +144,16 @@ pub(crate) fn is_auto_revert(state: &State, job: &Job) -> bool {
             && deployment.status == DeploymentStatus::Failed
             && deployment.groups.values().any(|group| group.auto_revert)
     });
-    let stable = state.job_versions(&key).rfind(|earlier| earlier.stable && earlier.version < job.version);
 
     follows_failure
-        && stable.is_some_and(|stable| {
+        && last_stable(state, job).is_some_and(|stable| {
             job.task_groups.iter().all(|group| !needs_replacement(stable, job, &group.name))
         })
+}
+
+/// Returns the newest stable version before `job`.
+pub(super) fn last_stable<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<Job>> {
+    state.job_versions(&job.key()).rfind(|earlier| earlier.stable && earlier.version < job.version)
 }
 
 /// The sentence about a deployment that runs.

@@ -9,15 +9,16 @@ use model::{
     Timestamp, needs_replacement,
 };
 use state::State;
+use state::availability::is_working;
+use state::storage::MAX_CHAIN;
 
 use super::canary::take;
+use super::deployments::last_stable;
 use super::followup::Followups;
 use super::outcome::{GroupOutcome, Note, Stop};
+use super::rollout::update_of;
 use super::scope::Scope;
 use super::taint::lost_after;
-
-/// Replacements of replacements that are followed.
-const LONGEST_CHAIN: usize = 16;
 
 /// Marks allocations of clients that went away, with evaluations that give them up in time.
 pub(super) fn mark_unknown(
@@ -58,36 +59,49 @@ pub(crate) fn is_superseded(state: &State, alloc: &Alloc) -> bool {
     heirs(state, alloc).last().is_some_and(|last| last.desired == DesiredStatus::Run)
 }
 
+/// Whether an unknown allocation has had no replacement in this absence. After an earlier one it still names the replacement that was
+/// stopped for it.
+pub(super) fn is_unreplaced(state: &State, alloc: &Alloc) -> bool {
+    let states = alloc.rare.as_ref().map(|rare| rare.states.as_slice()).unwrap_or_default();
+    let is_of_earlier_absence = || {
+        let is_earlier = |heir: &Arc<Alloc>| states.last().is_some_and(|mark| heir.create_time < mark.time);
+        states.iter().any(|state| state.status != ClientStatus::Unknown)
+            && state.alloc(alloc.next).is_none_or(is_earlier)
+            && !is_superseded(state, alloc)
+    };
+    alloc.client == ClientStatus::Unknown && (alloc.next.is_none() || is_of_earlier_absence())
+}
+
 fn has_finished(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     scope.batch && alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Complete
 }
 
 fn heirs<'a>(state: &'a State, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
-    successors(state.alloc(alloc.next), |heir| state.alloc(heir.next)).take(LONGEST_CHAIN)
+    successors(state.alloc(alloc.next), |heir| state.alloc(heir.next)).take(MAX_CHAIN)
 }
 
-/// Stops the failed replacements of allocations that came back with batch work or a sticky disk and go on or move.
-/// If they were rescheduled, the instance would run twice, and the one with its data could be the one to go.
+/// Stops the failed or unhealthy replacements of allocations that came back and go on or move. If they were rescheduled, the instance
+/// would run twice, and the one that works or has the data could be the one to go.
 pub(super) fn stop_failed_heirs<'a>(
     scope: &Scope<'_>,
     outcome: &mut GroupOutcome,
     returned: impl Iterator<Item = &'a Arc<Alloc>>,
     others: &mut Vec<Arc<Alloc>>,
 ) {
-    for alloc in
-        returned.filter(|alloc| (scope.batch || alloc.sticky_disk().is_some()) && !alloc.is_terminal())
-    {
+    let has_failed =
+        |heir: &Alloc| heir.client == ClientStatus::Failed || heir.transition().should_reschedule();
+    for alloc in returned.filter(|alloc| !alloc.is_terminal()) {
         let Some(last) = heirs(scope.snapshot, alloc).last().filter(|last| last.index == alloc.index) else {
             continue;
         };
-        for heir in take(others, |other| other.id == last.id && other.client == ClientStatus::Failed) {
+        for heir in take(others, |other| other.id == last.id && has_failed(other)) {
             outcome.stop_counted(Stop::new(heir, StopReason::Reconnected));
         }
     }
 }
 
 /// Decides between allocations that came back and their replacements, of which one goes on. Returns those that came back
-/// and stay; replacements that go are taken out of `others` and, where their own clients are away, out of `away`.
+/// and stay or move; replacements that go are taken out of `others` and, where their own clients are away, out of `away`.
 pub(super) fn reconnect(
     scope: &Scope<'_>,
     outcome: &mut GroupOutcome,
@@ -121,7 +135,10 @@ pub(super) fn reconnect(
         let runs_before = others.iter().chain(&back).any(|other| replaces(scope, &alloc, other));
         let mut replacements = others.iter().chain(&reconnecting).filter(|other| follows(other));
         let is_done = heirs(scope.snapshot, &alloc).any(|heir| has_finished(scope, heir));
-        if is_done || runs_before || replacements.any(|replacement| keeps_replacement(&alloc, replacement)) {
+        if is_done
+            || runs_before
+            || replacements.any(|replacement| keeps_replacement(scope, &alloc, replacement))
+        {
             outcome.stop_counted(Stop::new(alloc, StopReason::NotNeeded));
             continue;
         }
@@ -131,7 +148,8 @@ pub(super) fn reconnect(
         }
         outcome.desired.reconnect += 1;
         let state = AllocState { status: alloc.client, time: scope.now };
-        if !awaits_report(scope, &alloc) {
+        // The stop of one that moves records its return.
+        if !awaits_report(scope, &alloc) && !alloc.transition().should_migrate() {
             outcome.notes.push(Note {
                 alloc: Arc::clone(&alloc),
                 client: None,
@@ -152,13 +170,32 @@ fn awaits_report(scope: &Scope<'_>, alloc: &Alloc) -> bool {
         && scope.snapshot.node(alloc.node).is_some_and(|node| node.modify_index < alloc.modify_index)
 }
 
+/// Whether an allocation that came back stops, whatever has become of its replacement.
 pub(super) fn is_outdated(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     let transition = alloc.transition();
     alloc.desired != DesiredStatus::Run
-        || transition.should_migrate()
+        || (transition.should_migrate() && !moves_with_disk(scope, alloc))
         || transition.should_reschedule()
         || transition.force_reschedule == Some(true)
-        || is_behind(alloc, scope.job)
+        || (is_behind(alloc, scope.job) && !awaits_turn(scope, alloc))
+}
+
+/// Whether a service that has to be placed anew can hand its sticky disk over, on its own node or another.
+fn moves_with_disk(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    let may_stay = || scope.snapshot.node(alloc.node).is_some_and(|node| node.is_ready());
+    !scope.batch && alloc.sticky_disk().is_some_and(|disk| disk.migrate || may_stay())
+}
+
+/// Whether no rollout that replaces an allocation has succeeded yet. Until then the rollout alone decides when it goes.
+fn awaits_turn(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    let has_overtaken = |stable: &Arc<Job>| {
+        alloc.job.version < stable.version && needs_replacement(&alloc.job, stable, &alloc.group)
+    };
+    !scope.batch
+        && alloc.job.create_index == scope.job.create_index
+        && scope.job.group(&alloc.group).and_then(update_of).is_some()
+        && !scope.was_deployed(&alloc.group)
+        && !last_stable(scope.snapshot, scope.job).is_some_and(has_overtaken)
 }
 
 /// Whether an allocation has an older version than `job`. With a sticky disk only other tasks count: it would lose its data for a change,
@@ -174,7 +211,7 @@ fn replaces(scope: &Scope<'_>, other: &Alloc, alloc: &Alloc) -> bool {
         return false;
     }
     let mut previous = other.previous;
-    for _ in 0..LONGEST_CHAIN {
+    for _ in 0..MAX_CHAIN {
         if previous == alloc.id {
             return true;
         }
@@ -184,13 +221,19 @@ fn replaces(scope: &Scope<'_>, other: &Alloc, alloc: &Alloc) -> bool {
     false
 }
 
-/// Whether the replacement stays and the one that came back goes.
-fn keeps_replacement(alloc: &Alloc, replacement: &Alloc) -> bool {
-    if is_behind(alloc, &replacement.job) {
-        return true;
-    }
+/// Whether the replacement stays and the one that came back goes. A newer version has to have shown that it works.
+fn keeps_replacement(scope: &Scope<'_>, alloc: &Alloc, replacement: &Alloc) -> bool {
     let disconnect = alloc.task_group().and_then(|group| group.disconnect.as_ref());
-    match disconnect.and_then(|disconnect| disconnect.reconcile.known()) {
+    let rule = disconnect.and_then(|disconnect| disconnect.reconcile.known());
+    if is_behind(alloc, &replacement.job) {
+        let is_on_trial = !replacement.deployment.is_none() && !replacement.was_updated_in_place();
+        let verdict = replacement.health.and_then(|health| health.healthy);
+        return verdict.unwrap_or_else(|| {
+            matches!(rule, Some(ReconcileRule::KeepReplacement))
+                || (!is_on_trial && is_working(scope.snapshot, scope.now, replacement))
+        });
+    }
+    match rule {
         Some(ReconcileRule::KeepOriginal) => false,
         Some(ReconcileRule::KeepReplacement) => true,
         Some(ReconcileRule::LongestRunning) => started(replacement) < started(alloc),

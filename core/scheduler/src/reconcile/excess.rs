@@ -17,6 +17,7 @@ use super::scope::Scope;
 /// The allocations of a group that could stop.
 pub(super) struct Excess<'a> {
     pub(super) untainted: &'a mut Vec<Arc<Alloc>>,
+    pub(super) away: &'a mut Vec<Arc<Alloc>>,
     pub(super) migrate: &'a mut Vec<Arc<Alloc>>,
     pub(super) canaries: &'a BTreeSet<AllocId>,
     /// Canaries run and are not promoted: they are not counted.
@@ -47,7 +48,9 @@ impl Excess<'_> {
             let promoted = |alloc: &Alloc| self.canaries.contains(&alloc.id);
             let names_of = self.untainted.iter().filter(|alloc| promoted(alloc) && runs(alloc));
             let doubled: BTreeSet<u32> = names_of.map(|alloc| alloc.index).collect();
-            stop(take(self.untainted, |alloc| doubled.contains(&alloc.index) && !promoted(alloc)));
+            for allocs in [&mut *self.untainted, &mut *self.away] {
+                stop(take(allocs, |alloc| doubled.contains(&alloc.index) && !promoted(alloc)));
+            }
         }
         let may_go = |alloc: &Alloc| !(self.canarying && self.canaries.contains(&alloc.id));
         let counted = |alloc: &Alloc| alloc.client != ClientStatus::Unknown && may_go(alloc);

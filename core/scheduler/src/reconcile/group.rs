@@ -9,7 +9,7 @@ use model::{
 };
 
 use super::canary::{clean_up, stop_superseded, take};
-use super::deployments::{healthy_instances, is_auto_revert};
+use super::deployments::is_auto_revert;
 use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
 use super::doubles::Bearers;
 use super::excess::Excess;
@@ -21,6 +21,7 @@ use super::place::{PlacementSources, version};
 use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
 use super::rollout::{Step, Updates, sort_updates, update_of};
 use super::scope::Scope;
+use super::settled::{excused_instances, healthy_instances};
 use super::surplus;
 use super::taint::{Class, classify, replaces};
 
@@ -57,6 +58,7 @@ pub(crate) fn reconcile_group(
     let canarying = state.desired_canaries > 0 && !state.promoted;
     let doubles = Excess {
         untainted: &mut kinds.untainted,
+        away: &mut kinds.away,
         migrate: &mut kinds.migrate,
         canaries: &canaries,
         canarying,
@@ -65,6 +67,7 @@ pub(crate) fn reconcile_group(
         is_stateful: group.is_stateful(),
     }
     .stop(scope, &mut outcome, &mut names);
+    outcome.desired.ignore += kinds.away.len() as u64;
     let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
 
     let missing = missing_canaries(scope, group, &state, &updates, &canaries);
@@ -105,13 +108,14 @@ fn new_deployment(
     updates: &Updates,
     had_version: bool,
 ) -> Option<DeploymentGroup> {
-    // An instance that was away catches up in place. A second deployment would wait in vain for the others.
-    let was_deployed = scope.old_deployment.as_ref().is_some_and(|old| {
-        (old.job_create_index, old.job_version) == (scope.job.create_index, scope.job.version)
-            && old.groups.contains_key(group.name.as_str())
-    });
-    let changes = !updates.destructive.is_empty() || (!updates.in_place.is_empty() && !was_deployed);
-    let desired_total = state.desired_total.saturating_sub(updates.failed);
+    // An instance that was away needs a second deployment only to be replaced. That one must not wait for the others.
+    let catches_up = had_version && scope.was_deployed(&group.name);
+    let changes = !updates.destructive.is_empty() || (!updates.in_place.is_empty() && !catches_up);
+    let desired_total = if catches_up {
+        u32::try_from(updates.destructive.len()).unwrap_or(u32::MAX)
+    } else {
+        state.desired_total.saturating_sub(updates.failed)
+    };
     let deploys = update_of(group).is_some() && !scope.batch && desired_total > 0;
     (scope.deployment.is_none() && deploys && (!had_version || changes))
         .then(|| DeploymentGroup { desired_total, ..state.clone() })
@@ -179,7 +183,7 @@ fn sort_kinds(
     for alloc in allocs {
         match classify(scope.snapshot, &alloc, scope.now) {
             Class::Untainted => kinds.untainted.push(alloc),
-            // What replaced it while its client was away stays where it is.
+            // It competes with what replaced it while its client was away.
             Class::Migrate if has_heir(scope, &alloc) => reconnecting.push(alloc),
             Class::Migrate => kinds.migrate.push(alloc),
             Class::Lost => kinds.lost.push(alloc),
@@ -194,12 +198,12 @@ fn sort_kinds(
     (kinds.untainted, kinds.now, kinds.later) = (stay, now, later);
     // While its client is away the replacement counts in its place, and is what a new version replaces.
     let is_replaced = |alloc: &Alloc| alloc.client == ClientStatus::Unknown && has_heir(scope, alloc);
-    let mut away = take(&mut kinds.untainted, is_replaced);
+    kinds.away = take(&mut kinds.untainted, is_replaced);
     if !reconnecting.is_empty() {
-        let back = reconnect(scope, outcome, reconnecting, &mut kinds.untainted, &mut away);
+        let mut back = reconnect(scope, outcome, reconnecting, &mut kinds.untainted, &mut kinds.away);
+        kinds.migrate.extend(take(&mut back, |alloc| alloc.transition().should_migrate()));
         kinds.untainted.extend(back);
     }
-    outcome.desired.ignore += away.len() as u64;
     if !disconnecting.is_empty() {
         // One that was back for a moment only has its replacement already.
         let alone = disconnecting.iter().filter(|alloc| !has_heir(scope, alloc)).cloned();
@@ -418,20 +422,21 @@ fn is_complete(
     missing_canaries: usize,
     destructive: usize,
 ) -> bool {
+    // No report follows the update of one whose client is away, and so no evaluation.
     let quiet = destructive == 0
-        && outcome.in_place.is_empty()
+        && outcome.in_place.iter().all(|alloc| alloc.client == ClientStatus::Unknown)
         && outcome.place.is_empty()
         && outcome.desired.migrate == 0
         && now.is_empty()
         && outcome.desired.reschedule_later == 0
         && missing_canaries == 0;
-    let healthy = || {
-        scope
-            .deployment
-            .as_ref()
-            .map_or(0, |deployment| healthy_instances(scope.snapshot, deployment, &outcome.group))
+    let settled = || {
+        scope.deployment.as_ref().map_or(0, |deployment| {
+            healthy_instances(scope.snapshot, deployment, &outcome.group)
+                + excused_instances(scope.snapshot, deployment, &outcome.group)
+        })
     };
     quiet
-        && healthy() >= state.desired_total.max(state.desired_canaries)
+        && settled() >= state.desired_total.max(state.desired_canaries)
         && (state.desired_canaries == 0 || state.promoted)
 }

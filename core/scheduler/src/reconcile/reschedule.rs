@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::{Alloc, ClientStatus, DesiredStatus, Nanos, Timestamp};
 
 use super::delay::{ended_at, next_move};
-use super::disconnect::has_finished_itself;
+use super::disconnect::{has_finished_itself, is_unreplaced};
 use super::scope::Scope;
 use super::taint::replaces;
 
@@ -35,7 +35,7 @@ pub(super) fn sort(scope: &Scope<'_>, allocs: Vec<Arc<Alloc>>) -> Sorted {
         if alloc.is_terminal() && !alloc.next.is_none() && !has_finished_itself(scope, &alloc) {
             continue;
         }
-        match if scope.batch { first_of_batch(&alloc) } else { first_of_service(scope, &alloc) } {
+        match if scope.batch { first_of_batch(scope, &alloc) } else { first_of_service(scope, &alloc) } {
             First::Ignore => {}
             First::Stay => sorted.stay.push(alloc),
             First::Candidate => {
@@ -56,7 +56,7 @@ pub(super) fn sort_disconnecting(scope: &Scope<'_>, allocs: Vec<Arc<Alloc>>) -> 
     sorted
 }
 
-fn first_of_batch(alloc: &Alloc) -> First {
+fn first_of_batch(scope: &Scope<'_>, alloc: &Alloc) -> First {
     let transition = alloc.transition();
     if transition.migrate_disable_placement == Some(true) || alloc.expired_before_eviction() {
         return First::Stay;
@@ -68,7 +68,7 @@ fn first_of_batch(alloc: &Alloc) -> First {
         DesiredStatus::Stop if alloc.ran_successfully() => First::Stay,
         DesiredStatus::Stop if last_attempt_failed(alloc) => First::Candidate,
         DesiredStatus::Stop | DesiredStatus::Evict => First::Ignore,
-        DesiredStatus::Run if alloc.client == ClientStatus::Failed || awaits_replacement(alloc) => {
+        DesiredStatus::Run if alloc.client == ClientStatus::Failed || awaits_replacement(scope, alloc) => {
             First::Candidate
         }
         DesiredStatus::Run => First::Stay,
@@ -84,7 +84,7 @@ fn first_of_service(scope: &Scope<'_>, alloc: &Alloc) -> First {
     match alloc.client {
         ClientStatus::Complete | ClientStatus::Lost => First::Ignore,
         ClientStatus::Failed => First::Candidate,
-        ClientStatus::Unknown if awaits_replacement(alloc) => First::Candidate,
+        ClientStatus::Unknown if awaits_replacement(scope, alloc) => First::Candidate,
         ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown => {
             // One that runs on though it is unhealthy moves as long as its deployment goes on.
             let unhealthy = alloc.health.is_some_and(|health| health.healthy == Some(false));
@@ -95,8 +95,8 @@ fn first_of_service(scope: &Scope<'_>, alloc: &Alloc) -> First {
 }
 
 /// Whether its client is away, and it has yet to get the replacement that its group asks for.
-fn awaits_replacement(alloc: &Alloc) -> bool {
-    alloc.client == ClientStatus::Unknown && alloc.next.is_none() && replaces(alloc.task_group())
+fn awaits_replacement(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    is_unreplaced(scope.snapshot, alloc) && replaces(alloc.task_group())
 }
 
 /// Whether the deployment of an allocation goes on.

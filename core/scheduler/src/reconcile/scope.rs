@@ -51,6 +51,16 @@ impl Scope<'_> {
         })
     }
 
+    /// Whether a deployment of the job's current version has succeeded for a group.
+    pub(crate) fn was_deployed(&self, group: &str) -> bool {
+        self.snapshot.deployments_of_job(&self.eval.job).any(|deployment| {
+            deployment.status == DeploymentStatus::Successful
+                && (deployment.job_create_index, deployment.job_version)
+                    == (self.job.create_index, self.job.version)
+                && deployment.groups.contains_key(group)
+        })
+    }
+
     /// Whether the deployment waits for somebody.
     pub(crate) fn paused(&self) -> bool {
         self.deployment.as_ref().is_some_and(|deployment| {

@@ -88,9 +88,16 @@ fn is_coupled(job: &Job) -> bool {
 }
 
 fn only_lowers_counts(before: &Job, after: &Job) -> bool {
-    let mut restored = after.clone();
-    for (group, earlier) in restored.task_groups.iter_mut().zip(&before.task_groups) {
-        group.count = group.count.max(earlier.count);
+    let mut groups = after.task_groups.iter().zip(&before.task_groups);
+    groups.all(|(group, earlier)| group.count <= earlier.count) && differs_only_in_counts(after, before)
+}
+
+/// Whether two versions of a job are the same but for the counts of their groups.
+#[must_use]
+pub fn differs_only_in_counts(job: &Job, earlier: &Job) -> bool {
+    let mut restored = job.clone();
+    for (group, before) in restored.task_groups.iter_mut().zip(&earlier.task_groups) {
+        group.count = before.count;
     }
-    is_same_specification(&restored, before)
+    is_same_specification(&restored, earlier)
 }

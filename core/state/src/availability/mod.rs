@@ -17,5 +17,6 @@ pub use condition::Condition;
 pub use count::{Availability, is_instance};
 pub use doubt::is_in_grace;
 pub(crate) use failed_rollout::KEEPS_FAILURES;
+pub use failed_rollout::differs_only_in_counts;
 pub use scale_in::{is_cut_off, is_down, is_working};
 pub use wait::Wait;

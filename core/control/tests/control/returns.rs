@@ -1,0 +1,252 @@
+//! Instances that come back from a disconnected client to a job or a node that has changed meanwhile.
+
+use std::sync::Arc;
+
+use control::Event;
+use control::request::{self, StopAlloc};
+use model::{
+    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, ReconcileRule,
+    StopReason, Update,
+};
+use state::storage::Retention;
+use testkit::node_id;
+
+use crate::cluster::Cluster;
+use crate::servers::{add_node, counted};
+use crate::twins::Twins;
+
+const SECOND: [u64; 1] = [2];
+const BOTH: [u64; 2] = [1, 2];
+/// Tasks that have it in their environment fail.
+const BROKEN: &str = "BROKEN";
+
+fn service(count: i64, replace: bool) -> Job {
+    let mut job = counted("db", count);
+    job.task_groups[0].disconnect = Some(Disconnect {
+        lost_after: Some(Nanos::from_mins(600)),
+        replace: Some(replace),
+        reconcile: ReconcileRule::KeepOriginal.into(),
+        ..Disconnect::default()
+    });
+    job
+}
+
+fn database(count: i64) -> Job {
+    let mut job = service(count, true);
+    job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: true, size_mb: 300 });
+    job
+}
+
+fn update(job: &mut Job) -> &mut Update {
+    job.task_groups[0].update.as_mut().expect("a job of the testkit has one")
+}
+
+/// Lets time pass in which some clients are heard and do what they are told.
+fn play(twins: &mut Twins, nodes: &[u64], seconds: i64) {
+    let heard: Vec<_> = nodes.iter().copied().map(node_id).collect();
+    for _ in 0..seconds {
+        twins.cluster.send(Event::Pings(heard.clone()));
+        let is_due = |alloc: &Alloc| {
+            let is_judged = alloc.health.is_some_and(|health| health.healthy.is_some());
+            let has_news = alloc.desired.is_terminal() || alloc.client == ClientStatus::Unknown || !is_judged;
+            heard.contains(&alloc.node) && !alloc.client_terminal() && has_news
+        };
+        let due = twins.cluster.state.allocs().find(|alloc| is_due(alloc)).cloned();
+        match due {
+            Some(alloc) if alloc.desired.is_terminal() => twins.end(&alloc, false),
+            Some(alloc) if alloc.job.task_groups[0].tasks[0].env.contains_key(BROKEN) => {
+                twins.end(&alloc, true);
+            }
+            Some(alloc) => twins.recover(&alloc),
+            None => twins.cluster.pass(Nanos::from_secs(1)),
+        }
+    }
+}
+
+/// Runs a job on the first of two nodes, and returns its allocations.
+fn start(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
+    let mut twins = Twins { cluster: Cluster::new(1), job };
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    play(&mut twins, &[1], 10);
+    add_node(&mut twins.cluster, 2);
+    let originals = twins.live();
+    (twins, originals)
+}
+
+/// Like [`start`], after which the first client is away for longer than its grace and the reschedule delay.
+fn away(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
+    let (mut twins, originals) = start(job);
+    play(&mut twins, &SECOND, 70);
+    (twins, originals)
+}
+
+fn submit_broken(twins: &mut Twins) {
+    twins.job.task_groups[0].tasks[0].env.insert(BROKEN.to_owned(), String::new());
+    twins.submit();
+}
+
+/// Returns the numbers of the originals that are still wanted.
+fn survivors(twins: &Twins, originals: &[Arc<Alloc>]) -> Vec<u32> {
+    let is_original = |alloc: &&Arc<Alloc>| originals.iter().any(|original| original.id == alloc.id);
+    twins.live().iter().filter(is_original).map(|alloc| alloc.index).collect()
+}
+
+fn last_deployment(twins: &Twins) -> (u64, DeploymentStatus) {
+    let deployment = twins.cluster.state.latest_deployment(&twins.key()).expect("a deployment");
+    (deployment.job_version, deployment.status)
+}
+
+#[test]
+fn a_broken_version_costs_no_more_instances_because_their_client_was_away() {
+    for seconds in [10, 700] {
+        let (mut twins, originals) = away(service(3, false));
+        submit_broken(&mut twins);
+        play(&mut twins, &SECOND, seconds);
+        play(&mut twins, &BOTH, 20);
+        assert_eq!(survivors(&twins, &originals), [1, 2], "after {seconds} s: {}", twins.cluster.show("db"));
+    }
+}
+
+#[test]
+fn replacements_of_a_broken_version_give_way_to_the_instances_that_return() {
+    let (mut twins, originals) = start(service(3, true));
+    play(&mut twins, &SECOND, 20);
+    submit_broken(&mut twins);
+    play(&mut twins, &SECOND, 700);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Failed));
+
+    play(&mut twins, &BOTH, 20);
+    assert_eq!(survivors(&twins, &originals), [1, 2], "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn a_canary_does_not_cost_a_returning_instance_its_disk() {
+    for is_broken in [false, true] {
+        let mut job = database(2);
+        update(&mut job).canary = 1;
+        let (mut twins, originals) = away(job);
+        if is_broken {
+            submit_broken(&mut twins);
+        } else {
+            twins.edit();
+        }
+        play(&mut twins, &SECOND, 700);
+        play(&mut twins, &BOTH, 20);
+
+        assert_eq!(survivors(&twins, &originals), [0, 1], "{}", twins.cluster.show("db"));
+        assert_eq!(twins.live().iter().filter(|alloc| !alloc.is_canary()).count(), 2);
+    }
+}
+
+#[test]
+fn a_finished_rollout_keeps_its_replacements() {
+    let (mut twins, originals) = away(database(2));
+    twins.edit();
+    play(&mut twins, &SECOND, 30);
+    let replacements = twins.live().into_iter().filter(|alloc| alloc.job.version == 1).collect::<Vec<_>>();
+    play(&mut twins, &BOTH, 20);
+
+    assert_eq!((survivors(&twins, &originals), survivors(&twins, &replacements)), (vec![], vec![0, 1]));
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+}
+
+#[test]
+fn a_drain_of_the_absent_node_moves_the_original_disks_one_by_one() {
+    let (mut twins, originals) = away(database(3));
+    twins.drain(node_id(1), true);
+    play(&mut twins, &SECOND, 10);
+
+    for _ in 0..90 {
+        play(&mut twins, &BOTH, 1);
+        let running = twins.live().iter().filter(|alloc| alloc.client != ClientStatus::Pending).count();
+        assert!(running >= 2, "{}", twins.cluster.show("db"));
+    }
+    assert!(twins.node(node_id(1)).events.iter().any(|event| event.message.contains("may recover")));
+    let sources: Vec<_> = twins.live().iter().map(|alloc| (alloc.previous, alloc.node)).collect();
+    assert_eq!(sources, originals.iter().map(|alloc| (alloc.id, node_id(2))).collect::<Vec<_>>());
+    assert!(
+        originals
+            .iter()
+            .all(|alloc| twins.cluster.state.alloc(alloc.id).unwrap().reason == StopReason::Migrating)
+    );
+}
+
+#[test]
+fn an_original_that_was_told_to_move_hands_its_disk_over() {
+    let (mut twins, originals) = away(database(1));
+    let stand_in = twins.live().into_iter().find(|alloc| alloc.node == node_id(2)).expect("a replacement");
+    let stop =
+        StopAlloc { id: originals[0].id, no_shutdown_delay: false, reschedule: false, eval: EvalId(77) };
+    twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).unwrap());
+    play(&mut twins, &BOTH, 20);
+
+    let live = twins.live();
+    assert_eq!(live.iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [originals[0].id]);
+    assert_ne!(live[0].id, stand_in.id);
+}
+
+#[test]
+fn a_new_count_is_deployed_without_the_instances_that_are_away() {
+    for (count, silence) in [(4, 70), (2, 70), (4, 2)] {
+        let mut job = service(3, false);
+        update(&mut job).auto_revert = true;
+        let (mut twins, _) = start(job);
+        play(&mut twins, &SECOND, 4 + silence);
+        twins.job.task_groups[0].count = count;
+        twins.submit();
+        play(&mut twins, &SECOND, 700);
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "count {count}");
+
+        play(&mut twins, &BOTH, 20);
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "count {count}");
+        assert_eq!(i64::try_from(twins.live().len()), Ok(count));
+    }
+}
+
+#[test]
+fn an_instance_is_replaced_in_its_second_absence_too() {
+    let (mut twins, originals) = away(service(1, true));
+    play(&mut twins, &BOTH, 10);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.id).collect::<Vec<_>>(), [originals[0].id]);
+
+    play(&mut twins, &SECOND, 120);
+    let homes: Vec<_> = twins.live().iter().map(|alloc| (alloc.client, alloc.node)).collect();
+    assert!(homes.len() == 2 && homes.contains(&(ClientStatus::Running, node_id(2))), "{homes:?}");
+}
+
+#[test]
+fn a_collection_does_not_part_an_absent_instance_from_its_replacements() {
+    let (mut twins, originals) = away(database(1));
+    let first = twins.live().into_iter().find(|alloc| alloc.node == node_id(2)).expect("a replacement");
+    twins.end(&first, true);
+    play(&mut twins, &SECOND, 120);
+    assert!(Retention::new(&twins.cluster.state).keeps_record(twins.cluster.state.alloc(first.id).unwrap()));
+
+    play(&mut twins, &BOTH, 10);
+    assert_eq!((survivors(&twins, &originals), twins.live().len()), (vec![0], 1));
+    assert!(!Retention::new(&twins.cluster.state).keeps_record(twins.cluster.state.alloc(first.id).unwrap()));
+}
+
+#[test]
+fn an_original_that_a_finished_rollout_has_overtaken_stays_away_during_the_next() {
+    let (mut twins, originals) = away(database(1));
+    twins.edit();
+    play(&mut twins, &SECOND, 30);
+    submit_broken(&mut twins);
+    play(&mut twins, &SECOND, 700);
+    play(&mut twins, &BOTH, 20);
+    assert_eq!(survivors(&twins, &originals), [0; 0]);
+}
+
+#[test]
+fn a_promotion_replaces_the_absent_original_too() {
+    let mut job = service(1, true);
+    (update(&mut job).canary, update(&mut job).auto_promote) = (1, true);
+    let (mut twins, originals) = away(job);
+    twins.edit();
+    play(&mut twins, &SECOND, 30);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+    assert_eq!((survivors(&twins, &originals), twins.live().len()), (vec![], 1));
+    assert_eq!(twins.cluster.state.deployments_of_job(&twins.key()).count(), 2);
+}

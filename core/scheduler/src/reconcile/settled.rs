@@ -1,0 +1,61 @@
+//! The instances that a deployment is done with.
+
+use model::{Alloc, Deployment, Job, JobKind};
+use state::State;
+use state::availability::differs_only_in_counts;
+
+use super::deployments::last_stable;
+use super::disconnect::is_unreplaced;
+
+/// Returns how many instances of a service cannot report because their clients are away, and need not: only counts have changed since
+/// the last stable version.
+#[must_use]
+pub fn excused_instances(state: &State, deployment: &Deployment, group: &str) -> u32 {
+    let counts = state.job_summary(&deployment.job).and_then(|summary| summary.groups.get(group));
+    let is_only_scaled = |job: &Job| {
+        job.kind() == JobKind::Service
+            && last_stable(state, job).is_some_and(|stable| differs_only_in_counts(job, stable))
+    };
+    if counts.is_none_or(|counts| counts.unknown == 0)
+        || !state.job_version(&deployment.job, deployment.job_version).is_some_and(|job| is_only_scaled(job))
+    {
+        return 0;
+    }
+
+    count(state, deployment, |alloc| {
+        belongs_to(deployment, group, alloc)
+            && !alloc.is_terminal()
+            && is_unreplaced(state, alloc)
+            && alloc.was_updated_in_place()
+            && verdict(alloc).is_none()
+    })
+}
+
+/// Returns how many instances of a group have been healthy in a deployment. Its own count has an instance twice that was healthy, had to
+/// leave its node, and is healthy again.
+#[must_use]
+pub fn healthy_instances(state: &State, deployment: &Deployment, group: &str) -> u32 {
+    let Some(counts) = deployment.groups.get(group) else { return 0 };
+    if counts.placed <= counts.desired_total {
+        return counts.healthy;
+    }
+
+    let is_counted = |alloc: &Alloc| belongs_to(deployment, group, alloc) && verdict(alloc) == Some(true);
+    let repeated = count(state, deployment, |alloc| {
+        is_counted(alloc) && state.alloc(alloc.previous).is_some_and(|previous| is_counted(previous))
+    });
+    counts.healthy.saturating_sub(repeated)
+}
+
+fn count(state: &State, deployment: &Deployment, matches: impl Fn(&Alloc) -> bool) -> u32 {
+    let allocs = state.allocs_of_deployment(deployment.id).filter(|alloc| matches(alloc));
+    u32::try_from(allocs.count()).unwrap_or(u32::MAX)
+}
+
+fn belongs_to(deployment: &Deployment, group: &str, alloc: &Alloc) -> bool {
+    alloc.deployment == deployment.id && &*alloc.group == group
+}
+
+fn verdict(alloc: &Alloc) -> Option<bool> {
+    alloc.health?.healthy
+}
