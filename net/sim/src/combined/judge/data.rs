@@ -247,7 +247,7 @@ fn can_promise(state: &State, alloc: &Alloc, kind: Kind, migrates: bool) -> bool
 }
 
 /// Whether an allocation was unknown, and the scheduler has yet to keep it or give it up.
-fn is_reconnecting(alloc: &Alloc) -> bool {
+pub(super) fn is_reconnecting(alloc: &Alloc) -> bool {
     let last = alloc.rare.as_ref().and_then(|rare| rare.states.last());
     last.is_some_and(|state| state.status == ClientStatus::Unknown)
 }

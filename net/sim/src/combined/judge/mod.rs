@@ -7,6 +7,7 @@ mod limits;
 mod plain_search;
 mod progress;
 mod rebalancing;
+mod reconnects;
 mod recoveries;
 mod returns;
 mod scale_in;
@@ -45,6 +46,7 @@ impl Judge {
         self.data.note_moves(decision);
         self.finished.check(decision)?;
         contention::check_victims(decision)?;
+        reconnects::check(decision)?;
         returns::check(decision)?;
         system_versions::check(decision)?;
         shortcuts::check(decision)
