@@ -111,7 +111,7 @@ fn is_judged_after(alloc: &Alloc, time: Timestamp, now: Timestamp) -> bool {
 /// Whether an allocation was healthy in a deployment that is over. A client that has lost that verdict, as after a restore or an upgrade,
 /// judges anew, and takes a stop for a failure.
 fn has_passed_for_good(state: &State, alloc: &Alloc) -> bool {
-    alloc.health.is_some_and(|health| health.healthy == Some(true))
+    alloc.verdict() == Some(true)
         && state.deployment(alloc.deployment).is_some_and(|deployment| !deployment.status.is_active())
 }
 

@@ -211,6 +211,12 @@ impl Alloc {
         self.create_index < self.job.job_modify_index
     }
 
+    /// Returns whether it was found healthy, once that is decided.
+    #[must_use]
+    pub fn verdict(&self) -> Option<bool> {
+        self.health?.healthy
+    }
+
     /// Returns the fields that few allocations have, creating them on first use.
     pub fn rare_mut(&mut self) -> &mut AllocRare {
         self.rare.get_or_insert_with(Box::default)
