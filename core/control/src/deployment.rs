@@ -164,18 +164,19 @@ impl DeploymentWatcher {
     /// Only a deployment that runs has a deadline, and of its groups those that nobody has to promote first.
     fn progress_deadline(&self, state: &State, deployment: &Deployment) -> Option<Timestamp> {
         let groups = deployment.groups.iter().filter(|_| deployment.status == DeploymentStatus::Running);
+        let latest = deployment.groups.values().map(|group| group.require_progress_by).max()?;
         groups
             .filter(|(name, _)| !is_healthy_below_count(state, deployment, name))
-            .filter(|(name, group)| !complete(group, scheduler::healthy_instances(state, deployment, name)))
-            .map(|(_, group)| group)
-            .filter(|group| !awaits_promotion(state, group))
-            .filter(|group| !group.require_progress_by.is_never())
-            .map(|group| {
+            .map(|(name, group)| (name, group, scheduler::healthy_instances(state, deployment, name)))
+            .filter(|(_, group, healthy)| !complete(group, *healthy) && !awaits_promotion(state, group))
+            .filter(|(_, group, _)| !group.require_progress_by.is_never())
+            .map(|(name, group, healthy)| {
+                // A group that lacks only excused instances keeps a deadline, as their replacements may find no room.
+                let is_excused =
+                    complete(group, healthy + scheduler::excused_instances(state, deployment, name));
+                let due = if is_excused { latest } else { group.require_progress_by };
                 let end_of_grace = self.listening_since + self.grace.min(group.progress_deadline);
-                group
-                    .require_progress_by
-                    .max(end_of_grace)
-                    .max(self.trust.earliest_end(group.progress_deadline))
+                due.max(end_of_grace).max(self.trust.earliest_end(group.progress_deadline))
             })
             .min()
     }

@@ -130,7 +130,7 @@ impl Drainer {
             if waits.contains_key(&alloc.node) {
                 continue;
             }
-            let wait = if may_return(state, now, alloc) {
+            let wait = if is_absent(state, now, alloc) {
                 Some(Wait::Instance(alloc, Condition::Unreachable))
             } else {
                 disruptions.group_of(HealthBlock::Migrate, alloc).wait().filter(|wait| !wait.is_routine(now))
@@ -169,7 +169,7 @@ impl<'a> Moves<'a> {
         let mut waiting = BTreeMap::new();
         for alloc in self.candidates.drain(..) {
             // No limit would protect one that counts as gone, but the plan that stops it may yet be refused.
-            if disruptions.is_being_stopped(alloc) || may_return(state, now, alloc) {
+            if disruptions.is_being_stopped(alloc) || is_absent(state, now, alloc) {
                 waiting.entry((alloc.node, alloc.job_key(), &alloc.group)).or_insert(alloc);
                 continue;
             }
@@ -210,7 +210,7 @@ impl<'a> Moves<'a> {
 
 /// Whether an allocation is on a silent client, and `disconnect` decides its fate. It cannot move until the client returns, and marks that
 /// were set meanwhile would all take effect at once.
-fn may_return(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
+fn is_absent(state: &State, now: Timestamp, alloc: &Alloc) -> bool {
     alloc.task_group().is_some_and(|group| group.disconnect.is_some())
         && Condition::of(state, now, alloc) == Condition::Unreachable
 }

@@ -47,7 +47,7 @@ fn play(twins: &mut Twins, nodes: &[u64], seconds: i64) {
     for _ in 0..seconds {
         twins.cluster.send(Event::Pings(heard.clone()));
         let is_due = |alloc: &Alloc| {
-            let is_judged = alloc.health.is_some_and(|health| health.healthy.is_some());
+            let is_judged = alloc.verdict().is_some();
             let has_news = alloc.desired.is_terminal() || alloc.client == ClientStatus::Unknown || !is_judged;
             heard.contains(&alloc.node) && !alloc.client_terminal() && has_news
         };
@@ -249,4 +249,76 @@ fn a_promotion_replaces_the_absent_original_too() {
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
     assert_eq!((survivors(&twins, &originals), twins.live().len()), (vec![], 1));
     assert_eq!(twins.cluster.state.deployments_of_job(&twins.key()).count(), 2);
+}
+
+#[test]
+fn an_original_that_has_failed_while_away_does_not_displace_its_replacement() {
+    let (mut twins, originals) = away(database(1));
+    let stand_ins: Vec<_> = twins.live().into_iter().filter(|alloc| alloc.node == node_id(2)).collect();
+    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+    twins.cluster.pass(Nanos::from_secs(1));
+    twins.end(&originals[0], true);
+    play(&mut twins, &BOTH, 10);
+    assert_eq!((survivors(&twins, &stand_ins), twins.live().len()), (vec![0], 1));
+}
+
+#[test]
+fn an_absent_original_does_not_fill_the_place_of_a_replacement_that_was_scaled_away() {
+    let (mut twins, _) = away(service(2, true));
+    for count in [1, 2] {
+        twins.job.task_groups[0].count = count;
+        twins.submit();
+        play(&mut twins, &SECOND, 10);
+    }
+    assert_eq!(twins.live().iter().filter(|alloc| alloc.client == ClientStatus::Running).count(), 2);
+    assert_eq!(last_deployment(&twins), (2, DeploymentStatus::Successful));
+
+    play(&mut twins, &BOTH, 20);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.index).collect::<Vec<_>>(), [0, 1]);
+}
+
+#[test]
+fn an_original_goes_on_alone_if_its_replacement_is_away_in_turn() {
+    // After two minutes the replacement is due for one of its own.
+    for (rule, seconds) in [(ReconcileRule::KeepOriginal, 120), (ReconcileRule::KeepReplacement, 30)] {
+        let mut job = database(1);
+        job.task_groups[0].disconnect.as_mut().expect("a database has one").reconcile = rule.into();
+        let (mut twins, originals) = away(job);
+        play(&mut twins, &[], seconds);
+        play(&mut twins, &[1], 20);
+        assert_eq!(
+            (survivors(&twins, &originals), twins.live().len()),
+            (vec![0], 1),
+            "{}",
+            twins.cluster.show("db")
+        );
+    }
+}
+
+#[test]
+fn an_update_waits_for_a_sticky_disk_that_may_come_back() {
+    let mut job = database(1);
+    job.task_groups[0].disconnect = service(1, false).task_groups.remove(0).disconnect;
+    let (mut twins, originals) = away(job);
+    twins.edit();
+    play(&mut twins, &SECOND, 700);
+    assert_eq!((survivors(&twins, &originals), twins.live().len()), (vec![0], 1));
+
+    play(&mut twins, &BOTH, 20);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [originals[0].id]);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+}
+
+#[test]
+fn an_absent_instance_whose_replacement_has_no_room_still_gets_a_canary_first() {
+    let mut job = service(1, true);
+    update(&mut job).canary = 1;
+    let (mut twins, originals) = start(job);
+    twins.drain(node_id(2), true);
+    play(&mut twins, &SECOND, 70);
+    twins.edit();
+    play(&mut twins, &BOTH, 20);
+
+    assert_eq!(survivors(&twins, &originals), [0], "{}", twins.cluster.show("db"));
+    assert_eq!(twins.live().iter().filter(|alloc| alloc.is_canary()).count(), 1);
 }

@@ -136,7 +136,7 @@ document! {
         /// cannot be combined with `lost_after`.
         stop_on_client_after: Option<Nanos> = "StopOnClientAfter" ptr show => key("stop_on_client_after"),
         /// Whether allocations are replaced during `lost_after`, when and as often as `reschedule` allows; a new version of the job
-        /// replaces them either way.
+        /// replaces them either way, unless they have a sticky disk.
         replace: Option<bool> = "Replace" ptr show => key("replace").default("true"),
         /// Rule that decides whether the original or its replacement stays when the node returns.
         reconcile: Choice<ReconcileRule> = "Reconcile" ptr show => key("reconcile").default("best_score"),

@@ -7,9 +7,10 @@ use model::{
     Alloc, ClientStatus, DesiredStatus, EphemeralDisk, Job, JobKey, Name, NodeId, TaskGroup, Timestamp,
 };
 use state::State;
+use state::availability::was_unknown;
 
 use crate::feasible::{GroupFilter, in_scope};
-use crate::reconcile::{Taint, has_started, lost_after, taint, was_unknown};
+use crate::reconcile::{Taint, has_started, lost_after, taint};
 
 /// The action to take on an allocation of a system job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

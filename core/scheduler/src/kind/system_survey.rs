@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use model::{Alloc, ClientStatus, Job, NodeId};
 use state::State;
+use state::availability::was_unknown;
 
 use crate::feasible::in_scope;
-use crate::reconcile::was_unknown;
 
 /// A job's nodes and allocations, less those that are settled.
 #[derive(Debug, Default)]

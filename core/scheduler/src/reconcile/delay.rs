@@ -3,8 +3,7 @@
 use model::{
     Alloc, ClientStatus, DelayFunction, Nanos, Reschedule, RescheduleEvent, RescheduleTracker, Timestamp,
 };
-
-use super::taint::was_unknown;
+use state::availability::was_unknown;
 
 /// Earlier moves kept where attempts are not limited.
 const KEPT_EVENTS: usize = 5;

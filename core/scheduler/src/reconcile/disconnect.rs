@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Job, Nanos, ReconcileRule, RunState, StopReason,
-    Timestamp, needs_replacement,
+    TaskGroup, Timestamp, needs_replacement,
 };
 use state::State;
 use state::availability::is_working;
@@ -16,7 +16,7 @@ use super::canary::take;
 use super::deployments::last_stable;
 use super::followup::Followups;
 use super::outcome::{GroupOutcome, Note, Stop};
-use super::rollout::update_of;
+use super::rollout::{rolled_back_with_disk, update_of};
 use super::scope::Scope;
 use super::taint::lost_after;
 
@@ -72,6 +72,11 @@ pub(super) fn is_unreplaced(state: &State, alloc: &Alloc) -> bool {
     alloc.client == ClientStatus::Unknown && (alloc.next.is_none() || is_of_earlier_absence())
 }
 
+/// Whether an unknown allocation has been replaced in this absence. Its replacements stand for the instance, even if they have ended.
+pub(super) fn is_replaced(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    alloc.client == ClientStatus::Unknown && (has_heir(scope, alloc) || !is_unreplaced(scope.snapshot, alloc))
+}
+
 fn has_finished(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     scope.batch && alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Complete
 }
@@ -101,13 +106,13 @@ pub(super) fn stop_failed_heirs<'a>(
 }
 
 /// Decides between allocations that came back and their replacements, of which one goes on. Returns those that came back
-/// and stay or move; replacements that go are taken out of `others` and, where their own clients are away, out of `away`.
+/// and stay or move; replacements that go are taken out of `others` and, where their own clients are away, out of `absent`.
 pub(super) fn reconnect(
     scope: &Scope<'_>,
     outcome: &mut GroupOutcome,
     mut reconnecting: Vec<Arc<Alloc>>,
     others: &mut Vec<Arc<Alloc>>,
-    away: &mut Vec<Arc<Alloc>>,
+    mut absent: [&mut Vec<Arc<Alloc>>; 3],
 ) -> Vec<Arc<Alloc>> {
     reconnecting.retain(|alloc| {
         let stop = if alloc.client == ClientStatus::Failed {
@@ -133,7 +138,8 @@ pub(super) fn reconnect(
         let alloc = reconnecting.remove(0);
         let follows = |other: &Alloc| replaces(scope, other, &alloc);
         let runs_before = others.iter().chain(&back).any(|other| replaces(scope, &alloc, other));
-        let mut replacements = others.iter().chain(&reconnecting).filter(|other| follows(other));
+        let present = others.iter().filter(|other| other.client != ClientStatus::Unknown);
+        let mut replacements = present.chain(&reconnecting).filter(|other| follows(other));
         let is_done = heirs(scope.snapshot, &alloc).any(|heir| has_finished(scope, heir));
         if is_done
             || runs_before
@@ -142,8 +148,9 @@ pub(super) fn reconnect(
             outcome.stop_counted(Stop::new(alloc, StopReason::NotNeeded));
             continue;
         }
-        let gone = [take(others, follows), take(&mut reconnecting, follows), take(away, follows)];
-        for replacement in gone.into_iter().flatten() {
+        let mut gone = [take(others, follows), take(&mut reconnecting, follows)].concat();
+        gone.extend(absent.iter_mut().flat_map(|allocs| take(allocs, follows)));
+        for replacement in gone {
             outcome.stop_counted(Stop::new(replacement, StopReason::Reconnected));
         }
         outcome.desired.reconnect += 1;
@@ -173,11 +180,32 @@ fn awaits_report(scope: &Scope<'_>, alloc: &Alloc) -> bool {
 /// Whether an allocation that came back stops, whatever has become of its replacement.
 pub(super) fn is_outdated(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     let transition = alloc.transition();
+    let has_to_leave = if transition.should_migrate() {
+        !moves_with_disk(scope, alloc)
+    } else {
+        transition.should_reschedule()
+    };
     alloc.desired != DesiredStatus::Run
-        || (transition.should_migrate() && !moves_with_disk(scope, alloc))
-        || transition.should_reschedule()
+        || has_to_leave
         || transition.force_reschedule == Some(true)
         || (is_behind(alloc, scope.job) && !awaits_turn(scope, alloc))
+}
+
+/// Whether the job's version will replace one of these if it comes back, which calls for canaries as if it were there.
+pub(super) fn updates_absent<'a>(
+    scope: &Scope<'_>,
+    group: &TaskGroup,
+    mut allocs: impl Iterator<Item = &'a Arc<Alloc>>,
+) -> bool {
+    let is_rolled_back = rolled_back_with_disk(scope, group);
+    !scope.held
+        && !scope.inherits_failure()
+        && allocs.any(|alloc| {
+            !alloc.is_terminal()
+                && needs_replacement(&alloc.job, scope.job, &group.name)
+                && !is_outdated(scope, alloc)
+                && !is_rolled_back(alloc)
+        })
 }
 
 /// Whether a service that has to be placed anew can hand its sticky disk over, on its own node or another.
@@ -186,7 +214,7 @@ fn moves_with_disk(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     !scope.batch && alloc.sticky_disk().is_some_and(|disk| disk.migrate || may_stay())
 }
 
-/// Whether no rollout that replaces an allocation has succeeded yet. Until then the rollout alone decides when it goes.
+/// Whether the rollout that replaces an allocation is still open, and so decides when it goes.
 fn awaits_turn(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     let has_overtaken = |stable: &Arc<Job>| {
         alloc.job.version < stable.version && needs_replacement(&alloc.job, stable, &alloc.group)
@@ -227,8 +255,7 @@ fn keeps_replacement(scope: &Scope<'_>, alloc: &Alloc, replacement: &Alloc) -> b
     let rule = disconnect.and_then(|disconnect| disconnect.reconcile.known());
     if is_behind(alloc, &replacement.job) {
         let is_on_trial = !replacement.deployment.is_none() && !replacement.was_updated_in_place();
-        let verdict = replacement.health.and_then(|health| health.healthy);
-        return verdict.unwrap_or_else(|| {
+        return replacement.verdict().unwrap_or_else(|| {
             matches!(rule, Some(ReconcileRule::KeepReplacement))
                 || (!is_on_trial && is_working(scope.snapshot, scope.now, replacement))
         });

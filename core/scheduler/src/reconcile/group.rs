@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocState, ClientStatus, DeploymentGroup, Eval, EvalId, EvalStatus, Name, Nanos,
-    StopReason, TaskGroup, Timestamp,
+    Alloc, AllocId, AllocState, ClientStatus, Deployment, DeploymentGroup, Eval, EvalId, EvalStatus, Name,
+    Nanos, StopReason, TaskGroup, Timestamp,
 };
 
 use super::canary::{clean_up, stop_superseded, take};
 use super::deployments::is_auto_revert;
-use super::disconnect::{has_heir, is_outdated, mark_unknown, reconnect, stop_failed_heirs};
+use super::disconnect::{
+    has_heir, is_outdated, is_replaced, mark_unknown, reconnect, stop_failed_heirs, updates_absent,
+};
 use super::doubles::Bearers;
 use super::excess::Excess;
 use super::followup::Followups;
@@ -21,9 +23,9 @@ use super::place::{PlacementSources, version};
 use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
 use super::rollout::{Step, Updates, sort_updates, update_of};
 use super::scope::Scope;
-use super::settled::{excused_instances, healthy_instances};
 use super::surplus;
 use super::taint::{Class, classify, replaces};
+use super::verdicts::{excused_instances, healthy_instances};
 
 /// Reconciles one group, which is none when only allocations have its name. `can_stay` says whether an allocation
 /// could be updated where it runs.
@@ -68,7 +70,9 @@ pub(crate) fn reconcile_group(
     }
     .stop(scope, &mut outcome, &mut names);
     outcome.desired.ignore += kinds.away.len() as u64;
-    let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
+    let mut updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
+    updates.needs_canaries |=
+        !had_version && updates_absent(scope, group, kinds.now.iter().chain(&kinds.away));
 
     let missing = missing_canaries(scope, group, &state, &updates, &canaries);
     if missing > 0 {
@@ -182,6 +186,10 @@ fn sort_kinds(
     let (mut disconnecting, mut reconnecting) = (Vec::new(), Vec::new());
     for alloc in allocs {
         match classify(scope.snapshot, &alloc, scope.now) {
+            // Its client is back, but has yet to say whether it still runs.
+            Class::Reconnecting | Class::Migrate if !alloc.is_terminal() && is_replaced(scope, &alloc) => {
+                kinds.away.push(alloc);
+            }
             Class::Untainted => kinds.untainted.push(alloc),
             // It competes with what replaced it while its client was away.
             Class::Migrate if has_heir(scope, &alloc) => reconnecting.push(alloc),
@@ -197,10 +205,10 @@ fn sort_kinds(
     let Sorted { stay, now, later } = sort(scope, std::mem::take(&mut kinds.untainted));
     (kinds.untainted, kinds.now, kinds.later) = (stay, now, later);
     // While its client is away the replacement counts in its place, and is what a new version replaces.
-    let is_replaced = |alloc: &Alloc| alloc.client == ClientStatus::Unknown && has_heir(scope, alloc);
-    kinds.away = take(&mut kinds.untainted, is_replaced);
+    kinds.away.extend(take(&mut kinds.untainted, |alloc| is_replaced(scope, alloc)));
     if !reconnecting.is_empty() {
-        let mut back = reconnect(scope, outcome, reconnecting, &mut kinds.untainted, &mut kinds.away);
+        let absent = [&mut kinds.away, &mut kinds.now, &mut disconnecting];
+        let mut back = reconnect(scope, outcome, reconnecting, &mut kinds.untainted, absent);
         kinds.migrate.extend(take(&mut back, |alloc| alloc.transition().should_migrate()));
         kinds.untainted.extend(back);
     }
@@ -430,13 +438,13 @@ fn is_complete(
         && now.is_empty()
         && outcome.desired.reschedule_later == 0
         && missing_canaries == 0;
-    let settled = || {
-        scope.deployment.as_ref().map_or(0, |deployment| {
-            healthy_instances(scope.snapshot, deployment, &outcome.group)
-                + excused_instances(scope.snapshot, deployment, &outcome.group)
-        })
+    let is_proven = |deployment: &Arc<Deployment>| {
+        let (snapshot, group) = (scope.snapshot, &*outcome.group);
+        let done =
+            healthy_instances(snapshot, deployment, group) + excused_instances(snapshot, deployment, group);
+        !deployment.groups.contains_key(group) || done >= state.desired_total.max(state.desired_canaries)
     };
     quiet
-        && settled() >= state.desired_total.max(state.desired_canaries)
+        && scope.deployment.as_ref().is_some_and(is_proven)
         && (state.desired_canaries == 0 || state.promoted)
 }

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocState, Job, StopReason, TaskGroup};
+use model::{Alloc, AllocId, AllocState, ClientStatus, Job, StopReason, TaskGroup};
+use state::availability::was_unknown;
 use state::storage::{took_over_at, unclaimed_disks};
 
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
-use super::taint::{Taint, taint, was_unknown};
+use super::taint::{Taint, taint};
 
 /// The allocations of a group whose disks nobody has taken over, by index. None if the group's disks are not sticky.
 pub(crate) struct UnclaimedDisks(Option<BTreeMap<u32, Arc<Alloc>>>);
@@ -112,9 +113,15 @@ fn placed_canaries<'a>(scope: &'a Scope<'_>, group: &str) -> impl Iterator<Item 
 }
 
 /// Postpones replacements whose disks are on a client that has just fallen silent, as when its agent restarts. Anywhere else they
-/// would start empty. The wait ends with the node's grace.
+/// would start empty. The wait ends with the node's grace, but an update of a service also waits for an allocation that may come back.
 pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
-    let mut awaited = None;
+    let is_absent = |alloc: &Alloc| {
+        let is_unknown =
+            alloc.client == ClientStatus::Unknown || taint(scope.snapshot, alloc) == Taint::Disconnected;
+        !scope.batch && !alloc.is_terminal() && is_unknown && alloc.sticky_disk().is_some()
+    };
+    let absent: Vec<_> = outcome.destructive.extract_if(.., |(_, alloc)| is_absent(alloc)).collect();
+    let mut awaited = absent.first().map(|(_, alloc)| alloc);
     let mut waits = |previous: &Arc<Alloc>| {
         let holder = previous.sticky_disk().and_then(|_| scope.snapshot.lineage(previous.id).last());
         let silent = holder.filter(|holder| taint(scope.snapshot, holder) == Taint::Awaited);

@@ -1,7 +1,8 @@
 //! Effects of a node's status on its allocations.
 
-use model::{Alloc, AllocState, ClientStatus, DesiredStatus, Nanos, NodeStatus, TaskGroup, Timestamp};
+use model::{Alloc, ClientStatus, DesiredStatus, Nanos, NodeStatus, TaskGroup, Timestamp};
 use state::State;
+use state::availability::was_unknown;
 
 /// The state of an allocation's node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,12 +58,6 @@ pub(crate) fn replaces(group: Option<&TaskGroup>) -> bool {
 /// Whether it is known to have run. It is `pending` again while its tasks are between two starts.
 pub(crate) fn has_started(alloc: &Alloc) -> bool {
     alloc.client != ClientStatus::Pending || alloc.tasks.values().any(|task| !task.started_at.is_never())
-}
-
-/// Whether it was marked unknown and not marked back since.
-pub(crate) fn was_unknown(alloc: &Alloc) -> Option<AllocState> {
-    let states = alloc.rare.as_ref().map(|rare| rare.states.as_slice()).unwrap_or_default();
-    states.last().filter(|state| state.status == ClientStatus::Unknown).copied()
 }
 
 /// The class of an allocation; the first rule that matches decides.

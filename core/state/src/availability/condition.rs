@@ -3,8 +3,8 @@
 use std::fmt;
 
 use model::{
-    Alloc, ClientStatus, JobKind, LifecycleHook, Nanos, NodeStatus, RunState, TaskState, Timestamp,
-    UpdateHealth,
+    Alloc, AllocState, ClientStatus, JobKind, LifecycleHook, Nanos, NodeStatus, RunState, TaskState,
+    Timestamp, UpdateHealth,
 };
 
 use super::checks::{HealthBlock, fails_checks, has_just_recovered};
@@ -110,6 +110,12 @@ impl fmt::Display for Condition {
             Self::Available => "is healthy",
         })
     }
+}
+
+/// Returns the mark of an allocation that was declared unknown, unless its return has been recorded since.
+#[must_use]
+pub fn was_unknown(alloc: &Alloc) -> Option<AllocState> {
+    alloc.rare.as_ref()?.states.last().filter(|state| state.status == ClientStatus::Unknown).copied()
 }
 
 /// Returns the date from which ages are measured. By a clock that was set back, an old fault, restart or recovery would look recent.

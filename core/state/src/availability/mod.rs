@@ -13,7 +13,7 @@ mod victims;
 mod wait;
 
 pub use checks::HealthBlock;
-pub use condition::Condition;
+pub use condition::{Condition, was_unknown};
 pub use count::{Availability, is_instance};
 pub use doubt::is_in_grace;
 pub(crate) use failed_rollout::KEEPS_FAILURES;

@@ -6,12 +6,13 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, ClientStatus, Job, LifecycleHook, NodeId, TaskGroup};
+use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup};
 
 use super::VolumeOwners;
 use crate::State;
+use crate::availability::was_unknown;
 
-/// Replacements of replacements that are followed.
+/// The most replacements in a row that are followed.
 pub const MAX_CHAIN: usize = 1_024;
 
 impl State {
@@ -24,14 +25,10 @@ impl State {
 
     /// Whether an allocation has replaced, directly or after others, one that may yet come back from a disconnected client.
     pub(super) fn stands_in_for_absent(&self, alloc: &Alloc) -> bool {
-        let is_absent = |earlier: &Alloc| {
-            let mark = earlier.rare.as_ref().and_then(|rare| rare.states.last());
-            !earlier.is_terminal() && mark.is_some_and(|mark| mark.status == ClientStatus::Unknown)
-        };
         alloc.task_group().is_some_and(|group| group.disconnect.is_some())
             && successors(self.alloc(alloc.previous), |earlier| self.alloc(earlier.previous))
                 .take(MAX_CHAIN)
-                .any(|earlier| is_absent(earlier))
+                .any(|earlier| !earlier.is_terminal() && was_unknown(earlier).is_some())
     }
 
     /// Returns the node with the data of an instance, whose next allocation replaces `previous`.

@@ -1,4 +1,4 @@
-//! The instances that a deployment is done with.
+//! The verdicts that a deployment has, and those that it does without.
 
 use model::{Alloc, Deployment, Job, JobKind};
 use state::State;
@@ -27,7 +27,7 @@ pub fn excused_instances(state: &State, deployment: &Deployment, group: &str) ->
             && !alloc.is_terminal()
             && is_unreplaced(state, alloc)
             && alloc.was_updated_in_place()
-            && verdict(alloc).is_none()
+            && alloc.verdict().is_none()
     })
 }
 
@@ -40,7 +40,7 @@ pub fn healthy_instances(state: &State, deployment: &Deployment, group: &str) ->
         return counts.healthy;
     }
 
-    let is_counted = |alloc: &Alloc| belongs_to(deployment, group, alloc) && verdict(alloc) == Some(true);
+    let is_counted = |alloc: &Alloc| belongs_to(deployment, group, alloc) && alloc.verdict() == Some(true);
     let repeated = count(state, deployment, |alloc| {
         is_counted(alloc) && state.alloc(alloc.previous).is_some_and(|previous| is_counted(previous))
     });
@@ -54,8 +54,4 @@ fn count(state: &State, deployment: &Deployment, matches: impl Fn(&Alloc) -> boo
 
 fn belongs_to(deployment: &Deployment, group: &str, alloc: &Alloc) -> bool {
     alloc.deployment == deployment.id && &*alloc.group == group
-}
-
-fn verdict(alloc: &Alloc) -> Option<bool> {
-    alloc.health?.healthy
 }
