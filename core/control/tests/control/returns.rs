@@ -5,14 +5,14 @@ use std::sync::Arc;
 use control::Event;
 use control::request::{self, StopAlloc};
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, ReconcileRule,
-    StopReason, Update,
+    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, NodeStatus,
+    ReconcileRule, StopReason, Update,
 };
 use state::storage::Retention;
 use testkit::node_id;
 
 use crate::cluster::Cluster;
-use crate::servers::{add_node, counted};
+use crate::servers::{add_node, counted, register};
 use crate::twins::Twins;
 
 const SECOND: [u64; 1] = [2];
@@ -321,4 +321,19 @@ fn an_absent_instance_whose_replacement_has_no_room_still_gets_a_canary_first() 
 
     assert_eq!(survivors(&twins, &originals), [0], "{}", twins.cluster.show("db"));
     assert_eq!(twins.live().iter().filter(|alloc| alloc.is_canary()).count(), 1);
+}
+
+#[test]
+fn a_replacement_does_not_wait_for_a_stop_on_a_client_that_another_job_awaits() {
+    let (mut twins, originals) = start(counted("db", 1));
+    twins.drain(node_id(2), true);
+    register(&mut twins.cluster, Job { id: "other".into(), ..service(1, false) }, 1_000);
+    play(&mut twins, &BOTH, 10);
+    twins.drain(node_id(2), false);
+    twins.edit();
+    play(&mut twins, &SECOND, 100);
+
+    assert_eq!(twins.node(node_id(1)).status, NodeStatus::Disconnected);
+    let original = twins.cluster.state.alloc(originals[0].id).expect("its record");
+    assert_eq!(original.client, ClientStatus::Lost, "{}", twins.cluster.show("db"));
 }

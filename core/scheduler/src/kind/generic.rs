@@ -16,8 +16,8 @@ use crate::options::Options;
 use crate::place::{Placer, RuledOut};
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, Scope, Taint, UnclaimedDisks, await_silent_nodes, is_joining,
-    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle, taint,
+    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, await_silent_nodes, is_given_up, is_joining,
+    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -63,7 +63,7 @@ fn plan(
     let mut builder = PlanBuilder::new(snapshot, eval, (!gone).then_some(&*job));
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
     let allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
-    builder.lose_stopping(&allocs, |alloc| matches!(taint(snapshot, alloc), Taint::Gone | Taint::Down));
+    builder.lose_stopping(&allocs, |alloc| is_given_up(snapshot, alloc));
     let mut deployments = if batch {
         Deployments::default()
     } else {

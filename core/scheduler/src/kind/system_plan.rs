@@ -25,7 +25,7 @@ use crate::feasible::DistinctProperty;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{Deployments, Followups, Stop, Taint, lost_after, taint, update_of};
+use crate::reconcile::{Deployments, Followups, Stop, is_given_up, lost_after, update_of};
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
@@ -45,7 +45,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
         builder.desired_of(&Name::from(group.name.as_str())).ignore +=
             settled * u64::try_from(group.count).unwrap_or(0);
     }
-    builder.lose_stopping(&allocs, |alloc| matches!(taint(snapshot, alloc), Taint::Gone | Taint::Down));
+    builder.lose_stopping(&allocs, |alloc| is_given_up(snapshot, alloc));
     let diff = scope.diff(&eval.job, allocs, &usable);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };

@@ -55,6 +55,15 @@ pub(crate) fn replaces(group: Option<&TaskGroup>) -> bool {
         .unwrap_or(true)
 }
 
+/// Whether the servers give up waiting for an allocation to stop. Its node may stay disconnected for hours, for the sake of other jobs.
+pub(crate) fn is_given_up(snapshot: &State, alloc: &Alloc) -> bool {
+    match taint(snapshot, alloc) {
+        Taint::Gone | Taint::Down => true,
+        Taint::Disconnected => alloc.client != ClientStatus::Unknown,
+        Taint::Fine | Taint::Awaited => false,
+    }
+}
+
 /// Whether it is known to have run. It is `pending` again while its tasks are between two starts.
 pub(crate) fn has_started(alloc: &Alloc) -> bool {
     alloc.client != ClientStatus::Pending || alloc.tasks.values().any(|task| !task.started_at.is_never())
