@@ -324,6 +324,26 @@ fn an_absent_instance_whose_replacement_has_no_room_still_gets_a_canary_first() 
 }
 
 #[test]
+fn a_working_replacement_stays_until_its_original_runs_again() {
+    for recovers in [true, false] {
+        let (mut twins, originals) = away(database(1));
+        twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+        twins.cluster.pass(Nanos::from_secs(1));
+        twins.crash(&originals[0]);
+        play(&mut twins, &BOTH, 100);
+        assert_eq!(twins.live().len(), 2, "{}", twins.cluster.show("db"));
+
+        if recovers {
+            twins.recover(&originals[0]);
+        } else {
+            twins.end(&originals[0], true);
+        }
+        play(&mut twins, &BOTH, 35);
+        assert_eq!((survivors(&twins, &originals).len(), twins.live().len()), (usize::from(recovers), 1));
+    }
+}
+
+#[test]
 fn a_replacement_does_not_wait_for_a_stop_on_a_client_that_another_job_awaits() {
     let (mut twins, originals) = start(counted("db", 1));
     twins.drain(node_id(2), true);
@@ -336,4 +356,15 @@ fn a_replacement_does_not_wait_for_a_stop_on_a_client_that_another_job_awaits() 
     assert_eq!(twins.node(node_id(1)).status, NodeStatus::Disconnected);
     let original = twins.cluster.state.alloc(originals[0].id).expect("its record");
     assert_eq!(original.client, ClientStatus::Lost, "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn a_crashed_original_does_not_win_by_falling_silent_again() {
+    let (mut twins, originals) = away(database(1));
+    let stand_ins: Vec<_> = twins.live().into_iter().filter(|alloc| alloc.node == node_id(2)).collect();
+    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+    twins.cluster.pass(Nanos::from_secs(1));
+    twins.crash(&originals[0]);
+    play(&mut twins, &SECOND, 70);
+    assert_eq!(survivors(&twins, &stand_ins), [0], "{}", twins.cluster.show("db"));
 }

@@ -9,7 +9,7 @@ use model::{
     TaskGroup, Timestamp, needs_replacement,
 };
 use state::State;
-use state::availability::is_working;
+use state::availability::{Condition, is_working};
 use state::storage::MAX_CHAIN;
 
 use super::canary::take;
@@ -103,6 +103,24 @@ pub(super) fn stop_failed_heirs<'a>(
             outcome.stop_counted(Stop::new(heir, StopReason::Reconnected));
         }
     }
+}
+
+/// Whether an instance of a service came back but is not known to run, and would displace a replacement that works.
+pub(super) fn returns_down(scope: &Scope<'_>, alloc: &Alloc, others: &[Arc<Alloc>]) -> bool {
+    let condition = Condition::of(scope.snapshot, scope.now, alloc);
+    let is_displaced = |other: &Arc<Alloc>| {
+        replaces(scope, other, alloc)
+            && is_working(scope.snapshot, scope.now, other)
+            && !keeps_replacement(scope, alloc, other)
+    };
+    !scope.batch
+        && !alloc.is_terminal()
+        && matches!(
+            condition,
+            Condition::Crashed | Condition::Starting | Condition::Restarting | Condition::Unreachable
+        )
+        && !is_outdated(scope, alloc)
+        && others.iter().any(is_displaced)
 }
 
 /// Decides between allocations that came back and their replacements, of which one goes on. Returns those that came back

@@ -11,7 +11,8 @@ use model::{
 use super::canary::{clean_up, stop_superseded, take};
 use super::deployments::is_auto_revert;
 use super::disconnect::{
-    has_heir, is_outdated, is_replaced, mark_unknown, reconnect, stop_failed_heirs, updates_absent,
+    has_heir, is_outdated, is_replaced, mark_unknown, reconnect, returns_down, stop_failed_heirs,
+    updates_absent,
 };
 use super::doubles::Bearers;
 use super::excess::Excess;
@@ -206,6 +207,11 @@ fn sort_kinds(
     (kinds.untainted, kinds.now, kinds.later) = (stay, now, later);
     // While its client is away the replacement counts in its place, and is what a new version replaces.
     kinds.away.extend(take(&mut kinds.untainted, |alloc| is_replaced(scope, alloc)));
+    for alloc in take(&mut reconnecting, |alloc| !scope.held && returns_down(scope, alloc, &kinds.untainted))
+    {
+        outcome.wait = Some(format!("{} (allocation {}) to run again", alloc.name(), alloc.id.short()));
+        kinds.away.push(alloc);
+    }
     if !reconnecting.is_empty() {
         let absent = [&mut kinds.away, &mut kinds.now, &mut disconnecting];
         let mut back = reconnect(scope, outcome, reconnecting, &mut kinds.untainted, absent);

@@ -12,7 +12,7 @@ use super::outcome::{GroupOutcome, Stop};
 #[derive(Debug, Clone, Default)]
 pub(super) struct Kinds {
     pub(super) untainted: Vec<Arc<Alloc>>,
-    /// On a client that is away, while a replacement counts in their place.
+    /// On a client that is away, or back and not running yet, while a replacement counts in their place.
     pub(super) away: Vec<Arc<Alloc>>,
     pub(super) migrate: Vec<Arc<Alloc>>,
     pub(super) lost: Vec<Arc<Alloc>>,

@@ -151,8 +151,8 @@ impl Step<'_> {
                 outcome.destructive.push((index, Arc::clone(alloc)));
             }
         }
-        if is_held {
-            outcome.wait = availability.wait().map(|cause| cause.to_string());
+        if is_held && let Some(cause) = availability.wait() {
+            outcome.wait = Some(cause.to_string());
         }
         outcome.destructive.sort_by_key(|(index, alloc)| (*index == alloc.index, alloc.index));
     }
