@@ -358,6 +358,49 @@ fn a_replacement_does_not_wait_for_a_stop_on_a_client_that_another_job_awaits() 
     assert_eq!(original.client, ClientStatus::Lost, "{}", twins.cluster.show("db"));
 }
 
+/// A database that is not replaced for ten minutes.
+fn singleton(count: i64) -> Job {
+    let mut job = database(count);
+    let disconnect = job.task_groups[0].disconnect.as_mut().expect("a database has one");
+    (disconnect.replace, disconnect.lost_after) = (Some(false), Some(Nanos::from_mins(10)));
+    job
+}
+
+#[test]
+fn the_disk_of_a_failed_instance_is_awaited_until_lost_after_ends() {
+    for returns in [true, false] {
+        let (mut twins, originals) = start(singleton(1));
+        twins.end(&originals[0], true);
+        play(&mut twins, &SECOND, 300);
+        assert_eq!(twins.homes(), [], "{}", twins.cluster.show("db"));
+
+        play(&mut twins, if returns { &BOTH } else { &SECOND }, 400);
+        assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [originals[0].id]);
+    }
+}
+
+#[test]
+fn a_disk_that_was_awaited_in_vain_is_not_awaited_again() {
+    let (mut twins, originals) = start(singleton(1));
+    play(&mut twins, &SECOND, 720);
+    assert_eq!(twins.homes(), [(0, node_id(2))]);
+    let holder = twins.cluster.state.alloc(originals[0].id).expect("its record");
+    assert!(!twins.cluster.state.awaits_disk_of(twins.cluster.now, holder));
+}
+
+#[test]
+fn an_update_that_its_client_misses_costs_keep_original_no_disk() {
+    let (mut twins, originals) = start(database(1));
+    twins.edit();
+    play(&mut twins, &SECOND, 200);
+    assert_eq!(twins.homes(), [], "{}", twins.cluster.show("db"));
+
+    play(&mut twins, &BOTH, 40);
+    assert_eq!(twins.homes(), [(0, node_id(1))]);
+    let holder = twins.cluster.state.lineage(twins.live()[0].previous).last();
+    assert_eq!(holder.map(|alloc| alloc.id), Some(originals[0].id));
+}
+
 #[test]
 fn a_crashed_original_does_not_win_by_falling_silent_again() {
     let (mut twins, originals) = away(database(1));

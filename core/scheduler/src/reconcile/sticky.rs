@@ -113,7 +113,8 @@ fn placed_canaries<'a>(scope: &'a Scope<'_>, group: &str) -> impl Iterator<Item 
 }
 
 /// Postpones replacements whose disks are on a client that has just fallen silent, as when its agent restarts. Anywhere else they
-/// would start empty. The wait ends with the node's grace, but an update of a service also waits for an allocation that may come back.
+/// would start empty. The wait ends with the node's grace, unless `disconnect` prolongs it. An update of a service also waits for an
+/// allocation that may come back.
 pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
     let is_absent = |alloc: &Alloc| {
         let is_unknown =
@@ -124,7 +125,10 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
     let mut awaited = absent.first().map(|(_, alloc)| alloc);
     let mut waits = |previous: &Arc<Alloc>| {
         let holder = previous.sticky_disk().and_then(|_| scope.snapshot.lineage(previous.id).last());
-        let silent = holder.filter(|holder| taint(scope.snapshot, holder) == Taint::Awaited);
+        let silent = holder.filter(|holder| {
+            taint(scope.snapshot, holder) == Taint::Awaited
+                || scope.snapshot.awaits_disk_of(scope.now, holder)
+        });
         awaited = awaited.or(silent);
         silent.is_some()
     };

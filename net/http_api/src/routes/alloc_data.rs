@@ -6,7 +6,7 @@
 //! Such an heir is told where the data is, and whether a node that cannot be reached is worth waiting for (409) or not (410).
 
 use http::{HeaderName, HeaderValue, StatusCode};
-use model::{AllocId, Node, NodeStatus};
+use model::AllocId;
 
 use super::files::{on_disk, pieces};
 use super::locate::{CallTarget, alloc_id, place, place_for_heir, unknown_alloc};
@@ -51,7 +51,7 @@ async fn answer_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Repl
     let reply = match target {
         Ok(target) => archive(target, id, true).await?,
         Err(error) if is_own_node => return Err(error),
-        Err(_) if state.node(alloc.node).is_some_and(|node| is_expected_back(node)) => {
+        Err(_) if state.expects_disk_of(call.backend.now(), alloc) => {
             // After ten seconds of any other status, clients of 0.2 and 0.3 start without the data.
             Reply::empty()
                 .with_status(StatusCode::CONFLICT)
@@ -60,15 +60,6 @@ async fn answer_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Repl
         Err(_) => Reply::empty().with_status(StatusCode::GONE),
     };
     Ok(with_text(reply, DATA_NODE, &alloc.node_name))
-}
-
-/// A node is disconnected within seconds, also while its agent restarts. It is given up only after its grace.
-const fn is_expected_back(node: &Node) -> bool {
-    match node.status {
-        NodeStatus::Init | NodeStatus::Ready => true,
-        NodeStatus::Disconnected => node.awaited,
-        NodeStatus::Down => false,
-    }
 }
 
 async fn archive(target: CallTarget, id: AllocId, names_path: bool) -> Result<Reply, ApiError> {

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use lifecycle::disk::{Absence, Approach, Location, Outcome, Search, Step, approach};
 use model::link::Assignment;
-use model::{AllocId, NodeStatus, Timestamp};
+use model::{AllocId, Timestamp};
 
 use super::agent::Surroundings;
 use super::storage::{Data, Place};
@@ -73,10 +73,10 @@ impl Handover {
 
     fn fetch(&mut self, around: &Surroundings<'_>, id: AllocId) -> Result<Data, Outcome> {
         let state = around.state.ok_or(Outcome::Unreachable)?;
-        let node = state.alloc(id).ok_or(Outcome::NotFound)?.node;
+        let holder = state.alloc(id).ok_or(Outcome::NotFound)?;
+        let node = holder.node;
         let Some(running) = around.peers.get(&node) else {
-            let is_expected =
-                state.node(node).is_some_and(|node| node.status == NodeStatus::Ready || node.awaited);
+            let is_expected = state.expects_disk_of(around.now, holder);
             return Err(if is_expected { Outcome::Unreachable } else { Outcome::Absent(Absence::NodeDown) });
         };
         if running.contains(&id) {

@@ -84,7 +84,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// A disk is lost with its node, unless that has shut down in good order and the disk could have moved.
+    /// A disk is lost with its node, unless `disconnect` waits for it, or the node has shut down in good order and the disk could have moved.
     fn release_lost_disks(&mut self, scene: &Scene<'_>, storage: &Storage) {
         let mut nodes = scene.state.nodes();
         if let (Some(node), None) = (nodes.next(), nodes.next()) {
@@ -99,7 +99,9 @@ impl Ledger {
                     matches!(place, Place::Disk(node, _) if *node == host.node.id) && data.contains(last.data)
                 };
                 let could_move = has_shut_down && !is_alone && last.migrates && owner.node.is_none();
-                owner.kind != Kind::Disk || could_move || !storage.iter().any(is_here)
+                let writer = scene.state.alloc(last.writer);
+                let is_awaited = writer.is_some_and(|alloc| scene.state.awaits_disk_of(scene.now, alloc));
+                owner.kind != Kind::Disk || could_move || is_awaited || !storage.iter().any(is_here)
             });
         }
     }
