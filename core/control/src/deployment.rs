@@ -174,7 +174,14 @@ impl DeploymentWatcher {
                 // A group that lacks only excused instances keeps a deadline, as their replacements may find no room.
                 let is_excused =
                     complete(group, healthy + scheduler::excused_instances(state, deployment, name));
-                let due = if is_excused { latest } else { group.require_progress_by };
+                let mut due = if is_excused { latest } else { group.require_progress_by };
+                if due <= self.confirmed_until
+                    && group.unhealthy == 0
+                    && let Some(time) =
+                        scheduler::last_wait_for_disk(state, self.confirmed_until, deployment, name)
+                {
+                    due = due.max(time + group.progress_deadline);
+                }
                 let end_of_grace = self.listening_since + self.grace.min(group.progress_deadline);
                 due.max(end_of_grace).max(self.trust.earliest_end(group.progress_deadline))
             })

@@ -389,6 +389,24 @@ fn a_disk_that_was_awaited_in_vain_is_not_awaited_again() {
 }
 
 #[test]
+fn a_rollback_outlasts_the_absence_of_a_disk() {
+    let mut job = database(1);
+    job.task_groups[0].disconnect = service(1, false).task_groups.remove(0).disconnect;
+    update(&mut job).auto_revert = true;
+    let (mut twins, _) = start(job);
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    play(&mut twins, &BOTH, 10);
+    assert_eq!(twins.homes(), [(0, node_id(1)), (1, node_id(2))]);
+
+    twins.edit();
+    play(&mut twins, &SECOND, 2000);
+    assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Running), "{}", twins.cluster.show("db"));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
+}
+
+#[test]
 fn an_update_that_its_client_misses_costs_keep_original_no_disk() {
     let (mut twins, originals) = start(database(1));
     twins.edit();

@@ -38,4 +38,4 @@ pub use rollout::update_of;
 pub(crate) use scope::Scope;
 pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
 pub(crate) use taint::{Taint, has_started, is_given_up, lost_after, taint};
-pub use verdicts::{excused_instances, healthy_instances};
+pub use verdicts::{excused_instances, healthy_instances, last_wait_for_disk};
