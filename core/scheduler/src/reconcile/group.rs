@@ -53,10 +53,7 @@ pub(crate) fn reconcile_group(
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
     let count = usize::try_from(group.count).unwrap_or(0);
-    let serving = surplus::serving_count(scope, group, &state, &kinds, can_stay).unwrap_or(count);
-    if group.is_stateful() {
-        kinds.drop_beyond(serving, &mut outcome);
-    }
+    let serving = apply_count(scope, group, &mut outcome, &state, &mut kinds, can_stay);
     let mut names = Names::new(u32::try_from(count).unwrap_or(u32::MAX), indexes(scope, &kinds));
     let canarying = state.desired_canaries > 0 && !state.promoted;
     let doubles = Excess {
@@ -99,10 +96,26 @@ pub(crate) fn reconcile_group(
 
     updates.count(&mut outcome);
     outcome.deployment = new_deployment(scope, group, &state, &updates, had_version);
-    let replaced = updates.replaced();
+    outcome.complete = is_complete(scope, &outcome, &state, &kinds.now, missing, &updates);
     outcome.in_place = updates.in_place;
-    outcome.complete = is_complete(scope, &outcome, &state, &kinds.now, missing, replaced);
     outcome
+}
+
+/// Returns the count that is in force, and gives up the instances with data that lie beyond it.
+fn apply_count(
+    scope: &Scope<'_>,
+    group: &TaskGroup,
+    outcome: &mut GroupOutcome,
+    state: &DeploymentGroup,
+    kinds: &mut Kinds,
+    can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
+) -> usize {
+    let serving = surplus::serving_count(scope, group, state, kinds, can_stay)
+        .unwrap_or_else(|| usize::try_from(group.count).unwrap_or(0));
+    if group.is_stateful() {
+        kinds.drop_beyond(serving, outcome);
+    }
+    serving
 }
 
 /// Returns the group's state in a deployment that has to begin.
@@ -434,11 +447,11 @@ fn is_complete(
     state: &DeploymentGroup,
     now: &[Arc<Alloc>],
     missing_canaries: usize,
-    destructive: usize,
+    updates: &Updates,
 ) -> bool {
     // No report follows the update of one whose client is away, and so no evaluation.
-    let quiet = destructive == 0
-        && outcome.in_place.iter().all(|alloc| alloc.client == ClientStatus::Unknown)
+    let quiet = updates.replaced() == 0
+        && updates.in_place.iter().all(|alloc| alloc.client == ClientStatus::Unknown)
         && outcome.place.is_empty()
         && outcome.desired.migrate == 0
         && now.is_empty()
