@@ -45,6 +45,8 @@ pub(crate) enum LeaderAnswer {
     /// Whether it was carried out is open.
     Unknown,
     Refused(String),
+    /// The job cannot have that count now, as when a lower one would take its service down.
+    CountRefused,
     Done,
     /// Committed at an index, as the command with this hash.
     Committed {

@@ -44,6 +44,7 @@ impl Link {
                 return None;
             }
             LeaderAnswer::NotLeader
+            | LeaderAnswer::CountRefused
             | LeaderAnswer::Unknown
             | LeaderAnswer::Done
             | LeaderAnswer::Delivery(_)

@@ -87,7 +87,7 @@ impl Person {
             }
             // Only a leader with a planted bug says so.
             LeaderAnswer::Done => self.site.ledger.acknowledge(&key, desired),
-            LeaderAnswer::NotLeader => self.site.ledger.refused(&key, desired),
+            LeaderAnswer::NotLeader | LeaderAnswer::CountRefused => self.site.ledger.refused(&key, desired),
             LeaderAnswer::Unknown if self.site.plant == Plant::UnknownIsNo => {
                 self.site.ledger.refused(&key, desired)
             }

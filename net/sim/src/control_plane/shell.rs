@@ -258,6 +258,10 @@ impl Shell {
             self.planted(Plant::EarlyAnswers) && matches!(ask, Ask::RegisterJob(_) | Ask::DeregisterJob(_));
         let command = match command(&boot, now, ask) {
             Ok(command) => command,
+            Err(RequestError::Scale(_)) => {
+                let _ = answer.send(LeaderAnswer::CountRefused);
+                return;
+            }
             Err(error) => {
                 let _ = answer.send(LeaderAnswer::Refused(error.to_string()));
                 return;

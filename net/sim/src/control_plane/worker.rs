@@ -68,6 +68,7 @@ impl Crew {
                     LeaderAnswer::NotLeader => Err(PlanError::NotLeader),
                     LeaderAnswer::Unknown
                     | LeaderAnswer::Refused(_)
+                    | LeaderAnswer::CountRefused
                     | LeaderAnswer::Done
                     | LeaderAnswer::Committed { .. }
                     | LeaderAnswer::Delivery(_) => Err(PlanError::NotCommitted),
@@ -97,6 +98,7 @@ impl Crew {
             LeaderAnswer::NotLeader
             | LeaderAnswer::Unknown
             | LeaderAnswer::Refused(_)
+            | LeaderAnswer::CountRefused
             | LeaderAnswer::Done
             | LeaderAnswer::Committed { .. }
             | LeaderAnswer::Plan(_) => WorkerEvent::DequeueFailed,
