@@ -81,6 +81,14 @@ fn away(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
     (twins, originals)
 }
 
+/// Like [`away`], after which the first client is heard again but has yet to report its allocations.
+fn back(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
+    let (mut twins, originals) = away(job);
+    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+    twins.cluster.pass(Nanos::from_secs(1));
+    (twins, originals)
+}
+
 fn submit_broken(twins: &mut Twins) {
     twins.job.task_groups[0].tasks[0].env.insert(BROKEN.to_owned(), String::new());
     twins.submit();
@@ -253,10 +261,9 @@ fn a_promotion_replaces_the_absent_original_too() {
 
 #[test]
 fn an_original_that_has_failed_while_away_does_not_displace_its_replacement() {
-    let (mut twins, originals) = away(database(1));
+    let (mut twins, originals) = back(database(1));
     let stand_ins: Vec<_> = twins.live().into_iter().filter(|alloc| alloc.node == node_id(2)).collect();
-    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-    twins.cluster.pass(Nanos::from_secs(1));
+    assert_eq!(stand_ins.len(), 1);
     twins.end(&originals[0], true);
     play(&mut twins, &BOTH, 10);
     assert_eq!((survivors(&twins, &stand_ins), twins.live().len()), (vec![0], 1));
@@ -326,9 +333,7 @@ fn an_absent_instance_whose_replacement_has_no_room_still_gets_a_canary_first() 
 #[test]
 fn a_working_replacement_stays_until_its_original_runs_again() {
     for recovers in [true, false] {
-        let (mut twins, originals) = away(database(1));
-        twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-        twins.cluster.pass(Nanos::from_secs(1));
+        let (mut twins, originals) = back(database(1));
         twins.crash(&originals[0]);
         play(&mut twins, &BOTH, 100);
         assert_eq!(twins.live().len(), 2, "{}", twins.cluster.show("db"));
@@ -359,8 +364,8 @@ fn a_replacement_does_not_wait_for_a_stop_on_a_client_that_another_job_awaits() 
 }
 
 /// A database that is not replaced for ten minutes.
-fn singleton(count: i64) -> Job {
-    let mut job = database(count);
+fn singleton() -> Job {
+    let mut job = database(1);
     let disconnect = job.task_groups[0].disconnect.as_mut().expect("a database has one");
     (disconnect.replace, disconnect.lost_after) = (Some(false), Some(Nanos::from_mins(10)));
     job
@@ -369,7 +374,7 @@ fn singleton(count: i64) -> Job {
 #[test]
 fn the_disk_of_a_failed_instance_is_awaited_until_lost_after_ends() {
     for returns in [true, false] {
-        let (mut twins, originals) = start(singleton(1));
+        let (mut twins, originals) = start(singleton());
         twins.end(&originals[0], true);
         play(&mut twins, &SECOND, 300);
         assert_eq!(twins.homes(), [], "{}", twins.cluster.show("db"));
@@ -381,7 +386,7 @@ fn the_disk_of_a_failed_instance_is_awaited_until_lost_after_ends() {
 
 #[test]
 fn a_disk_that_was_awaited_in_vain_is_not_awaited_again() {
-    let (mut twins, originals) = start(singleton(1));
+    let (mut twins, originals) = start(singleton());
     play(&mut twins, &SECOND, 720);
     assert_eq!(twins.homes(), [(0, node_id(2))]);
     let holder = twins.cluster.state.alloc(originals[0].id).expect("its record");
@@ -421,10 +426,9 @@ fn an_update_that_its_client_misses_costs_keep_original_no_disk() {
 
 #[test]
 fn a_crashed_original_does_not_win_by_falling_silent_again() {
-    let (mut twins, originals) = away(database(1));
+    let (mut twins, originals) = back(database(1));
     let stand_ins: Vec<_> = twins.live().into_iter().filter(|alloc| alloc.node == node_id(2)).collect();
-    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-    twins.cluster.pass(Nanos::from_secs(1));
+    assert_eq!(stand_ins.len(), 1);
     twins.crash(&originals[0]);
     play(&mut twins, &SECOND, 70);
     assert_eq!(survivors(&twins, &stand_ins), [0], "{}", twins.cluster.show("db"));
