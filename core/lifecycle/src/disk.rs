@@ -4,14 +4,14 @@
 //! [`Search::decide`] what follows from the outcome. When none is left, [`Search::empty_start`] gives the reason.
 //!
 //! An allocation starts empty only for a reason in [`EmptyStart`]. If the data exists and cannot be had, it fails instead.
-//! Limits: [`MAX_WAIT`] for each predecessor.
+//! Limits: [`MAX_WAIT`] for each predecessor, except for [`Outcome::Awaited`], which the servers end.
 
 use std::fmt;
 use std::time::Duration;
 
 use model::{AllocId, Timestamp};
 
-/// The longest wait for one predecessor, whatever the causes.
+/// The longest wait for one predecessor, whatever the causes. It starts over after [`Outcome::Awaited`].
 pub const MAX_WAIT: Duration = Duration::from_hours(1);
 /// The longest wait for a node that neither delivers nor is declared down.
 pub const MAX_UNREACHABLE: Duration = Duration::from_mins(5);
@@ -65,8 +65,10 @@ pub enum Outcome {
     InUse,
     /// Its files were not found. An agent that is starting and a server that lags behind say so too.
     NotFound,
-    /// Its node is not down, but cannot be reached, or the transfer broke off or stalled.
+    /// Its node counts as ready, but cannot be reached, or the transfer broke off or stalled.
     Unreachable,
+    /// The servers wait for its node, or are out of reach themselves. A failure would only use up a reschedule attempt.
+    Awaited,
     /// The data is there, and cannot be moved or unpacked.
     Failed,
 }
@@ -162,6 +164,10 @@ impl Search {
             Outcome::Absent(absence) => self.pass_over(predecessor, absence),
             Outcome::InUse => self.wait(now, outcome, MAX_WAIT).unwrap_or(Step::Fail),
             Outcome::Unreachable => self.wait(now, outcome, MAX_UNREACHABLE).unwrap_or(Step::Fail),
+            Outcome::Awaited => {
+                self.wait = None;
+                Step::Wait(MAX_PAUSE)
+            }
             Outcome::NotFound => self
                 .wait(now, outcome, MAX_NOT_FOUND)
                 .unwrap_or_else(|| self.pass_over(predecessor, Absence::NoDisk)),

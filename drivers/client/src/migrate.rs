@@ -12,7 +12,7 @@ use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use hyper::body::Bytes;
 use lifecycle::disk::{Absence, Outcome};
-use model::{AllocId, Name};
+use model::{AllocId, Name, NodeStatus};
 use text::with_causes;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::unix::pipe;
@@ -37,6 +37,8 @@ pub(crate) enum MoveError {
     NotFound,
     #[error("its node cannot be reached: {0}")]
     Unreachable(String),
+    #[error("its node is disconnected, and may come back")]
+    Awaited,
     #[error("its node has sent nothing for {STALL:?}")]
     Stalled,
     #[error(transparent)]
@@ -44,12 +46,14 @@ pub(crate) enum MoveError {
 }
 
 impl MoveError {
-    pub(crate) const fn outcome(&self) -> Outcome {
+    /// Returns its meaning for a client whose own node has this status. One without servers learns nothing of the other node.
+    pub(crate) fn outcome(&self, own: NodeStatus) -> Outcome {
         match self {
             Self::Absent(absence) => Outcome::Absent(*absence),
             Self::InUse => Outcome::InUse,
             Self::NotFound => Outcome::NotFound,
-            Self::Unreachable(_) | Self::Stalled => Outcome::Unreachable,
+            Self::Unreachable(_) | Self::Stalled if own == NodeStatus::Ready => Outcome::Unreachable,
+            Self::Unreachable(_) | Self::Stalled | Self::Awaited => Outcome::Awaited,
             Self::Io(_) => Outcome::Failed,
         }
     }
@@ -86,6 +90,7 @@ pub(crate) async fn fetch(
         DataAnswer::Archive(archive) => archive,
         DataAnswer::NotYet => return Err(MoveError::InUse),
         DataAnswer::NotFound => return Err(MoveError::NotFound),
+        DataAnswer::NodeAwaited => return Err(MoveError::Awaited),
         DataAnswer::NodeDown => return Err(MoveError::Absent(Absence::NodeDown)),
         DataAnswer::Unreachable(reason) => return Err(MoveError::Unreachable(reason)),
     };
@@ -118,4 +123,17 @@ async fn receive(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_client_that_has_servers_blames_the_other_node() {
+        for error in [MoveError::Stalled, MoveError::Unreachable("no route".to_owned())] {
+            assert_eq!(error.outcome(NodeStatus::Ready), Outcome::Unreachable);
+            assert_eq!(error.outcome(NodeStatus::Disconnected), Outcome::Awaited);
+        }
+    }
 }

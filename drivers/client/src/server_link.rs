@@ -123,6 +123,8 @@ pub enum DataAnswer {
     NotYet,
     /// The allocation or its files are unknown.
     NotFound,
+    /// Its node is silent, and the servers wait for it.
+    NodeAwaited,
     /// The servers have given its node up.
     NodeDown,
     /// The servers or its node cannot be reached, for this reason.

@@ -12,6 +12,8 @@ pub const DATA_NODE: HeaderName = HeaderName::from_static("x-nomad-data-node");
 pub const DATA_PATH: HeaderName = HeaderName::from_static("x-nomad-data-path");
 /// Tells an heir that it has to wait because the node with the data cannot be reached.
 pub const DATA_UNREACHABLE: HeaderName = HeaderName::from_static("x-nomad-data-unreachable");
+/// Tells an heir that it has to wait, without a limit of its own, because the node with the data is silent and may come back.
+pub const DATA_AWAITED: HeaderName = HeaderName::from_static("x-nomad-data-awaited");
 
 /// Returns the value of [`HEIR`] by which the node with this secret asks for the data of `previous`.
 #[must_use]

@@ -48,7 +48,7 @@ pub use cut_off::cut_off;
 pub use error::ApiError;
 pub use exec::{CommandInput, CommandOutput, TaskCommand};
 pub use guard::{Guard, GuardError};
-pub use heir::{DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, heir_proof};
+pub use heir::{DATA_AWAITED, DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, heir_proof};
 pub use page::{Order, PageKey, Pager, Paging};
 pub use query::Query;
 pub use requests::{Endpoint as CountedRoute, counted_routes};

@@ -30,6 +30,21 @@ fn every_wait_ends_and_only_missing_data_is_given_up() {
 }
 
 #[test]
+fn an_awaited_disk_uses_up_none_of_the_limits() {
+    let (mut search, late) = (Search::default(), MAX_WAIT * 10);
+    let attempts = [
+        (Duration::ZERO, Outcome::Unreachable),
+        (MAX_UNREACHABLE, Outcome::Awaited),
+        (late, Outcome::Awaited),
+        (late, Outcome::Unreachable),
+    ];
+    for (now, outcome) in attempts {
+        assert!(matches!(search.decide(now, AllocId(1), outcome), Step::Wait(_)), "{outcome:?} at {now:?}");
+    }
+    assert_eq!(search.decide(late + MAX_UNREACHABLE, AllocId(1), Outcome::Unreachable), Step::Fail);
+}
+
+#[test]
 fn an_empty_start_names_the_predecessor_that_explains_it() {
     let mut search = Search::default();
     for (id, absence) in [(3, Absence::NoDisk), (2, Absence::NodeDown), (1, Absence::NoDisk)] {

@@ -6,10 +6,7 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{
-    Alloc, AllocId, Disconnect, Job, JobKind, LifecycleHook, NodeId, NodeStatus, ReconcileRule, TaskGroup,
-    Timestamp,
-};
+use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup};
 
 use super::VolumeOwners;
 use crate::State;
@@ -32,37 +29,6 @@ impl State {
             && successors(self.alloc(alloc.previous), |earlier| self.alloc(earlier.previous))
                 .take(MAX_CHAIN)
                 .any(|earlier| !earlier.is_terminal() && was_unknown(earlier).is_some())
-    }
-
-    /// Whether the heir of a disk that is out of reach keeps trying. A node is disconnected within seconds, also while its agent
-    /// restarts, and is given up only after its grace.
-    #[must_use]
-    pub fn expects_disk_of(&self, now: Timestamp, holder: &Alloc) -> bool {
-        self.node(holder.node).is_some_and(|node| match node.status {
-            NodeStatus::Init | NodeStatus::Ready => true,
-            NodeStatus::Disconnected | NodeStatus::Down => node.awaited || self.awaits_disk_of(now, holder),
-        })
-    }
-
-    /// Whether a service waits for a sticky disk whose client fell silent between two allocations, so that none can come back with it.
-    /// Once one of them has been unknown there, the wait was that one's.
-    #[must_use]
-    pub fn awaits_disk_of(&self, now: Timestamp, holder: &Alloc) -> bool {
-        let end_of_wait = || {
-            let disk = holder.sticky_disk()?;
-            let node = self.node(holder.node).filter(|node| disk.migrate || node.eligible)?;
-            let job = self.job(&holder.job_key()).filter(|job| job.kind() == JobKind::Service)?;
-            let disconnect = job.group(&holder.group)?.disconnect.as_ref()?;
-            let is_silent = matches!(node.status, NodeStatus::Disconnected | NodeStatus::Down);
-            let span = disconnect.lost_after.filter(|_| is_silent && insists_on_original(disconnect))?;
-            Some(node.status_updated_at + span)
-        };
-        let has_waited = |alloc: &Alloc| alloc.node == holder.node && was_unknown(alloc).is_some();
-
-        holder.is_terminal()
-            && end_of_wait().is_some_and(|end| now < end)
-            && !has_waited(holder)
-            && !self.unstarted_successors(holder).any(|heir| has_waited(heir))
     }
 
     /// Returns the node with the data of an instance, whose next allocation replaces `previous`.
@@ -99,12 +65,8 @@ impl State {
     }
 }
 
-fn insists_on_original(disconnect: &Disconnect) -> bool {
-    disconnect.replace == Some(false) || disconnect.reconcile == ReconcileRule::KeepOriginal
-}
-
 /// Whether a task has run or failed. Poststop tasks do not count: they run even if the allocation is stopped while it waits.
-fn has_started(alloc: &Alloc) -> bool {
+pub(super) fn has_started(alloc: &Alloc) -> bool {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks
         .filter(|task| {

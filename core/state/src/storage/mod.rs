@@ -4,12 +4,14 @@
 //! and garbage collection ask here, and clients get the answers with their pushes. Everything is derived from allocations and
 //! volume claims, so ownership has no stored form.
 
+mod absence;
 mod csi_queue;
 mod disks;
 mod lineage;
 mod retention;
 mod volumes;
 
+pub use absence::{DiskOutlook, longest_wait_for_disk};
 pub use csi_queue::CsiQueue;
 pub use disks::{took_over_at, unclaimed_disks};
 pub use lineage::MAX_CHAIN;

@@ -82,6 +82,7 @@ struct Run<'a> {
     search: Search,
     began: Instant,
     has_told_wait: bool,
+    has_told_absence: bool,
     has_told_copy: bool,
 }
 
@@ -109,6 +110,7 @@ impl Handover {
             search,
             began,
             has_told_wait: false,
+            has_told_absence: false,
             has_told_copy: false,
         };
         let result = match &shared.config.disks {
@@ -242,13 +244,19 @@ impl Run<'_> {
             Err(error) => error,
         };
 
-        let pause = match self.search.decide(self.began.elapsed(), holder, source.outcome()) {
+        let (status, _) = self.shared.contact.standing();
+        let pause = match self.search.decide(self.began.elapsed(), holder, source.outcome(status)) {
             Step::Start => return Ok(Progress::Done),
             Step::Next => return Ok(Progress::Next),
             Step::Fail => return Err(HandoverError::Failed { holder, place, source }),
             Step::Wait(pause) => pause,
         };
-        if self.began.elapsed() >= LONG_WAIT && !std::mem::replace(&mut self.has_told_wait, true) {
+        let has_told = if matches!(source, MoveError::Awaited) {
+            &mut self.has_told_absence
+        } else {
+            &mut self.has_told_wait
+        };
+        if self.began.elapsed() >= LONG_WAIT && !std::mem::replace(has_told, true) {
             let message = format!("Waiting for the data of allocation {}: {source}", holder.short());
             self.handover.note(TaskEventKind::Setup { message: message.into() }).await;
         }

@@ -8,7 +8,7 @@ use axum::extract::Request;
 use client::{DataAnswer, DataPlace, DataRequest};
 use futures::{StreamExt as _, TryStreamExt as _};
 use http::{HeaderMap, HeaderName, StatusCode};
-use http_server::{DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, heir_proof};
+use http_server::{DATA_AWAITED, DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, heir_proof};
 
 use super::LocalApi;
 
@@ -29,6 +29,7 @@ pub(super) async fn ask(api: Option<Arc<dyn LocalApi>>, request: DataRequest) ->
         StatusCode::CONFLICT if head.headers.contains_key(DATA_UNREACHABLE) => {
             DataAnswer::Unreachable("the servers have no connection to it".to_owned())
         }
+        StatusCode::CONFLICT if head.headers.contains_key(DATA_AWAITED) => DataAnswer::NodeAwaited,
         StatusCode::CONFLICT => DataAnswer::NotYet,
         StatusCode::NOT_FOUND => DataAnswer::NotFound,
         StatusCode::GONE => DataAnswer::NodeDown,

@@ -7,6 +7,7 @@
 
 use http::{HeaderName, HeaderValue, StatusCode};
 use model::AllocId;
+use state::storage::DiskOutlook;
 
 use super::files::{on_disk, pieces};
 use super::locate::{CallTarget, alloc_id, place, place_for_heir, unknown_alloc};
@@ -15,7 +16,8 @@ use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{
-    ApiError, Call, DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, Position, Reply, Route, heir_proof,
+    ApiError, Call, DATA_AWAITED, DATA_NODE, DATA_PATH, DATA_UNREACHABLE, HEIR, Position, Reply, Route,
+    heir_proof,
 };
 
 /// The endpoint.
@@ -51,15 +53,19 @@ async fn answer_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Repl
     let reply = match target {
         Ok(target) => archive(target, id, true).await?,
         Err(error) if is_own_node => return Err(error),
-        Err(_) if state.expects_disk_of(call.backend.now(), alloc) => {
-            // After ten seconds of any other status, clients of 0.2 and 0.3 start without the data.
-            Reply::empty()
-                .with_status(StatusCode::CONFLICT)
-                .with_header(DATA_UNREACHABLE, HeaderValue::from_static("true"))
-        }
-        Err(_) => Reply::empty().with_status(StatusCode::GONE),
+        Err(_) => out_of_reach(state.disk_outlook(call.backend.now(), alloc)),
     };
     Ok(with_text(reply, DATA_NODE, &alloc.node_name))
+}
+
+fn out_of_reach(outlook: DiskOutlook) -> Reply {
+    let cause = match outlook {
+        DiskOutlook::Expected => DATA_UNREACHABLE,
+        DiskOutlook::Awaited => DATA_AWAITED,
+        DiskOutlook::GivenUp => return Reply::empty().with_status(StatusCode::GONE),
+    };
+    // After ten seconds of any other status, clients of 0.2 and 0.3 start without the data.
+    Reply::empty().with_status(StatusCode::CONFLICT).with_header(cause, HeaderValue::from_static("true"))
 }
 
 async fn archive(target: CallTarget, id: AllocId, names_path: bool) -> Result<Reply, ApiError> {

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use lifecycle::disk::{Absence, Approach, Location, Outcome, Search, Step, approach};
 use model::link::Assignment;
 use model::{AllocId, Timestamp};
+use state::storage::DiskOutlook;
 
 use super::agent::Surroundings;
 use super::storage::{Data, Place};
@@ -72,12 +73,15 @@ impl Handover {
     }
 
     fn fetch(&mut self, around: &Surroundings<'_>, id: AllocId) -> Result<Data, Outcome> {
-        let state = around.state.ok_or(Outcome::Unreachable)?;
+        let state = around.state.ok_or(Outcome::Awaited)?;
         let holder = state.alloc(id).ok_or(Outcome::NotFound)?;
         let node = holder.node;
         let Some(running) = around.peers.get(&node) else {
-            let is_expected = state.expects_disk_of(around.now, holder);
-            return Err(if is_expected { Outcome::Unreachable } else { Outcome::Absent(Absence::NodeDown) });
+            return Err(match state.disk_outlook(around.now, holder) {
+                DiskOutlook::Expected => Outcome::Unreachable,
+                DiskOutlook::Awaited => Outcome::Awaited,
+                DiskOutlook::GivenUp => Outcome::Absent(Absence::NodeDown),
+            });
         };
         if running.contains(&id) {
             return Err(Outcome::InUse);

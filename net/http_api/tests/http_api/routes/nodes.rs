@@ -1,7 +1,9 @@
 //! Routes of nodes and node pools.
 
-use http_api::{DATA_UNREACHABLE, Watch};
+use http_api::{DATA_AWAITED, DATA_UNREACHABLE, Watch};
+use model::NodeStatus;
 use serde_json::json;
+use state::Command;
 
 use super::populate::World;
 
@@ -64,4 +66,14 @@ async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
     let answer = world.open_as_heir(heir).await;
     assert_eq!(answer.status().as_u16(), 409, "the only status at which 0.2 and 0.3 keep waiting");
     assert!(answer.headers().contains_key(DATA_UNREACHABLE));
+
+    for (awaited, expected) in [(true, 409), (false, 410)] {
+        let (id, status) = (heir.node, NodeStatus::Disconnected);
+        world.fake.apply(Command::SetNodeStatus { id, status, awaited, event: None, evals: Vec::new() });
+        let answer = world.open_as_heir(heir).await;
+        assert_eq!(
+            (answer.status().as_u16(), answer.headers().contains_key(DATA_AWAITED)),
+            (expected, awaited)
+        );
+    }
 }
