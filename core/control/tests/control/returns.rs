@@ -433,3 +433,28 @@ fn a_crashed_original_does_not_win_by_falling_silent_again() {
     play(&mut twins, &SECOND, 70);
     assert_eq!(survivors(&twins, &stand_ins), [0], "{}", twins.cluster.show("db"));
 }
+
+#[test]
+fn originals_that_return_after_the_deadline_of_a_drain_take_a_new_version_in_turn() {
+    for (is_broken, has_room) in [(true, true), (true, false), (false, true), (false, false)] {
+        let mut job = database(3);
+        job.task_groups[0].disconnect = service(3, false).task_groups.remove(0).disconnect;
+        let (mut twins, _) = away(job);
+        twins.drain(node_id(1), true);
+        twins.drain(node_id(2), !has_room);
+        play(&mut twins, &SECOND, 3_610);
+        if is_broken {
+            submit_broken(&mut twins);
+        } else {
+            twins.edit();
+        }
+        play(&mut twins, &BOTH, 10);
+        twins.drain(node_id(2), false);
+        play(&mut twins, &BOTH, 60);
+
+        let old = twins.live().iter().filter(|alloc| alloc.job.version == 0).count();
+        assert_eq!(old, if is_broken { 2 } else { 0 }, "room: {has_room}\n{}", twins.cluster.show("db"));
+        assert!(twins.homes().iter().all(|(_, node)| *node == node_id(2)));
+        assert_eq!(last_deployment(&twins).1 == DeploymentStatus::Successful, !is_broken);
+    }
+}

@@ -59,6 +59,11 @@ pub(crate) fn is_superseded(state: &State, alloc: &Alloc) -> bool {
     heirs(state, alloc).last().is_some_and(|last| last.desired == DesiredStatus::Run)
 }
 
+/// Whether an allocation has ever been unknown.
+pub(super) fn was_away(alloc: &Alloc) -> bool {
+    alloc.rare.iter().flat_map(|rare| &rare.states).any(|mark| mark.status == ClientStatus::Unknown)
+}
+
 /// Whether an unknown allocation has had no replacement in this absence. After an earlier one it still names the replacement that was
 /// stopped for it.
 pub(super) fn is_unreplaced(state: &State, alloc: &Alloc) -> bool {

@@ -20,7 +20,7 @@ use super::followup::Followups;
 use super::kinds::Kinds;
 use super::names::Names;
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
-use super::place::{PlacementSources, version};
+use super::place::{PlacementSources, keep_stable_out_of_turn, version};
 use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
 use super::rollout::{Step, Updates, sort_updates, update_of};
 use super::scope::Scope;
@@ -52,8 +52,7 @@ pub(crate) fn reconcile_group(
     let delayed = stop_lost(scope, &mut outcome, followups, &kinds.lost) || stopping;
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
-    let count = usize::try_from(group.count).unwrap_or(0);
-    let serving = apply_count(scope, group, &mut outcome, &state, &mut kinds, can_stay);
+    let (count, serving) = apply_count(scope, group, &mut outcome, &state, &mut kinds, can_stay);
     let mut names = Names::new(u32::try_from(count).unwrap_or(u32::MAX), indexes(scope, &kinds));
     let canarying = state.desired_canaries > 0 && !state.promoted;
     let doubles = Excess {
@@ -93,6 +92,7 @@ pub(crate) fn reconcile_group(
     }
     migrate(scope, &mut outcome, &kinds.migrate, canarying, &mut bearers);
     truncate(scope, &mut outcome, count);
+    keep_stable_out_of_turn(scope, &step, &mut outcome);
 
     updates.count(&mut outcome);
     outcome.deployment = new_deployment(scope, group, &state, &updates, had_version);
@@ -101,7 +101,7 @@ pub(crate) fn reconcile_group(
     outcome
 }
 
-/// Returns the count that is in force, and gives up the instances with data that lie beyond it.
+/// Returns the group's count and the one that is in force, and gives up the instances with data that lie beyond the latter.
 fn apply_count(
     scope: &Scope<'_>,
     group: &TaskGroup,
@@ -109,13 +109,13 @@ fn apply_count(
     state: &DeploymentGroup,
     kinds: &mut Kinds,
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
-) -> usize {
-    let serving = surplus::serving_count(scope, group, state, kinds, can_stay)
-        .unwrap_or_else(|| usize::try_from(group.count).unwrap_or(0));
+) -> (usize, usize) {
+    let count = usize::try_from(group.count).unwrap_or(0);
+    let serving = surplus::serving_count(scope, group, state, kinds, can_stay).unwrap_or(count);
     if group.is_stateful() {
         kinds.drop_beyond(serving, outcome);
     }
-    serving
+    (count, serving)
 }
 
 /// Returns the group's state in a deployment that has to begin.

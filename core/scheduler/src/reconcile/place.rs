@@ -1,15 +1,17 @@
 //! Placements that a group needs, each with the version of the job that it gets.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, Job, TaskGroup};
+use model::{Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, TaskGroup, needs_replacement};
 use state::storage::unclaimed_disks;
 
-use super::disconnect::has_heir;
+use super::disconnect::{has_heir, was_away};
 use super::names::Names;
-use super::outcome::PendingPlacement;
+use super::outcome::{GroupOutcome, PendingPlacement};
 use super::reschedule::is_held_back;
+use super::rollout::Step;
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 
@@ -144,6 +146,33 @@ pub(super) fn version(scope: &Scope<'_>, group: &str, previous: Option<&Alloc>, 
     let promoted =
         deployments.max_by_key(|deployment| deployment.job_version).map(|deployment| deployment.job_version);
     promoted.and_then(stored).unwrap_or_else(|| Arc::clone(scope.job))
+}
+
+/// Has instances that move during a rollout keep their stable version until it is their turn, if they have data or were on a
+/// disconnected client. The deadline of a drain would otherwise give them all to a version that may be broken.
+pub(super) fn keep_stable_out_of_turn(scope: &Scope<'_>, step: &Step<'_>, outcome: &mut GroupOutcome) {
+    let group = step.group;
+    let is_rolling = scope.deployment.as_ref().is_some_and(|deployment| {
+        deployment.status == DeploymentStatus::Running && deployment.groups.contains_key(&*outcome.group)
+    });
+    if !is_rolling || outcome.place.is_empty() {
+        return;
+    }
+    let taken = outcome.place.len() + outcome.destructive.len();
+    let excess = taken.saturating_sub(step.free_slots(scope));
+
+    // A move that found no room at first has no predecessor here.
+    let departed = LazyCell::new(|| departed(scope, &group.name));
+    let stable_version = |place: &PendingPlacement| {
+        let moved = place.previous.as_ref().or_else(|| departed.get(&place.index).copied())?;
+        let is_protected = moved.transition().should_migrate() && (group.is_stateful() || was_away(moved));
+        older_version(scope, moved)
+            .filter(|job| is_protected && job.stable && needs_replacement(job, &place.job, &group.name))
+    };
+    let instances = outcome.place.iter_mut().rev().filter(|place| !place.canary);
+    for (job, place) in instances.filter_map(|place| Some((stable_version(place)?, place))).take(excess) {
+        place.job = Arc::clone(job);
+    }
 }
 
 /// Carries attempts and back-off over the loss of a node, also to a replacement that had to wait for room. A new version begins anew.

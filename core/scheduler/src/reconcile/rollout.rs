@@ -114,14 +114,12 @@ impl Step<'_> {
         bearers: &mut Bearers,
         outcome: &mut GroupOutcome,
     ) {
-        let max_parallel =
-            update_of(self.group).map(|update| usize::try_from(update.max_parallel).unwrap_or(0));
-        let slots = max_parallel.map_or(self.count, |limit| self.free_slots(scope, limit));
+        let slots = self.free_slots(scope);
         if updates.replaced() == 0 || slots == 0 {
             return;
         }
 
-        let limit = max_parallel.filter(|_| !scope.batch).unwrap_or(usize::MAX);
+        let limit = self.max_parallel().filter(|_| !scope.batch).unwrap_or(usize::MAX);
         let mut availability = Availability::new(
             HealthBlock::Update,
             scope.snapshot,
@@ -157,8 +155,13 @@ impl Step<'_> {
         outcome.destructive.sort_by_key(|(index, alloc)| (*index == alloc.index, alloc.index));
     }
 
+    fn max_parallel(&self) -> Option<usize> {
+        update_of(self.group).map(|update| usize::try_from(update.max_parallel).unwrap_or(0))
+    }
+
     /// Returns what the deployment's own allocations leave of `max_parallel` until they are healthy.
-    fn free_slots(&self, scope: &Scope<'_>, max_parallel: usize) -> usize {
+    pub(super) fn free_slots(&self, scope: &Scope<'_>) -> usize {
+        let Some(max_parallel) = self.max_parallel() else { return self.count };
         let Some(deployment) = &scope.deployment else { return max_parallel };
         let deployed = || self.staying.iter().filter(|alloc| alloc.deployment == deployment.id);
         let health = |alloc: &Alloc| alloc.health.and_then(|health| health.healthy);

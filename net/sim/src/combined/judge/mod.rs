@@ -4,6 +4,7 @@ mod contention;
 mod data;
 mod drains;
 mod limits;
+mod moves;
 mod plain_search;
 mod progress;
 mod rebalancing;
@@ -47,6 +48,7 @@ impl Judge {
         self.finished.check(decision)?;
         contention::check_victims(decision)?;
         reconnects::check(decision)?;
+        moves::check(decision)?;
         returns::check(decision)?;
         system_versions::check(decision)?;
         shortcuts::check(decision)
