@@ -1,6 +1,7 @@
 //! The server's machines, driven by written events; and a whole server on a log that is a vector.
 
 mod absences;
+mod absent_disks;
 mod accounts;
 mod alloc_watch;
 mod autopilot;

@@ -15,12 +15,12 @@ use crate::cluster::Cluster;
 use crate::servers::{add_node, counted, register};
 use crate::twins::Twins;
 
-const SECOND: [u64; 1] = [2];
-const BOTH: [u64; 2] = [1, 2];
+pub(crate) const SECOND: [u64; 1] = [2];
+pub(crate) const BOTH: [u64; 2] = [1, 2];
 /// Tasks that have it in their environment fail.
 const BROKEN: &str = "BROKEN";
 
-fn service(count: i64, replace: bool) -> Job {
+pub(crate) fn service(count: i64, replace: bool) -> Job {
     let mut job = counted("db", count);
     job.task_groups[0].disconnect = Some(Disconnect {
         lost_after: Some(Nanos::from_mins(600)),
@@ -31,18 +31,18 @@ fn service(count: i64, replace: bool) -> Job {
     job
 }
 
-fn database(count: i64) -> Job {
+pub(crate) fn database(count: i64) -> Job {
     let mut job = service(count, true);
     job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: true, size_mb: 300 });
     job
 }
 
-fn update(job: &mut Job) -> &mut Update {
+pub(crate) fn update(job: &mut Job) -> &mut Update {
     job.task_groups[0].update.as_mut().expect("a job of the testkit has one")
 }
 
 /// Lets time pass in which some clients are heard and do what they are told.
-fn play(twins: &mut Twins, nodes: &[u64], seconds: i64) {
+pub(crate) fn play(twins: &mut Twins, nodes: &[u64], seconds: i64) {
     let heard: Vec<_> = nodes.iter().copied().map(node_id).collect();
     for _ in 0..seconds {
         twins.cluster.send(Event::Pings(heard.clone()));
@@ -64,7 +64,7 @@ fn play(twins: &mut Twins, nodes: &[u64], seconds: i64) {
 }
 
 /// Runs a job on the first of two nodes, and returns its allocations.
-fn start(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
+pub(crate) fn start(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
     let mut twins = Twins { cluster: Cluster::new(1), job };
     add_node(&mut twins.cluster, 1);
     twins.submit();
@@ -100,7 +100,7 @@ fn survivors(twins: &Twins, originals: &[Arc<Alloc>]) -> Vec<u32> {
     twins.live().iter().filter(is_original).map(|alloc| alloc.index).collect()
 }
 
-fn last_deployment(twins: &Twins) -> (u64, DeploymentStatus) {
+pub(crate) fn last_deployment(twins: &Twins) -> (u64, DeploymentStatus) {
     let deployment = twins.cluster.state.latest_deployment(&twins.key()).expect("a deployment");
     (deployment.job_version, deployment.status)
 }
@@ -361,67 +361,6 @@ fn a_replacement_does_not_wait_for_a_stop_on_a_client_that_another_job_awaits() 
     assert_eq!(twins.node(node_id(1)).status, NodeStatus::Disconnected);
     let original = twins.cluster.state.alloc(originals[0].id).expect("its record");
     assert_eq!(original.client, ClientStatus::Lost, "{}", twins.cluster.show("db"));
-}
-
-/// A database that is not replaced for ten minutes.
-fn singleton() -> Job {
-    let mut job = database(1);
-    let disconnect = job.task_groups[0].disconnect.as_mut().expect("a database has one");
-    (disconnect.replace, disconnect.lost_after) = (Some(false), Some(Nanos::from_mins(10)));
-    job
-}
-
-#[test]
-fn the_disk_of_a_failed_instance_is_awaited_until_lost_after_ends() {
-    for returns in [true, false] {
-        let (mut twins, originals) = start(singleton());
-        twins.end(&originals[0], true);
-        play(&mut twins, &SECOND, 300);
-        assert_eq!(twins.homes(), [], "{}", twins.cluster.show("db"));
-
-        play(&mut twins, if returns { &BOTH } else { &SECOND }, 400);
-        assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [originals[0].id]);
-    }
-}
-
-#[test]
-fn a_disk_that_was_awaited_in_vain_is_not_awaited_again() {
-    let (mut twins, originals) = start(singleton());
-    play(&mut twins, &SECOND, 720);
-    assert_eq!(twins.homes(), [(0, node_id(2))]);
-    let holder = twins.cluster.state.alloc(originals[0].id).expect("its record");
-    assert!(!twins.cluster.state.awaits_disk_of(twins.cluster.now, holder));
-}
-
-#[test]
-fn a_rollback_outlasts_the_absence_of_a_disk() {
-    let mut job = database(1);
-    job.task_groups[0].disconnect = service(1, false).task_groups.remove(0).disconnect;
-    update(&mut job).auto_revert = true;
-    let (mut twins, _) = start(job);
-    twins.job.task_groups[0].count = 2;
-    twins.submit();
-    play(&mut twins, &BOTH, 10);
-    assert_eq!(twins.homes(), [(0, node_id(1)), (1, node_id(2))]);
-
-    twins.edit();
-    play(&mut twins, &SECOND, 2000);
-    assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Running), "{}", twins.cluster.show("db"));
-    play(&mut twins, &BOTH, 60);
-    assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
-}
-
-#[test]
-fn an_update_that_its_client_misses_costs_keep_original_no_disk() {
-    let (mut twins, originals) = start(database(1));
-    twins.edit();
-    play(&mut twins, &SECOND, 200);
-    assert_eq!(twins.homes(), [], "{}", twins.cluster.show("db"));
-
-    play(&mut twins, &BOTH, 40);
-    assert_eq!(twins.homes(), [(0, node_id(1))]);
-    let holder = twins.cluster.state.lineage(twins.live()[0].previous).last();
-    assert_eq!(holder.map(|alloc| alloc.id), Some(originals[0].id));
 }
 
 #[test]

@@ -36,6 +36,7 @@ pub(crate) use held::{reconcile_held, reconcile_held_gang};
 pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 pub use rollout::update_of;
 pub(crate) use scope::Scope;
+pub use sticky::last_wait_for_disk;
 pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
 pub(crate) use taint::{Taint, has_started, is_given_up, lost_after, taint};
-pub use verdicts::{excused_instances, healthy_instances, last_wait_for_disk};
+pub use verdicts::{excused_instances, healthy_instances};

@@ -3,13 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocState, ClientStatus, Job, StopReason, TaskGroup};
+use model::{
+    Alloc, AllocId, AllocState, ClientStatus, Deployment, Job, StopReason, TaskGroup, Timestamp,
+    needs_replacement,
+};
+use state::State;
 use state::availability::was_unknown;
-use state::storage::{took_over_at, unclaimed_disks};
+use state::storage::{Retention, longest_wait_for_disk, took_over_at, unclaimed_disks};
 
+use super::disconnect::{is_unreplaced, was_away};
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
-use super::taint::{Taint, taint};
+use super::taint::{Taint, has_started, taint};
 
 /// The allocations of a group whose disks nobody has taken over, by index. None if the group's disks are not sticky.
 pub(crate) struct UnclaimedDisks(Option<BTreeMap<u32, Arc<Alloc>>>);
@@ -140,5 +145,53 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
 
     if let Some(holder) = awaited {
         outcome.wait = Some(format!("client {}, which has the disk of {}", holder.node_name, holder.name()));
+    }
+}
+
+/// Returns the last time at which a deployment had to wait for a sticky disk on a disconnected client.
+#[must_use]
+pub fn last_wait_for_disk(
+    state: &State,
+    now: Timestamp,
+    deployment: &Deployment,
+    group: &str,
+) -> Option<Timestamp> {
+    let job = state.job_version(&deployment.job, deployment.job_version)?;
+    let waits_for_disks = job.group(group).and_then(longest_wait_for_disk).is_some();
+    let mut retention = Retention::new(state);
+    let last_wait = |alloc: &Arc<Alloc>| {
+        let for_handover = if !waits_for_disks {
+            None
+        } else if alloc.is_terminal() {
+            state.end_of_wait_for_disk(alloc).filter(|_| retention.disk(alloc).is_some())
+        } else {
+            last_wait_as_heir(now, deployment, alloc)
+        };
+        for_handover.map(|time| time.min(now)).max(last_wait_for_return(state, now, alloc, job))
+    };
+    state
+        .allocs_of_job(&deployment.job)
+        .filter(|alloc| *alloc.group == *group && alloc.sticky_disk().is_some())
+        .filter_map(last_wait)
+        .max()
+}
+
+/// An heir may be waiting until it starts. From then on, its `healthy_deadline` applies.
+fn last_wait_as_heir(now: Timestamp, deployment: &Deployment, heir: &Alloc) -> Option<Timestamp> {
+    let is_on_trial =
+        heir.deployment == deployment.id && !heir.previous.is_none() && heir.verdict().is_none();
+    is_on_trial.then(|| if has_started(heir) { heir.modify_time } else { now })
+}
+
+/// The wait for an allocation that was unknown, and that `job` replaces.
+fn last_wait_for_return(state: &State, now: Timestamp, holder: &Alloc, job: &Job) -> Option<Timestamp> {
+    if !was_away(holder) || !needs_replacement(&holder.job, job, &holder.group) {
+        None
+    } else if holder.is_terminal() {
+        Some(holder.modify_time)
+    } else if is_unreplaced(state, holder) {
+        Some(now)
+    } else {
+        state.node(holder.node).map(|node| node.status_updated_at)
     }
 }

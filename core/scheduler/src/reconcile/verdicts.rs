@@ -1,6 +1,6 @@
 //! The verdicts that a deployment has, and those that it does without.
 
-use model::{Alloc, ClientStatus, Deployment, Job, JobKind, Timestamp, needs_replacement};
+use model::{Alloc, Deployment, Job, JobKind};
 use state::State;
 use state::availability::differs_only_in_counts;
 
@@ -29,40 +29,6 @@ pub fn excused_instances(state: &State, deployment: &Deployment, group: &str) ->
             && alloc.was_updated_in_place()
             && alloc.verdict().is_none()
     })
-}
-
-/// Returns the last time at which a deployment had to wait for a sticky disk on a disconnected client.
-#[must_use]
-pub fn last_wait_for_disk(
-    state: &State,
-    now: Timestamp,
-    deployment: &Deployment,
-    group: &str,
-) -> Option<Timestamp> {
-    let job = state.job_version(&deployment.job, deployment.job_version)?;
-    let was_away = |alloc: &Alloc| {
-        alloc.rare.iter().flat_map(|rare| &rare.states).any(|mark| mark.status == ClientStatus::Unknown)
-    };
-    let is_passed_on =
-        |alloc: &Alloc| !alloc.next.is_none() && state.unstarted_successors(alloc).next().is_none();
-    let last_wait = |alloc: &Alloc| {
-        if state.awaits_disk_of(now, alloc) && !is_passed_on(alloc) {
-            Some(now)
-        } else if !was_away(alloc) || !needs_replacement(&alloc.job, job, group) {
-            None
-        } else if alloc.is_terminal() {
-            Some(alloc.modify_time)
-        } else if is_unreplaced(state, alloc) {
-            Some(now)
-        } else {
-            state.node(alloc.node).map(|node| node.status_updated_at)
-        }
-    };
-    let allocs = state.allocs_of_job(&deployment.job);
-    allocs
-        .filter(|alloc| *alloc.group == *group && alloc.sticky_disk().is_some())
-        .filter_map(|alloc| last_wait(alloc))
-        .max()
 }
 
 /// Returns how many instances of a group have been healthy in a deployment. Its own count has an instance twice that was healthy, had to
