@@ -9,8 +9,8 @@
 //! ```
 //!
 //! The decision is made once, but a rolling restart may overrule a failure.
-//! An allocation that is stopped before counts as unhealthy. Unless the group says `health_check = "task_states"`, it settles only while the checks
-//! of its services pass.
+//! An allocation that is stopped before counts as unhealthy, unless it was still being prepared.
+//! Unless the group says `health_check = "task_states"`, it settles only while the checks of its services pass.
 
 use model::{Migrate, MigrateHealth, Nanos, Now, Timestamp, Update, UpdateHealth, Uptime};
 

@@ -17,7 +17,7 @@ use crate::hook_order::may_start;
 use crate::offer::{CheckTrack, Offer};
 use crate::reattach::{Recorded, RecordedTask, TaskRecovery, failed_preparation, reattach};
 use crate::restart::RestartWindow;
-use crate::task::{self, EXPIRED, StopCause, TaskMachine};
+use crate::task::{self, CUT_OFF, EXPIRED, StopCause, TaskMachine};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
@@ -142,6 +142,12 @@ impl AllocMachine {
     #[must_use]
     pub const fn is_over(&self) -> bool {
         matches!(self.stage, Stage::Over | Stage::Removed)
+    }
+
+    /// Whether it was stopped, on request or by its own limits, while it is being prepared. That has to end before it is over.
+    #[must_use]
+    pub const fn is_stopped_unprepared(&self) -> bool {
+        matches!(self.stage, Stage::Preparing) && self.stop.is_some()
     }
 
     /// The machine of a task.
@@ -269,7 +275,7 @@ impl AllocMachine {
     fn advance(&mut self, now: Now, actions: &mut Vec<Action>) {
         if self.stop_after().is_some_and(|at| at <= now.uptime) {
             if self.rules.job.kind().is_batch() && self.stop_cause().is_none() {
-                self.cause = StopCause::CutOff;
+                self.cut_off(now, actions);
             }
             self.stop = Some(self.stop.unwrap_or(false));
         }
@@ -299,6 +305,16 @@ impl AllocMachine {
             return;
         }
         self.wake(actions);
+    }
+
+    /// Fails batch work for lack of servers. Before its preparation has ended no task counts as failed, or the servers would
+    /// take it for the holder of its instance's disk.
+    fn cut_off(&mut self, now: Now, actions: &mut Vec<Action>) {
+        if self.stage == Stage::Preparing {
+            self.prepare_failed(now, Name::from(CUT_OFF), actions);
+        } else {
+            self.cause = StopCause::CutOff;
+        }
     }
 
     /// Stops it once its group has run for as long as it may.
@@ -341,6 +357,9 @@ impl AllocMachine {
     }
 
     fn decide_health(&mut self, now: Now) {
+        if self.is_stopped_unprepared() {
+            self.health.take_if(|health| health.decided().is_none());
+        }
         if self.stop.is_some() {
             self.health.iter_mut().for_each(|health| health.give_up(now.date));
             return;

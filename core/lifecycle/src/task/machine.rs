@@ -10,7 +10,7 @@ use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
 /// The reason for stopping a task whose group has reached its maximum run time, as the API words it.
 pub const EXPIRED: &str = TaskEventKind::EXPIRED;
-const CUT_OFF: &str = "the client was without servers for longer than stop_on_client_after";
+pub(crate) const CUT_OFF: &str = "the client was without servers for longer than stop_on_client_after";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Stage {

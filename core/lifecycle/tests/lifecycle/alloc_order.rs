@@ -379,7 +379,7 @@ fn a_stop_before_the_preparation_is_done_starts_nothing() {
                 report pending (No tasks have started) web=pending
             0s stop
                 web: destroy
-                report complete (All tasks have completed) web=dead unhealthy
+                report complete (All tasks have completed) web=dead
             1s prepared
                 cleanup
             2s forget

@@ -1,6 +1,7 @@
-//! Stops that the driver cannot carry out at once.
+//! Stops that cannot be carried out at once.
 
 use expect_test::expect;
+use model::{Disconnect, Nanos};
 
 use crate::script::{check_alone, task, with_tasks};
 
@@ -86,6 +87,29 @@ fn a_restart_waits_for_a_process_that_survives_its_kill() {
                 web: prepare
             21s web prepared
                 web: start
+        "#]],
+    );
+}
+
+#[test]
+fn batch_work_that_is_cut_off_while_it_is_prepared_fails_without_a_failed_task() {
+    let mut job = testkit::batch_job("web");
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(5)), ..Disconnect::default() });
+    check_alone(
+        &with_tasks(job, vec![task("web")]),
+        "1s disconnected
+         9s prepared",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            1s disconnected
+            6s (tick)
+                web: destroy
+                report failed (the client was without servers for longer than stop_on_client_after) web=dead
+            9s prepared
+                cleanup
         "#]],
     );
 }

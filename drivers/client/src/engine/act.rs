@@ -39,7 +39,12 @@ impl Engine {
         }
         let was_over = runner.machine.is_over();
         let actions = runner.machine.handle(clock::both(), event);
+        let gives_up_waiting = runner.machine.is_stopped_unprepared();
         self.act(id, actions);
+        if gives_up_waiting {
+            self.shared.allocs.show_stopping(id);
+            self.go_on(id);
+        }
         if !was_over {
             self.notice_end(id);
         }

@@ -24,6 +24,8 @@ impl Engine {
         // There an instance without a disk has no earlier data to miss.
         let disks_persist = self.shared.config.disks.as_ref().is_some_and(|store| store.persists);
 
+        let is_stopped =
+            runner.stop_told.is_some() || runner.machine.is_stopped_unprepared() || self.is_leaving();
         let (moving, stopped) = oneshot::channel();
         let handover = Handover {
             heir: Heir {
@@ -37,7 +39,7 @@ impl Engine {
             job_ran_before: !disks_persist
                 && (context.job.version > 0 || self.runners.values().any(is_earlier_instance)),
             engine: self.sender.clone(),
-            stopped: (runner.stop_told.is_none() && !self.is_leaving()).then_some(stopped),
+            stopped: (!is_stopped).then_some(stopped),
         };
         self.runners.get_mut(&id)?.moving = Some(moving);
         Some(handover)

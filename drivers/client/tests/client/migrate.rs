@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{AllocWait, Client, ShutdownMode};
-use model::{AllocId, ClientStatus, EphemeralDisk, Job};
+use model::{AllocId, ClientStatus, Disconnect, EphemeralDisk, Job, Nanos};
 
 use crate::fixture::{Host, block_on, eventually, id, shell, within};
 use crate::servers::TransferFault;
@@ -13,6 +13,7 @@ use crate::servers::TransferFault;
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("data_follows_to_another_node_once_the_old_allocation_has_ended", follows),
     ("an_allocation_that_waits_for_data_can_be_stopped", stopped),
+    ("an_allocation_that_stops_for_lack_of_servers_leaves_the_disk_to_the_next", cut_off),
     ("every_start_without_earlier_data_has_an_event", explained),
     ("a_failed_move_is_undone_and_the_next_allocation_gets_the_disk", failed_move),
     ("a_failed_transfer_fails_the_allocation_and_names_the_data", failed_transfer),
@@ -64,6 +65,32 @@ fn stopped() {
         eventually(|| new.servers.asked_for_data() > 0, || "nobody asked".to_owned()).await;
         new.servers.stop(second);
         new.reach(second, ClientStatus::Complete).await;
+    });
+}
+
+fn cut_off() {
+    block_on(async {
+        let (old, new) = (Host::new(), Host::new());
+        let (holder, heir, next) = (id(), id(), id());
+        let (from, to) = (Arc::new(old.client().await), new.client().await);
+        old.servers.assign(&job(), &[holder]);
+        old.pid(holder).await;
+        fs::write(old.path(holder, "web/local/state"), "").expect("file");
+
+        let mut fenced = Job::clone(&job());
+        fenced.task_groups[0].disconnect =
+            Some(Disconnect { stop_on_client_after: Some(Nanos(1)), ..Disconnect::default() });
+        new.servers.lend(&from);
+        new.servers.assign_after(&Arc::new(fenced), heir, holder);
+        eventually(|| new.servers.asked_for_data() > 0, || "it does not wait".to_owned()).await;
+        new.servers.set_down(true);
+        eventually(|| to.allocations()[0].wait.is_none(), || "it still waits".to_owned()).await;
+
+        new.servers.set_down(false);
+        new.reach(heir, ClientStatus::Complete).await;
+        old.servers.stop(holder);
+        new.servers.assign_changed(&job(), next, |next| (next.previous, next.earlier) = (heir, vec![holder]));
+        assert_inherits(&new, next).await;
     });
 }
 
