@@ -81,8 +81,8 @@ struct Run<'a> {
     stopped: oneshot::Receiver<()>,
     search: Search,
     began: Instant,
-    has_told_wait: bool,
-    has_told_absence: bool,
+    /// Whether the last event about a wait was about a disconnected node; none before the first.
+    told_absence: Option<bool>,
     has_told_copy: bool,
 }
 
@@ -103,16 +103,8 @@ impl Handover {
     pub(super) async fn run(mut self, shared: &Shared) -> Result<(), HandoverError> {
         let Some(stopped) = self.stopped.take() else { return Ok(()) };
         let (search, began) = (Search::default(), Instant::now());
-        let mut run = Run {
-            handover: &self,
-            shared,
-            stopped,
-            search,
-            began,
-            has_told_wait: false,
-            has_told_absence: false,
-            has_told_copy: false,
-        };
+        let mut run =
+            Run { handover: &self, shared, stopped, search, began, told_absence: None, has_told_copy: false };
         let result = match &shared.config.disks {
             Some(store) => run.search_store(store).await,
             None => run.search_predecessors().await,
@@ -251,12 +243,8 @@ impl Run<'_> {
             Step::Fail => return Err(HandoverError::Failed { holder, place, source }),
             Step::Wait(pause) => pause,
         };
-        let has_told = if matches!(source, MoveError::Awaited) {
-            &mut self.has_told_absence
-        } else {
-            &mut self.has_told_wait
-        };
-        if self.began.elapsed() >= LONG_WAIT && !std::mem::replace(has_told, true) {
+        let is_absence = matches!(source, MoveError::Awaited);
+        if self.began.elapsed() >= LONG_WAIT && self.told_absence.replace(is_absence) != Some(is_absence) {
             let message = format!("Waiting for the data of allocation {}: {source}", holder.short());
             self.handover.note(TaskEventKind::Setup { message: message.into() }).await;
         }
