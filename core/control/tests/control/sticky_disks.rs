@@ -3,7 +3,7 @@
 use control::Event;
 use control::alloc_watch::{AllocWatch, Dirty};
 use model::link::DiskNeed;
-use model::{Alloc, EphemeralDisk, Gang, Job, Nanos};
+use model::{Affinity, Alloc, EphemeralDisk, Gang, Job, Nanos};
 
 use crate::servers::counted;
 use crate::twins::Twins;
@@ -85,4 +85,23 @@ fn only_the_drained_member_of_a_gang_leaves_its_disk() {
         assert_eq!(twins.homes()[1..], homes[1..]);
         twins.drain(homes[0].1, false);
     }
+}
+
+#[test]
+fn a_new_instance_leaves_a_failed_one_the_room_beside_its_disk() {
+    let (mut job, home) = (database(1, false), testkit::node(0));
+    let ltarget = "${node.unique.name}".into();
+    let rtarget = home.name.to_string();
+    job.affinities.push(Affinity { ltarget, operand: "=".into(), rtarget, weight: 50 });
+    let mut twins = Twins::run(2, job);
+    let failed = twins.live().remove(0);
+    assert_eq!(failed.node, home.id);
+
+    twins.end(&failed, true);
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    assert_eq!(twins.homes(), [(1, testkit::node_id(1))]);
+    twins.obey();
+    twins.cluster.pass(Nanos::from_mins(1));
+    assert_eq!(twins.homes(), [(0, home.id), (1, testkit::node_id(1))]);
 }

@@ -255,6 +255,7 @@ impl Writer<'_, '_> {
             return false;
         };
         let mut request = request(self.snapshot, &place.job, at, place);
+        request.penalty.extend(&outcome.reserved);
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
         } else {

@@ -1,5 +1,6 @@
 //! Outcome of the reconciliation of one group.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
@@ -116,6 +117,8 @@ pub(crate) struct GroupOutcome {
     pub(crate) in_place: Vec<Arc<Alloc>>,
     /// Old allocations beyond a lowered count. They run until the promotion, unless a canary needs their room.
     pub(crate) surplus: Vec<Arc<Alloc>>,
+    /// The nodes to avoid, since instances that are placed later can find their disks only there.
+    pub(crate) reserved: BTreeSet<NodeId>,
     pub(crate) notes: Vec<Note>,
     pub(crate) desired: DesiredUpdates,
     /// The cause for which something was left to a later evaluation, as the object of "wait for".
@@ -136,6 +139,7 @@ impl GroupOutcome {
             destructive: Vec::new(),
             in_place: Vec::new(),
             surplus: Vec::new(),
+            reserved: BTreeSet::new(),
             notes: Vec::new(),
             desired: DesiredUpdates::default(),
             wait: None,

@@ -14,7 +14,10 @@ use state::storage::{Retention, longest_wait_for_disk, took_over_at, unclaimed_d
 use super::disconnect::{is_unreplaced, was_away};
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
-use super::taint::{Taint, has_started, taint};
+use super::taint::{Taint, lost_after, taint};
+
+/// The most disks whose nodes a group's placements avoid. Each of them is scored anew for every placement.
+const MAX_RESERVED: usize = 256;
 
 /// The allocations of a group whose disks nobody has taken over, by index. None if the group's disks are not sticky.
 pub(crate) struct UnclaimedDisks(Option<BTreeMap<u32, Arc<Alloc>>>);
@@ -30,6 +33,7 @@ impl UnclaimedDisks {
     /// Makes each of them, or what the outcome itself stops, the predecessor of the new placement with its index.
     pub(crate) fn assign(self, scope: &Scope<'_>, outcome: &mut GroupOutcome) {
         let Some(mut holders) = self.0 else { return };
+        reserve_nodes(scope, outcome, &holders);
         let stopped = outcome.stops.iter().map(|stop| &stop.alloc).filter(|alloc| !alloc.is_canary());
         holders.extend(stopped.map(|alloc| (alloc.index, Arc::clone(alloc))));
 
@@ -44,6 +48,22 @@ impl UnclaimedDisks {
             place.previous = holders.remove(&place.index);
         }
     }
+}
+
+/// Has placements avoid the nodes with disks that cannot move, and whose instances are placed later, as after a reschedule delay.
+fn reserve_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome, holders: &BTreeMap<u32, Arc<Alloc>>) {
+    let Some(group) = scope.job.group(&outcome.group) else { return };
+    if group.sticky_disk().is_none_or(|disk| disk.migrate) {
+        return;
+    }
+    let updated = outcome.destructive.iter().map(|(index, _)| *index);
+    let placed: BTreeSet<u32> =
+        outcome.place.iter().filter(|place| !place.canary).map(|place| place.index).chain(updated).collect();
+    let waiting = holders
+        .values()
+        .filter(|holder| i64::from(holder.index) < group.count && !placed.contains(&holder.index));
+    let home = |holder: &Arc<Alloc>| scope.snapshot.data_node(scope.job, group, holder.index, Some(holder));
+    outcome.reserved = waiting.take(MAX_RESERVED).filter_map(home).collect();
 }
 
 /// Stops the doubles that would be replaced under a number that has a disk, and leaves their replacements without a predecessor.
