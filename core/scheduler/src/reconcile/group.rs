@@ -25,7 +25,7 @@ use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
 use super::rollout::{Step, Updates, sort_updates, update_of};
 use super::scope::Scope;
 use super::surplus;
-use super::taint::{Class, classify, replaces};
+use super::taint::{Class, classify, gets_replacement};
 use super::verdicts::{excused_instances, healthy_instances};
 
 /// Reconciles one group, which is none when only allocations have its name. `can_stay` says whether an allocation
@@ -234,7 +234,7 @@ fn sort_kinds(
     if !disconnecting.is_empty() {
         // One that was back for a moment only has its replacement already.
         let alone = disconnecting.iter().filter(|alloc| !has_heir(scope, alloc)).cloned();
-        let (replaced, kept): (Vec<_>, Vec<_>) = alone.partition(|alloc| replaces(alloc.task_group()));
+        let (replaced, kept): (Vec<_>, Vec<_>) = alone.partition(|alloc| gets_replacement(alloc));
         let moved = sort_disconnecting(scope, replaced);
         mark_unknown(scope, outcome, followups, disconnecting);
         outcome.desired.reschedule_now += moved.now.len() as u64;

@@ -7,7 +7,7 @@ use model::{Alloc, ClientStatus, DesiredStatus, Nanos, Timestamp};
 use super::delay::{ended_at, next_move};
 use super::disconnect::{has_finished_itself, is_unreplaced};
 use super::scope::Scope;
-use super::taint::replaces;
+use super::taint::gets_replacement;
 
 /// A move that is due within this time is made now.
 const SOON: Nanos = Nanos::from_secs(1);
@@ -85,6 +85,7 @@ fn first_of_service(scope: &Scope<'_>, alloc: &Alloc) -> First {
         ClientStatus::Complete | ClientStatus::Lost => First::Ignore,
         ClientStatus::Failed => First::Candidate,
         ClientStatus::Unknown if awaits_replacement(scope, alloc) => First::Candidate,
+        ClientStatus::Unknown if !gets_replacement(alloc) => First::Stay,
         ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown => {
             // One that runs on though it is unhealthy moves as long as its deployment goes on.
             let unhealthy = alloc.health.is_some_and(|health| health.healthy == Some(false));
@@ -96,7 +97,7 @@ fn first_of_service(scope: &Scope<'_>, alloc: &Alloc) -> First {
 
 /// Whether its client is away, and it has yet to get the replacement that its group asks for.
 fn awaits_replacement(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    is_unreplaced(scope.snapshot, alloc) && replaces(alloc.task_group())
+    is_unreplaced(scope.snapshot, alloc) && gets_replacement(alloc)
 }
 
 /// Whether the deployment of an allocation goes on.

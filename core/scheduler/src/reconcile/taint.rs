@@ -1,8 +1,9 @@
 //! Effects of a node's status on its allocations.
 
-use model::{Alloc, ClientStatus, DesiredStatus, Nanos, NodeStatus, TaskGroup, Timestamp};
+use model::{Alloc, ClientStatus, DesiredStatus, JobKind, Nanos, NodeStatus, TaskGroup, Timestamp};
 use state::State;
 use state::availability::was_unknown;
+use state::storage::longest_wait_for_disk;
 
 /// The state of an allocation's node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,12 +48,15 @@ pub(crate) fn lost_after(group: Option<&TaskGroup>) -> Option<Nanos> {
         .filter(|span| span.0 > 0)
 }
 
-/// Whether its group replaces allocations of disconnected clients; it does unless it says otherwise.
-pub(crate) fn replaces(group: Option<&TaskGroup>) -> bool {
-    group
-        .and_then(|group| group.disconnect.as_ref())
-        .and_then(|disconnect| disconnect.replace)
-        .unwrap_or(true)
+/// Whether an allocation is replaced while its client is disconnected; by default it is. One that is stopping after a failure is not
+/// if its group waits for its disk: it would lose to any replacement, and that has an empty one.
+pub(super) fn gets_replacement(alloc: &Alloc) -> bool {
+    let Some(group) = alloc.task_group() else { return true };
+    let holds_disk = alloc.job.kind() == JobKind::Service
+        && group.sticky_disk().is_some()
+        && longest_wait_for_disk(group).is_some();
+    let is_allowed = group.disconnect.as_ref().and_then(|disconnect| disconnect.replace).unwrap_or(true);
+    is_allowed && !(holds_disk && alloc.tasks.values().any(|task| task.failed))
 }
 
 /// Whether the servers give up waiting for an allocation to stop. Its node may stay disconnected for hours, for the sake of other jobs.
@@ -114,7 +118,9 @@ fn by_node(alloc: &Alloc, taint: Taint, reconnects: bool) -> Class {
     match taint {
         Taint::Awaited | Taint::Disconnected if alloc.client == ClientStatus::Unknown => Class::Untainted,
         // One that has yet to start may do so without its servers.
-        Taint::Disconnected if lost_after(group).is_none() || (replaces(group) && !has_started(alloc)) => {
+        Taint::Disconnected
+            if lost_after(group).is_none() || (gets_replacement(alloc) && !has_started(alloc)) =>
+        {
             Class::Lost
         }
         Taint::Disconnected => Class::Disconnecting,
@@ -122,7 +128,7 @@ fn by_node(alloc: &Alloc, taint: Taint, reconnects: bool) -> Class {
         Taint::Fine | Taint::Awaited if reconnects => Class::Reconnecting,
         Taint::Fine | Taint::Awaited => Class::Untainted,
         Taint::Gone => Class::Lost,
-        Taint::Down => match (replaces(group), alloc.client) {
+        Taint::Down => match (gets_replacement(alloc), alloc.client) {
             (false, ClientStatus::Unknown) => Class::Untainted,
             (false, ClientStatus::Pending | ClientStatus::Running) => Class::Disconnecting,
             _ => Class::Lost,
