@@ -1,7 +1,7 @@
 //! Sticky disks whose client falls silent between two allocations.
 
-use control::{EvalIds, request};
-use model::{Alloc, DeploymentStatus, Job, Nanos};
+use control::{EvalIds, Event, request};
+use model::{Alloc, AllocUpdate, ClientStatus, DeploymentStatus, EvalId, Job, Nanos};
 use state::storage::DiskOutlook;
 use testkit::node_id;
 
@@ -52,6 +52,11 @@ fn a_rollback_outlasts_the_absence_of_a_disk() {
     assert_eq!(twins.homes(), [(0, node_id(1)), (1, node_id(2))]);
 
     twins.edit();
+    play(&mut twins, &SECOND, 70);
+    let id = twins.cluster.state.latest_deployment(&twins.key()).expect("a deployment").id;
+    twins
+        .cluster
+        .commit(request::fail_deployment(&twins.cluster.state, twins.cluster.now, id, EvalId(77)).unwrap());
     play(&mut twins, &SECOND, 2000);
     assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Running), "{}", twins.cluster.show("db"));
     play(&mut twins, &BOTH, 60);
@@ -73,22 +78,83 @@ fn an_update_that_its_client_misses_costs_keep_original_no_disk() {
 
 #[test]
 fn a_deployment_has_its_whole_deadline_after_the_wait_for_a_disk() {
-    for end in ["return", "expiry", "purge"] {
+    let ends = ["return", "expiry", "purge"];
+    for (end, replace) in ends.into_iter().flat_map(|end| [(end, true), (end, false)]) {
         let mut job = database(1);
-        job.task_groups[0].disconnect.as_mut().expect("a database has one").lost_after =
-            Some(Nanos::from_mins(15));
+        let disconnect = job.task_groups[0].disconnect.as_mut().expect("a database has one");
+        (disconnect.replace, disconnect.lost_after) = (Some(replace), Some(Nanos::from_mins(15)));
         let (mut twins, _) = start(job);
         twins.edit();
         play(&mut twins, &SECOND, 800);
-        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Running));
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Running), "replace: {replace}");
 
         if end == "purge" {
             let (cluster, ids) = (&mut twins.cluster, &mut EvalIds::new(77));
             cluster.commit(request::purge_node(&cluster.state, cluster.now, ids, node_id(1)).unwrap());
         }
         play(&mut twins, if end == "return" { &BOTH } else { &SECOND }, 300);
-        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "after the {end}");
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "{end}, replace: {replace}");
     }
+}
+
+#[test]
+fn the_disk_of_an_instance_that_is_stopping_after_a_failure_is_awaited() {
+    let (mut twins, originals) = start(database(1));
+    let tasks = testkit::finished(Alloc::clone(&originals[0]), true, twins.cluster.now).tasks;
+    twins.report(
+        &originals[0],
+        AllocUpdate { tasks, ..testkit::update(originals[0].id, ClientStatus::Running) },
+    );
+    play(&mut twins, &SECOND, 200);
+    assert_eq!(twins.homes(), [(0, node_id(1))], "{}", twins.cluster.show("db"));
+
+    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+    twins.cluster.pass(Nanos::from_secs(1));
+    twins.end(&originals[0], true);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [originals[0].id]);
+}
+
+#[test]
+fn a_version_without_disconnect_ends_the_wait_for_an_unknown_allocation() {
+    for submit in [Twins::submit, Twins::edit] {
+        let (mut twins, _) = start(singleton());
+        play(&mut twins, &SECOND, 70);
+        twins.job.task_groups[0].disconnect = None;
+        submit(&mut twins);
+        play(&mut twins, &SECOND, 40);
+        assert_eq!(twins.homes(), [(0, node_id(2))], "{}", twins.cluster.show("db"));
+    }
+}
+
+#[test]
+fn a_new_lost_after_applies_to_an_allocation_that_is_unknown() {
+    for minutes in [5, 20] {
+        let (mut twins, _) = start(singleton());
+        play(&mut twins, &SECOND, 70);
+        twins.job.task_groups[0].disconnect.as_mut().expect("a singleton has one").lost_after =
+            Some(Nanos::from_mins(minutes));
+        twins.submit();
+        play(&mut twins, &SECOND, minutes * 60 - 80);
+        assert_eq!(twins.homes(), [(0, node_id(1))]);
+
+        play(&mut twins, &SECOND, 80);
+        assert_eq!(twins.homes(), [(0, node_id(2))], "after {minutes} minutes");
+    }
+}
+
+#[test]
+fn an_unhealthy_heir_that_is_away_is_not_rescheduled_without_its_disk() {
+    let (mut twins, originals) = start(singleton());
+    twins.edit();
+    twins.end(&originals[0], false);
+    let heir = twins.live().remove(0);
+    let tasks = testkit::running(Alloc::clone(&heir), twins.cluster.now).tasks;
+    let healthy = Some((false, twins.cluster.now));
+    twins.report(&heir, AllocUpdate { tasks, healthy, ..testkit::update(heir.id, ClientStatus::Running) });
+
+    play(&mut twins, &SECOND, 200);
+    assert_eq!(twins.homes(), [(0, node_id(1))], "{}", twins.cluster.show("db"));
 }
 
 fn outlook(twins: &Twins, alloc: &Alloc) -> DiskOutlook {

@@ -16,8 +16,8 @@ use crate::options::Options;
 use crate::place::{Placer, RuledOut};
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, await_silent_nodes, is_given_up, is_joining,
-    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle,
+    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, await_silent_nodes, follow_new_rules,
+    is_given_up, is_joining, reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -181,7 +181,10 @@ fn reconcile(
     // A gang of an earlier version may have groups of which nothing else is left.
     outcomes.extend(of_gangs.into_values());
 
-    outcomes.iter_mut().for_each(|outcome| await_silent_nodes(scope, outcome));
+    for outcome in &mut outcomes {
+        follow_new_rules(scope, outcome, followups);
+        await_silent_nodes(scope, outcome);
+    }
     if let Some(cause) = outcomes.iter().find_map(|outcome| outcome.wait.as_ref()) {
         followups.wait_for(scope.snapshot, scope.now, cause);
     }

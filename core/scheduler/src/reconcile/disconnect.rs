@@ -1,6 +1,7 @@
 //! Clients that went away and clients that came back.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::iter::successors;
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use model::{
     TaskGroup, Timestamp, needs_replacement,
 };
 use state::State;
-use state::availability::{Condition, is_working};
+use state::availability::{Condition, is_working, was_unknown};
 use state::storage::MAX_CHAIN;
 
 use super::canary::take;
@@ -41,6 +42,24 @@ pub(super) fn mark_unknown(
             followup,
             reason: StopReason::Unknown,
         });
+    }
+}
+
+/// Has unknown allocations that get other `disconnect` rules in place looked at again: at once, and when the new `lost_after` ends.
+/// No report of theirs will cause an evaluation.
+pub(crate) fn follow_new_rules(scope: &Scope<'_>, outcome: &GroupOutcome, followups: &mut Followups<'_>) {
+    let Some(group) = scope.job.group(&outcome.group) else { return };
+    let gets_new_rules = |alloc: &&Arc<Alloc>| {
+        alloc.client == ClientStatus::Unknown
+            && alloc.task_group().is_some_and(|old| old.disconnect != group.disconnect)
+    };
+    let span = lost_after(Some(group)).unwrap_or(Nanos::ZERO);
+    let marks = outcome.in_place.iter().filter(gets_new_rules).filter_map(|alloc| was_unknown(alloc));
+    let times: BTreeSet<Timestamp> =
+        marks.flat_map(|mark| [scope.now, scope.now.max(mark.time + span)]).collect();
+    // In a batch, all but the first would be looked at too early.
+    for time in times {
+        followups.disconnect(&[time]);
     }
 }
 

@@ -27,7 +27,7 @@ mod verdicts;
 
 pub(crate) use delay::{next_tracker, will_be_rescheduled};
 pub(crate) use deployments::{Deployments, awaits_group, describe, is_auto_revert, is_joining, join, settle};
-pub(crate) use disconnect::is_superseded;
+pub(crate) use disconnect::{follow_new_rules, is_superseded};
 pub(crate) use followup::Followups;
 pub(crate) use gang::reconcile_gang;
 pub(crate) use gang_run::GangRun;

@@ -139,12 +139,15 @@ fn placed_canaries<'a>(scope: &'a Scope<'_>, group: &str) -> impl Iterator<Item 
 
 /// Postpones replacements whose disks are on a client that has just fallen silent, as when its agent restarts. Anywhere else they
 /// would start empty. The wait ends with the node's grace, unless `disconnect` prolongs it. An update of a service also waits for an
-/// allocation that may come back.
+/// allocation that may come back, unless the new version drops the rule that asks for it.
 pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
+    let insists = |group: Option<&TaskGroup>| group.and_then(longest_wait_for_disk).is_some();
     let is_absent = |alloc: &Alloc| {
         let is_unknown =
             alloc.client == ClientStatus::Unknown || taint(scope.snapshot, alloc) == Taint::Disconnected;
-        !scope.batch && !alloc.is_terminal() && is_unknown && alloc.sticky_disk().is_some()
+        let new = scope.job.group(&alloc.group);
+        let is_released = lost_after(new).is_none() || (insists(alloc.task_group()) && !insists(new));
+        !scope.batch && !alloc.is_terminal() && is_unknown && alloc.sticky_disk().is_some() && !is_released
     };
     let absent: Vec<_> = outcome.destructive.extract_if(.., |(_, alloc)| is_absent(alloc)).collect();
     let mut awaited = absent.first().map(|(_, alloc)| alloc);
@@ -185,7 +188,7 @@ pub fn last_wait_for_disk(
         } else if alloc.is_terminal() {
             state.end_of_wait_for_disk(alloc).filter(|_| retention.disk(alloc).is_some())
         } else {
-            last_wait_as_heir(now, deployment, alloc)
+            last_wait_as_heir(state, now, deployment, alloc)
         };
         for_handover.map(|time| time.min(now)).max(last_wait_for_return(state, now, alloc, job))
     };
@@ -196,11 +199,17 @@ pub fn last_wait_for_disk(
         .max()
 }
 
-/// An heir may be waiting until it starts. From then on, its `healthy_deadline` applies.
-fn last_wait_as_heir(now: Timestamp, deployment: &Deployment, heir: &Alloc) -> Option<Timestamp> {
+/// An heir may be waiting for its disk, or be away with it, until it runs. From then on, its `healthy_deadline` applies.
+fn last_wait_as_heir(
+    state: &State,
+    now: Timestamp,
+    deployment: &Deployment,
+    heir: &Alloc,
+) -> Option<Timestamp> {
     let is_on_trial =
         heir.deployment == deployment.id && !heir.previous.is_none() && heir.verdict().is_none();
-    is_on_trial.then(|| if has_started(heir) { heir.modify_time } else { now })
+    let waits = heir.client == ClientStatus::Pending || is_unreplaced(state, heir);
+    is_on_trial.then_some(if waits { now } else { heir.modify_time })
 }
 
 /// The wait for an allocation that was unknown, and that `job` replaces.
