@@ -1,6 +1,6 @@
-//! The refusal of a lower count that would take a service down.
+//! The refusal of a count that would take a service down.
 //!
-//! The scheduler keeps a working instance where it can choose. It cannot where each number has its own data, nor where a lower count
+//! The scheduler keeps a working instance where it can choose. It cannot where each number has its own data, nor where a new count
 //! is a new deployment. Limits: a count of zero is not judged. Nor is a gang's, whose members all restart.
 
 use model::{Alloc, Job, JobKind, TaskGroup, Timestamp, needs_replacement};
@@ -10,7 +10,7 @@ use state::availability::{is_cut_off, is_instance, is_working};
 
 use super::ScaleError;
 
-/// Checks every group that has a lower count in `job` than in the stored version.
+/// Checks every group that has another count in `job` than in the stored version.
 pub(super) fn check_scale_in(state: &State, now: Timestamp, job: &Job) -> Result<(), ScaleError> {
     let is_running_service = |job: &Job| job.kind() == JobKind::Service && !job.stop;
     let Some(stored) =
@@ -20,15 +20,16 @@ pub(super) fn check_scale_in(state: &State, now: Timestamp, job: &Job) -> Result
     };
 
     for group in &job.task_groups {
-        let is_lower = stored.group(&group.name).is_some_and(|old| (1..old.count).contains(&group.count));
-        if !is_lower || group.gang.is_some() {
+        let Some(old) = stored.group(&group.name) else { continue };
+        if group.count < 1 || group.count == old.count || group.gang.is_some() {
             continue;
         }
 
         let instances = instances(state, stored, &group.name);
         let has_new_tasks = needs_replacement(stored, job, &group.name);
-        let is_deferred = has_new_tasks && awaits_canaries(state, job, group, &instances);
-        if group.is_stateful() && !is_deferred && leaves_none_up(state, now, group, &instances) {
+        let drops_now =
+            group.count < old.count && !(has_new_tasks && awaits_canaries(state, job, group, &instances));
+        if group.is_stateful() && drops_now && leaves_none_up(state, now, group, &instances) {
             return Err(ScaleError::NoneLeftUp { group: group.name.clone(), count: group.count });
         }
         if !has_new_tasks

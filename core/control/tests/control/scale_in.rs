@@ -1,4 +1,4 @@
-//! Lower counts that would leave a service without a working instance.
+//! Counts that would leave a service without a working instance.
 
 use control::Event;
 use control::request::{self, AdmittedJob, Operation, RequestError, ScaleError};
@@ -214,6 +214,24 @@ fn an_edit_beside_a_lower_count_does_not_give_the_last_instance_the_failed_versi
     twins.job.priority += 1;
     assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), Some(retries_failure(&twins, 1)));
     assert_eq!(refusal_to_run(&twins, with_count(&twins, 2)), None);
+}
+
+#[test]
+fn a_higher_count_does_not_give_the_last_instance_the_failed_version() {
+    let mut job = counted("db", 3);
+    job.task_groups[0].update.as_mut().expect("a service has the block").max_parallel = 2;
+    let mut twins = Twins::run(3, job);
+    fail_rollout(&mut twins);
+    twins.job.task_groups[0].count = 1;
+    twins.submit();
+    twins.obey();
+    assert_eq!(twins.live().iter().map(|alloc| alloc.job.version).collect::<Vec<_>>(), [0]);
+
+    assert_eq!(refusal(&twins, 2), Some(retries_failure(&twins, 2)));
+    assert_eq!(refusal(&twins, 3), None);
+    twins.job.task_groups[0].count = 3;
+    twins.submit();
+    assert!(twins.live().iter().any(|alloc| alloc.job.version == 0), "new instances use up `max_parallel`");
 }
 
 #[test]
