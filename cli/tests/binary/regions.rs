@@ -285,14 +285,16 @@ fn leader_dies_during_forwarded_writes(world: &World) {
             .collect();
         std::thread::sleep(Duration::from_secs(1));
         crate::process::signal(pid, "KILL");
+        // The servers of a region take turns, so some of these go to the dead one first.
+        for _ in 0..6 {
+            assert!(world.get(1, 1, "/v1/jobs?region=east&stale").is_array());
+        }
         // As long as it takes that writes pass again.
         eventually(SETTLE, || world.register(1, 0, "east", "after-the-leader").then_some(()));
         drop(over);
         writers.into_iter().flat_map(|writer| writer.join().unwrap()).collect()
     });
-    // This server may still pass a request on to the dead one.
-    let list = || world.get(1, 1, "/v1/jobs?region=east&prefix=w-");
-    let kept = eventually(SETTLE, || Some(list()).filter(serde_json::Value::is_array));
+    let kept = world.get(1, 1, "/v1/jobs?region=east&prefix=w-");
     let kept: Vec<&str> = kept.as_array().unwrap().iter().filter_map(|job| job["ID"].as_str()).collect();
     let lost: Vec<&String> = acknowledged.iter().filter(|id| !kept.contains(&id.as_str())).collect();
     assert!(lost.is_empty(), "of {} acknowledged jobs are lost: {lost:?}", acknowledged.len());

@@ -1,7 +1,7 @@
 //! Passing requests on: to a server of this region, or to any server of another one.
 //!
 //! Limits: a region is given up after [`TRIES`] servers that do not answer within [`DIAL`] each, so the loss of one never
-//! holds up requests for long. A request is sent once: only dials are tried again.
+//! holds up requests for long. Only dials are tried again, and plain reads whose connection ends.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -81,10 +81,11 @@ impl AgentBackend {
         &self,
         region: &Region,
         addresses: &[String],
-        request: Request,
+        mut request: Request,
     ) -> Result<Response, ApiError> {
         let mut problems = Vec::new();
-        for address in addresses.iter().take(TRIES) {
+        let mut addresses = addresses.iter().take(TRIES).peekable();
+        while let Some(address) = addresses.next() {
             let (target, connection) = match self.connect(region, address).await {
                 Ok(connected) => connected,
                 Err(error) => {
@@ -92,9 +93,14 @@ impl AgentBackend {
                     continue;
                 }
             };
+            let spare = addresses.peek().and_then(|_| forward::copy_of_plain_read(&request));
             let response = forward::pass_on(&connection, request).await;
             if response.is_err() && connection.is_closed() {
                 self.pool.forget(&target);
+                if let Some(spare) = spare {
+                    request = *spare;
+                    continue;
+                }
             }
             return response;
         }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use axum::response::Response;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, TryFutureExt as _};
 use http::request::Parts;
 use http::uri::PathAndQuery;
 use http::{Extensions, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -24,7 +24,7 @@ use crate::answer::{AnswerBudget, Charge, ResponseFormat, SharedAnswers, render,
 use crate::audit::{Audit, CheckedNamespace, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::body::BodyMemory;
-use crate::dispatch::{Dispatched, dispatch};
+use crate::dispatch::{Dispatched, confirm_refusal, dispatch};
 use crate::fair_pool::Owner;
 use crate::query::Consistency;
 use crate::requests::{Measured, Target};
@@ -326,13 +326,12 @@ impl<B: Backend + ?Sized> Api<B> {
         asked: MatchedRequest,
         body: Body,
     ) -> Result<Running<'a, B>, ApiError> {
-        let authorized = match self.check(route, &asked).await {
-            // A leader that was replaced without knowing it lacks the newest tokens. Reads have passed this barrier already.
-            Err(_) if matches!(route.reach, Reach::Leader | Reach::AuthoritativeRegion) => {
-                self.0.backend.prepare_read(Consistency::Default).await?;
-                self.check(route, &asked).await?
-            }
-            checked => checked?,
+        // Reads have passed a barrier already.
+        let leader =
+            matches!(route.reach, Reach::Leader | Reach::AuthoritativeRegion).then_some(&self.0.backend);
+        let authorized = match (self.check(route, &asked).await, leader) {
+            (Err(refusal), Some(leader)) => return confirm_refusal(Arc::clone(leader), refusal).await,
+            (checked, _) => checked?,
         };
         let is_read = asked.parts.method == Method::GET && (asked.query.index > 0 || body.is_end_stream());
         let again = is_read.then(|| Box::new(asked.clone()));
@@ -357,7 +356,11 @@ impl<B: Backend + ?Sized> Api<B> {
             lease: None,
         };
         let revoked = call.revoked();
-        Ok(Running { route, answer: route.handler.run(call), revoked, again, owner, pretty })
+        let mut answer = route.handler.run(call);
+        if let Some(leader) = leader.cloned() {
+            answer = Box::pin(answer.or_else(|refusal| confirm_refusal(leader, refusal)));
+        }
+        Ok(Running { route, answer, revoked, again, owner, pretty })
     }
 
     /// Finds out who asks, and whether they may.

@@ -2,7 +2,8 @@
 //!
 //! Limits: a request is passed on once. Only a plain read whose leader does not answer is sent a second time.
 
-use axum::body::{Body, HttpBody as _};
+use std::sync::Arc;
+
 use axum::extract::Request;
 use axum::response::Response;
 
@@ -10,7 +11,7 @@ use crate::authorize::Scope;
 use crate::forward::{self, Forwarded};
 use crate::query::Consistency;
 use crate::route::{Reach, Route};
-use crate::{ApiError, Backend, Destination, Position, Query};
+use crate::{ApiError, Backend, Destination, ErrorKind, Position, Query};
 
 pub(crate) enum Dispatched {
     /// This agent has to answer.
@@ -28,7 +29,7 @@ pub(crate) async fn dispatch<B: Backend + ?Sized>(
     mut request: Request,
 ) -> Result<Dispatched, ApiError> {
     let unchecked = route.scope == Scope::Object && forwarded.is_none() && backend.delegates_authorization();
-    let mut may_repeat = request.method().is_safe() && query.index == 0 && request.body().is_end_stream();
+    let mut may_repeat = true;
     loop {
         let elsewhere = destination(backend, route, query).await?;
         let Some(to) = elsewhere.or_else(|| unchecked.then_some(Destination::Server)) else {
@@ -36,7 +37,8 @@ pub(crate) async fn dispatch<B: Backend + ?Sized>(
         };
 
         // A dead leader is named until the others have elected its successor.
-        let spare = (may_repeat && matches!(to, Destination::Leader(_))).then(|| without_body(&request));
+        let is_repeatable = may_repeat && matches!(to, Destination::Leader(_));
+        let spare = is_repeatable.then(|| forward::copy_of_plain_read(&request)).flatten();
         if let Some(forwarded) = forwarded {
             request.extensions_mut().insert(forwarded.clone());
         }
@@ -50,14 +52,19 @@ pub(crate) async fn dispatch<B: Backend + ?Sized>(
     }
 }
 
-fn without_body(request: &Request) -> Box<Request> {
-    let mut copy = Request::new(Body::empty());
-    *copy.method_mut() = request.method().clone();
-    *copy.uri_mut() = request.uri().clone();
-    *copy.version_mut() = request.version();
-    *copy.headers_mut() = request.headers().clone();
-    *copy.extensions_mut() = request.extensions().clone();
-    Box::new(copy)
+/// Passes on a leader's refusal once it is sure that it leads. One that was replaced without knowing it lacks the newest tokens,
+/// rights and objects, so its caller is told to try again.
+pub(crate) async fn confirm_refusal<B: Backend + ?Sized, T>(
+    leader: Arc<B>,
+    refusal: ApiError,
+) -> Result<T, ApiError> {
+    if matches!(refusal.kind(), ErrorKind::PermissionDenied | ErrorKind::NotFound) {
+        leader.prepare_read(Consistency::Default).await?;
+        if leader.position() != Position::Leader {
+            return Err(ApiError::no_leader());
+        }
+    }
+    Err(refusal)
 }
 
 /// Returns where a request has to be answered; none if here. One that needs the leader waits for the end of an election.

@@ -5,13 +5,14 @@
 //! Limits: at most [`MAX_HOPS`] hops. The envelope's headers are removed from every request that does not come
 //! from a server over QUIC, so that nobody can pretend.
 
+use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use axum::response::Response;
-use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use wire::http::{CarriesHttp, ListenerKind};
 use wire::{Connection, Role};
 
-use crate::{ApiError, ErrorKind};
+use crate::{ApiError, ErrorKind, Query};
 
 /// Start of the names of headers that agents use among themselves.
 const INTERNAL: &str = "x-nomadctl-";
@@ -64,6 +65,24 @@ pub async fn pass_on<P: CarriesHttp>(
     wire::http::proxy(connection, request).await.map_err(|error| {
         tracing::debug!(%error, peer = %connection.peer().dns_name(), "a forwarded request failed");
         ApiError::internal(format!("rpc error: {}", wire::with_causes(&error))).with_kind(kind)
+    })
+}
+
+/// Copies a request that may be sent a second time: a read that has no body, does not block, and opens no session.
+#[must_use]
+pub fn copy_of_plain_read(request: &Request) -> Option<Box<Request>> {
+    let is_plain = request.method().is_safe()
+        && request.body().is_end_stream()
+        && !request.headers().contains_key(header::UPGRADE)
+        && Query::parse(request.uri().query().unwrap_or_default()).is_ok_and(|query| query.index == 0);
+    is_plain.then(|| {
+        let mut copy = Request::new(Body::empty());
+        *copy.method_mut() = request.method().clone();
+        *copy.uri_mut() = request.uri().clone();
+        *copy.version_mut() = request.version();
+        *copy.headers_mut() = request.headers().clone();
+        *copy.extensions_mut() = request.extensions().clone();
+        Box::new(copy)
     })
 }
 
@@ -122,7 +141,6 @@ fn describe(via: Option<&ListenerKind>) -> String {
 mod tests {
     use std::sync::Arc;
 
-    use axum::body::Body;
     use wire::{PeerIdentity, Region};
 
     use super::*;
@@ -169,6 +187,14 @@ mod tests {
             assert_eq!(receive(request.headers_mut(), &via), None);
             assert!(request.headers().is_empty(), "{via:?}");
         }
+    }
+
+    #[test]
+    fn the_start_of_a_session_is_not_sent_twice() {
+        let read = || Request::get("/v1/client/allocation/a1/exec");
+        assert!(copy_of_plain_read(&read().body(Body::empty()).unwrap()).is_some());
+        let session = read().header(header::UPGRADE, "websocket").body(Body::empty()).unwrap();
+        assert!(copy_of_plain_read(&session).is_none());
     }
 
     #[test]

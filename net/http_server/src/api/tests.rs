@@ -22,13 +22,13 @@ use crate::{Contact, Destination, Position, Watch};
 
 /// An agent without a state: it says where it would forward to.
 struct Agent {
-    position: Position,
+    position: Mutex<Position>,
     /// The leaders that it finds as a follower, one after the other; beyond them it wins the election itself.
     leaders: Mutex<std::slice::Iter<'static, &'static str>>,
     /// Whether the token "guest" is no longer valid.
     expired: AtomicBool,
-    /// Whether it has passed a read barrier, before which it does not know the token "new".
-    has_caught_up: AtomicBool,
+    /// Whether another server leads, which it learns at a read barrier.
+    is_replaced: AtomicBool,
 }
 
 impl Agent {
@@ -37,8 +37,8 @@ impl Agent {
     }
 
     fn finding(position: Position, leaders: &'static [&'static str]) -> Arc<Agent> {
-        let leaders = Mutex::new(leaders.iter());
-        Arc::new(Agent { position, leaders, expired: false.into(), has_caught_up: false.into() })
+        let (position, leaders) = (Mutex::new(position), Mutex::new(leaders.iter()));
+        Arc::new(Agent { position, leaders, expired: false.into(), is_replaced: false.into() })
     }
 }
 
@@ -69,7 +69,7 @@ impl Backend for Agent {
     }
 
     fn position(&self) -> Position {
-        self.position
+        *self.position.lock()
     }
 
     fn find_leader(&self) -> BoxFuture<'_, Result<Option<String>, ApiError>> {
@@ -81,7 +81,9 @@ impl Backend for Agent {
     }
 
     fn prepare_read(&self, _: Consistency) -> BoxFuture<'_, Result<(), ApiError>> {
-        self.has_caught_up.store(true, Ordering::Relaxed);
+        if self.is_replaced.load(Ordering::Relaxed) {
+            *self.position.lock() = Position::Follower;
+        }
         Box::pin(async { Ok(()) })
     }
 
@@ -103,9 +105,7 @@ impl Backend for Agent {
                 Some("guest") if self.expired.load(Ordering::Relaxed) => {
                     return Err(ApiError::permission_denied());
                 }
-                Some("new") if !self.has_caught_up.load(Ordering::Relaxed) => {
-                    return Err(ApiError::permission_denied());
-                }
+                Some("unknown") => return Err(ApiError::permission_denied()),
                 Some("reader" | "guest") => Arc::new(Reader) as Arc<dyn Permit>,
                 _ => Arc::new(crate::authorize::Management),
             })
@@ -153,6 +153,19 @@ fn routes() -> RouteTable<Agent> {
             Reach::Region,
             handler(|call: Call<Agent>| async move {
                 Err::<Reply, _>(ApiError::not_found("job not found").with_meta(call.read_meta(7)))
+            }),
+        ),
+        route(
+            Method::Write,
+            "/v1/refuse",
+            Reach::Leader,
+            handler(|mut call: Call<Agent>| async move {
+                let is_known = call.take_json().await?["Known"] == true;
+                Err::<Reply, _>(if is_known {
+                    ApiError::permission_denied()
+                } else {
+                    ApiError::not_found("gone")
+                })
             }),
         ),
         route(
@@ -331,9 +344,20 @@ async fn only_a_plain_read_is_sent_again_when_its_leader_is_dead() {
 }
 
 #[tokio::test]
-async fn a_leader_catches_up_before_it_refuses_the_token_of_a_write() {
-    let answer = ask(Position::Leader, "PUT /v1/jobs | x-nomad-token: new | > {}").await;
-    assert!(answer.starts_with("200"), "{answer}");
+async fn only_a_server_that_still_leads_refuses_the_token_right_or_object_of_a_write() {
+    for (request, status) in [
+        ("PUT /v1/jobs | x-nomad-token: unknown | > {}", "403"),
+        ("PUT /v1/refuse | > {\"Known\": true}", "403"),
+        ("PUT /v1/refuse | > {}", "404"),
+    ] {
+        let answer = ask(Position::Leader, request).await;
+        assert!(answer.starts_with(status), "{request}: {answer}");
+
+        let replaced = Agent::at(Position::Leader);
+        replaced.is_replaced.store(true, Ordering::Relaxed);
+        let answer = ask_agent(replaced, request).await;
+        assert!(answer.contains("x-nomad-error-kind=unavailable"), "{request}: {answer}");
+    }
 }
 
 #[tokio::test]
