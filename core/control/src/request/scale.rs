@@ -73,7 +73,7 @@ pub enum ScaleError {
     },
     /// The instances that would stay would all get a version that has failed.
     #[error(
-        "a count of {count} would replace every working instance of group {group:?} with a version that was unhealthy in its deployment. \
+        "this change would replace every working instance of group {group:?} (count {count}) with a version that was unhealthy in its deployment. \
          Change the count once a deployment has succeeded: repair the job, or go back with `nomadctl job revert`"
     )]
     RetriesFailure {

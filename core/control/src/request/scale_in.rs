@@ -10,7 +10,7 @@ use state::availability::{is_cut_off, is_instance, is_working};
 
 use super::ScaleError;
 
-/// Checks every group that has another count in `job` than in the stored version.
+/// Checks every group if any has another count in `job` than in the stored version: a deployment is one for all.
 pub(super) fn check_scale_in(state: &State, now: Timestamp, job: &Job) -> Result<(), ScaleError> {
     let is_running_service = |job: &Job| job.kind() == JobKind::Service && !job.stop;
     let Some(stored) =
@@ -19,12 +19,12 @@ pub(super) fn check_scale_in(state: &State, now: Timestamp, job: &Job) -> Result
         return Ok(());
     };
 
-    for group in &job.task_groups {
-        let Some(old) = stored.group(&group.name) else { continue };
-        if group.count < 1 || group.count == old.count || group.gang.is_some() {
-            continue;
-        }
+    let groups = || job.task_groups.iter().filter_map(|group| Some((group, stored.group(&group.name)?)));
+    if groups().all(|(group, old)| group.count == old.count) {
+        return Ok(());
+    }
 
+    for (group, old) in groups().filter(|(group, _)| group.count > 0 && group.gang.is_none()) {
         let instances = instances(state, stored, &group.name);
         let has_new_tasks = needs_replacement(stored, job, &group.name);
         let drops_now =

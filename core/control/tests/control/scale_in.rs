@@ -2,7 +2,7 @@
 
 use control::Event;
 use control::request::{self, AdmittedJob, Operation, RequestError, ScaleError};
-use model::{AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, Nanos, ReconcileRule};
+use model::{AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, Nanos, ReconcileRule, TaskGroup};
 use testkit::node_id;
 
 use crate::cluster::Cluster;
@@ -232,6 +232,21 @@ fn a_higher_count_does_not_give_the_last_instance_the_failed_version() {
     twins.job.task_groups[0].count = 3;
     twins.submit();
     assert!(twins.live().iter().any(|alloc| alloc.job.version == 0), "new instances use up `max_parallel`");
+}
+
+#[test]
+fn the_count_of_another_group_does_not_give_the_last_instance_the_failed_version() {
+    let mut job = counted("db", 3);
+    let spare = TaskGroup { name: "spare".to_owned(), count: 0, ..job.task_groups[0].clone() };
+    job.task_groups.push(spare);
+    let mut twins = Twins::run(3, job);
+    fail_rollout(&mut twins);
+    twins.job.task_groups[0].count = 1;
+    twins.submit();
+    twins.obey();
+
+    twins.job.task_groups[1].count = 1;
+    assert_eq!(refusal_to_run(&twins, with_count(&twins, 1)), Some(retries_failure(&twins, 1)));
 }
 
 #[test]
