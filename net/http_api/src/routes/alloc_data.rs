@@ -5,8 +5,10 @@
 //!
 //! Such an heir is told where the data is, and whether a node that cannot be reached is worth waiting for (409) or not (410).
 
+use std::sync::Arc;
+
 use http::{HeaderName, HeaderValue, StatusCode};
-use model::AllocId;
+use model::{Alloc, AllocId};
 use state::storage::DiskOutlook;
 
 use super::files::{on_disk, pieces};
@@ -35,8 +37,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 
 async fn snapshot<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
-    if asks_for_heir(&call, id) {
-        return answer_heir(&mut call, id).await;
+    match asking_heir(&call, id) {
+        // Its client has yet to hear of the stop. With a disk, or a reason to do without, it would start its tasks.
+        Some(heir) if heir.desired.is_terminal() => return Ok(out_of_reach(DiskOutlook::Expected)),
+        Some(_) => return answer_heir(&mut call, id).await,
+        None => {}
     }
     let target = place(&mut call, id).await?;
     // On a client, the server that passed the request on has checked the proof.
@@ -90,20 +95,18 @@ fn with_text(mut reply: Reply, name: HeaderName, text: &str) -> Reply {
     reply.with_header(name, value)
 }
 
-/// Whether the node of an allocation asks that replaces this one and is to take its data over.
-fn asks_for_heir<C: Cluster>(call: &Call<C>, previous: AllocId) -> bool {
+/// Returns the allocation whose node asks, if it replaces this one and its disk migrates.
+fn asking_heir<C: Cluster>(call: &Call<C>, previous: AllocId) -> Option<Arc<Alloc>> {
     if call.backend.position() == Position::Client {
-        return false;
+        return None;
     }
     let state = call.backend.snapshot();
-    let is_proven = || {
-        let given = call.parts.headers.get(HEIR)?.to_str().ok()?;
-        let heir = state.alloc(given.split(' ').next()?.parse().ok()?)?;
-        let disk = heir.job.group(&heir.group)?.ephemeral_disk.as_ref()?;
-        let node = state.node(heir.node)?;
-        let replaces = state.lineage(heir.previous).any(|alloc| alloc.id == previous);
-        let wanted = replaces && disk.migrate && !heir.desired.is_terminal();
-        Some(wanted && given == heir_proof(heir.id, previous, node.secret))
-    };
-    is_proven().unwrap_or(false)
+    let given = call.parts.headers.get(HEIR)?.to_str().ok()?;
+    let heir = state.alloc(given.split(' ').next()?.parse().ok()?)?;
+    let disk = heir.job.group(&heir.group)?.ephemeral_disk.as_ref()?;
+    let node = state.node(heir.node)?;
+
+    let replaces = state.lineage(heir.previous).any(|alloc| alloc.id == previous);
+    let is_proven = replaces && disk.migrate && given == heir_proof(heir.id, previous, node.secret);
+    is_proven.then(|| Arc::clone(heir))
 }

@@ -76,4 +76,10 @@ async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
             (expected, awaited)
         );
     }
+
+    let stopped = world.ask("DELETE", "/v1/job/db", None).await;
+    assert_eq!(stopped.status, 200, "{}", stopped.text);
+    world.schedule();
+    let answer = world.open_as_heir(heir).await;
+    assert!(answer.headers().contains_key(DATA_UNREACHABLE), "a stopped heir waits until it hears of that");
 }
