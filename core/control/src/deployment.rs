@@ -178,7 +178,7 @@ impl DeploymentWatcher {
                 if due <= self.confirmed_until
                     && group.unhealthy == 0
                     && let Some(time) =
-                        scheduler::last_wait_for_disk(state, self.confirmed_until, deployment, name)
+                        scheduler::last_wait_for_client(state, self.confirmed_until, deployment, name)
                 {
                     due = due.max(time + group.progress_deadline);
                 }

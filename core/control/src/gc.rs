@@ -11,7 +11,7 @@ use model::{
     NodeStatus, StopReason, Timestamp,
 };
 use state::apply::{AclCommand, GcBatch};
-use state::storage::Retention;
+use state::storage::{DiskOutlook, Retention};
 use state::{Command, State};
 
 /// Things in one command; more follow in further ones.
@@ -218,11 +218,15 @@ fn garbage_of(
     batch
 }
 
+/// Returns the nodes that have been down for long. One with an awaited disk stays, as its end would end that wait.
 fn old_nodes(state: &State, now: Timestamp, options: &GcOptions) -> Vec<NodeId> {
+    let mut data = Retention::new(state);
+    let mut is_awaited =
+        |alloc: &Alloc| state.disk_outlook(now, alloc) == DiskOutlook::Awaited && data.keeps_record(alloc);
     state
         .nodes()
         .filter(|node| node.status == NodeStatus::Down && now.since(node.status_updated_at) >= options.nodes)
-        .filter(|node| state.allocs_on_node(node.id).all(|alloc| alloc.is_terminal()))
+        .filter(|node| state.allocs_on_node(node.id).all(|alloc| alloc.is_terminal() && !is_awaited(alloc)))
         .map(|node| node.id)
         .collect()
 }

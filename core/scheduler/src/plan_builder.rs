@@ -81,7 +81,7 @@ impl<'a> PlanBuilder<'a> {
             reason: stop.reason,
             client: stop.client,
             state: stop.state,
-            followup: stop.followup,
+            followup: EvalId::NONE,
             reschedule_failed: false,
         });
     }

@@ -76,7 +76,7 @@ fn an_allocation_that_failed_after_its_client_came_back_is_replaced() {
 }
 
 #[test]
-fn nothing_is_placed_until_a_lost_client_has_stopped_its_tasks_by_itself() {
+fn an_instance_is_not_replaced_until_its_lost_client_has_stopped_its_tasks_by_itself() {
     let strict = Disconnect { stop_on_client_after: Some(Nanos::from_mins(1)), ..Disconnect::default() };
     let mut cluster = away(&strict);
     register(&mut cluster, web(2, &strict), 2);
@@ -85,6 +85,7 @@ fn nothing_is_placed_until_a_lost_client_has_stopped_its_tasks_by_itself() {
         2 × eval job-register complete
         1 × eval node-update complete
         1 × node-1 stop/lost
+        1 × node-2 run/pending
     "#]]
     .assert_eq(&cluster.show("web"));
     hear_second(&mut cluster, 80);

@@ -1,6 +1,7 @@
 //! Sticky disks whose client falls silent between two allocations.
 
-use control::{EvalIds, Event, request};
+use control::request::{self, StopAlloc};
+use control::{EvalIds, Event};
 use model::{Alloc, AllocUpdate, ClientStatus, DeploymentStatus, EvalId, Job, Nanos};
 use state::storage::DiskOutlook;
 use testkit::node_id;
@@ -127,19 +128,93 @@ fn a_version_without_disconnect_ends_the_wait_for_an_unknown_allocation() {
     }
 }
 
+fn set_lost_after(job: &mut Job, minutes: i64) {
+    job.task_groups[0].disconnect.as_mut().expect("a database has one").lost_after =
+        Some(Nanos::from_mins(minutes));
+}
+
 #[test]
 fn a_new_lost_after_applies_to_an_allocation_that_is_unknown() {
-    for minutes in [5, 20] {
-        let (mut twins, _) = start(singleton());
-        play(&mut twins, &SECOND, 70);
-        twins.job.task_groups[0].disconnect.as_mut().expect("a singleton has one").lost_after =
-            Some(Nanos::from_mins(minutes));
-        twins.submit();
-        play(&mut twins, &SECOND, minutes * 60 - 80);
-        assert_eq!(twins.homes(), [(0, node_id(1))]);
+    let system = Job { task_groups: singleton().task_groups, ..testkit::system_job("db") };
+    for (kind, mut job) in [("alone", singleton()), ("replaced", database(1)), ("system", system)] {
+        set_lost_after(&mut job, 10);
+        for (minutes, has_new_tasks) in [(5, false), (5, true), (20, false), (20, true)] {
+            let (mut twins, originals) = start(job.clone());
+            let away = originals.iter().find(|alloc| alloc.node == node_id(1)).expect("it ran there").id;
+            let status = |twins: &Twins| twins.cluster.state.alloc(away).expect("its record").client;
+            play(&mut twins, &SECOND, 70);
+            set_lost_after(&mut twins.job, minutes);
+            if has_new_tasks {
+                twins.edit()
+            } else {
+                twins.submit()
+            }
 
-        play(&mut twins, &SECOND, 80);
-        assert_eq!(twins.homes(), [(0, node_id(2))], "after {minutes} minutes");
+            play(&mut twins, &SECOND, minutes * 60 - 80);
+            assert_eq!(status(&twins), ClientStatus::Unknown, "{kind}, {minutes} minutes, {has_new_tasks}");
+            play(&mut twins, &SECOND, 80);
+            assert_eq!(status(&twins), ClientStatus::Lost, "{kind}, {minutes} minutes, {has_new_tasks}");
+            assert_eq!(twins.homes(), [(0, node_id(2))]);
+        }
+    }
+}
+
+#[test]
+fn an_update_in_place_is_not_reverted_while_it_waits_for_a_disk() {
+    let mut job = singleton();
+    update(&mut job).auto_revert = true;
+    let (mut twins, originals) = start(job);
+    play(&mut twins, &SECOND, 70);
+    set_lost_after(&mut twins.job, 60);
+    twins.submit();
+    play(&mut twins, &SECOND, 1500);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Running));
+
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+    assert_eq!(twins.live()[0].id, originals[0].id);
+}
+
+#[test]
+fn a_disk_is_awaited_again_if_its_client_returns_and_leaves_during_the_handover() {
+    for end in ["stopping", "stopped", "failed"] {
+        let (mut twins, originals) = start(singleton());
+        play(&mut twins, &SECOND, 70);
+        twins.drain(node_id(1), true);
+        if end != "failed" {
+            let stop = StopAlloc {
+                id: originals[0].id,
+                no_shutdown_delay: false,
+                reschedule: false,
+                eval: EvalId(77),
+            };
+            twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).unwrap());
+        }
+        twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+        twins.cluster.pass(Nanos::from_secs(1));
+        match end {
+            "stopping" => twins.recover(&originals[0]),
+            _ => twins.end(&originals[0], end == "failed"),
+        }
+
+        play(&mut twins, &[], 100);
+        assert_eq!(
+            outlook(&twins, &originals[0]),
+            DiskOutlook::Awaited,
+            "{end}: {}",
+            twins.cluster.show("db")
+        );
+    }
+}
+
+#[test]
+fn a_node_is_not_collected_while_its_disk_is_awaited() {
+    let (mut twins, originals) = start(singleton());
+    twins.end(&originals[0], true);
+    for is_kept in [true, false] {
+        play(&mut twins, &SECOND, 400);
+        twins.cluster.send(Event::ForceGc);
+        assert_eq!(twins.cluster.state.node(node_id(1)).is_some(), is_kept);
     }
 }
 

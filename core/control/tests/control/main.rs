@@ -14,6 +14,7 @@ mod config;
 mod contention;
 mod crowds;
 mod csi;
+mod cut_off;
 mod dependencies;
 mod dependent_updates;
 mod deployments;

@@ -16,8 +16,9 @@ use crate::options::Options;
 use crate::place::{Placer, RuledOut};
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, await_silent_nodes, follow_new_rules,
-    is_given_up, is_joining, reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle,
+    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, await_own_stops, await_silent_nodes,
+    follow_lost_after, follow_new_rules, follow_own_stops, is_given_up, is_joining, reconcile_gang,
+    reconcile_group, reconcile_held, reconcile_held_gang, settle,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -87,7 +88,7 @@ fn plan(
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let cluster = if outcomes.iter().any(places) {
+    let cluster = if outcomes.iter().any(GroupOutcome::places) {
         Cluster::new(snapshot, &job)
     } else {
         Cluster::without_nodes(snapshot, &job)
@@ -112,16 +113,13 @@ fn plan(
     };
     writer.write(&outcomes);
 
+    follow_own_stops(&scope, &mut builder.plan.stops, &mut followups);
     builder.hold = next_hold(&scope, &builder, &outcomes);
     builder.quota_hold = next_quota_hold(&scope, &builder, &outcomes);
     hold_through_delays(&scope, &outcomes, &mut followups);
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
     outcome.eval.deployment = deployment.or(submitted).unwrap_or(eval.deployment);
     outcome
-}
-
-fn places(outcome: &GroupOutcome) -> bool {
-    !outcome.place.is_empty() || !outcome.destructive.is_empty() || outcome.gang.is_some()
 }
 
 /// Reconciles every group of the job, and groups that only its allocations have. Outcomes are in the order of the job's groups.
@@ -181,6 +179,8 @@ fn reconcile(
     // A gang of an earlier version may have groups of which nothing else is left.
     outcomes.extend(of_gangs.into_values());
 
+    follow_lost_after(scope.snapshot, scope.job, scope.now, followups);
+    await_own_stops(scope, &mut outcomes);
     for outcome in &mut outcomes {
         follow_new_rules(scope, outcome, followups);
         await_silent_nodes(scope, outcome);

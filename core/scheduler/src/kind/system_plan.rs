@@ -25,7 +25,9 @@ use crate::feasible::DistinctProperty;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{Deployments, Followups, Stop, is_given_up, lost_after, update_of};
+use crate::reconcile::{
+    Deployments, Followups, Stop, follow_lost_after, is_given_up, present_lost_after, update_of,
+};
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
@@ -46,6 +48,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
             settled * u64::try_from(group.count).unwrap_or(0);
     }
     builder.lose_stopping(&allocs, |alloc| is_given_up(snapshot, alloc));
+    follow_lost_after(snapshot, &job, options.now, &mut followups);
     let diff = scope.diff(&eval.job, allocs, &usable);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
@@ -160,7 +163,7 @@ impl SystemWriter<'_, '_> {
         let desired = self.builder.desired_of(&alloc.group);
         let (status, followup) = if away {
             desired.disconnect += 1;
-            let due = lost_after(alloc.task_group()).map(|span| self.now + span);
+            let due = present_lost_after(self.snapshot, alloc).map(|span| self.now + span);
             let followup = due.map_or(model::EvalId::NONE, |due| self.followups.disconnect(&[due])[0]);
             (ClientStatus::Unknown, followup)
         } else {

@@ -19,7 +19,7 @@ use super::followup::Followups;
 use super::outcome::{GroupOutcome, Note, Stop};
 use super::rollout::{rolled_back_with_disk, update_of};
 use super::scope::Scope;
-use super::taint::lost_after;
+use super::taint::present_lost_after;
 
 /// Marks allocations of clients that went away, with evaluations that give them up in time.
 pub(super) fn mark_unknown(
@@ -28,7 +28,7 @@ pub(super) fn mark_unknown(
     followups: &mut Followups<'_>,
     mut allocs: Vec<Arc<Alloc>>,
 ) {
-    let due = |alloc: &Alloc| scope.now + lost_after(alloc.task_group()).unwrap_or(Nanos::ZERO);
+    let due = |alloc: &Alloc| scope.now + present_lost_after(scope.snapshot, alloc).unwrap_or(Nanos::ZERO);
     allocs.sort_by_key(|alloc| (due(alloc), alloc.id));
     let times: Vec<Timestamp> = allocs.iter().map(|alloc| due(alloc)).collect();
     let ids = followups.disconnect(&times);
@@ -45,21 +45,38 @@ pub(super) fn mark_unknown(
     }
 }
 
-/// Has unknown allocations that get other `disconnect` rules in place looked at again: at once, and when the new `lost_after` ends.
-/// No report of theirs will cause an evaluation.
+/// Has unknown allocations that get other `disconnect` rules in place looked at again. No report of theirs will cause an evaluation.
 pub(crate) fn follow_new_rules(scope: &Scope<'_>, outcome: &GroupOutcome, followups: &mut Followups<'_>) {
     let Some(group) = scope.job.group(&outcome.group) else { return };
-    let gets_new_rules = |alloc: &&Arc<Alloc>| {
+    let gets_new_rules = |alloc: &Arc<Alloc>| {
         alloc.client == ClientStatus::Unknown
             && alloc.task_group().is_some_and(|old| old.disconnect != group.disconnect)
     };
-    let span = lost_after(Some(group)).unwrap_or(Nanos::ZERO);
-    let marks = outcome.in_place.iter().filter(gets_new_rules).filter_map(|alloc| was_unknown(alloc));
-    let times: BTreeSet<Timestamp> =
-        marks.flat_map(|mark| [scope.now, scope.now.max(mark.time + span)]).collect();
+    if outcome.in_place.iter().any(gets_new_rules) {
+        followups.disconnect(&[scope.now]);
+    }
+}
+
+/// Has a job looked at whenever `lost_after` ends for an unknown allocation of an older version, since that time may have changed.
+pub(crate) fn follow_lost_after(state: &State, job: &Job, now: Timestamp, followups: &mut Followups<'_>) {
+    let key = job.key();
+    let mut counts = state.job_summary(&key).into_iter().flat_map(|summary| summary.groups.values());
+    if job.stop || counts.all(|counts| counts.unknown == 0) {
+        return;
+    }
+
+    let is_concerned = |alloc: &&Arc<Alloc>| {
+        alloc.client == ClientStatus::Unknown && !alloc.is_terminal() && alloc.job.version != job.version
+    };
+    let end = |alloc: &Arc<Alloc>| Some(was_unknown(alloc)?.time + present_lost_after(state, alloc)?);
+    let mut ends: BTreeSet<Timestamp> =
+        state.allocs_of_job(&key).filter(is_concerned).filter_map(end).collect();
+    for eval in state.open_evals_of_job(&key).filter(|eval| eval.id != followups.origin()) {
+        ends.remove(&eval.wait_until);
+    }
     // In a batch, all but the first would be looked at too early.
-    for time in times {
-        followups.disconnect(&[time]);
+    for end in ends.into_iter().filter(|end| *end > now) {
+        followups.disconnect(&[end]);
     }
 }
 
@@ -105,7 +122,8 @@ fn has_finished(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     scope.batch && alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Complete
 }
 
-fn heirs<'a>(state: &'a State, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
+/// Returns the allocations that have replaced one, oldest first.
+pub(super) fn heirs<'a>(state: &'a State, alloc: &Alloc) -> impl Iterator<Item = &'a Arc<Alloc>> {
     successors(state.alloc(alloc.next), |heir| state.alloc(heir.next)).take(MAX_CHAIN)
 }
 
@@ -163,10 +181,12 @@ pub(super) fn reconnect(
         } else if is_outdated(scope, alloc) {
             // If nothing has taken its place, its disk is still the instance's.
             let is_awaited = alloc.sticky_disk().is_some() && !has_heir(scope, alloc);
-            Stop::new(
-                Arc::clone(alloc),
-                if is_awaited { StopReason::Updating } else { StopReason::NotNeeded },
-            )
+            if is_awaited {
+                let state = Some(AllocState { status: ClientStatus::Running, time: scope.now });
+                Stop { state, ..Stop::new(Arc::clone(alloc), StopReason::Updating) }
+            } else {
+                Stop::new(Arc::clone(alloc), StopReason::NotNeeded)
+            }
         } else {
             return true;
         };

@@ -24,6 +24,11 @@ impl<'a> Followups<'a> {
         Self { eval, salt, created: Vec::new() }
     }
 
+    /// Returns the evaluation that creates them.
+    pub(crate) const fn origin(&self) -> EvalId {
+        self.eval.id
+    }
+
     /// One more evaluation of the same job.
     pub(crate) fn create(
         &mut self,

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocState, ClientStatus, Deployment, DeploymentGroup, Eval, EvalId, EvalStatus, Name,
-    Nanos, StopReason, TaskGroup, Timestamp,
+    Alloc, AllocId, AllocState, ClientStatus, Deployment, DeploymentGroup, Name, StopReason, TaskGroup,
+    Timestamp,
 };
+use state::availability::was_unknown;
 
 use super::canary::{clean_up, stop_superseded, take};
 use super::deployments::is_auto_revert;
@@ -45,11 +46,10 @@ pub(crate) fn reconcile_group(
     };
     let had_version = allocs.iter().any(|alloc| scope.is_current(alloc));
     let mut state = deployment_state(scope, group);
-    let stopping = allocs.iter().any(|alloc| stops_by_itself(scope, alloc));
     let mut allocs = remembered(scope, group, &mut outcome, allocs);
     let canaries = clean_up(scope, &mut outcome, &state, &mut allocs);
     let mut kinds = sort_kinds(scope, &mut outcome, followups, allocs);
-    let delayed = stop_lost(scope, &mut outcome, followups, &kinds.lost) || stopping;
+    kinds.lost.iter().for_each(|alloc| outcome.stop_counted(Stop::lost(Arc::clone(alloc))));
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
     let (count, serving) = apply_count(scope, group, &mut outcome, &state, &mut kinds, can_stay);
@@ -81,12 +81,11 @@ pub(crate) fn reconcile_group(
     let existing = settled(&kinds, &canaries, canarying);
     let (reschedule, lost) = (&kinds.now, &kinds.lost);
     let wanted = PlacementSources { count, serving, existing, reschedule, lost, canarying };
-    let place = if delayed { Vec::new() } else { wanted.placements(scope, &group.name, &mut names) };
+    let place = wanted.placements(scope, &group.name, &mut names);
     let ready = !scope.paused() && !scope.failed() && !canarying;
     let step = Step { group, count, staying: &kinds.untainted, placed: place.len() };
     take_placements(scope, &mut outcome, place, ready, canarying);
-    // The numbers of lost ones that may still run only look free.
-    let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
+    let mut bearers = Bearers::new(count, planned(&kinds, &outcome), doubles);
     if ready {
         step.replace(scope, &updates, &mut bearers, &mut outcome);
     }
@@ -246,47 +245,6 @@ fn sort_kinds(
     kinds
 }
 
-/// Returns the delay after its loss at which an allocation is stopped by its client.
-fn stop_on_client_after(group: Option<&TaskGroup>) -> Option<Nanos> {
-    let disconnect = group.and_then(|group| group.disconnect.as_ref())?;
-    disconnect.stop_on_client_after.filter(|span| span.0 > 0)
-}
-
-/// Whether the client of an allocation that was lost earlier may not have stopped it yet: another evaluation will replace
-/// it.
-fn stops_by_itself(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    let waits = |eval: &Arc<Eval>| eval.status == EvalStatus::Pending && eval.wait_until > scope.now;
-    alloc.client == ClientStatus::Lost
-        && stop_on_client_after(alloc.task_group()).is_some()
-        && alloc.followup_eval != scope.eval.id
-        && scope.snapshot.eval(alloc.followup_eval).is_some_and(waits)
-}
-
-/// Stops lost allocations. True when replacements have to wait until clients stopped them themselves.
-fn stop_lost(
-    scope: &Scope<'_>,
-    outcome: &mut GroupOutcome,
-    followups: &mut Followups<'_>,
-    lost: &[Arc<Alloc>],
-) -> bool {
-    let mut waits: Vec<(Timestamp, AllocId)> = Vec::new();
-    for alloc in lost {
-        let group = alloc.task_group();
-        let Some(span) = stop_on_client_after(group) else { continue };
-        waits.push((scope.now + span + group.map_or(Nanos::ZERO, TaskGroup::time_to_stop), alloc.id));
-    }
-    waits.sort_unstable();
-    let times: Vec<Timestamp> = waits.iter().map(|wait| wait.0).collect();
-    let ids = followups.stopped_by_client(&times);
-    let followup =
-        |id: AllocId| waits.iter().position(|wait| wait.1 == id).map_or(EvalId::NONE, |at| ids[at]);
-    outcome.desired.stop += lost.len() as u64;
-    outcome.stops.extend(
-        lost.iter().map(|alloc| Stop { followup: followup(alloc.id), ..Stop::lost(Arc::clone(alloc)) }),
-    );
-    !waits.is_empty()
-}
-
 /// Notes on failed allocations which evaluation will move them.
 pub(super) fn note_later(
     outcome: &mut GroupOutcome,
@@ -408,10 +366,10 @@ fn migrate(
 ) {
     outcome.desired.migrate += allocs.len() as u64;
     for alloc in allocs {
-        // Its disk is the instance's again, also if the move finds no room at first.
-        let has_outlived_heir = !alloc.next.is_none() && alloc.sticky_disk().is_some();
-        let state =
-            has_outlived_heir.then_some(AllocState { status: ClientStatus::Running, time: scope.now });
+        // Its disk is the instance's again, also if the move finds no room at first, or its client leaves once more.
+        let is_back =
+            (!alloc.next.is_none() || was_unknown(alloc).is_some()) && alloc.sticky_disk().is_some();
+        let state = is_back.then_some(AllocState { status: ClientStatus::Running, time: scope.now });
         outcome.stops.push(Stop { state, ..Stop::new(Arc::clone(alloc), StopReason::Migrating) });
         let transition = alloc.transition();
         let stops_only = transition.should_reschedule() || transition.migrate_disable_placement == Some(true);

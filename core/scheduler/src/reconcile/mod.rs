@@ -3,6 +3,7 @@
 //! For service and batch jobs; system jobs are reconciled node by node in [`crate::kind`].
 
 mod canary;
+mod cut_off;
 mod delay;
 mod deployments;
 mod disconnect;
@@ -25,9 +26,10 @@ mod surplus;
 mod taint;
 mod verdicts;
 
+pub(crate) use cut_off::{await_own_stops, follow_own_stops};
 pub(crate) use delay::{next_tracker, will_be_rescheduled};
 pub(crate) use deployments::{Deployments, awaits_group, describe, is_auto_revert, is_joining, join, settle};
-pub(crate) use disconnect::{follow_new_rules, is_superseded};
+pub(crate) use disconnect::{follow_lost_after, follow_new_rules, is_superseded};
 pub(crate) use followup::Followups;
 pub(crate) use gang::reconcile_gang;
 pub(crate) use gang_run::GangRun;
@@ -36,7 +38,6 @@ pub(crate) use held::{reconcile_held, reconcile_held_gang};
 pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 pub use rollout::update_of;
 pub(crate) use scope::Scope;
-pub use sticky::last_wait_for_disk;
 pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
-pub(crate) use taint::{Taint, has_started, is_given_up, lost_after, taint};
-pub use verdicts::{excused_instances, healthy_instances};
+pub(crate) use taint::{Taint, has_started, is_given_up, present_lost_after, taint};
+pub use verdicts::{excused_instances, healthy_instances, last_wait_for_client};

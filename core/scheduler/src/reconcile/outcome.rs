@@ -17,23 +17,16 @@ pub(crate) struct Stop {
     pub(crate) client: Option<ClientStatus>,
     /// Its return to record, if it was unknown.
     pub(crate) state: Option<AllocState>,
-    pub(crate) followup: EvalId,
 }
 
 impl Stop {
     pub(crate) const fn new(alloc: Arc<Alloc>, reason: StopReason) -> Self {
-        Self { alloc, reason, client: None, state: None, followup: EvalId::NONE }
+        Self { alloc, reason, client: None, state: None }
     }
 
     /// Stops an allocation whose node is gone.
     pub(crate) const fn lost(alloc: Arc<Alloc>) -> Self {
-        Self {
-            alloc,
-            reason: StopReason::Lost,
-            client: Some(ClientStatus::Lost),
-            state: None,
-            followup: EvalId::NONE,
-        }
+        Self { alloc, reason: StopReason::Lost, client: Some(ClientStatus::Lost), state: None }
     }
 }
 
@@ -130,6 +123,11 @@ pub(crate) struct GroupOutcome {
 }
 
 impl GroupOutcome {
+    /// Whether it needs a node for anything.
+    pub(crate) const fn places(&self) -> bool {
+        !self.place.is_empty() || !self.destructive.is_empty() || self.gang.is_some()
+    }
+
     pub(crate) fn new(group: Name) -> Self {
         Self {
             group,

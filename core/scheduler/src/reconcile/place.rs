@@ -4,7 +4,9 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, TaskGroup, needs_replacement};
+use model::{
+    Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, StopReason, TaskGroup, needs_replacement,
+};
 use state::storage::unclaimed_disks;
 
 use super::disconnect::{has_heir, was_away};
@@ -181,15 +183,15 @@ fn inherit_attempts(
     group: &str,
     mut placements: Vec<PendingPlacement>,
 ) -> Vec<PendingPlacement> {
-    let was_lost = |alloc: &Alloc| alloc.client == ClientStatus::Lost && alloc.reschedule().is_some();
+    let has_attempts = |alloc: &Alloc| was_lost(alloc) && alloc.reschedule().is_some();
     let may_return = placements.iter().any(|place| place.previous.is_none())
-        && scope.snapshot.allocs_of_job(&scope.eval.job).any(|alloc| was_lost(alloc));
+        && scope.snapshot.allocs_of_job(&scope.eval.job).any(|alloc| has_attempts(alloc));
     let departed = if may_return { departed(scope, group) } else { BTreeMap::new() };
 
     for place in &mut placements {
         let lost = match &place.previous {
             Some(previous) => place.lost.then_some(previous),
-            None => departed.get(&place.index).copied().filter(|alloc| was_lost(alloc)),
+            None => departed.get(&place.index).copied().filter(|alloc| has_attempts(alloc)),
         };
         if let Some(alloc) = lost
             && (alloc.job.create_index, alloc.job.version) == (place.job.create_index, place.job.version)
@@ -201,6 +203,11 @@ fn inherit_attempts(
     placements
 }
 
+/// Whether the servers gave an allocation up, even if its client has come back and reported its end since.
+fn was_lost(alloc: &Alloc) -> bool {
+    alloc.client == ClientStatus::Lost || alloc.reason == StopReason::Lost
+}
+
 fn is_stateful(scope: &Scope<'_>, group: &str) -> bool {
     scope.job.group(group).is_some_and(TaskGroup::is_stateful)
 }
@@ -208,9 +215,7 @@ fn is_stateful(scope: &Scope<'_>, group: &str) -> bool {
 /// Returns the last allocation of each instance that had to leave its node and was not placed again.
 fn departed<'a>(scope: &Scope<'a>, group: &str) -> BTreeMap<u32, &'a Arc<Alloc>> {
     let had_to_leave = |alloc: &Alloc| {
-        alloc.desired != DesiredStatus::Stop
-            || alloc.client == ClientStatus::Lost
-            || alloc.transition().should_migrate()
+        alloc.desired != DesiredStatus::Stop || was_lost(alloc) || alloc.transition().should_migrate()
     };
     let allocs = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| &*alloc.group == group);
     let last = unclaimed_disks(scope.job, allocs).into_iter();

@@ -15,6 +15,7 @@ use super::disconnect::{is_unreplaced, was_away};
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
 use super::taint::{Taint, lost_after, taint};
+use super::verdicts::only_scales;
 
 /// The most disks whose nodes a group's placements avoid. Each of them is scored anew for every placement.
 const MAX_RESERVED: usize = 256;
@@ -172,8 +173,7 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
 }
 
 /// Returns the last time at which a deployment had to wait for a sticky disk on a disconnected client.
-#[must_use]
-pub fn last_wait_for_disk(
+pub(super) fn last_wait_for_disk(
     state: &State,
     now: Timestamp,
     deployment: &Deployment,
@@ -181,6 +181,11 @@ pub fn last_wait_for_disk(
 ) -> Option<Timestamp> {
     let job = state.job_version(&deployment.job, deployment.job_version)?;
     let waits_for_disks = job.group(group).and_then(longest_wait_for_disk).is_some();
+    let needs_verdicts = !only_scales(state, deployment);
+    let is_awaited = |alloc: &Alloc| {
+        let owes_verdict = needs_verdicts && alloc.deployment == deployment.id && alloc.verdict().is_none();
+        was_away(alloc) && (owes_verdict || needs_replacement(&alloc.job, job, group))
+    };
     let mut retention = Retention::new(state);
     let last_wait = |alloc: &Arc<Alloc>| {
         let for_handover = if !waits_for_disks {
@@ -190,7 +195,8 @@ pub fn last_wait_for_disk(
         } else {
             last_wait_as_heir(state, now, deployment, alloc)
         };
-        for_handover.map(|time| time.min(now)).max(last_wait_for_return(state, now, alloc, job))
+        let for_return = is_awaited(alloc).then(|| last_wait_for_return(state, now, alloc)).flatten();
+        for_handover.map(|time| time.min(now)).max(for_return)
     };
     state
         .allocs_of_job(&deployment.job)
@@ -212,11 +218,9 @@ fn last_wait_as_heir(
     is_on_trial.then_some(if waits { now } else { heir.modify_time })
 }
 
-/// The wait for an allocation that was unknown, and that `job` replaces.
-fn last_wait_for_return(state: &State, now: Timestamp, holder: &Alloc, job: &Job) -> Option<Timestamp> {
-    if !was_away(holder) || !needs_replacement(&holder.job, job, &holder.group) {
-        None
-    } else if holder.is_terminal() {
+/// The wait for an allocation that was unknown, and that a deployment has to replace or to hear from.
+fn last_wait_for_return(state: &State, now: Timestamp, holder: &Alloc) -> Option<Timestamp> {
+    if holder.is_terminal() {
         Some(holder.modify_time)
     } else if is_unreplaced(state, holder) {
         Some(now)

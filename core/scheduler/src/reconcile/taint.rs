@@ -48,6 +48,12 @@ pub(crate) fn lost_after(group: Option<&TaskGroup>) -> Option<Nanos> {
         .filter(|span| span.0 > 0)
 }
 
+/// Returns how long an allocation stays unknown. The job's present version decides, since one that is away may not get the update.
+pub(crate) fn present_lost_after(snapshot: &State, alloc: &Alloc) -> Option<Nanos> {
+    let job = snapshot.job(&alloc.job_key()).filter(|job| job.create_index == alloc.job.create_index);
+    lost_after(job.and_then(|job| job.group(&alloc.group))).or_else(|| lost_after(alloc.task_group()))
+}
+
 /// Whether an allocation is replaced while its client is disconnected; by default it is. One that is stopping after a failure is not
 /// if its group waits for its disk: it would lose to any replacement, and that has an empty one.
 pub(super) fn gets_replacement(alloc: &Alloc) -> bool {
@@ -76,7 +82,6 @@ pub(crate) fn has_started(alloc: &Alloc) -> bool {
 /// The class of an allocation; the first rule that matches decides.
 pub(super) fn classify(snapshot: &State, alloc: &Alloc, now: Timestamp) -> Class {
     let taint = taint(snapshot, alloc);
-    let group = alloc.task_group();
     let marked = was_unknown(alloc);
     let may_reconnect = matches!(alloc.client, ClientStatus::Unknown | ClientStatus::Running | ClientStatus::Failed)
         // Its task is between two starts.
@@ -101,8 +106,8 @@ pub(super) fn classify(snapshot: &State, alloc: &Alloc, now: Timestamp) -> Class
         };
     }
     // Without a time of its own it is given up at once, also where it is not to be replaced.
-    let span = lost_after(group).unwrap_or(Nanos::ZERO);
-    let expired = marked.is_some_and(|state| state.time + span <= now);
+    let span = || present_lost_after(snapshot, alloc).unwrap_or(Nanos::ZERO);
+    let expired = marked.is_some_and(|state| state.time + span() <= now);
     if alloc.client == ClientStatus::Unknown && expired {
         return Class::Lost;
     }

@@ -1,24 +1,20 @@
-//! The verdicts that a deployment has, and those that it does without.
+//! The verdicts that a deployment has, and those that it waits for or does without.
 
-use model::{Alloc, Deployment, Job, JobKind};
+use model::{Alloc, Deployment, JobKind, Timestamp};
 use state::State;
 use state::availability::differs_only_in_counts;
 
+use super::cut_off::last_wait_for_own_stop;
 use super::deployments::last_stable;
 use super::disconnect::is_unreplaced;
+use super::sticky::last_wait_for_disk;
 
 /// Returns how many instances of a service cannot report because their clients are away, and need not: only counts have changed since
 /// the last stable version.
 #[must_use]
 pub fn excused_instances(state: &State, deployment: &Deployment, group: &str) -> u32 {
     let counts = state.job_summary(&deployment.job).and_then(|summary| summary.groups.get(group));
-    let is_only_scaled = |job: &Job| {
-        job.kind() == JobKind::Service
-            && last_stable(state, job).is_some_and(|stable| differs_only_in_counts(job, stable))
-    };
-    if counts.is_none_or(|counts| counts.unknown == 0)
-        || !state.job_version(&deployment.job, deployment.job_version).is_some_and(|job| is_only_scaled(job))
-    {
+    if counts.is_none_or(|counts| counts.unknown == 0) || !only_scales(state, deployment) {
         return 0;
     }
 
@@ -28,6 +24,27 @@ pub fn excused_instances(state: &State, deployment: &Deployment, group: &str) ->
             && is_unreplaced(state, alloc)
             && alloc.was_updated_in_place()
             && alloc.verdict().is_none()
+    })
+}
+
+/// Returns the last time at which a group of a deployment had to wait for a silent client: for a sticky disk, or for it to stop an allocation.
+#[must_use]
+pub fn last_wait_for_client(
+    state: &State,
+    now: Timestamp,
+    deployment: &Deployment,
+    group: &str,
+) -> Option<Timestamp> {
+    let allocs = state.allocs_of_job(&deployment.job).filter(|alloc| *alloc.group == *group);
+    let for_stop = allocs.filter_map(|alloc| last_wait_for_own_stop(state, now, alloc)).max();
+    for_stop.max(last_wait_for_disk(state, now, deployment, group))
+}
+
+/// Whether a deployment is that of a service in which only counts have changed since the last stable version.
+pub(super) fn only_scales(state: &State, deployment: &Deployment) -> bool {
+    state.job_version(&deployment.job, deployment.job_version).is_some_and(|job| {
+        job.kind() == JobKind::Service
+            && last_stable(state, job).is_some_and(|stable| differs_only_in_counts(job, stable))
     })
 }
 

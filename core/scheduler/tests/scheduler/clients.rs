@@ -331,6 +331,7 @@ fn beside_its_replacement_an_unknown_one_is_not_replaced_by_a_new_version() {
         &expect![[r#"
             place g[0] on b after web/new
             stop web/new "alloc is being updated due to job update"
+            eval pending max-disconnect-timeout at 1050
         "#]],
     );
 }

@@ -1,6 +1,8 @@
-//! Sticky disks on silent clients: whether the next allocation waits for one, and for how long.
+//! Silent clients: whether the next allocation waits for a sticky disk on one, or for its own stop, and for how long.
 
-use model::{Alloc, JobKind, Nanos, Node, NodeStatus, ReconcileRule, TaskGroup, Timestamp};
+use model::{
+    Alloc, ClientStatus, EvalStatus, JobKind, Nanos, Node, NodeStatus, ReconcileRule, TaskGroup, Timestamp,
+};
 
 use super::lineage::has_started;
 use crate::State;
@@ -26,9 +28,23 @@ impl State {
             || self.lineage(predecessor.id).last().is_some_and(|holder| self.awaits_disk_of(now, holder));
         match self.node(predecessor.node) {
             Some(node) if !is_silent(node) => DiskOutlook::Expected,
-            Some(node) if node.awaited || is_awaited() => DiskOutlook::Awaited,
+            Some(node) if node.awaited || is_awaited() || self.awaits_own_stop(now, predecessor) => {
+                DiskOutlook::Awaited
+            }
             Some(_) | None => DiskOutlook::GivenUp,
         }
+    }
+
+    /// Whether an allocation may still run on a silent client that has yet to stop it by itself.
+    #[must_use]
+    pub fn awaits_own_stop(&self, now: Timestamp, alloc: &Alloc) -> bool {
+        let may_run = || match alloc.client {
+            ClientStatus::Lost => self
+                .eval(alloc.followup_eval)
+                .is_some_and(|eval| eval.status == EvalStatus::Pending && eval.wait_until > now),
+            _ => !alloc.client_terminal() && self.node(alloc.node).is_none_or(|node| is_silent(node)),
+        };
+        time_to_own_stop(alloc).is_some() && may_run()
     }
 
     /// Whether a service waits for a sticky disk whose client fell silent between two allocations, so that none can come back with it.
@@ -39,7 +55,7 @@ impl State {
     }
 
     /// Returns the end of that wait: the end of `lost_after` while the client is silent, and otherwise the time of its last return.
-    /// There is none once an allocation has been unknown on that node, since the wait was that one's.
+    /// There is none if an allocation has been unknown on that node and was not heard of again, since the wait was that one's.
     #[must_use]
     pub fn end_of_wait_for_disk(&self, holder: &Alloc) -> Option<Timestamp> {
         let disk = holder.sticky_disk().filter(|_| holder.is_terminal() && has_started(holder))?;
@@ -47,7 +63,10 @@ impl State {
         let job = self.job(&holder.job_key()).filter(|job| job.kind() == JobKind::Service)?;
         let span = longest_wait_for_disk(job.group(&holder.group)?)?;
 
-        let has_waited = |alloc: &Alloc| alloc.node == holder.node && was_unknown(alloc).is_some();
+        let has_waited = |alloc: &Alloc| {
+            let is_presumed = matches!(alloc.client, ClientStatus::Unknown | ClientStatus::Lost);
+            alloc.node == holder.node && is_presumed && was_unknown(alloc).is_some()
+        };
         if has_waited(holder) || self.unstarted_successors(holder).any(|heir| has_waited(heir)) {
             return None;
         }
@@ -61,6 +80,14 @@ pub fn longest_wait_for_disk(group: &TaskGroup) -> Option<Nanos> {
     let disconnect = group.disconnect.as_ref()?;
     let insists = disconnect.replace == Some(false) || disconnect.reconcile == ReconcileRule::KeepOriginal;
     disconnect.lost_after.filter(|_| insists)
+}
+
+/// Returns how long a client without servers may go on running an allocation; none if it has no `stop_on_client_after`.
+#[must_use]
+pub fn time_to_own_stop(alloc: &Alloc) -> Option<Nanos> {
+    let group = alloc.task_group()?;
+    let span = group.disconnect.as_ref()?.stop_on_client_after.filter(|span| span.0 > 0)?;
+    Some(Nanos(span.0.saturating_add(group.time_to_stop().0)))
 }
 
 const fn is_silent(node: &Node) -> bool {

@@ -1,0 +1,150 @@
+//! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
+
+use control::Event;
+use control::request::{self, StopAlloc};
+use model::{Alloc, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos};
+use state::storage::DiskOutlook;
+use testkit::node_id;
+
+use crate::returns::{BOTH, SECOND, last_deployment, play, start, update};
+use crate::servers::{counted, stop};
+use crate::twins::Twins;
+
+/// A service that its client stops after five minutes.
+fn fenced(count: i64) -> Job {
+    let mut job = counted("db", count);
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_mins(5)), ..Disconnect::default() });
+    job
+}
+
+/// Lets the first client be silent until it is within its grace.
+fn fall_silent(twins: &mut Twins) {
+    while !twins.node(node_id(1)).awaited {
+        play(twins, &SECOND, 1);
+    }
+}
+
+fn stop_alloc(twins: &mut Twins, alloc: &Alloc) {
+    let stop = StopAlloc { id: alloc.id, no_shutdown_delay: false, reschedule: false, eval: EvalId(77) };
+    twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).unwrap());
+}
+
+fn numbers_on_second(twins: &Twins) -> Vec<u32> {
+    twins.homes().into_iter().filter(|(_, node)| *node == node_id(2)).map(|(index, _)| index).collect()
+}
+
+#[test]
+fn no_command_during_the_grace_starts_a_second_copy() {
+    for command in ["none", "alloc stop", "update", "stop and run", "scale to 0 and back"] {
+        let (mut twins, originals) = start(fenced(1));
+        fall_silent(&mut twins);
+        match command {
+            "alloc stop" => stop_alloc(&mut twins, &originals[0]),
+            "update" => twins.edit(),
+            "stop and run" => stop(&mut twins.cluster, "db", 77),
+            "scale to 0 and back" => {
+                twins.job.task_groups[0].count = 0;
+                twins.submit();
+                twins.job.task_groups[0].count = 1;
+            }
+            _ => {}
+        }
+        twins.submit();
+
+        play(&mut twins, &SECOND, 290);
+        assert_eq!(numbers_on_second(&twins), [0_u32; 0], "{command}");
+        play(&mut twins, &SECOND, 100);
+        assert_eq!(twins.homes(), [(0, node_id(2))], "{command}");
+    }
+}
+
+#[test]
+fn a_replacement_waits_no_longer_once_the_client_is_back() {
+    let (mut twins, originals) = start(fenced(1));
+    fall_silent(&mut twins);
+    stop_alloc(&mut twins, &originals[0]);
+    play(&mut twins, &BOTH, 10);
+    assert_eq!(twins.live().len(), 1, "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn an_heir_that_was_placed_before_the_silence_is_told_to_wait() {
+    let mut job = fenced(1);
+    job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: true, size_mb: 300 });
+    let (mut twins, originals) = start(job);
+    twins.drain(node_id(1), true);
+    for (seconds, expected) in [(290, DiskOutlook::Awaited), (100, DiskOutlook::GivenUp)] {
+        play(&mut twins, &SECOND, seconds);
+        let state = &twins.cluster.state;
+        assert_eq!(state.disk_outlook(twins.cluster.now, state.alloc(originals[0].id).unwrap()), expected);
+    }
+}
+
+#[test]
+fn other_instances_are_placed_and_rescheduled_meanwhile() {
+    let (mut twins, _) = start(fenced(1));
+    play(&mut twins, &SECOND, 70);
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    play(&mut twins, &SECOND, 5);
+    assert_eq!(twins.homes(), [(1, node_id(2))]);
+
+    let failed = twins.live().remove(0);
+    twins.end(&failed, true);
+    play(&mut twins, &SECOND, 60);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [failed.id]);
+}
+
+#[test]
+fn a_number_that_a_lower_count_has_ended_holds_back_no_other() {
+    let (mut twins, _) = start(fenced(2));
+    fall_silent(&mut twins);
+    stop(&mut twins.cluster, "db", 77);
+    let first = twins.cluster.state.allocs().find(|alloc| alloc.index == 0).cloned().expect("its record");
+    twins.end(&first, false);
+    twins.job.task_groups[0].count = 1;
+    twins.submit();
+    play(&mut twins, &SECOND, 5);
+    assert_eq!(twins.homes(), [(0, node_id(2))]);
+}
+
+#[test]
+fn a_deployment_outlasts_the_wait() {
+    let mut job = fenced(1);
+    update(&mut job).progress_deadline = Nanos::from_mins(2);
+    let (mut twins, _) = start(job);
+    twins.edit();
+    let heir = twins.live().remove(0);
+    let other = if heir.node == node_id(1) { 2 } else { 1 };
+    play(&mut twins, &[other], 450);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn an_heir_that_already_runs_is_rescheduled_meanwhile() {
+    let (mut twins, _) = start(fenced(1));
+    twins.drain(node_id(1), true);
+    play(&mut twins, &SECOND, 70);
+    let heir = twins.live().remove(0);
+    twins.end(&heir, true);
+    play(&mut twins, &SECOND, 60);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [heir.id]);
+}
+
+#[test]
+fn a_lost_instance_returns_under_a_failed_deployment_after_its_client_has_reported_its_end() {
+    let (mut twins, originals) = start(fenced(1));
+    play(&mut twins, &SECOND, 70);
+    twins.job.task_groups[0].count = 2;
+    twins.submit();
+    let id = twins.cluster.state.latest_deployment(&twins.key()).expect("a deployment").id;
+    let failure = request::fail_deployment(&twins.cluster.state, twins.cluster.now, id, EvalId(77));
+    twins.cluster.commit(failure.expect("it is active"));
+
+    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+    twins.cluster.pass(Nanos::from_secs(1));
+    twins.end(&originals[0], false);
+    play(&mut twins, &BOTH, 400);
+    assert!(twins.live().iter().any(|alloc| alloc.index == 0), "{}", twins.cluster.show("db"));
+}
