@@ -149,6 +149,7 @@ impl JobFile {
     }
 
     fn add(&mut self, feature: Feature, random: &mut Random) {
+        let is_system = self.has(Feature::System);
         let volume = |name: &str, kind: &str, source: &str, mode: &str, more: &str| {
             let access = format!(r#"access_mode = "{mode}"; attachment_mode = "file-system""#);
             block(
@@ -187,6 +188,7 @@ impl JobFile {
                     r#"lost_after = "1m"; reconcile = "keep_replacement""#,
                     r#"lost_after = "1m"; replace = false"#,
                 ];
+                let rules = rules.into_iter().chain((!is_system).then_some(r#"stop_on_client_after = "1m""#));
                 of_group.extend(random.choose(rules).map(|rules| block("disconnect", rules)));
             }
             Feature::Dependency => of_job.push(block("depends_on", r#"job = "job0"; condition = "started""#)),

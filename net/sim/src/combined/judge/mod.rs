@@ -1,6 +1,8 @@
 //! The promises of the manual as invariants, one subject a file. Each exception is one that the manual makes.
 
+mod collection;
 mod contention;
+mod cut_off;
 mod data;
 mod drains;
 mod limits;
@@ -49,6 +51,7 @@ impl Judge {
         contention::check_victims(decision)?;
         reconnects::check(decision)?;
         moves::check(decision)?;
+        cut_off::check(decision)?;
         returns::check(decision)?;
         system_versions::check(decision)?;
         shortcuts::check(decision)
@@ -62,6 +65,7 @@ impl Judge {
         contention::check_quota_order(commit)?;
         rebalancing::check(commit)?;
         scale_in::check(commit)?;
+        collection::check(commit)?;
         drains::check(commit, hosts)
     }
 

@@ -1,0 +1,18 @@
+//! Garbage collection ends no wait for a sticky disk (`help storage`, "Ephemeral disks").
+
+use state::Command;
+use state::storage::Retention;
+
+use super::Verdict;
+use crate::combined::servers::Commit;
+
+pub(super) fn check(commit: &Commit) -> Verdict {
+    let Command::Gc(batch) = &commit.command else { return Ok(()) };
+    let state = &commit.before;
+    let mut retention = Retention::new(state);
+    let mut allocs = batch.nodes.iter().flat_map(|node| state.allocs_on_node(*node));
+    match allocs.find(|alloc| state.awaits_disk_of(commit.at, alloc) && retention.disk(alloc).is_some()) {
+        Some(alloc) => Err(format!("loss: the node with the awaited disk of {} is collected", alloc.name())),
+        None => Ok(()),
+    }
+}
