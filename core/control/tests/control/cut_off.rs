@@ -27,7 +27,7 @@ fn fall_silent(twins: &mut Twins) {
 
 fn stop_alloc(twins: &mut Twins, alloc: &Alloc) {
     let stop = StopAlloc { id: alloc.id, no_shutdown_delay: false, reschedule: false, eval: EvalId(77) };
-    twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).unwrap());
+    twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).expect("a stop"));
 }
 
 fn numbers_on_second(twins: &Twins) -> Vec<u32> {

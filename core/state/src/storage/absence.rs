@@ -42,7 +42,10 @@ impl State {
             ClientStatus::Lost => self
                 .eval(alloc.followup_eval)
                 .is_some_and(|eval| eval.status == EvalStatus::Pending && eval.wait_until > now),
-            _ => !alloc.client_terminal() && self.node(alloc.node).is_none_or(|node| is_silent(node)),
+            ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown => {
+                self.node(alloc.node).is_none_or(|node| is_silent(node))
+            }
+            ClientStatus::Complete | ClientStatus::Failed => false,
         };
         time_to_own_stop(alloc).is_some() && may_run()
     }
