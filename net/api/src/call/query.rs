@@ -37,10 +37,10 @@ impl Query {
         Query { prefix: Some(prefix.into()), ..Query::default() }
     }
 
-    /// Returns a blocking query, which any server may answer.
+    /// Returns a blocking query, which any server may answer once it has an index. Before that, a follower might not know a new object.
     #[must_use]
     pub fn blocking(index: u64, wait: Duration) -> Query {
-        Query { index, wait: Some(wait), stale: true, ..Query::default() }
+        Query { index, wait: Some(wait), stale: index > 0, ..Query::default() }
     }
 
     /// Returns the query with one more parameter.
@@ -136,6 +136,11 @@ impl LogQuery {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_blocking_query_with_an_index_may_be_stale() {
+        assert_eq!([0, 7].map(|index| Query::blocking(index, Duration::from_secs(2)).stale), [false, true]);
+    }
 
     #[test]
     fn options_become_a_query_string_in_a_fixed_order() {
