@@ -7,7 +7,7 @@ use state::{Command, State};
 
 use super::MAX_NODES;
 use super::select::{Selector, find_node};
-use crate::request::{self, DrainNode, Operation, RegisterJob, RequestError, ScaleJob};
+use crate::request::{self, DrainNode, Operation, RegisterJob, RequestError, ScaleError, ScaleJob};
 use crate::token::EvalIds;
 
 /// A hypothetical change to the cluster.
@@ -92,6 +92,24 @@ impl Hypothesis {
             Self::Run(job) => Some(job.key()),
             Self::Scale { job, .. } => Some(job.clone()),
             Self::Drain(_) | Self::Lose(_) | Self::Add { .. } | Self::Rebalance(_) => None,
+        }
+    }
+
+    /// Refuses a count that would take a service down now, even if all its instances are up once everything has settled.
+    pub(super) fn check_count(
+        &self,
+        state: &State,
+        now: Timestamp,
+        region: &str,
+        seed: u128,
+    ) -> Result<(), WhatIfError> {
+        use ScaleError::{NoneLeftUp, RetriesFailure};
+
+        match self.job().and_then(|_| self.causes(state, now, region, seed).err()) {
+            Some(
+                error @ WhatIfError::Request(RequestError::Scale(NoneLeftUp { .. } | RetriesFailure { .. })),
+            ) => Err(error),
+            Some(_) | None => Ok(()),
         }
     }
 

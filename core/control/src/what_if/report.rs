@@ -44,6 +44,8 @@ pub fn what_if(
     seed: u128,
     go_on: &dyn Fn() -> bool,
 ) -> Result<WhatIf, WhatIfError> {
+    hypothesis.check_count(state, now, region, seed)?;
+
     let mut simulation = Simulation::new(state, now, seed, go_on);
     simulation.settle()?;
     let before = Arc::clone(&simulation.state);

@@ -2,6 +2,7 @@
 
 use control::Event;
 use control::request::{self, AdmittedJob, Operation, RequestError, ScaleError};
+use control::what_if::{Hypothesis, what_if};
 use model::{AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, Nanos, ReconcileRule, TaskGroup};
 use testkit::node_id;
 
@@ -13,7 +14,7 @@ use crate::servers::{add_node, counted, hear_second, register, request_registrat
 use crate::sticky_disks::database;
 use crate::twins::Twins;
 
-/// Returns the refusal of a count, on which scaling, planning and running the job have to agree.
+/// Returns the refusal of a count, on which scaling, planning, running and a what-if query have to agree.
 fn refusal(twins: &Twins, count: i64) -> Option<RequestError> {
     let (state, now) = (&twins.cluster.state, twins.cluster.now);
     let job = with_count(twins, count);
@@ -22,6 +23,11 @@ fn refusal(twins: &Twins, count: i64) -> Option<RequestError> {
     let planned = request::plan_job(state, now, job.clone(), 1).expect("a plan only warns");
     assert_eq!(planned.scale_in_refusal.map(RequestError::from), scaled);
     assert_eq!(refusal_to_run(twins, job), scaled);
+    if let Some(error) = scaled.clone() {
+        let hypothesis =
+            Hypothesis::Scale { job: twins.key(), group: twins.job.task_groups[0].name.clone(), count };
+        assert_eq!(what_if(state, now, "global", &hypothesis, 7, &|| true).err(), Some(error.into()));
+    }
     scaled
 }
 
@@ -51,6 +57,13 @@ fn a_group_with_data_is_not_reduced_to_the_instance_that_failed_its_rollout() {
     for count in [0, 2, 3, 5] {
         assert_eq!(refusal(&twins, count), None, "{count}");
     }
+}
+
+#[test]
+fn a_group_with_data_is_not_reduced_to_an_instance_that_is_moving() {
+    let mut twins = Twins::run(3, database(2, true));
+    twins.drain(twins.live()[0].node, true);
+    assert_eq!(refusal(&twins, 1), Some(none_left_up(&twins, 1)));
 }
 
 #[test]
