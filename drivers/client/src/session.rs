@@ -57,13 +57,13 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 
                 // A leader that has lost its quorum takes a known node back, but then refuses to say what it should run.
                 let mut is_served = false;
-                let on_push = || {
+                let on_served = || {
                     is_served = true;
                     if outage.end() {
                         tracing::info!("this client is registered with a server again");
                     }
                 };
-                let error = serve(&shared, &engine, registered, on_push).await;
+                let error = serve(&shared, &engine, registered, on_served).await;
                 if !is_served {
                     tell(&mut outage, began, &error.to_string());
                 }
@@ -137,15 +137,14 @@ async fn serve(
     shared: &Shared,
     engine: &mpsc::Sender<Message>,
     registered: Registered,
-    on_push: impl FnMut(),
+    on_served: impl FnOnce(),
 ) -> LinkError {
     let link = &*shared.link;
     tokio::select! {
         error = ping(shared, registered) => error,
-        error = receive(link, engine, on_push) => error,
+        error = receive(shared, engine, on_served) => error,
         error = renew(shared) => error,
         never = follow_date(shared), if !shared.is_simulated() => match never {},
-        never = record_contact(shared), if !shared.is_simulated() => match never {},
         never = catalog::follow(shared) => match never {},
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
@@ -193,16 +192,21 @@ async fn follow_date(shared: &Shared) -> Infallible {
     }
 }
 
-async fn receive(
-    link: &dyn ServerLink,
-    engine: &mpsc::Sender<Message>,
-    mut on_push: impl FnMut(),
-) -> LinkError {
-    let mut pushes = link.watch();
-    while let Some(push) = pushes.recv().await {
-        on_push();
-        if engine.send(Message::Push(push)).await.is_err() {
-            break;
+/// Passes the pushes on. Only the first shows that the servers have a quorum, so contact is recorded from then on.
+async fn receive(shared: &Shared, engine: &mpsc::Sender<Message>, on_served: impl FnOnce()) -> LinkError {
+    let mut pushes = shared.link.watch();
+    if let Some(mut push) = pushes.recv().await {
+        on_served();
+        let forward = async {
+            while engine.send(Message::Push(push)).await.is_ok()
+                && let Some(next) = pushes.recv().await
+            {
+                push = next;
+            }
+        };
+        tokio::select! {
+            () = forward => {}
+            never = record_contact(shared), if !shared.is_simulated() => match never {},
         }
     }
     LinkError::Unavailable("the watch of allocations ended".to_owned())

@@ -17,7 +17,7 @@ use crate::hook_order::may_start;
 use crate::offer::{CheckTrack, Offer};
 use crate::reattach::{Recorded, RecordedTask, TaskRecovery, failed_preparation, reattach};
 use crate::restart::RestartWindow;
-use crate::task::{self, CUT_OFF, EXPIRED, StopCause, TaskMachine};
+use crate::task::{self, EXPIRED, StopCause, TaskMachine};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
@@ -46,7 +46,7 @@ pub struct AllocMachine {
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
-    disconnected_at: Option<Uptime>,
+    pub(super) disconnected_at: Option<Uptime>,
     /// The checks that run, and what they found.
     pub(super) checks: BTreeMap<Name, CheckTrack>,
     reported: Option<AllocUpdate>,
@@ -214,10 +214,7 @@ impl AllocMachine {
                     task.record(now, TaskEventKind::Hook { kind, message: Name::clone(&message), details });
                 }
             }
-            Event::Disconnected(absence) => {
-                let since = absence.map(|span| (now.uptime - span).max(self.rules.received));
-                self.disconnected_at = since.map(|since| self.disconnected_at.unwrap_or(since));
-            }
+            Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
             Event::Forget => {
                 self.forgotten = true;
                 self.stop = Some(true);
@@ -246,7 +243,7 @@ impl AllocMachine {
         actions.extend(follow.into_iter().map(|action| Action::Task { task: name.clone(), action }));
     }
 
-    fn prepare_failed(&mut self, now: Now, message: Name, actions: &mut Vec<Action>) {
+    pub(super) fn prepare_failed(&mut self, now: Now, message: Name, actions: &mut Vec<Action>) {
         self.failure = Some(message.clone());
         let names: Vec<Name> = self.tasks.iter().map(|task| task.rules().name.clone()).collect();
         for name in names {
@@ -274,10 +271,7 @@ impl AllocMachine {
     /// Brings the allocation as far as it can go now, and says so.
     fn advance(&mut self, now: Now, actions: &mut Vec<Action>) {
         if self.stop_after().is_some_and(|at| at <= now.uptime) {
-            if self.rules.job.kind().is_batch() && self.stop_cause().is_none() {
-                self.cut_off(now, actions);
-            }
-            self.stop = Some(self.stop.unwrap_or(false));
+            self.cut_off(now, actions);
         }
         self.expire(now);
         if self.stage == Stage::Running || self.stop.is_some() {
@@ -305,16 +299,6 @@ impl AllocMachine {
             return;
         }
         self.wake(actions);
-    }
-
-    /// Fails batch work for lack of servers. Before its preparation has ended no task counts as failed, or the servers would
-    /// take it for the holder of its instance's disk.
-    fn cut_off(&mut self, now: Now, actions: &mut Vec<Action>) {
-        if self.stage == Stage::Preparing {
-            self.prepare_failed(now, Name::from(CUT_OFF), actions);
-        } else {
-            self.cause = StopCause::CutOff;
-        }
     }
 
     /// Stops it once its group has run for as long as it may.
@@ -393,12 +377,6 @@ impl AllocMachine {
         for task in self.tasks.iter_mut().filter(is_to_blame) {
             task.record(now, TaskEventKind::AllocUnhealthy { message: message.clone() });
         }
-    }
-
-    /// The end of what the job tolerates without servers.
-    fn stop_after(&self) -> Option<Uptime> {
-        let allowed = self.rules.task_group()?.disconnect.as_ref()?.stop_on_client_after?;
-        Some(self.disconnected_at? + allowed)
     }
 
     fn status(&self) -> (ClientStatus, Name) {

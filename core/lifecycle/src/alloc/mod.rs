@@ -14,6 +14,7 @@
 //! The status is terminal only when no task runs any more, so that whoever takes its room finds it free.
 //! Limits: the tasks of one group; a report is made only when something changed.
 
+mod cut_off;
 mod event;
 mod machine;
 mod offering;

@@ -113,3 +113,36 @@ fn batch_work_that_is_cut_off_while_it_is_prepared_fails_without_a_failed_task()
         "#]],
     );
 }
+
+#[test]
+fn a_stop_that_was_due_under_an_earlier_agent_gets_no_second_shutdown_delay() {
+    let mut job = testkit::job("web");
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(50));
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    check_alone(
+        &with_tasks(job, vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         4s disconnected for 3s
+         5s web exit 0",
+        expect![[r#"
+            0s begin
+                prepare
+                report pending (No tasks have started) web=pending
+            0s prepared
+                web: prepare
+            0s web prepared
+                web: start
+            0s web started
+                report running (Tasks are running) web=running
+            4s disconnected for 3s
+                web: stop by SIGINT within 5s
+            5s web exit 0
+                web: destroy
+                cleanup
+                report complete (All tasks have completed) web=dead
+        "#]],
+    );
+}

@@ -103,7 +103,7 @@ impl Engine {
     pub(super) fn tell_connection(&mut self) {
         let lost = |runner: &Runner| !self.connected || runner.foreign;
         let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
-        let absence = self.earlier_contact.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
+        let absence = self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
         for (id, lost) in all {
             self.tell(id, Event::Disconnected(lost.then_some(absence)));
         }

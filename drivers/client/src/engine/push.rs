@@ -22,6 +22,7 @@ use crate::{clock, network};
 impl Engine {
     /// Does what the servers want.
     pub(super) async fn push(&mut self, push: AllocPush) {
+        self.cut_off_at = None;
         self.shared.contact.set_ineligible(push.ineligible);
         if self.is_leaving() {
             return;

@@ -142,7 +142,7 @@ fn is_in_restart_delay(task: &TaskState) -> bool {
 impl Engine {
     /// Goes on with what an earlier agent ran.
     pub(crate) fn restore(&mut self, restored: Vec<Restored>) {
-        self.earlier_contact = last_contact(&self.shared);
+        self.cut_off_at = last_contact(&self.shared);
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
         self.restore_disks();

@@ -34,8 +34,9 @@ pub(crate) struct Engine {
     /// False only while no allocation is stopping, so that a new one need not look at all others.
     pub(super) may_be_stopping: bool,
     pub(super) connected: bool,
-    /// An earlier agent's last contact with the servers, until this one has had its own.
-    pub(super) earlier_contact: Option<Uptime>,
+    /// The time at which this agent or an earlier one lost its servers, until the next push. A leader without a quorum takes a
+    /// registration too, so that only suspends `stop_on_client_after`.
+    pub(super) cut_off_at: Option<Uptime>,
     /// Leftovers are removed once, after the first push that names all allocations of the node.
     pub(super) had_complete_push: bool,
     /// Id of the cluster whose servers the client met last; empty before the first.
@@ -57,7 +58,7 @@ impl Engine {
             wakes: BTreeSet::new(),
             may_be_stopping: true,
             connected: true,
-            earlier_contact: None,
+            cut_off_at: None,
             had_complete_push: false,
             leaving: None,
         }
@@ -121,8 +122,8 @@ impl Engine {
                 Vec::from_iter(self.runners.keys().copied()).into_iter().for_each(|id| self.renew_offers(id))
             }
             Message::Connected(connected) => {
-                if connected {
-                    self.earlier_contact = None;
+                if !connected {
+                    self.cut_off_at.get_or_insert_with(clock::uptime);
                 }
                 if self.connected != connected {
                     self.connected = connected;

@@ -1,10 +1,10 @@
-//! Restarts of tasks while no server answers.
+//! Restarts and stops of tasks while no server answers.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use client::ShutdownMode;
-use model::{AllocId, ClientStatus, Identity, Nanos, Restart, SecretBlock, Task};
+use model::{AllocId, ClientStatus, Disconnect, Identity, Nanos, Restart, SecretBlock, Task};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
 use crate::templates::{PORTS, template};
@@ -13,6 +13,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("in_an_outage_a_task_restarts_with_the_data_of_its_last_run", reused),
     ("in_an_outage_a_task_waits_if_that_data_has_expired_or_is_lost", not_reused),
     ("in_an_outage_the_next_agent_restarts_a_task_that_was_in_its_delay", delayed),
+    ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -134,5 +135,20 @@ fn delayed() {
         host.servers.set_down(true);
         let _second = host.client().await;
         assert_eq!(run(&host, alloc, 2).await, "up 1;");
+    });
+}
+
+fn with_deposed_leader() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let (mut job, alloc) = (shell("service", 0, "exec sleep 600"), id());
+        job.task_groups[0].disconnect =
+            Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+
+        host.servers.lose_quorum();
+        eventually(|| !client.allocations()[0].running, || "it still runs".to_owned()).await;
     });
 }

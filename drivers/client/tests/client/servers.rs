@@ -39,6 +39,8 @@ struct State {
     /// Id of their cluster; empty as from those of the first release.
     cluster: Name,
     down: bool,
+    /// They take registrations and end every watch, as a leader without a quorum does.
+    lacks_quorum: bool,
     found: watch::Sender<ServiceCatalog>,
     signed: u32,
     /// The client of another node, and how often it was asked for data.
@@ -216,6 +218,12 @@ impl Servers {
     pub(crate) fn set_down(&self, down: bool) {
         let mut state = self.0.lock();
         state.down = down;
+        state.watchers.clear();
+    }
+
+    pub(crate) fn lose_quorum(&self) {
+        let mut state = self.0.lock();
+        state.lacks_quorum = true;
         state.watchers.clear();
     }
 
@@ -408,6 +416,9 @@ impl ServerLink for Servers {
     fn watch(&self) -> mpsc::Receiver<AllocPush> {
         let mut state = self.0.lock();
         let (sender, receiver) = mpsc::channel(64);
+        if state.lacks_quorum {
+            return receiver;
+        }
         // As real servers do: of what has ended only the id is told.
         let over = |id: &AllocId| state.updates.get(id).is_some_and(|update| update.status.is_terminal());
         let (ended, wanted): (Vec<AllocId>, Vec<AllocId>) = state.assignments.keys().partition(|id| over(id));
