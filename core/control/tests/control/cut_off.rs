@@ -51,12 +51,57 @@ fn no_command_during_the_grace_starts_a_second_copy() {
             _ => {}
         }
         twins.submit();
-
-        play(&mut twins, &SECOND, 290);
-        assert_eq!(numbers_on_second(&twins), [0_u32; 0], "{command}");
-        play(&mut twins, &SECOND, 100);
-        assert_eq!(twins.homes(), [(0, node_id(2))], "{command}");
+        assert_waits(&mut twins, command);
     }
+}
+
+/// Checks that the only instance gets its next allocation only after five more minutes of silence.
+#[track_caller]
+fn assert_waits(twins: &mut Twins, case: &str) {
+    play(twins, &SECOND, 290);
+    assert_eq!(numbers_on_second(twins), [0_u32; 0], "{case}");
+    play(twins, &SECOND, 100);
+    assert_eq!(twins.homes(), [(0, node_id(2))], "{case}");
+}
+
+#[test]
+fn garbage_collection_does_not_end_the_wait() {
+    let (mut twins, originals) = start(fenced(1));
+    while twins.cluster.state.alloc(originals[0].id).is_some_and(|alloc| !alloc.is_terminal()) {
+        play(&mut twins, &SECOND, 1);
+    }
+    twins.cluster.send(Event::ForceGc);
+    twins.edit();
+    assert_waits(&mut twins, "collected");
+}
+
+fn shorten(twins: &mut Twins) {
+    twins.job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(10)), ..Disconnect::default() });
+    twins.submit();
+}
+
+#[test]
+fn a_shorter_time_counts_only_once_the_client_has_it() {
+    let (mut twins, _) = start(fenced(1));
+    shorten(&mut twins);
+    assert_waits(&mut twins, "missed");
+
+    let (mut twins, _) = start(fenced(1));
+    shorten(&mut twins);
+    play(&mut twins, &BOTH, 10);
+    play(&mut twins, &SECOND, 100);
+    assert_eq!(twins.homes(), [(0, node_id(2))]);
+}
+
+#[test]
+fn an_heir_that_is_lost_before_it_starts_does_not_shorten_its_predecessors_wait() {
+    let mut job = fenced(1);
+    job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: false, size_mb: 300 });
+    let (mut twins, _) = start(job);
+    twins.job.task_groups[0].tasks[0].env.insert("VERSION".to_owned(), "2".to_owned());
+    shorten(&mut twins);
+    assert_waits(&mut twins, "stopping");
 }
 
 #[test]

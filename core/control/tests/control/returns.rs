@@ -397,3 +397,57 @@ fn originals_that_return_after_the_deadline_of_a_drain_take_a_new_version_in_tur
         assert_eq!(last_deployment(&twins).1 == DeploymentStatus::Successful, !is_broken);
     }
 }
+
+fn disconnect(job: &mut Job) -> &mut Disconnect {
+    job.task_groups[0].disconnect.as_mut().expect("a service of these tests has one")
+}
+
+#[test]
+fn an_instance_that_is_away_is_replaced_once_its_job_allows_that() {
+    for seconds in [0, 100] {
+        let (mut twins, originals) = start(service(1, false));
+        while twins.live()[0].client != ClientStatus::Unknown {
+            play(&mut twins, &SECOND, 1);
+        }
+        play(&mut twins, &SECOND, seconds);
+        disconnect(&mut twins.job).replace = Some(true);
+        twins.submit();
+
+        play(&mut twins, &SECOND, 60);
+        let is_replaced = twins.live().iter().any(|alloc| alloc.previous == originals[0].id);
+        assert!(is_replaced, "after {seconds} s: {}", twins.cluster.show("db"));
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "after {seconds} s");
+    }
+}
+
+#[test]
+fn the_present_version_decides_between_an_original_and_its_replacement() {
+    use ReconcileRule::{KeepOriginal, KeepReplacement};
+
+    for (old, new, expected) in [(KeepReplacement, KeepOriginal, 1), (KeepOriginal, KeepReplacement, 2)] {
+        let mut job = database(1);
+        disconnect(&mut job).reconcile = old.into();
+        let (mut twins, _) = away(job);
+        disconnect(&mut twins.job).reconcile = new.into();
+        twins.submit();
+        play(&mut twins, &SECOND, 10);
+        play(&mut twins, &BOTH, 20);
+        assert_eq!(twins.homes(), [(0, node_id(expected))], "{new:?}");
+    }
+}
+
+#[test]
+fn a_system_job_that_drops_lost_after_gives_up_an_allocation_that_is_away() {
+    for seconds in [0, 20, 70] {
+        let (mut twins, originals) =
+            start(Job { task_groups: service(1, true).task_groups, ..testkit::system_job("db") });
+        let absent = originals.iter().find(|alloc| alloc.node == node_id(1)).expect("it ran there").id;
+        play(&mut twins, &SECOND, seconds);
+        twins.job.task_groups[0].disconnect = None;
+        twins.submit();
+
+        play(&mut twins, &SECOND, 75 - seconds);
+        let status = twins.cluster.state.alloc(absent).expect("its record").client;
+        assert_eq!(status, ClientStatus::Lost, "after {seconds} s");
+    }
+}

@@ -10,7 +10,7 @@ use state::State;
 use state::availability::was_unknown;
 
 use crate::feasible::{GroupFilter, in_scope};
-use crate::reconcile::{Taint, has_started, present_lost_after, taint};
+use crate::reconcile::{Taint, has_started, lost_after, present_lost_after, taint};
 
 /// The action to take on an allocation of a system job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -207,11 +207,15 @@ impl SystemScope<'_> {
         let marked = was_unknown(alloc);
         let node = taint(self.snapshot, alloc);
         let node = if self.follows_client && node == Taint::Down { Taint::Disconnected } else { node };
+        let drops_lost_after = lost_after(alloc.task_group()).is_some() && lost_after(Some(group)).is_none();
+        if drops_lost_after && !matches!(node, Taint::Fine | Taint::Awaited) && !self.sysbatch {
+            return SystemClass::Lost;
+        }
         if alloc.client == ClientStatus::Unknown {
-            let lost_after = present_lost_after(self.snapshot, alloc);
-            let expired = marked.zip(lost_after).is_some_and(|(state, span)| state.time + span <= self.now);
+            let span = present_lost_after(self.snapshot, alloc);
+            let expired = marked.zip(span).is_some_and(|(state, span)| state.time + span <= self.now);
             // Without a time of its own it is awaited for as long as its node is.
-            let given_up = lost_after.is_none() && matches!(node, Taint::Gone | Taint::Down);
+            let given_up = span.is_none() && matches!(node, Taint::Gone | Taint::Down);
             return if expired || given_up { SystemClass::Lost } else { SystemClass::Ignore };
         }
         match node {

@@ -8,13 +8,12 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, AllocStop, ClientStatus, StopReason, Timestamp};
 use state::State;
 use state::availability::is_cut_off;
-use state::storage::time_to_own_stop;
 
 use super::disconnect::heirs;
 use super::followup::Followups;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
-use super::taint::{Taint, has_started, taint};
+use super::taint::{Taint, has_started_task, taint};
 
 /// Postpones the placements and updates of instances that may still run on a silent client. One that has started elsewhere since
 /// has nothing to gain from that.
@@ -27,7 +26,7 @@ pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) 
         let is_due = alloc.client == ClientStatus::Lost && alloc.followup_eval == scope.eval.id;
         !is_due
             && state.awaits_own_stop(scope.now, alloc)
-            && !heirs(state, alloc).any(|heir| has_started(heir))
+            && !heirs(state, alloc).any(|heir| has_started_task(heir))
     };
     let awaited: Vec<&Arc<Alloc>> = state.allocs_of_job(&scope.eval.job).filter(is_awaited).collect();
     if awaited.is_empty() {
@@ -77,7 +76,7 @@ fn postpone_updates(outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 
 
 /// Returns the last time at which an instance had to wait for a client to stop this allocation.
 pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Alloc) -> Option<Timestamp> {
-    time_to_own_stop(alloc)?;
+    state.time_to_own_stop(alloc)?;
     if state.awaits_own_stop(now, alloc) {
         return Some(now);
     }
@@ -87,9 +86,10 @@ pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Allo
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.
 pub(crate) fn follow_own_stops(scope: &Scope<'_>, stops: &mut [AllocStop], followups: &mut Followups<'_>) {
+    let state = scope.snapshot;
     let lost = stops.iter_mut().filter(|stop| stop.client == Some(ClientStatus::Lost));
     let mut due: Vec<(Timestamp, &mut AllocStop)> = lost
-        .filter_map(|stop| Some((scope.now + time_to_own_stop(scope.snapshot.alloc(stop.id)?)?, stop)))
+        .filter_map(|stop| Some((scope.now + state.time_to_own_stop(state.alloc(stop.id)?)?, stop)))
         .collect();
     due.sort_by_key(|(time, stop)| (*time, stop.id));
 

@@ -19,7 +19,7 @@ use super::followup::Followups;
 use super::outcome::{GroupOutcome, Note, Stop};
 use super::rollout::{rolled_back_with_disk, update_of};
 use super::scope::Scope;
-use super::taint::present_lost_after;
+use super::taint::{present_lost_after, ruling_group};
 
 /// Marks allocations of clients that went away, with evaluations that give them up in time.
 pub(super) fn mark_unknown(
@@ -313,7 +313,7 @@ fn replaces(scope: &Scope<'_>, other: &Alloc, alloc: &Alloc) -> bool {
 
 /// Whether the replacement stays and the one that came back goes. A newer version has to have shown that it works.
 fn keeps_replacement(scope: &Scope<'_>, alloc: &Alloc, replacement: &Alloc) -> bool {
-    let disconnect = alloc.task_group().and_then(|group| group.disconnect.as_ref());
+    let disconnect = ruling_group(scope.snapshot, alloc).and_then(|group| group.disconnect.as_ref());
     let rule = disconnect.and_then(|disconnect| disconnect.reconcile.known());
     if is_behind(alloc, &replacement.job) {
         let is_on_trial = !replacement.deployment.is_none() && !replacement.was_updated_in_place();

@@ -103,8 +103,9 @@ impl<'a> Followups<'a> {
         self.batches(times, |_| (EvalTrigger::MaxDisconnectTimeout, "created for delayed disconnect timeout"))
     }
 
-    /// Evaluations that replace lost allocations at these times.
+    /// Evaluations that replace lost allocations at these times. Only equal times share one, since none may come early.
     pub(crate) fn stopped_by_client(&mut self, times: &[Timestamp]) -> Vec<EvalId> {
-        self.batches(times, |_| (EvalTrigger::AllocFailure, "created for delayed rescheduling"))
+        let trigger = |_| (EvalTrigger::AllocFailure, "created for delayed rescheduling");
+        times.chunk_by(PartialEq::eq).flat_map(|equal| self.batches(equal, trigger)).collect()
     }
 }

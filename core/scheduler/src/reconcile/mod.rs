@@ -39,5 +39,5 @@ pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 pub use rollout::update_of;
 pub(crate) use scope::Scope;
 pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
-pub(crate) use taint::{Taint, has_started, is_given_up, present_lost_after, taint};
+pub(crate) use taint::{Taint, has_started, is_given_up, lost_after, present_lost_after, taint};
 pub use verdicts::{excused_instances, healthy_instances, last_wait_for_client};

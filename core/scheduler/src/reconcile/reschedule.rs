@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, Nanos, Timestamp};
+use model::{Alloc, ClientStatus, DesiredStatus, EvalTrigger, Nanos, Timestamp};
 
 use super::delay::{ended_at, next_move};
 use super::disconnect::{has_finished_itself, is_unreplaced};
@@ -142,7 +142,10 @@ fn decide(scope: &Scope<'_>, sorted: &mut Sorted, alloc: Arc<Alloc>, failed: Tim
         sorted.now.push(alloc);
         return;
     }
-    let awaited = scope.snapshot.eval(alloc.followup_eval).is_some_and(|eval| !eval.status.is_terminal());
+    // The evaluation at the end of `lost_after` comes too late for a move.
+    let followup = scope.snapshot.eval(alloc.followup_eval);
+    let awaited = followup
+        .is_some_and(|eval| !eval.status.is_terminal() && eval.trigger != EvalTrigger::MaxDisconnectTimeout);
     if next.eligible && !awaited {
         sorted.later.push((next.at, Arc::clone(&alloc)));
     }

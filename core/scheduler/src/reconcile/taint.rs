@@ -48,10 +48,17 @@ pub(crate) fn lost_after(group: Option<&TaskGroup>) -> Option<Nanos> {
         .filter(|span| span.0 > 0)
 }
 
-/// Returns how long an allocation stays unknown. The job's present version decides, since one that is away may not get the update.
-pub(crate) fn present_lost_after(snapshot: &State, alloc: &Alloc) -> Option<Nanos> {
+/// Returns the group whose `lost_after` and `reconcile` apply to an allocation: that of the job's present version if it has such rules,
+/// since one that is away may not get the update.
+pub(super) fn ruling_group<'a>(snapshot: &'a State, alloc: &'a Alloc) -> Option<&'a TaskGroup> {
     let job = snapshot.job(&alloc.job_key()).filter(|job| job.create_index == alloc.job.create_index);
-    lost_after(job.and_then(|job| job.group(&alloc.group))).or_else(|| lost_after(alloc.task_group()))
+    let present = job.and_then(|job| job.group(&alloc.group));
+    if lost_after(present).is_some() { present } else { alloc.task_group() }
+}
+
+/// Returns how long an allocation stays unknown.
+pub(crate) fn present_lost_after(snapshot: &State, alloc: &Alloc) -> Option<Nanos> {
+    lost_after(ruling_group(snapshot, alloc))
 }
 
 /// Whether an allocation is replaced while its client is disconnected; by default it is. One that is stopping after a failure is not
@@ -76,7 +83,12 @@ pub(crate) fn is_given_up(snapshot: &State, alloc: &Alloc) -> bool {
 
 /// Whether it is known to have run. It is `pending` again while its tasks are between two starts.
 pub(crate) fn has_started(alloc: &Alloc) -> bool {
-    alloc.client != ClientStatus::Pending || alloc.tasks.values().any(|task| !task.started_at.is_never())
+    alloc.client != ClientStatus::Pending || has_started_task(alloc)
+}
+
+/// Whether its client has reported the start of a task. Its status does not tell that once it is lost.
+pub(super) fn has_started_task(alloc: &Alloc) -> bool {
+    alloc.tasks.values().any(|task| !task.started_at.is_never())
 }
 
 /// The class of an allocation; the first rule that matches decides.

@@ -47,7 +47,23 @@ impl State {
             }
             ClientStatus::Complete | ClientStatus::Failed => false,
         };
-        time_to_own_stop(alloc).is_some() && may_run()
+        alloc.task_group().and_then(time_to_own_stop).is_some() && may_run()
+    }
+
+    /// Returns how long a client without servers may go on running an allocation; none if it has no `stop_on_client_after`.
+    /// The client may have missed the updates in place since its group's last successful deployment, so the longest of their times counts.
+    #[must_use]
+    pub fn time_to_own_stop(&self, alloc: &Alloc) -> Option<Nanos> {
+        let mut longest = time_to_own_stop(alloc.task_group()?)?;
+        for job in self.job_versions(&alloc.job_key()).rev().filter(|job| job.version <= alloc.job.version) {
+            let Some(group) = job.group(&alloc.group) else { break };
+            longest = longest.max(time_to_own_stop(group).unwrap_or(Nanos::ZERO));
+            let has_verdicts = group.update.as_ref().is_some_and(|update| update.max_parallel > 0);
+            if (job.stable && has_verdicts) || job.job_modify_index <= alloc.create_index {
+                break;
+            }
+        }
+        Some(longest)
     }
 
     /// Whether a service waits for a sticky disk whose client fell silent between two allocations, so that none can come back with it.
@@ -85,10 +101,7 @@ pub fn longest_wait_for_disk(group: &TaskGroup) -> Option<Nanos> {
     disconnect.lost_after.filter(|_| insists)
 }
 
-/// Returns how long a client without servers may go on running an allocation; none if it has no `stop_on_client_after`.
-#[must_use]
-pub fn time_to_own_stop(alloc: &Alloc) -> Option<Nanos> {
-    let group = alloc.task_group()?;
+fn time_to_own_stop(group: &TaskGroup) -> Option<Nanos> {
     let span = group.disconnect.as_ref()?.stop_on_client_after.filter(|span| span.0 > 0)?;
     Some(Nanos(span.0.saturating_add(group.time_to_stop().0)))
 }

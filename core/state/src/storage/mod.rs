@@ -11,7 +11,7 @@ mod lineage;
 mod retention;
 mod volumes;
 
-pub use absence::{DiskOutlook, longest_wait_for_disk, time_to_own_stop};
+pub use absence::{DiskOutlook, longest_wait_for_disk};
 pub use csi_queue::CsiQueue;
 pub use disks::{took_over_at, unclaimed_disks};
 pub use lineage::MAX_CHAIN;

@@ -1,7 +1,9 @@
 //! Until a rollout has succeeded, an instance that comes back from a disconnected client only gives way to one that works, and with
 //! `keep_original` and a sticky disk only to other tasks (`help job-files`, "Disconnected clients").
 
-use model::{Alloc, ClientStatus, DeploymentStatus, JobKind, ReconcileRule, StopReason, needs_replacement};
+use model::{
+    Alloc, ClientStatus, DeploymentStatus, Job, JobKind, ReconcileRule, StopReason, needs_replacement,
+};
 
 use super::Verdict;
 use super::data::is_reconnecting;
@@ -48,14 +50,14 @@ pub(super) fn check(decision: &Decision) -> Verdict {
             other.is_canary()
                 || (other.previous == alloc.id && !needs_replacement(&alloc.job, &other.job, GROUP))
         };
-        if keeps_own_disk(alloc) && rivals.iter().all(|other| is_stand_in(other)) {
+        if keeps_own_disk(job, alloc) && rivals.iter().all(|other| is_stand_in(other)) {
             return Err(format!("data is lost: {} gives way despite keep_original", alloc.name()));
         }
     }
     Ok(())
 }
 
-fn keeps_own_disk(alloc: &Alloc) -> bool {
-    let rule = alloc.task_group().and_then(|group| group.disconnect.as_ref()?.reconcile.known());
+fn keeps_own_disk(job: &Job, alloc: &Alloc) -> bool {
+    let rule = job.group(&alloc.group).and_then(|group| group.disconnect.as_ref()?.reconcile.known());
     alloc.sticky_disk().is_some() && rule == Some(ReconcileRule::KeepOriginal)
 }
