@@ -105,7 +105,9 @@ pub use plugin::{DeviceStats, PluginConfig};
 pub use progress::{AllocWait, TaskCounts};
 pub use sandbox::cgroup::GroupName as CgroupName;
 pub use sandbox::mount_table::remove_tree;
-pub use server_link::{DataAnswer, DataPlace, DataRequest, LinkError, Registered, Registration, ServerLink};
+pub use server_link::{
+    DataAnswer, DataPlace, DataRequest, LinkError, Registered, Registration, ServerLink, Watched,
+};
 pub use shared::checks::{CheckResult, CheckStatus};
 pub use shutdown::ShutdownMode;
 pub use start::StartError;

@@ -42,6 +42,8 @@ pub(crate) enum Message {
     AddressChanged,
     /// The servers were found or lost.
     Connected(bool),
+    /// The servers of a connection that went on have a leader again.
+    LeaderAgain,
     /// Somebody wants tasks restarted.
     Restart {
         /// The allocation.

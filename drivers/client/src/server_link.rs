@@ -50,7 +50,7 @@ pub trait ServerLink: Send + Sync + 'static {
     fn look_up(&self, look_up: LookUp) -> BoxFuture<'_, Result<Findings, LinkError>>;
 
     /// Asks for the node's allocations: all of them first, then what changes. The channel closes with the connection.
-    fn watch(&self) -> mpsc::Receiver<AllocPush>;
+    fn watch(&self) -> mpsc::Receiver<Watched>;
 
     /// Asks for the data of an allocation that ran on another node.
     fn data(&self, request: DataRequest) -> BoxFuture<'_, (DataAnswer, DataPlace)> {
@@ -172,4 +172,15 @@ pub enum Registration {
     Registered(Registered),
     /// Refused, with the reason.
     Refused(String),
+}
+
+/// An item of [`ServerLink::watch`].
+#[derive(Debug, Clone)]
+pub enum Watched {
+    /// The node's allocations, or changes to them.
+    Push(AllocPush),
+    /// The server keeps the connection, but neither it nor another one within reach has a leader.
+    NoLeader,
+    /// It has one again.
+    LeaderAgain,
 }

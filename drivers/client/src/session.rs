@@ -12,13 +12,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::{CLOCK_SKEW, ConditionKind, JumpDetector, NodeId};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use crate::message::Message;
 use crate::outage::Outage;
 use crate::shared::Shared;
-use crate::{LinkError, Registered, Registration, ServerLink, catalog, clock};
+use crate::{LinkError, Registered, Registration, ServerLink, Watched, catalog, clock};
 
 const FIRST_WAIT: Duration = Duration::from_millis(50);
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -57,13 +57,13 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 
                 // A leader that has lost its quorum takes a known node back, but then refuses to say what it should run.
                 let mut is_served = false;
-                let on_served = || {
+                let on_push = || {
                     is_served = true;
                     if outage.end() {
                         tracing::info!("this client is registered with a server again");
                     }
                 };
-                let error = serve(&shared, &engine, registered, on_served).await;
+                let error = serve(&shared, &engine, registered, on_push).await;
                 if !is_served {
                     tell(&mut outage, began, &error.to_string());
                 }
@@ -102,8 +102,11 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 /// the servers send nothing.
 async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Message>) {
     let mut pushes = link.watch();
-    while let Some(push) = pushes.recv().await {
-        if push.complete && engine.send(Message::PushWhileRefused(push)).await.is_err() {
+    while let Some(watched) = pushes.recv().await {
+        if let Watched::Push(push) = watched
+            && push.complete
+            && engine.send(Message::PushWhileRefused(push)).await.is_err()
+        {
             break;
         }
     }
@@ -137,14 +140,16 @@ async fn serve(
     shared: &Shared,
     engine: &mpsc::Sender<Message>,
     registered: Registered,
-    on_served: impl FnOnce(),
+    on_push: impl FnMut(),
 ) -> LinkError {
     let link = &*shared.link;
+    let has_leader = watch::Sender::new(false);
     tokio::select! {
         error = ping(shared, registered) => error,
-        error = receive(shared, engine, on_served) => error,
+        error = receive(link, engine, &has_leader, on_push) => error,
         error = renew(shared) => error,
         never = follow_date(shared), if !shared.is_simulated() => match never {},
+        never = record_contact(shared, has_leader.subscribe()), if !shared.is_simulated() => match never {},
         never = catalog::follow(shared) => match never {},
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
@@ -166,8 +171,10 @@ async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
 }
 
 /// Lets the next agent go on counting `stop_on_client_after`. The disk is left alone while no allocation has that.
-async fn record_contact(shared: &Shared) -> Infallible {
+async fn record_contact(shared: &Shared, mut has_leader: watch::Receiver<bool>) -> Infallible {
     loop {
+        // The sender outlives this future.
+        let _ = has_leader.wait_for(|has_leader| *has_leader).await;
         let is_needed = shared.allocs.live().iter().any(|context| {
             context.task_group().and_then(|group| group.disconnect.as_ref()?.stop_on_client_after).is_some()
         });
@@ -192,21 +199,26 @@ async fn follow_date(shared: &Shared) -> Infallible {
     }
 }
 
-/// Passes the pushes on. Only the first shows that the servers have a quorum, so contact is recorded from then on.
-async fn receive(shared: &Shared, engine: &mpsc::Sender<Message>, on_served: impl FnOnce()) -> LinkError {
-    let mut pushes = shared.link.watch();
-    if let Some(mut push) = pushes.recv().await {
-        on_served();
-        let forward = async {
-            while engine.send(Message::Push(push)).await.is_ok()
-                && let Some(next) = pushes.recv().await
-            {
-                push = next;
+/// Passes the pushes on, and keeps `has_leader` current. The first push shows that there is one.
+async fn receive(
+    link: &dyn ServerLink,
+    engine: &mpsc::Sender<Message>,
+    has_leader: &watch::Sender<bool>,
+    mut on_push: impl FnMut(),
+) -> LinkError {
+    let mut pushes = link.watch();
+    while let Some(watched) = pushes.recv().await {
+        has_leader.send_replace(!matches!(watched, Watched::NoLeader));
+        let message = match watched {
+            Watched::Push(push) => {
+                on_push();
+                Message::Push(push)
             }
+            Watched::NoLeader => Message::Connected(false),
+            Watched::LeaderAgain => Message::LeaderAgain,
         };
-        tokio::select! {
-            () = forward => {}
-            never = record_contact(shared), if !shared.is_simulated() => match never {},
+        if engine.send(message).await.is_err() {
+            break;
         }
     }
     LinkError::Unavailable("the watch of allocations ended".to_owned())

@@ -99,6 +99,19 @@ impl Engine {
         report
     }
 
+    pub(super) fn set_connected(&mut self, connected: bool) {
+        if !connected {
+            self.cut_off_at.get_or_insert_with(clock::uptime);
+        }
+        if self.connected != connected {
+            self.connected = connected;
+            self.tell_connection();
+            if !connected {
+                self.resume_restarts();
+            }
+        }
+    }
+
     /// Tells every allocation whether its servers can be reached.
     pub(super) fn tell_connection(&mut self) {
         let lost = |runner: &Runner| !self.connected || runner.foreign;

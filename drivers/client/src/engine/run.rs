@@ -34,7 +34,7 @@ pub(crate) struct Engine {
     /// False only while no allocation is stopping, so that a new one need not look at all others.
     pub(super) may_be_stopping: bool,
     pub(super) connected: bool,
-    /// The time at which this agent or an earlier one lost its servers, until the next push. A leader without a quorum takes a
+    /// The time at which this agent or an earlier one lost its servers, until a leader is heard of. One without a quorum takes a
     /// registration too, so that only suspends `stop_on_client_after`.
     pub(super) cut_off_at: Option<Uptime>,
     /// Leftovers are removed once, after the first push that names all allocations of the node.
@@ -121,17 +121,10 @@ impl Engine {
             Message::AddressChanged => {
                 Vec::from_iter(self.runners.keys().copied()).into_iter().for_each(|id| self.renew_offers(id))
             }
-            Message::Connected(connected) => {
-                if !connected {
-                    self.cut_off_at.get_or_insert_with(clock::uptime);
-                }
-                if self.connected != connected {
-                    self.connected = connected;
-                    self.tell_connection();
-                    if !connected {
-                        self.resume_restarts();
-                    }
-                }
+            Message::Connected(connected) => self.set_connected(connected),
+            Message::LeaderAgain => {
+                self.cut_off_at = None;
+                self.set_connected(true);
             }
             Message::Restart { id, task, revive, reply } => {
                 // Who asked may have gone away.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use driver::BoxFuture;
 use lifecycle::alloc::{Event, Pause};
 use lifecycle::task::STOP_MARGIN;
-use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
 use model::{AllocUpdate, JobKind, Nanos, Node, NodeEvent};
 use tokio::sync::mpsc;
@@ -18,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use crate::message::Message;
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::{LinkError, Registered, ServerLink};
+use crate::{LinkError, Registered, ServerLink, Watched};
 
 const POLL: Duration = Duration::from_millis(50);
 /// No job's delays hold the host up for longer.
@@ -114,7 +113,7 @@ impl ServerLink for NoServers {
         unavailable()
     }
 
-    fn watch(&self) -> mpsc::Receiver<AllocPush> {
+    fn watch(&self) -> mpsc::Receiver<Watched> {
         mpsc::channel(1).1
     }
 }

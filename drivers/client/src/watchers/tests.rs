@@ -5,7 +5,6 @@ use std::future::pending;
 use connector::fixture::{Mock, Security, response};
 use driver::BoxFuture;
 use integrations::{ConsulSettings, Lease, VaultSettings};
-use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
 use model::{AllocUpdate, Nanos, Node, NodeEvent, Secret};
 use render::{ConsulEndpoint, ConsulQuery, VaultOperation, VaultQuery};
@@ -19,7 +18,7 @@ use crate::shared::Parts;
 use crate::shared::access::VaultToken;
 use crate::shared::networks::Networks;
 use crate::state_db::StateDb;
-use crate::{Config, LinkError, Registered, ServerLink, SimNode, clock};
+use crate::{Config, LinkError, Registered, ServerLink, SimNode, Watched, clock};
 
 #[tokio::test]
 async fn only_the_task_that_reads_too_much_fails() {
@@ -169,7 +168,7 @@ impl ServerLink for SilentServers {
         Box::pin(pending())
     }
 
-    fn watch(&self) -> mpsc::Receiver<AllocPush> {
+    fn watch(&self) -> mpsc::Receiver<Watched> {
         mpsc::channel(1).1
     }
 }

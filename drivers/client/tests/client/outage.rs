@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::ShutdownMode;
+use client::{ShutdownMode, Watched};
 use model::{AllocId, ClientStatus, Disconnect, Identity, Nanos, Restart, SecretBlock, Task};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
@@ -14,6 +14,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("in_an_outage_a_task_waits_if_that_data_has_expired_or_is_lost", not_reused),
     ("in_an_outage_the_next_agent_restarts_a_task_that_was_in_its_delay", delayed),
     ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
+    ("stop_on_client_after_counts_while_a_connected_server_has_no_leader", without_leader),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -138,17 +139,38 @@ fn delayed() {
     });
 }
 
+/// Starts a task that its client stops after two seconds without servers.
+async fn start_fenced(host: &Host) {
+    let (mut job, alloc) = (shell("service", 0, "exec sleep 600"), id());
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    host.servers.assign(&Arc::new(job), &[alloc]);
+    host.reach(alloc, ClientStatus::Running).await;
+}
+
 fn with_deposed_leader() {
     block_on(async {
         let host = Host::new();
         let client = host.client().await;
-        let (mut job, alloc) = (shell("service", 0, "exec sleep 600"), id());
-        job.task_groups[0].disconnect =
-            Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
-        host.servers.assign(&Arc::new(job), &[alloc]);
-        host.reach(alloc, ClientStatus::Running).await;
-
+        start_fenced(&host).await;
         host.servers.lose_quorum();
+        eventually(|| !client.allocations()[0].running, || "it still runs".to_owned()).await;
+    });
+}
+
+fn without_leader() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        start_fenced(&host).await;
+        for round in 1..=2 {
+            host.servers.tell(&Watched::NoLeader);
+            host.servers.tell(&Watched::LeaderAgain);
+            tokio::time::sleep(Duration::from_secs(3)).await;
+            assert!(client.allocations()[0].running, "election {round}");
+        }
+
+        host.servers.tell(&Watched::NoLeader);
         eventually(|| !client.allocations()[0].running, || "it still runs".to_owned()).await;
     });
 }

@@ -5,7 +5,9 @@ use std::io::Read as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{BoxFuture, Client, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink};
+use client::{
+    BoxFuture, Client, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink, Watched,
+};
 use futures::{StreamExt as _, stream};
 use model::link::{AllocPush, Assignment};
 use model::lookup::{Finding, Findings, FoundService, Items, LookUp, Question};
@@ -30,7 +32,7 @@ struct State {
     updates: BTreeMap<AllocId, AllocUpdate>,
     largest_report: usize,
     assignments: BTreeMap<AllocId, (Assignment, Arc<Job>)>,
-    watchers: Vec<mpsc::Sender<AllocPush>>,
+    watchers: Vec<mpsc::Sender<Watched>>,
     pings: u32,
     left: Option<Nanos>,
     /// The deadline of the drain that the client has asked for. A registration ends it, as with real servers.
@@ -206,7 +208,7 @@ impl Servers {
         let mut state = self.0.lock();
         state.assignments.clear();
         let push = AllocPush { report: true, ..state.message(&[], &[], true) };
-        state.watchers.retain(|watcher| watcher.try_send(push.clone()).is_ok());
+        state.tell(&Watched::Push(push));
     }
 
     /// Makes them servers of a cluster, for clients that connect from now on.
@@ -219,6 +221,10 @@ impl Servers {
         let mut state = self.0.lock();
         state.down = down;
         state.watchers.clear();
+    }
+
+    pub(crate) fn tell(&self, watched: &Watched) {
+        self.0.lock().tell(watched);
     }
 
     pub(crate) fn lose_quorum(&self) {
@@ -280,7 +286,11 @@ impl Servers {
 impl State {
     fn push(&mut self, ids: &[AllocId], removed: &[AllocId], complete: bool) {
         let push = self.message(ids, removed, complete);
-        self.watchers.retain(|watcher| watcher.try_send(push.clone()).is_ok());
+        self.tell(&Watched::Push(push));
+    }
+
+    fn tell(&mut self, watched: &Watched) {
+        self.watchers.retain(|watcher| watcher.try_send(watched.clone()).is_ok());
     }
 
     fn message(&self, ids: &[AllocId], removed: &[AllocId], complete: bool) -> AllocPush {
@@ -413,7 +423,7 @@ impl ServerLink for Servers {
         })
     }
 
-    fn watch(&self) -> mpsc::Receiver<AllocPush> {
+    fn watch(&self) -> mpsc::Receiver<Watched> {
         let mut state = self.0.lock();
         let (sender, receiver) = mpsc::channel(64);
         if state.lacks_quorum {
@@ -424,7 +434,7 @@ impl ServerLink for Servers {
         let (ended, wanted): (Vec<AllocId>, Vec<AllocId>) = state.assignments.keys().partition(|id| over(id));
         let mut message = state.message(&wanted, &[], true);
         message.ended = ended;
-        sender.try_send(message).expect("room");
+        sender.try_send(Watched::Push(message)).expect("room");
         state.watchers.push(sender);
         receiver
     }

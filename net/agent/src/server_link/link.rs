@@ -5,10 +5,10 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use client::{BoxFuture, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink};
+use client::{BoxFuture, DataAnswer, DataPlace, DataRequest, LinkError, Registered, ServerLink, Watched};
 use futures::FutureExt as _;
 use model::catalog::CatalogPush;
-use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
+use model::link::{ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::lookup::{Findings, LookUp};
 use model::{
     AllocId, AllocUpdate, Blob, CLOCK_SKEW, CsiClaim, IdentityName, MeshCertificate, Name, Nanos, Node,
@@ -169,7 +169,7 @@ impl ServerLink for Link {
         })
     }
 
-    fn watch(&self) -> mpsc::Receiver<AllocPush> {
+    fn watch(&self) -> mpsc::Receiver<Watched> {
         let (pushes, receiver) = mpsc::channel(PUSHES);
         let link = Arc::clone(&self.0);
         let watch = async move {

@@ -26,9 +26,10 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use client::Watched;
 pub use link::Link;
 pub use local_api::LocalApi;
-use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
+use model::link::{ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::{Nanos, Secret};
 use notice::Candidates;
 use parking_lot::{Mutex, MutexGuard};
@@ -261,7 +262,7 @@ impl QuicLink {
     }
 
     /// Passes the node's allocations on until the connection ends or nobody listens.
-    async fn watch(&self, pushes: mpsc::Sender<AllocPush>) -> Result<(), CallFailure> {
+    async fn watch(&self, pushes: mpsc::Sender<Watched>) -> Result<(), CallFailure> {
         let connection = self.connection().await?;
         let mut answers =
             wire::frame::call_stream(&connection, &ToServer(ClientMessage::Watch), CLIENT_FRAME)
@@ -273,13 +274,11 @@ impl QuicLink {
                 () = pushes.closed() => return Ok(()),
                 answer = answers.next() => answer,
             };
-            match answer {
+            let watched = match answer {
                 Ok(Some(FromServer(ServerMessage::Allocs(push)))) => {
                     let Some(push) = pieces.add(push)? else { continue };
                     self.state().traffic.assigned += push.allocs.len() as u64;
-                    if pushes.send(push).await.is_err() {
-                        return Ok(());
-                    }
+                    Some(Watched::Push(push))
                 }
                 Ok(Some(FromServer(other))) => self.notice(&connection, other, &mut candidates).await,
                 Ok(None) => return Ok(()),
@@ -288,6 +287,11 @@ impl QuicLink {
                     self.drop_connection(&connection, "the watch of allocations failed");
                     return Err(CallFailure::Unavailable(error.to_string()));
                 }
+            };
+            if let Some(watched) = watched
+                && pushes.send(watched).await.is_err()
+            {
+                return Ok(());
             }
         }
     }

@@ -8,6 +8,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use client::Watched;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use model::link::{ClientMessage, SLOW_PING, ServerMessage};
@@ -20,13 +21,13 @@ use super::QuicLink;
 const SEARCH: Duration = Duration::from_secs(2);
 
 impl QuicLink {
-    /// Acts on what has come on the stream of pushes of `connection` and is no push.
+    /// Acts on what has come on the stream of pushes of `connection` and is no push, and returns what the client has to know of it.
     pub(crate) async fn notice(
         &self,
         connection: &Connection<Client>,
         message: ServerMessage,
         candidates: &mut Candidates,
-    ) {
+    ) -> Option<Watched> {
         if let ServerMessage::NoLeader(why) = message {
             // On the heap: every client waits for pushes for ever, and few ever search.
             if Box::pin(self.turn_to_leader(connection, candidates)).await {
@@ -36,15 +37,18 @@ impl QuicLink {
                 );
             } else {
                 tracing::warn!("this client gets no new work, since the cluster has no leader: {why}");
+                return Some(Watched::NoLeader);
             }
         } else if message == ServerMessage::LeaderAgain {
             candidates.0.clear();
             tracing::info!("the servers of this client have a leader again");
+            return Some(Watched::LeaderAgain);
         } else if message == ServerMessage::SlowDown {
             self.ping_every(connection, SLOW_PING);
         } else {
             tracing::debug!(?message, "unexpected on the push stream");
         }
+        None
     }
 
     /// Leaves `present` for the first other server that has a leader; returns whether there is one.

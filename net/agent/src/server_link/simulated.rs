@@ -10,10 +10,9 @@ use std::time::Duration;
 
 use client::{
     BoxFuture, Client, Config, LinkError, Registered, Registration, ServerLink, ShutdownMode, SimMachine,
-    SimNode,
+    SimNode, Watched,
 };
 use futures::FutureExt as _;
-use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
 use model::{AllocUpdate, Nanos, Node, NodeEvent, NodeId};
 use tokio::sync::{Semaphore, mpsc, watch};
@@ -257,7 +256,7 @@ impl ServerLink for Idle {
         self.link.look_up(look_up)
     }
 
-    fn watch(&self) -> mpsc::Receiver<AllocPush> {
+    fn watch(&self) -> mpsc::Receiver<Watched> {
         let (pushes, receiver) = mpsc::channel(1);
         // Open for as long as the client listens, and nothing ever comes.
         tokio::spawn(async move { pushes.closed().await }.boxed());

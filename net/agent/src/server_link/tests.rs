@@ -152,12 +152,13 @@ async fn a_client_without_a_leader_shakes_hands_with_another_server_once() {
     let other = usize::from(present.remote_address().to_string() == addresses[0]);
     let mut candidates = Candidates::default();
     for _ in 0..3 {
-        link.notice(&present, no_leader(), &mut candidates).await;
+        let told = link.notice(&present, no_leader(), &mut candidates).await;
+        assert!(matches!(told, Some(client::Watched::NoLeader)));
     }
     assert!(!present.is_closed());
 
     servers[other].has_leader.store(true, Ordering::SeqCst);
-    link.notice(&present, no_leader(), &mut candidates).await;
+    assert!(link.notice(&present, no_leader(), &mut candidates).await.is_none());
     assert_eq!(link.connection().await.unwrap().remote_address().to_string(), addresses[other]);
     assert_eq!(servers[other].handshakes.load(Ordering::SeqCst), 1);
 }
