@@ -29,10 +29,11 @@ pub(super) fn may_run(state: &State, date: Timestamp, alloc: &Alloc) -> bool {
     let span = alloc.task_group().and_then(|group| group.disconnect.as_ref()?.stop_on_client_after);
     span.zip(state.node(alloc.node)).is_some_and(|(span, node)| {
         let has_ended = matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed);
+        // Reports after its client's return change the record, but not the time of its loss.
+        let lost_at = state.eval(alloc.followup_eval).map_or(alloc.modify_time, |eval| eval.create_time);
         matches!(node.status, NodeStatus::Disconnected | NodeStatus::Down)
             && !has_ended
             && alloc.next.is_none()
-            && (alloc.client != ClientStatus::Lost
-                || date < node.status_updated_at.min(alloc.modify_time) + span)
+            && (alloc.client != ClientStatus::Lost || date < node.status_updated_at.min(lost_at) + span)
     })
 }
