@@ -126,6 +126,15 @@ fn an_heir_that_was_placed_before_the_silence_is_told_to_wait() {
     }
 }
 
+/// Fails the only live allocation, and checks that it is replaced while the first client stays silent.
+#[track_caller]
+fn assert_failure_is_rescheduled(twins: &mut Twins) {
+    let failed = twins.live().remove(0);
+    twins.end(&failed, true);
+    play(twins, &SECOND, 60);
+    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [failed.id]);
+}
+
 #[test]
 fn other_instances_are_placed_and_rescheduled_meanwhile() {
     let (mut twins, _) = start(fenced(1));
@@ -135,10 +144,7 @@ fn other_instances_are_placed_and_rescheduled_meanwhile() {
     play(&mut twins, &SECOND, 5);
     assert_eq!(twins.homes(), [(1, node_id(2))]);
 
-    let failed = twins.live().remove(0);
-    twins.end(&failed, true);
-    play(&mut twins, &SECOND, 60);
-    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [failed.id]);
+    assert_failure_is_rescheduled(&mut twins);
 }
 
 #[test]
@@ -171,10 +177,7 @@ fn an_heir_that_already_runs_is_rescheduled_meanwhile() {
     let (mut twins, _) = start(fenced(1));
     twins.drain(node_id(1), true);
     play(&mut twins, &SECOND, 70);
-    let heir = twins.live().remove(0);
-    twins.end(&heir, true);
-    play(&mut twins, &SECOND, 60);
-    assert_eq!(twins.live().iter().map(|alloc| alloc.previous).collect::<Vec<_>>(), [heir.id]);
+    assert_failure_is_rescheduled(&mut twins);
 }
 
 #[test]
