@@ -74,7 +74,7 @@ pub use place::{Distance, NodeVerdict, RUNNERS_UP, may_evict};
 pub use plain::is_plain;
 pub use rank::vector_level;
 pub use reason::Reason;
-pub use reconcile::{excused_instances, healthy_instances, last_wait_for_client, update_of};
+pub use reconcile::{excused_instances, healthy_instances, last_wait_for_client};
 pub use relocate::{Clearing, Destination, Gain, Opening, SpreadCount, relocate, spread_counts};
 pub use schedule::{ScheduleError, schedule};
 pub use usage::{Amounts, Claim, NodeUse};

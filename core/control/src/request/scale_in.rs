@@ -4,7 +4,6 @@
 //! is a new deployment. Limits: a count of zero is not judged. Nor is a gang's, whose members all restart.
 
 use model::{Alloc, Job, JobKind, TaskGroup, Timestamp, needs_replacement};
-use scheduler::update_of;
 use state::State;
 use state::availability::{is_cut_off, is_instance, is_working};
 
@@ -62,7 +61,7 @@ fn awaits_canaries(state: &State, job: &Job, group: &TaskGroup, instances: &[&Al
     let is_rollback =
         state.job_versions(&job.key()).any(|old| old.stable && !needs_replacement(old, job, &group.name));
 
-    update_of(group).is_some_and(|update| update.canary > 0)
+    group.rolling_update().is_some_and(|update| update.canary > 0)
         && !is_rollback
         && instances.iter().any(is_replaced)
 }
@@ -76,7 +75,7 @@ fn replaces_all_that_work(
     instances: &[&Alloc],
 ) -> bool {
     let is_one_step =
-        update_of(group).is_none_or(|update| update.canary == 0 && group.count <= update.max_parallel);
+        group.rolling_update().is_none_or(|update| update.canary == 0 && group.count <= update.max_parallel);
     let (outdated, current): (Vec<&Alloc>, Vec<&Alloc>) = instances
         .iter()
         .filter(|alloc| is_working(state, now, alloc))

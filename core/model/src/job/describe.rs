@@ -131,6 +131,18 @@ impl TaskGroup {
         self.device_asks().map(crate::DeviceAsk::total).sum()
     }
 
+    /// Returns the time that it waits for a disconnected client; none means no wait.
+    #[must_use]
+    pub fn lost_after(&self) -> Option<crate::Nanos> {
+        self.disconnect.as_ref()?.lost_after.filter(|span| span.0 > 0)
+    }
+
+    /// Returns its `update` block, unless that turns rolling updates off.
+    #[must_use]
+    pub fn rolling_update(&self) -> Option<&crate::Update> {
+        self.update.as_ref().filter(|update| update.max_parallel > 0)
+    }
+
     /// The task of that name.
     #[must_use]
     pub fn task(&self, name: &str) -> Option<&Task> {

@@ -10,7 +10,7 @@ use state::State;
 use state::availability::was_unknown;
 
 use crate::feasible::{GroupFilter, in_scope};
-use crate::reconcile::{Taint, has_started, lost_after, present_lost_after, taint};
+use crate::reconcile::{Taint, has_started, present_lost_after, taint};
 
 /// The action to take on an allocation of a system job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -207,7 +207,8 @@ impl SystemScope<'_> {
         let marked = was_unknown(alloc);
         let node = taint(self.snapshot, alloc);
         let node = if self.follows_client && node == Taint::Down { Taint::Disconnected } else { node };
-        let drops_lost_after = lost_after(alloc.task_group()).is_some() && lost_after(Some(group)).is_none();
+        let drops_lost_after =
+            alloc.task_group().and_then(TaskGroup::lost_after).is_some() && group.lost_after().is_none();
         if drops_lost_after && !matches!(node, Taint::Fine | Taint::Awaited) && !self.sysbatch {
             return SystemClass::Lost;
         }

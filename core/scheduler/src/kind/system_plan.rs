@@ -25,9 +25,7 @@ use crate::feasible::DistinctProperty;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{
-    Deployments, Followups, Stop, follow_lost_after, is_given_up, present_lost_after, update_of,
-};
+use crate::reconcile::{Deployments, Followups, Stop, follow_lost_after, is_given_up, present_lost_after};
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
@@ -327,7 +325,7 @@ impl SystemWriter<'_, '_> {
     }
 
     pub(super) fn update_of(&self, group: &str) -> Option<&Update> {
-        self.job.group(group).and_then(update_of)
+        self.job.group(group).and_then(TaskGroup::rolling_update)
     }
 
     /// Returns the number of `replaced` that may be replaced now, and whether they are canaries.

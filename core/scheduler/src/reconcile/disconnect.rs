@@ -17,7 +17,7 @@ use super::canary::take;
 use super::deployments::last_stable;
 use super::followup::Followups;
 use super::outcome::{GroupOutcome, Note, Stop};
-use super::rollout::{rolled_back_with_disk, update_of};
+use super::rollout::rolled_back_with_disk;
 use super::scope::Scope;
 use super::taint::{present_lost_after, ruling_group};
 
@@ -283,7 +283,7 @@ fn awaits_turn(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     };
     !scope.batch
         && alloc.job.create_index == scope.job.create_index
-        && scope.job.group(&alloc.group).and_then(update_of).is_some()
+        && scope.job.group(&alloc.group).and_then(TaskGroup::rolling_update).is_some()
         && !scope.was_deployed(&alloc.group)
         && !last_stable(scope.snapshot, scope.job).is_some_and(has_overtaken)
 }

@@ -22,7 +22,6 @@ use super::gang_run::{GangRun, is_lost};
 use super::group::{deployment_state, note_later};
 use super::outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 use super::reschedule::{is_held_back, sort};
-use super::rollout::update_of;
 use super::scope::Scope;
 use super::taint::{Class, classify};
 
@@ -305,7 +304,7 @@ impl<'a> Reconciler<'a> {
             let is_healthy = state.healthy >= state.desired_total || state.healthy as usize >= placed;
             outcome.complete = is_quiet && outcome.in_place.is_empty() && is_healthy;
 
-            let deploys = !scope.batch && update_of(group).is_some() && state.desired_total > 0;
+            let deploys = !scope.batch && group.rolling_update().is_some() && state.desired_total > 0;
             outcome.deployment = (deploys && scope.deployment.is_none() && !has_version).then_some(state);
         }
     }

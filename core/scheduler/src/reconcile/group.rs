@@ -23,7 +23,7 @@ use super::names::Names;
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::place::{PlacementSources, keep_stable_out_of_turn, version};
 use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
-use super::rollout::{Step, Updates, sort_updates, update_of};
+use super::rollout::{Step, Updates, sort_updates};
 use super::scope::Scope;
 use super::surplus;
 use super::taint::{Class, classify, gets_replacement};
@@ -133,7 +133,7 @@ fn new_deployment(
     } else {
         state.desired_total.saturating_sub(updates.failed)
     };
-    let deploys = update_of(group).is_some() && !scope.batch && desired_total > 0;
+    let deploys = group.rolling_update().is_some() && !scope.batch && desired_total > 0;
     (scope.deployment.is_none() && deploys && (!had_version || changes))
         .then(|| DeploymentGroup { desired_total, ..state.clone() })
 }
@@ -180,7 +180,7 @@ pub(super) fn deployment_state(scope: &Scope<'_>, group: &TaskGroup) -> Deployme
         return state.clone();
     }
     let mut state = DeploymentGroup::default();
-    if let Some(update) = update_of(group) {
+    if let Some(update) = group.rolling_update() {
         state.auto_revert = update.auto_revert;
         state.auto_promote = update.auto_promote;
         state.progress_deadline = update.progress_deadline;
@@ -291,7 +291,7 @@ fn missing_canaries(
     updates: &Updates,
     canaries: &BTreeSet<AllocId>,
 ) -> usize {
-    let Some(update) = update_of(group) else { return 0 };
+    let Some(update) = group.rolling_update() else { return 0 };
     let wanted = usize::try_from(update.canary).unwrap_or(0);
     let begun = state.desired_canaries > 0;
     let is_deployed = scope
@@ -303,7 +303,7 @@ fn missing_canaries(
 }
 
 fn require_canaries(scope: &Scope<'_>, group: &TaskGroup, state: &mut DeploymentGroup) {
-    state.desired_canaries = update_of(group).map_or(0, |update| update.canary.try_into().unwrap_or(0));
+    state.desired_canaries = group.rolling_update().map_or(0, |update| update.canary.try_into().unwrap_or(0));
     state.auto_promote |= is_auto_revert(scope.snapshot, scope.job);
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, TaskGroup, Update, needs_replacement};
+use model::{Alloc, AllocId, Job, TaskGroup, needs_replacement};
 use state::availability::{Availability, HealthBlock};
 
 use super::deployments::last_stable;
@@ -36,12 +36,6 @@ impl Updates {
         outcome.desired.ignore += (self.replaced() - now) as u64;
         outcome.desired.in_place_update += self.in_place.len() as u64;
     }
-}
-
-/// Returns the `update` block of a group, unless it turns rolling updates off.
-#[must_use]
-pub fn update_of(group: &TaskGroup) -> Option<&Update> {
-    group.update.as_ref().filter(|update| update.max_parallel > 0)
 }
 
 /// Returns a test for the allocations that go back to the last stable version with a sticky disk. They need no canary, which would
@@ -156,7 +150,7 @@ impl Step<'_> {
     }
 
     fn max_parallel(&self) -> Option<usize> {
-        update_of(self.group).map(|update| usize::try_from(update.max_parallel).unwrap_or(0))
+        self.group.rolling_update().map(|update| usize::try_from(update.max_parallel).unwrap_or(0))
     }
 
     /// Returns what the deployment's own allocations leave of `max_parallel` until they are healthy.

@@ -14,7 +14,7 @@ use state::storage::{Retention, longest_wait_for_disk, took_over_at, unclaimed_d
 use super::disconnect::{is_unreplaced, was_away};
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
-use super::taint::{Taint, lost_after, taint};
+use super::taint::{Taint, taint};
 use super::verdicts::only_scales;
 
 /// The most disks whose nodes a group's placements avoid. Each of them is scored anew for every placement.
@@ -147,7 +147,8 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
         let is_unknown =
             alloc.client == ClientStatus::Unknown || taint(scope.snapshot, alloc) == Taint::Disconnected;
         let new = scope.job.group(&alloc.group);
-        let is_released = lost_after(new).is_none() || (insists(alloc.task_group()) && !insists(new));
+        let is_released =
+            new.and_then(TaskGroup::lost_after).is_none() || (insists(alloc.task_group()) && !insists(new));
         !scope.batch && !alloc.is_terminal() && is_unknown && alloc.sticky_disk().is_some() && !is_released
     };
     let absent: Vec<_> = outcome.destructive.extract_if(.., |(_, alloc)| is_absent(alloc)).collect();

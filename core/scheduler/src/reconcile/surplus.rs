@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::{Alloc, ClientStatus, DeploymentGroup, TaskGroup, needs_replacement};
 
 use super::kinds::Kinds;
-use super::rollout::{rolled_back_with_disk, update_of};
+use super::rollout::rolled_back_with_disk;
 use super::scope::Scope;
 
 /// Returns the count of the version that still serves, if it is higher than the new one and canaries come first.
@@ -16,7 +16,7 @@ pub(super) fn serving_count(
     kinds: &Kinds,
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> Option<usize> {
-    let has_canaries = update_of(group).is_some_and(|update| update.canary > 0);
+    let has_canaries = group.rolling_update().is_some_and(|update| update.canary > 0);
     let is_scaled_in = scope.inherits_failure() && group.count < i64::from(state.desired_total);
     if scope.batch || !has_canaries || state.promoted || is_scaled_in {
         return None;

@@ -40,25 +40,17 @@ pub(super) enum Class {
     Ignore,
 }
 
-/// Returns the time that its group waits for a disconnected client; none means no wait.
-pub(crate) fn lost_after(group: Option<&TaskGroup>) -> Option<Nanos> {
-    group
-        .and_then(|group| group.disconnect.as_ref())
-        .and_then(|disconnect| disconnect.lost_after)
-        .filter(|span| span.0 > 0)
-}
-
 /// Returns the group whose `lost_after` and `reconcile` apply to an allocation: that of the job's present version if it has such rules,
 /// since one that is away may not get the update.
 pub(super) fn ruling_group<'a>(snapshot: &'a State, alloc: &'a Alloc) -> Option<&'a TaskGroup> {
     let job = snapshot.job(&alloc.job_key()).filter(|job| job.create_index == alloc.job.create_index);
     let present = job.and_then(|job| job.group(&alloc.group));
-    if lost_after(present).is_some() { present } else { alloc.task_group() }
+    if present.and_then(TaskGroup::lost_after).is_some() { present } else { alloc.task_group() }
 }
 
 /// Returns how long an allocation stays unknown.
 pub(crate) fn present_lost_after(snapshot: &State, alloc: &Alloc) -> Option<Nanos> {
-    lost_after(ruling_group(snapshot, alloc))
+    ruling_group(snapshot, alloc)?.lost_after()
 }
 
 /// Whether an allocation is replaced while its client is disconnected; by default it is. One that is stopping after a failure is not
@@ -136,7 +128,8 @@ fn by_node(alloc: &Alloc, taint: Taint, reconnects: bool) -> Class {
         Taint::Awaited | Taint::Disconnected if alloc.client == ClientStatus::Unknown => Class::Untainted,
         // One that has yet to start may do so without its servers.
         Taint::Disconnected
-            if lost_after(group).is_none() || (gets_replacement(alloc) && !has_started(alloc)) =>
+            if group.and_then(TaskGroup::lost_after).is_none()
+                || (gets_replacement(alloc) && !has_started(alloc)) =>
         {
             Class::Lost
         }
