@@ -179,6 +179,9 @@ async fn resume(
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     tasks.spawn(shared.db.clone().run().boxed());
     engine.restore(restored);
+    if purpose == Purpose::Serve {
+        engine.resume_absence();
+    }
     moved.into_iter().for_each(|id| engine.restart_moved(id));
     tasks.spawn(engine.run(messages).boxed());
     if purpose == Purpose::Serve {

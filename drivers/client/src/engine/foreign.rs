@@ -6,14 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lifecycle::alloc::Event;
 use lifecycle::ownership::was_of;
 use model::link::{AllocPush, Assignment};
-use model::{AllocId, DesiredStatus, Name, Nanos};
+use model::{AllocId, DesiredStatus, Name};
 
 use super::run::Engine;
 use super::runner::Runner;
-use crate::clock;
 use crate::foreign::Foreign;
 use crate::message::ControlError;
 use crate::task::AllocContext;
@@ -97,29 +95,6 @@ impl Engine {
             });
         }
         report
-    }
-
-    pub(super) fn set_connected(&mut self, connected: bool) {
-        if !connected {
-            self.cut_off_at.get_or_insert_with(clock::uptime);
-        }
-        if self.connected != connected {
-            self.connected = connected;
-            self.tell_connection();
-            if !connected {
-                self.resume_restarts();
-            }
-        }
-    }
-
-    /// Tells every allocation whether its servers can be reached.
-    pub(super) fn tell_connection(&mut self) {
-        let lost = |runner: &Runner| !self.connected || runner.foreign;
-        let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
-        let absence = self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
-        for (id, lost) in all {
-            self.tell(id, Event::Disconnected(lost.then_some(absence)));
-        }
     }
 
     /// Has the servers told of the room that another cluster's allocations take.

@@ -5,6 +5,7 @@
 
 mod act;
 mod checks;
+mod contact;
 mod control;
 mod disks;
 mod foreign;

@@ -61,8 +61,22 @@ impl StateDb {
         self.get::<String>("address")?.parse().ok()
     }
 
+    /// Records the last contact with a leader, which outdates any missed one.
     pub(crate) fn put_contact(&self, at: Option<Now>) {
         self.put("contact".to_owned(), at.as_ref().and_then(encode));
+        self.put("missed_contact".to_owned(), None);
+    }
+
+    /// Records that an agent is without a leader. If no contact is recorded, the absence counts from `now`.
+    pub(crate) fn put_missed_contact(&self, now: Now) {
+        if self.contact().is_none() {
+            self.put_contact(Some(now));
+        }
+        self.put("missed_contact".to_owned(), encode(&now.date));
+    }
+
+    pub(crate) fn missed_contact(&self) -> Option<Timestamp> {
+        self.get("missed_contact")
     }
 
     pub(crate) fn contact(&self) -> Option<Now> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{ShutdownMode, Watched};
+use client::{Client, ShutdownMode, Watched};
 use model::{AllocId, ClientStatus, Disconnect, Identity, Nanos, Restart, SecretBlock, Task};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
@@ -15,6 +15,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("in_an_outage_the_next_agent_restarts_a_task_that_was_in_its_delay", delayed),
     ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
     ("stop_on_client_after_counts_while_a_connected_server_has_no_leader", without_leader),
+    ("restarts_of_the_agent_do_not_postpone_stop_on_client_after", with_restarting_agent),
+    ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -172,5 +174,43 @@ fn without_leader() {
 
         host.servers.tell(&Watched::NoLeader);
         eventually(|| !client.allocations()[0].running, || "it still runs".to_owned()).await;
+    });
+}
+
+/// Ends an agent, and leaves its tasks running.
+async fn detach(client: Client) {
+    client.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+}
+
+fn with_restarting_agent() {
+    block_on(async {
+        let host = Host::new();
+        let first = host.client().await;
+        start_fenced(&host).await;
+        detach(first).await;
+
+        host.servers.hang();
+        let second = host.client().await;
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        assert!(second.allocations()[0].running, "it may try the servers first");
+        detach(second).await;
+
+        let third = host.client().await;
+        eventually(|| !third.allocations()[0].running, || "it still runs".to_owned()).await;
+    });
+}
+
+fn with_returning_agent() {
+    block_on(async {
+        let host = Host::new();
+        let mut client = host.client().await;
+        start_fenced(&host).await;
+        for round in 1..=2 {
+            detach(client).await;
+            tokio::time::sleep(Duration::from_secs(3)).await;
+            client = host.client().await;
+            tokio::time::sleep(Duration::from_secs(3)).await;
+            assert!(client.allocations()[0].running, "restart {round}");
+        }
     });
 }

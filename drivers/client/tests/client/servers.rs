@@ -43,6 +43,8 @@ struct State {
     down: bool,
     /// They take registrations and end every watch, as a leader without a quorum does.
     lacks_quorum: bool,
+    /// A registration gets no answer, as over a link that is cut.
+    hangs: bool,
     found: watch::Sender<ServiceCatalog>,
     signed: u32,
     /// The client of another node, and how often it was asked for data.
@@ -227,6 +229,10 @@ impl Servers {
         self.0.lock().tell(watched);
     }
 
+    pub(crate) fn hang(&self) {
+        self.0.lock().hangs = true;
+    }
+
     pub(crate) fn lose_quorum(&self) {
         let mut state = self.0.lock();
         state.lacks_quorum = true;
@@ -314,6 +320,9 @@ impl State {
 
 impl ServerLink for Servers {
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
+        if self.0.lock().hangs {
+            return Box::pin(std::future::pending());
+        }
         self.answer(|state| {
             state.nodes.push(node);
             state.drain = None;

@@ -1,0 +1,49 @@
+//! The engine's view of whether the client has servers, by which allocations count `stop_on_client_after`.
+
+use lifecycle::alloc::Event;
+use model::{AllocId, Nanos};
+
+use super::run::Engine;
+use super::runner::Runner;
+use crate::clock;
+
+/// An older record of a missed contact says nothing about now: an earlier release, which leaves it alone, may have run since.
+const RECENT: Nanos = Nanos::from_mins(10);
+
+impl Engine {
+    /// Counts as disconnected from the start if the agent before has just failed to reach a leader too. Otherwise it may try the
+    /// servers first. If every agent might, restarts could postpone a stop for ever.
+    pub(crate) fn resume_absence(&mut self) {
+        let now = clock::both();
+        if self.shared.db.missed_contact().is_some_and(|date| date.distance(now.date) < RECENT) {
+            self.connected = false;
+            self.tell_connection();
+        }
+        self.shared.db.put_missed_contact(now);
+    }
+
+    pub(super) fn set_connected(&mut self, connected: bool) {
+        if !connected && self.cut_off_at.is_none() {
+            let now = clock::both();
+            self.cut_off_at = Some(now.uptime);
+            self.shared.db.put_missed_contact(now);
+        }
+        if self.connected != connected {
+            self.connected = connected;
+            self.tell_connection();
+        }
+        if !connected {
+            self.resume_restarts();
+        }
+    }
+
+    /// Tells every allocation whether its servers can be reached.
+    pub(super) fn tell_connection(&mut self) {
+        let lost = |runner: &Runner| !self.connected || runner.foreign;
+        let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
+        let absence = self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
+        for (id, lost) in all {
+            self.tell(id, Event::Disconnected(lost.then_some(absence)));
+        }
+    }
+}
