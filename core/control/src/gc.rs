@@ -285,7 +285,7 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
         && !alloc.desired.is_terminal()
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
     let is_old = alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention;
-    is_old && !awaits_room(state, alloc) && !state.awaits_own_stop(now, alloc)
+    is_old && !awaits_room(state, alloc) && !state.awaits_own_stop(alloc)
 }
 
 /// Whether an instance of a service has yet to be replaced. Its record is what exempts the replacement from holds.

@@ -28,6 +28,9 @@ pub const PIECES_SINCE: u16 = 2;
 /// The version since which clients ping less often when they are told to.
 pub const SLOW_PING_SINCE: u16 = 2;
 
+/// The time limit for one call. A client may take this long to notice that it has lost its server.
+pub const CALL_LIMIT: Nanos = Nanos::from_secs(10);
+
 /// The clients of one server that ping every 1.6 s. Each further one is told to ping every [`SLOW_PING`], and so is an earlier one.
 pub const QUICK_CLIENTS: usize = 6_000;
 /// The longest time between two pings.

@@ -1,7 +1,8 @@
 //! Purged jobs: what is left of one disappears as soon as it has ended, as in Nomad.
 //!
-//! An allocation goes once its client has stopped it, so that its room is not given away before. Limits: the evaluation that
-//! ended the job stays for whoever follows it, with the deployment that it names; the garbage collection takes both.
+//! An allocation goes once its client has stopped it, so that its room is not given away before. A lost one with
+//! `stop_on_client_after` goes at the end of that wait, since it holds back a new job of the name.
+//! Limits: the evaluation that ended the job stays for whoever follows it, with the deployment that it names; the garbage collection takes both.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -39,8 +40,8 @@ fn rest_of(state: &State, key: &JobKey) -> Vec<Command> {
     // What belongs to the present job of that name came with it or later.
     let since = state.job(key).map_or(u64::MAX, |job| job.create_index);
     let allocs = state.allocs_of_job(key).filter(|alloc| alloc.client_terminal());
-    let allocs: Vec<_> =
-        allocs.filter(|alloc| alloc.job.create_index < since).map(|alloc| alloc.id).collect();
+    let allocs = allocs.filter(|alloc| alloc.job.create_index < since && !state.awaits_own_stop(alloc));
+    let allocs: Vec<_> = allocs.map(|alloc| alloc.id).collect();
     let earlier = || state.evals_of_job(key).filter(|eval| eval.create_index < since);
     let (last, others): (Vec<_>, Vec<_>) =
         earlier().partition(|eval| eval.trigger == EvalTrigger::JobDeregister);

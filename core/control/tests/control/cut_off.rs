@@ -1,7 +1,7 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
 use control::Event;
-use control::request::{self, StopAlloc};
+use control::request::{self, DeregisterJob, StopAlloc};
 use model::{Alloc, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos};
 use state::storage::DiskOutlook;
 use testkit::node_id;
@@ -64,15 +64,86 @@ fn assert_waits(twins: &mut Twins, case: &str) {
     assert_eq!(twins.homes(), [(0, node_id(2))], "{case}");
 }
 
+/// Lets the first client be silent until its allocation is lost.
+fn lose(twins: &mut Twins, alloc: &Alloc) {
+    while twins.cluster.state.alloc(alloc.id).is_some_and(|alloc| !alloc.client_terminal()) {
+        play(twins, &SECOND, 1);
+    }
+}
+
+#[test]
+fn the_wait_includes_the_time_that_a_client_takes_to_notice() {
+    let (mut twins, originals) = start(fenced(1));
+    lose(&mut twins, &originals[0]);
+    let state = &twins.cluster.state;
+    let followup = state.eval(state.alloc(originals[0].id).unwrap().followup_eval).unwrap();
+    let wait = followup.wait_until.since(followup.create_time);
+    let least = Nanos::from_secs(309).0 + twins.job.task_groups[0].time_to_stop().0;
+    assert!(wait.0 > least, "{wait}");
+}
+
 #[test]
 fn garbage_collection_does_not_end_the_wait() {
     let (mut twins, originals) = start(fenced(1));
-    while twins.cluster.state.alloc(originals[0].id).is_some_and(|alloc| !alloc.is_terminal()) {
-        play(&mut twins, &SECOND, 1);
-    }
+    lose(&mut twins, &originals[0]);
     twins.cluster.send(Event::ForceGc);
     twins.edit();
     assert_waits(&mut twins, "collected");
+}
+
+fn purge(twins: &mut Twins) {
+    let purge = DeregisterJob {
+        key: twins.key(),
+        purge: true,
+        no_shutdown_delay: false,
+        enforce_index: None,
+        eval_priority: None,
+        eval: EvalId(77),
+    };
+    twins.cluster.commit(
+        request::deregister_job(&twins.cluster.state, twins.cluster.now, purge).expect("a known job"),
+    );
+}
+
+#[test]
+fn a_purge_does_not_end_the_wait_and_leaves_nothing_after_it() {
+    for case in ["purged and run in the grace", "purged in the grace", "purged when lost"] {
+        let (mut twins, originals) = start(fenced(1));
+        fall_silent(&mut twins);
+        if case == "purged when lost" {
+            lose(&mut twins, &originals[0]);
+        }
+        purge(&mut twins);
+        if case == "purged in the grace" {
+            lose(&mut twins, &originals[0]);
+        }
+        twins.cluster.send(Event::ForceGc);
+        twins.submit();
+        assert_waits(&mut twins, case);
+        assert_eq!(twins.cluster.state.alloc_count(), 1, "{case}");
+    }
+}
+
+#[test]
+fn a_job_that_stays_purged_leaves_nothing_after_the_wait() {
+    let (mut twins, originals) = start(fenced(1));
+    lose(&mut twins, &originals[0]);
+    purge(&mut twins);
+    for (seconds, left) in [(290, 1), (40, 0)] {
+        play(&mut twins, &SECOND, seconds);
+        assert_eq!(twins.cluster.state.alloc_count(), left);
+    }
+}
+
+#[test]
+fn a_jump_of_the_leaders_date_does_not_end_the_wait() {
+    for minutes in [10, 1_000_000] {
+        let (mut twins, originals) = start(fenced(1));
+        lose(&mut twins, &originals[0]);
+        twins.cluster.jump(Nanos::from_mins(minutes));
+        twins.edit();
+        assert_waits(&mut twins, &format!("{minutes} minutes"));
+    }
 }
 
 fn shorten(twins: &mut Twins) {
@@ -81,17 +152,34 @@ fn shorten(twins: &mut Twins) {
     twins.submit();
 }
 
-#[test]
-fn a_shorter_time_counts_only_once_the_client_has_it() {
-    let (mut twins, _) = start(fenced(1));
-    shorten(&mut twins);
-    assert_waits(&mut twins, "missed");
+fn remove(twins: &mut Twins) {
+    twins.job.task_groups[0].disconnect = None;
+    twins.submit();
+}
 
+#[test]
+fn a_shorter_time_or_none_counts_only_once_the_client_has_it() {
+    for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
+        let (mut twins, _) = start(fenced(1));
+        change(&mut twins);
+        assert_waits(&mut twins, case);
+
+        let (mut twins, _) = start(fenced(1));
+        change(&mut twins);
+        play(&mut twins, &BOTH, 10);
+        play(&mut twins, &SECOND, 100);
+        assert_eq!(twins.homes(), [(0, node_id(2))], "{case}");
+    }
+}
+
+#[test]
+fn a_version_with_lost_after_gets_its_replacement_at_once() {
     let (mut twins, _) = start(fenced(1));
-    shorten(&mut twins);
-    play(&mut twins, &BOTH, 10);
+    twins.job.task_groups[0].disconnect =
+        Some(Disconnect { lost_after: Some(Nanos::from_mins(60)), ..Disconnect::default() });
+    twins.submit();
     play(&mut twins, &SECOND, 100);
-    assert_eq!(twins.homes(), [(0, node_id(2))]);
+    assert_eq!(numbers_on_second(&twins), [0]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Allocations that a client stops by itself once it has lost its servers (`stop_on_client_after`).
 //!
-//! Until then, their instances get no other allocation. The end of that wait is the time of the lost allocation's follow-up evaluation.
+//! Until then, their instances get no other allocation. The lost allocation's follow-up evaluation ends that wait.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,9 +24,7 @@ pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) 
     let state = scope.snapshot;
     let is_awaited = |alloc: &&Arc<Alloc>| {
         let is_due = alloc.client == ClientStatus::Lost && alloc.followup_eval == scope.eval.id;
-        !is_due
-            && state.awaits_own_stop(scope.now, alloc)
-            && !heirs(state, alloc).any(|heir| has_started_task(heir))
+        !is_due && state.awaits_own_stop(alloc) && !heirs(state, alloc).any(|heir| has_started_task(heir))
     };
     let awaited: Vec<&Arc<Alloc>> = state.allocs_of_job(&scope.eval.job).filter(is_awaited).collect();
     if awaited.is_empty() {
@@ -36,12 +34,18 @@ pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) 
     for outcome in outcomes {
         let own: Vec<_> = awaited.iter().copied().filter(|alloc| alloc.group == outcome.group).collect();
         let postponed = postpone_placements(scope, outcome, &own) + postpone_updates(outcome, &own);
-        // The return of a client within its grace causes no evaluation.
-        let in_grace = own.iter().find(|alloc| taint(state, alloc) == Taint::Awaited);
-        if let Some(alloc) = in_grace.filter(|_| postponed > 0) {
+        if let Some(alloc) = own.iter().find(|alloc| postponed > 0 && may_end_unnoticed(scope, alloc)) {
             outcome.wait = Some(format!("client {}, which may still run {}", alloc.node_name, alloc.name()));
         }
     }
+}
+
+/// Whether the wait for an allocation can end without an evaluation: its client returns within its grace, or its follow-up is due and
+/// gets cancelled in favour of this one.
+fn may_end_unnoticed(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    let state = scope.snapshot;
+    taint(state, alloc) == Taint::Awaited
+        || state.eval(alloc.followup_eval).is_some_and(|followup| followup.wait_until <= scope.now)
 }
 
 fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 {
@@ -76,12 +80,14 @@ fn postpone_updates(outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 
 
 /// Returns the last time at which an instance had to wait for a client to stop this allocation.
 pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Alloc) -> Option<Timestamp> {
-    state.time_to_own_stop(alloc)?;
-    if state.awaits_own_stop(now, alloc) {
+    if state.awaits_own_stop(alloc) {
         return Some(now);
     }
-    let followup = state.eval(alloc.followup_eval).filter(|_| alloc.reason == StopReason::Lost)?;
-    Some(followup.wait_until.min(now))
+    if alloc.reason != StopReason::Lost {
+        return None;
+    }
+    state.time_to_own_stop(alloc)?;
+    Some(state.eval(alloc.followup_eval)?.wait_until.min(now))
 }
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.

@@ -38,7 +38,7 @@ fn a_replacement_waits_for_the_shutdown_delays_of_one_that_its_client_stops() {
         "#,
         &expect![[r#"
             stop web/0 as lost "alloc is lost since its node is down" eval 0
-            eval pending alloc-failure at 1082
+            eval pending alloc-failure at 1092
         "#]],
     );
 }

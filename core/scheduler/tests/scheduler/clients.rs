@@ -292,7 +292,7 @@ fn a_client_that_stops_its_own_delays_the_replacement() {
         "##,
         &expect![[r#"
             stop web/0 as lost "alloc is lost since its node is down" eval 0
-            eval pending alloc-failure at 1035
+            eval pending alloc-failure at 1045
         "#]],
     );
 }

@@ -29,7 +29,7 @@ use std::time::Duration;
 use client::Watched;
 pub use link::Link;
 pub use local_api::LocalApi;
-use model::link::{ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
+use model::link::{CALL_LIMIT, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::{Nanos, Secret};
 use notice::Candidates;
 use parking_lot::{Mutex, MutexGuard};
@@ -42,9 +42,6 @@ use wire::{Carrier, Client, Connection, Endpoint, Region, with_port};
 pub use crate::server_link::call_failure::CallFailure;
 use crate::server_link::generations::Generations;
 use crate::server_link::push_pieces::PushPieces;
-
-/// The time limit for one call.
-const CALL_LIMIT: Duration = Duration::from_secs(10);
 
 /// A client's way to its servers.
 pub struct QuicLink {
@@ -226,7 +223,12 @@ impl QuicLink {
             return Err(CallFailure::Unavailable("the server's version does not know this yet".to_owned()));
         }
         let message = ToServer(message);
-        match tokio::time::timeout(CALL_LIMIT, wire::frame::call(&connection, &message, CLIENT_FRAME)).await {
+        match tokio::time::timeout(
+            CALL_LIMIT.to_duration(),
+            wire::frame::call(&connection, &message, CLIENT_FRAME),
+        )
+        .await
+        {
             Ok(Ok(FromServer(message @ ServerMessage::Registered { .. }))) => {
                 if let ServerMessage::Registered { cluster, generation, restored, .. } = &message
                     && self.met.get().is_some_and(|met| !met.may_obey(cluster, *generation, *restored))
@@ -256,7 +258,7 @@ impl QuicLink {
             }
             Err(_) => {
                 self.drop_connection(&connection, "a call timed out");
-                Err(CallFailure::Unavailable(format!("no answer within {CALL_LIMIT:?}")))
+                Err(CallFailure::Unavailable(format!("no answer within {CALL_LIMIT}")))
             }
         }
     }

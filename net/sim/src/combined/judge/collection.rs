@@ -1,6 +1,5 @@
 //! Garbage collection ends no wait for a sticky disk (`help storage`, "Ephemeral disks"), or for a client's own stop.
 
-use model::Alloc;
 use state::Command;
 use state::storage::Retention;
 
@@ -11,11 +10,7 @@ use crate::combined::servers::Commit;
 pub(super) fn check(commit: &Commit) -> Verdict {
     let Command::Gc(batch) = &commit.command else { return Ok(()) };
     let state = &commit.before;
-    // A purge of the job ends the wait.
-    let has_job = |alloc: &Alloc| {
-        state.job(&alloc.job_key()).is_some_and(|job| job.create_index == alloc.job.create_index)
-    };
-    let mut records = batch.allocs.iter().filter_map(|id| state.alloc(*id)).filter(|alloc| has_job(alloc));
+    let mut records = batch.allocs.iter().filter_map(|id| state.alloc(*id));
     if let Some(alloc) = records.find(|alloc| may_run(state, commit.at, alloc)) {
         return Err(format!("two writers: {} is collected while its silent client may run it", alloc.name()));
     }
