@@ -66,6 +66,12 @@ pub fn schedule(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Resu
 }
 
 fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Outcome {
+    // An evaluation can outlive a purge, and meet a new job of that name with another type.
+    if let Some(job) = snapshot.job(&eval.job).filter(|job| job.kind() != eval.kind) {
+        let mut outcome = run(snapshot, &Eval { kind: job.kind(), ..eval.clone() }, options);
+        outcome.eval.kind = eval.kind;
+        return outcome;
+    }
     match eval.kind {
         JobKind::Service => kind::service(snapshot, eval, options),
         JobKind::Batch => kind::batch(snapshot, eval, options),

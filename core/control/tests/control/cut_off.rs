@@ -7,7 +7,7 @@ use state::storage::DiskOutlook;
 use testkit::node_id;
 
 use crate::returns::{BOTH, SECOND, last_deployment, play, start, update};
-use crate::servers::{counted, stop};
+use crate::servers::{add_node, counted, stop};
 use crate::twins::Twins;
 
 /// A service that its client stops after five minutes.
@@ -133,6 +133,22 @@ fn a_job_that_stays_purged_leaves_nothing_after_the_wait() {
         play(&mut twins, &SECOND, seconds);
         assert_eq!(twins.cluster.state.alloc_count(), left);
     }
+}
+
+#[test]
+fn the_end_of_the_wait_treats_a_new_job_of_the_name_by_its_own_type() {
+    let (mut twins, originals) = start(fenced(1));
+    lose(&mut twins, &originals[0]);
+    purge(&mut twins);
+    add_node(&mut twins.cluster, 3);
+    twins.job = testkit::system_job("db");
+    twins.submit();
+    let ids = |twins: &Twins| twins.live().iter().map(|alloc| alloc.id).collect::<Vec<_>>();
+    let before = ids(&twins);
+    assert_eq!(before.len(), 2);
+
+    play(&mut twins, &[2, 3], 400);
+    assert_eq!(ids(&twins), before, "{}", twins.cluster.show("db"));
 }
 
 #[test]
