@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::{
-    Alloc, ClientStatus, DateTrust, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeId,
-    NodeStatus, StopReason, Timestamp,
+    Alloc, ClientStatus, DateTrust, Deployment, Eval, EvalStatus, EvalTrigger, GcOptions, JobKey, JobKind,
+    Nanos, NodeId, NodeStatus, StopReason, Timestamp,
 };
 use state::apply::{AclCommand, GcBatch};
 use state::storage::{DiskOutlook, Retention};
@@ -184,7 +184,7 @@ fn garbage_of(
     let mut allocs = BTreeSet::new();
     let all_evals = keys.iter().flat_map(|key| state.evals_of_job(key));
     for eval in all_evals.filter(|eval| old_eval(state, eval, now, options, &jobs)) {
-        let mut is_needed = false;
+        let mut is_needed = may_date_wait(state, eval);
         for alloc in state.allocs_of_eval(eval.id) {
             if old_alloc(state, alloc, now, retention_of(eval, options)) && !data.keeps_record(alloc) {
                 allocs.insert(alloc.id);
@@ -285,7 +285,22 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
         && !alloc.desired.is_terminal()
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
     let is_old = alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention;
-    is_old && !awaits_room(state, alloc) && !state.awaits_own_stop(alloc)
+    is_old && !awaits_room(state, alloc) && !records_wait(state, alloc)
+}
+
+/// Whether an allocation is the record of a wait for its client to stop it: one that goes on, or that extends a deployment's deadline.
+pub(crate) fn records_wait(state: &State, alloc: &Alloc) -> bool {
+    let has_waited = alloc.reason == StopReason::Lost && state.time_to_own_stop(alloc).is_some();
+    state.awaits_own_stop(alloc) || (has_waited && is_deploying(state, &alloc.job_key()))
+}
+
+/// Whether an evaluation may hold the time at which such a wait ended, which a deployment still needs.
+pub(crate) fn may_date_wait(state: &State, eval: &Eval) -> bool {
+    eval.trigger == EvalTrigger::AllocFailure && !eval.wait_until.is_never() && is_deploying(state, &eval.job)
+}
+
+fn is_deploying(state: &State, job: &JobKey) -> bool {
+    state.latest_deployment(job).is_some_and(|deployment| deployment.status.is_active())
 }
 
 /// Whether an instance of a service has yet to be replaced. Its record is what exempts the replacement from holds.

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, ClientStatus, DeploymentId, Eval, EvalId, EvalStatus, EvalTrigger, JobKey, Name, NodeId,
-    NodeStatus, Timestamp, VariableKey,
+    Alloc, ClientStatus, DeploymentId, EvalId, EvalStatus, JobKey, Name, NodeId, NodeStatus, Timestamp,
+    VariableKey,
 };
 use scheduler::DispatchLimit;
 use state::{Applied, Change, Snapshot};
@@ -151,7 +151,7 @@ impl Leader {
                 let over = self.snapshot.eval(*id).filter(|eval| eval.status.is_terminal());
                 touched
                     .purged
-                    .extend(over.filter(|eval| self.may_release_purged(eval)).map(|eval| eval.job.clone()));
+                    .extend(over.filter(|eval| self.is_gone(&eval.job)).map(|eval| eval.job.clone()));
             }
             Change::Node(id) => {
                 touched.nodes.insert(*id);
@@ -201,11 +201,9 @@ impl Leader {
         }
     }
 
-    /// Whether the end of an evaluation may leave records of a purged job without a use. One of a new job of that name may have ended
-    /// the wait for a lost allocation.
-    fn may_release_purged(&self, eval: &Eval) -> bool {
-        let was_delayed = eval.trigger == EvalTrigger::AllocFailure && !eval.wait_until.is_never();
-        was_delayed || self.snapshot.job(&eval.job).is_none()
+    /// Whether the state has no job of that name.
+    fn is_gone(&self, key: &JobKey) -> bool {
+        self.snapshot.job(key).is_none()
     }
 
     fn note_alloc(&self, touched: &mut Touched, alloc: &Alloc, by_client: bool) {

@@ -1,8 +1,9 @@
 //! Purged jobs: what is left of one disappears as soon as it has ended, as in Nomad.
 //!
 //! An allocation goes once its client has stopped it, so that its room is not given away before. A lost one with
-//! `stop_on_client_after` goes at the end of that wait, since it holds back a new job of the name.
-//! Limits: the evaluation that ended the job stays for whoever follows it, with the deployment that it names; the garbage collection takes both.
+//! `stop_on_client_after` stays until the end of that wait, since it holds back a new job of the name.
+//! Limits: the evaluation that ended the job stays for whoever follows it, with the deployment that it names, and so does a lost
+//! allocation that has held a new job back; the garbage collection takes these.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use state::{Command, State};
 
 use super::Leader;
 use super::proposals::Purpose;
-use crate::gc::BATCH;
+use crate::gc::{BATCH, may_date_wait, records_wait};
 use crate::server::Action;
 
 impl Leader {
@@ -40,13 +41,14 @@ fn rest_of(state: &State, key: &JobKey) -> Vec<Command> {
     // What belongs to the present job of that name came with it or later.
     let since = state.job(key).map_or(u64::MAX, |job| job.create_index);
     let allocs = state.allocs_of_job(key).filter(|alloc| alloc.client_terminal());
-    let allocs = allocs.filter(|alloc| alloc.job.create_index < since && !state.awaits_own_stop(alloc));
+    let allocs = allocs.filter(|alloc| alloc.job.create_index < since && !records_wait(state, alloc));
     let allocs: Vec<_> = allocs.map(|alloc| alloc.id).collect();
     let earlier = || state.evals_of_job(key).filter(|eval| eval.create_index < since);
     let (last, others): (Vec<_>, Vec<_>) =
         earlier().partition(|eval| eval.trigger == EvalTrigger::JobDeregister);
     let followed: BTreeSet<DeploymentId> = last.iter().map(|eval| eval.deployment).collect();
-    let evals = others.into_iter().filter(|eval| eval.status.is_terminal()).map(|eval| eval.id).collect();
+    let evals = others.into_iter().filter(|eval| eval.status.is_terminal() && !may_date_wait(state, eval));
+    let evals = evals.map(|eval| eval.id).collect();
     let deployments = state.deployments_of_job(key).filter(|one| one.job_create_index < since);
     let deployments = deployments.filter(|one| !one.status.is_active() && !followed.contains(&one.id));
     let rest = GcBatch { evals, deployments: deployments.map(|one| one.id).collect(), ..GcBatch::default() };

@@ -2,7 +2,7 @@
 
 use control::Event;
 use control::request::{self, DeregisterJob, StopAlloc};
-use model::{Alloc, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos};
+use model::{Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, Periodic};
 use state::storage::DiskOutlook;
 use testkit::node_id;
 
@@ -106,7 +106,7 @@ fn purge(twins: &mut Twins) {
 }
 
 #[test]
-fn a_purge_does_not_end_the_wait_and_leaves_nothing_after_it() {
+fn a_purge_does_not_end_the_wait() {
     for case in ["purged and run in the grace", "purged in the grace", "purged when lost"] {
         let (mut twins, originals) = start(fenced(1));
         fall_silent(&mut twins);
@@ -120,7 +120,6 @@ fn a_purge_does_not_end_the_wait_and_leaves_nothing_after_it() {
         twins.cluster.send(Event::ForceGc);
         twins.submit();
         assert_waits(&mut twins, case);
-        assert_eq!(twins.cluster.state.alloc_count(), 1, "{case}");
     }
 }
 
@@ -149,6 +148,33 @@ fn the_end_of_the_wait_treats_a_new_job_of_the_name_by_its_own_type() {
 
     play(&mut twins, &[2, 3], 400);
     assert_eq!(ids(&twins), before, "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn the_end_of_the_wait_does_not_run_a_periodic_job_of_the_name() {
+    for job in [testkit::batch_job("db"), Job { job_type: "sysbatch".into(), ..testkit::batch_job("db") }] {
+        let (mut twins, originals) = start(fenced(1));
+        lose(&mut twins, &originals[0]);
+        purge(&mut twins);
+        let yearly = Periodic { enabled: true, specs: vec!["@yearly".to_owned()], ..Periodic::default() };
+        twins.job = Job { periodic: Some(yearly), ..job };
+        twins.submit();
+        play(&mut twins, &SECOND, 400);
+        assert_eq!(twins.homes(), []);
+    }
+}
+
+#[test]
+fn a_time_of_zero_leaves_the_client_the_time_to_notice_and_stop() {
+    let mut job = fenced(1);
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::ZERO), ..Disconnect::default() });
+    let (mut twins, originals) = start(job);
+    lose(&mut twins, &originals[0]);
+    for (seconds, homes) in [(10, 0), (10, 1)] {
+        play(&mut twins, &SECOND, seconds);
+        assert_eq!(twins.homes().len(), homes);
+    }
 }
 
 #[test]
@@ -274,6 +300,30 @@ fn a_deployment_outlasts_the_wait() {
     let other = if heir.node == node_id(1) { 2 } else { 1 };
     play(&mut twins, &[other], 450);
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn a_deployment_keeps_its_extension_through_a_purge_before_it_and_a_collection_in_it() {
+    for is_purged in [true, false] {
+        let mut job = fenced(1);
+        update(&mut job).progress_deadline = Nanos::from_mins(2);
+        let (mut twins, originals) = start(job);
+        lose(&mut twins, &originals[0]);
+        if is_purged {
+            purge(&mut twins);
+        }
+        twins.job.task_groups[0].count = 2;
+        twins.edit();
+        while twins.live().len() < 2 {
+            play(&mut twins, &SECOND, 1);
+        }
+
+        twins.cluster.send(Event::ForceGc);
+        let heir = twins.live().remove(0);
+        twins.report(&heir, testkit::update(heir.id, ClientStatus::Running));
+        play(&mut twins, &SECOND, 5);
+        assert_eq!(last_deployment(&twins).1, DeploymentStatus::Successful, "purged: {is_purged}");
+    }
 }
 
 #[test]

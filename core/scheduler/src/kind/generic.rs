@@ -50,6 +50,12 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     }
 }
 
+/// Returns the job of an evaluation. A parent of jobs counts as none, except in a dry run, whose evaluation is not stored: any other
+/// is about what a purged job of that name has left.
+pub(super) fn job_to_run<'a>(snapshot: &'a Snapshot, eval: &Eval) -> Option<&'a Arc<Job>> {
+    snapshot.job(&eval.job).filter(|job| !job.is_parent() || snapshot.eval(eval.id).is_none())
+}
+
 /// Makes one plan, which also respects the holds in `spared`.
 fn plan(
     snapshot: &Snapshot,
@@ -58,7 +64,7 @@ fn plan(
     batch: bool,
     spared: &BindingHolds,
 ) -> Outcome {
-    let stored = snapshot.job(&eval.job).cloned();
+    let stored = job_to_run(snapshot, eval).cloned();
     let gone = stored.is_none();
     let job = stored.unwrap_or_else(|| Arc::new(Job { stop: true, ..Job::default() }));
     let mut builder = PlanBuilder::new(snapshot, eval, (!gone).then_some(&*job));

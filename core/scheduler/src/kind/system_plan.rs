@@ -29,7 +29,7 @@ use crate::reconcile::{Deployments, Followups, Stop, follow_lost_after, is_given
 
 /// Runs the whole scheduler for a system or sysbatch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysbatch: bool) -> Outcome {
-    let Some(job) = snapshot.job(&eval.job).filter(|job| !job.stop).cloned() else {
+    let Some(job) = generic::job_to_run(snapshot, eval).filter(|job| !job.stop).cloned() else {
         return generic::run(snapshot, eval, options, sysbatch);
     };
     let mut builder = PlanBuilder::new(snapshot, eval, Some(&job));

@@ -118,7 +118,7 @@ pub fn longest_wait_for_disk(group: &TaskGroup) -> Option<Nanos> {
 }
 
 fn time_to_own_stop(group: &TaskGroup) -> Option<Nanos> {
-    let span = group.disconnect.as_ref()?.stop_on_client_after.filter(|span| span.0 > 0)?;
+    let span = group.disconnect.as_ref()?.stop_on_client_after?;
     Some(Nanos(CALL_LIMIT.0.saturating_add(span.0).saturating_add(group.time_to_stop().0)))
 }
 
