@@ -11,7 +11,8 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::{CLOCK_SKEW, ConditionKind, JumpDetector, NodeId};
+use model::link::CALL_LIMIT;
+use model::{CLOCK_SKEW, ConditionKind, JumpDetector, NodeId, TaskGroup};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -49,7 +50,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         }
         let wait = match outcome {
             Ok(registered) => {
-                shared.contact.was_heard();
+                shared.contact.was_heard(registered);
                 shared.contact.registration.send_replace(Registration::Registered(registered));
                 if engine.send(Message::Connected(true)).await.is_err() {
                     return;
@@ -156,6 +157,7 @@ async fn serve(
 }
 
 async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
+    let mut thawed: Option<Instant> = None;
     loop {
         tokio::time::sleep(registered.ping_every.max(QUICKEST_PING)).await;
         match shared.link.ping().await {
@@ -166,7 +168,14 @@ async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
             }
             Err(error) => return error,
         }
-        shared.contact.was_heard();
+
+        // A ping is not answered, so after a freeze only a connection that lasts shows that a server is still there.
+        if shared.contact.overdue().is_zero()
+            || thawed.get_or_insert_with(Instant::now).elapsed() > CALL_LIMIT.to_duration()
+        {
+            thawed = None;
+            shared.contact.was_heard(registered);
+        }
     }
 }
 
@@ -175,10 +184,15 @@ async fn record_contact(shared: &Shared, mut has_leader: watch::Receiver<bool>) 
     loop {
         // The sender outlives this future.
         let _ = has_leader.wait_for(|has_leader| *has_leader).await;
-        let is_needed = shared.allocs.live().iter().any(|context| {
-            context.task_group().and_then(|group| group.disconnect.as_ref()?.stop_on_client_after).is_some()
-        });
-        shared.db.put_contact(is_needed.then(clock::both));
+        let is_needed = shared
+            .allocs
+            .live()
+            .iter()
+            .any(|context| context.task_group().and_then(TaskGroup::stop_on_client_after).is_some());
+        // An agent that was frozen has yet to learn that its connection is gone.
+        if shared.contact.overdue().is_zero() {
+            shared.db.put_contact(is_needed.then(clock::both));
+        }
         tokio::time::sleep(clock::LOOK_EVERY).await;
     }
 }

@@ -137,6 +137,12 @@ impl TaskGroup {
         self.disconnect.as_ref()?.lost_after.filter(|span| span.0 > 0)
     }
 
+    /// Returns the time after which a client without servers stops its allocations.
+    #[must_use]
+    pub fn stop_on_client_after(&self) -> Option<crate::Nanos> {
+        self.disconnect.as_ref()?.stop_on_client_after
+    }
+
     /// Returns its `update` block, unless that turns rolling updates off.
     #[must_use]
     pub fn rolling_update(&self) -> Option<&crate::Update> {

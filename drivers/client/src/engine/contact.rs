@@ -1,6 +1,7 @@
 //! The engine's view of whether the client has servers, by which allocations count `stop_on_client_after`.
 
 use lifecycle::alloc::Event;
+use model::link::AllocPush;
 use model::{AllocId, Nanos};
 
 use super::run::Engine;
@@ -22,10 +23,18 @@ impl Engine {
         self.shared.db.put_missed_contact(now);
     }
 
+    /// Records a push as the last contact if it may bring `stop_on_client_after`: the agent may end before the session's next record.
+    pub(super) fn record_push(&self, push: &AllocPush) {
+        let mut groups = push.jobs.iter().flat_map(|job| &job.task_groups);
+        if groups.any(|group| group.stop_on_client_after().is_some()) {
+            self.shared.db.put_contact(Some(clock::both()));
+        }
+    }
+
     pub(super) fn set_connected(&mut self, connected: bool) {
         if !connected && self.cut_off_at.is_none() {
             let now = clock::both();
-            self.cut_off_at = Some(now.uptime);
+            self.cut_off_at = Some(now.uptime - Nanos::from(self.shared.contact.overdue()));
             self.shared.db.put_missed_contact(now);
         }
         if self.connected != connected {

@@ -63,6 +63,7 @@ impl Engine {
                 Step::Report(id) => self.report_again(id),
             }
         }
+        self.record_push(&push);
         adopted.into_iter().for_each(|id| self.report_again(id));
         if push.complete {
             self.resume_unconfirmed();

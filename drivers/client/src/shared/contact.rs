@@ -8,13 +8,13 @@ use model::{Nanos, NodeStatus};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::Registration;
+use crate::{Registered, Registration};
 
 /// The state of the client's contact with its servers.
 pub(crate) struct Contact {
     pub(crate) registration: watch::Sender<Registration>,
-    /// The last time that a server heard from this client.
-    heard: Mutex<Option<Instant>>,
+    /// The last time that a server heard from this client, and its terms then.
+    heard: Mutex<Option<(Instant, Registered)>>,
     /// The drain that this client has asked for because its agent leaves.
     pub(crate) drain: Mutex<Option<ShutdownDrain>>,
     /// The sticky disks that the servers last wanted kept.
@@ -77,19 +77,45 @@ impl Contact {
     }
 
     /// A server has answered a registration or a ping.
-    pub(crate) fn was_heard(&self) {
-        *self.heard.lock() = Some(Instant::now());
+    pub(crate) fn was_heard(&self, registered: Registered) {
+        *self.heard.lock() = Some((Instant::now(), registered));
     }
 
     /// Returns the time since a server last heard from this client.
     pub(crate) fn last_heard(&self) -> Option<Duration> {
-        self.heard.lock().map(|heard| heard.elapsed())
+        self.heard.lock().map(|(heard, _)| heard.elapsed())
+    }
+
+    /// Returns the time since the servers may have given this client up. An agent that has been frozen learns of that
+    /// only later.
+    pub(crate) fn overdue(&self) -> Duration {
+        let Some((heard, Registered { ping_every, grace })) = *self.heard.lock() else {
+            return Duration::ZERO;
+        };
+        heard.elapsed().saturating_sub(grace.max(ping_every.saturating_mul(2)))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const TERMS: Registered =
+        Registered { ping_every: Duration::from_secs(1), grace: Duration::from_secs(2) };
+
+    #[test]
+    fn a_client_is_overdue_after_its_grace_but_not_between_two_pings() {
+        let contact = Contact::default();
+        let heard =
+            Instant::now().checked_sub(Duration::from_secs(30)).expect("the host has been up for that long");
+        let patient = Registered { grace: Duration::from_mins(5), ..TERMS };
+        let slow = Registered { ping_every: Duration::from_secs(20), ..TERMS };
+        let overdue = [TERMS, patient, slow].map(|terms| {
+            *contact.heard.lock() = Some((heard, terms));
+            contact.overdue().as_secs() / 10
+        });
+        assert_eq!(overdue, [2, 0, 0]);
+    }
 
     #[test]
     fn a_client_that_no_server_has_accepted_is_not_ready() {
@@ -102,7 +128,7 @@ mod tests {
     #[test]
     fn a_client_that_lost_its_servers_is_disconnected_and_keeps_its_eligibility() {
         let contact = Contact::default();
-        contact.was_heard();
+        contact.was_heard(TERMS);
         contact.set_ineligible(true);
         assert_eq!(contact.standing(), (NodeStatus::Disconnected, false));
     }

@@ -16,6 +16,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
     ("stop_on_client_after_counts_while_a_connected_server_has_no_leader", without_leader),
     ("restarts_of_the_agent_do_not_postpone_stop_on_client_after", with_restarting_agent),
+    ("stop_on_client_after_counts_an_agents_downtime_right_after_the_start", with_early_downtime),
     ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
 ];
 
@@ -142,10 +143,11 @@ fn delayed() {
 }
 
 /// Starts a task that its client stops after two seconds without servers.
-async fn start_fenced(host: &Host) {
+async fn start_fenced(host: &Host, shutdown_delay: Nanos) {
     let (mut job, alloc) = (shell("service", 0, "exec sleep 600"), id());
     job.task_groups[0].disconnect =
         Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    job.task_groups[0].shutdown_delay = Some(shutdown_delay);
     host.servers.assign(&Arc::new(job), &[alloc]);
     host.reach(alloc, ClientStatus::Running).await;
 }
@@ -154,7 +156,7 @@ fn with_deposed_leader() {
     block_on(async {
         let host = Host::new();
         let client = host.client().await;
-        start_fenced(&host).await;
+        start_fenced(&host, Nanos::ZERO).await;
         host.servers.lose_quorum();
         eventually(|| !client.allocations()[0].running, || "it still runs".to_owned()).await;
     });
@@ -164,7 +166,7 @@ fn without_leader() {
     block_on(async {
         let host = Host::new();
         let client = host.client().await;
-        start_fenced(&host).await;
+        start_fenced(&host, Nanos::ZERO).await;
         for round in 1..=2 {
             host.servers.tell(&Watched::NoLeader);
             host.servers.tell(&Watched::LeaderAgain);
@@ -186,7 +188,7 @@ fn with_restarting_agent() {
     block_on(async {
         let host = Host::new();
         let first = host.client().await;
-        start_fenced(&host).await;
+        start_fenced(&host, Nanos::ZERO).await;
         detach(first).await;
 
         host.servers.hang();
@@ -204,7 +206,7 @@ fn with_returning_agent() {
     block_on(async {
         let host = Host::new();
         let mut client = host.client().await;
-        start_fenced(&host).await;
+        start_fenced(&host, Nanos::ZERO).await;
         for round in 1..=2 {
             detach(client).await;
             tokio::time::sleep(Duration::from_secs(3)).await;
@@ -212,5 +214,20 @@ fn with_returning_agent() {
             tokio::time::sleep(Duration::from_secs(3)).await;
             assert!(client.allocations()[0].running, "restart {round}");
         }
+    });
+}
+
+fn with_early_downtime() {
+    block_on(async {
+        let host = Host::new();
+        let first = host.client().await;
+        // Only a stop that is overdue leaves this delay out.
+        start_fenced(&host, Nanos::from_mins(10)).await;
+        detach(first).await;
+        host.servers.set_down(true);
+        tokio::time::sleep(Duration::from_secs(3)).await;
+
+        let second = host.client().await;
+        eventually(|| !second.allocations()[0].running, || "it still runs".to_owned()).await;
     });
 }
