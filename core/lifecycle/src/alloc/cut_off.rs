@@ -1,15 +1,15 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, Uptime};
+use model::{Name, Nanos, Now, TaskEventKind, TaskState, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
-use crate::task::{CUT_OFF, StopCause};
+use crate::task::{CUT_OFF, StopCause, TaskMachine};
 
 impl AllocMachine {
     /// The end of what the job tolerates without servers.
     pub(super) fn stop_after(&self) -> Option<Uptime> {
-        let allowed = self.rules.task_group()?.disconnect.as_ref()?.stop_on_client_after?;
+        let allowed = self.rules.task_group()?.stop_on_client_after()?;
         Some(self.disconnected_at? + allowed)
     }
 
@@ -26,6 +26,16 @@ impl AllocMachine {
         }
     }
 
+    /// Goes on with an earlier agent's stop of batch work. Once it may have been signalled, it has to fail even if the servers are back
+    /// and it exits with 0. Within its `shutdown_delay` it can still succeed.
+    pub(super) fn resume_cut_off(&mut self, now: Now) {
+        let stopped = || self.tasks.iter().map(TaskMachine::state).filter(|task| was_cut_off(task));
+        if stopped().next().is_some() {
+            let is_signalled = stopped().any(|task| !is_in_shutdown_delay(task, now.date));
+            (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
+        }
+    }
+
     /// Stops it for lack of servers, which fails batch work. Before its preparation has ended no task counts as failed, or the servers
     /// would take it for the holder of its instance's disk.
     pub(super) fn cut_off(&mut self, now: Now, actions: &mut Vec<Action>) {
@@ -38,4 +48,16 @@ impl AllocMachine {
         }
         self.stop.get_or_insert(false);
     }
+}
+
+fn was_cut_off(task: &TaskState) -> bool {
+    task.events
+        .iter()
+        .any(|event| matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *CUT_OFF))
+}
+
+fn is_in_shutdown_delay(task: &TaskState, now: Timestamp) -> bool {
+    task.events.last().is_some_and(|event| {
+        matches!(event.kind, TaskEventKind::WaitingShutdownDelay { delay } if now < event.time + delay)
+    })
 }

@@ -100,6 +100,7 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
+        machine.resume_cut_off(now);
         machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
         (machine, actions)

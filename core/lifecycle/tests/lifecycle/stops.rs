@@ -1,9 +1,9 @@
 //! Stops that cannot be carried out at once.
 
 use expect_test::expect;
-use model::{Disconnect, Nanos};
+use model::{Disconnect, Nanos, Task};
 
-use crate::script::{check_alone, task, with_tasks};
+use crate::script::{check_alone, check_taken_over, task, with_tasks};
 
 #[test]
 fn a_stop_is_repeated_until_the_task_is_gone_and_keeps_its_kill_timeout() {
@@ -139,6 +139,54 @@ fn a_stop_that_was_due_under_an_earlier_agent_gets_no_second_shutdown_delay() {
                 report running (Tasks are running) web=running
             4s disconnected for 3s
                 web: stop by SIGINT within 5s
+            5s web exit 0
+                web: destroy
+                cleanup
+                report complete (All tasks have completed) web=dead
+        "#]],
+    );
+}
+
+#[test]
+fn batch_work_that_an_earlier_agent_has_cut_off_still_fails() {
+    let mut job = testkit::batch_job("web");
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    check_taken_over(
+        &with_tasks(job, vec![task("web")]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         4s disconnected for 3s",
+        "5s web exit 0",
+        expect![[r#"
+            0s begin
+                web: stop by SIGINT within 5s
+                report running (Tasks are running) web=running
+            5s web exit 0
+                web: destroy
+                cleanup
+                report failed (Failed tasks) web=dead!
+        "#]],
+    );
+}
+
+#[test]
+fn batch_work_that_finishes_in_an_earlier_agents_shutdown_delay_is_complete() {
+    let mut job = testkit::batch_job("web");
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    check_taken_over(
+        &with_tasks(job, vec![Task { shutdown_delay: Nanos::from_secs(50), ..task("web") }]),
+        "0s prepared
+         0s web prepared
+         0s web started
+         1s disconnected
+         4s disconnected",
+        "5s web exit 0",
+        expect![[r#"
+            0s begin
+                report running (Tasks are running) web=running
             5s web exit 0
                 web: destroy
                 cleanup
