@@ -296,7 +296,12 @@ pub(crate) fn records_wait(state: &State, alloc: &Alloc) -> bool {
 
 /// Whether an evaluation may hold the time at which such a wait ended, which a deployment still needs.
 pub(crate) fn may_date_wait(state: &State, eval: &Eval) -> bool {
-    eval.trigger == EvalTrigger::AllocFailure && !eval.wait_until.is_never() && is_deploying(state, &eval.job)
+    is_delayed_replacement(eval) && is_deploying(state, &eval.job)
+}
+
+/// Whether an evaluation is of the kind that ends such a wait.
+pub(crate) fn is_delayed_replacement(eval: &Eval) -> bool {
+    eval.trigger == EvalTrigger::AllocFailure && !eval.wait_until.is_never()
 }
 
 fn is_deploying(state: &State, job: &JobKey) -> bool {

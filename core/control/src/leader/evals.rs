@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Eval, EvalId, EvalStatus, EvalTrigger, Name, Nanos, NodeSet, Timestamp, splitmix};
+use model::{Eval, EvalId, EvalStatus, EvalTrigger, Name, Nanos, NodeSet, Timestamp, splitmix};
 use state::Command;
 
 use super::Leader;
@@ -35,22 +35,6 @@ impl Leader {
             self.queue.rewind();
         }
         self.waiters.insert(call, waiter);
-    }
-
-    /// Hands a pending evaluation to the broker. One that ends the wait for a client's own stop gets its full time again after a jump
-    /// of the date, or two copies of an instance would run.
-    pub(super) fn enqueue(&mut self, now: Timestamp, mut eval: Arc<Eval>) {
-        let earliest = self.trust.earliest_end(eval.wait_until.since(eval.create_time));
-        let state = &self.snapshot;
-        let ends_wait_for =
-            |alloc: &Arc<Alloc>| alloc.followup_eval == eval.id && state.awaits_own_stop(alloc);
-        if !eval.wait_until.is_never()
-            && eval.wait_until < earliest
-            && state.allocs_of_job(&eval.job).any(ends_wait_for)
-        {
-            Arc::make_mut(&mut eval).wait_until = earliest;
-        }
-        self.broker.enqueue(now, eval);
     }
 
     /// Hands the evaluations of the queue whose turn it is to the broker.
@@ -150,7 +134,7 @@ impl Leader {
         if self.broker.has_forgotten() {
             let snapshot = Arc::clone(&self.snapshot);
             for eval in snapshot.evals().filter(|eval| eval.status == EvalStatus::Pending) {
-                self.enqueue(now, Arc::clone(eval));
+                self.enqueue(now, Arc::clone(eval), actions);
             }
         }
     }

@@ -9,6 +9,7 @@ mod graces;
 mod leadership;
 mod majority;
 mod nodes;
+mod own_stops;
 mod plans;
 mod proposals;
 mod purged;

@@ -3,7 +3,7 @@
 //! An allocation goes once its client has stopped it, so that its room is not given away before. A lost one with
 //! `stop_on_client_after` stays until the end of that wait, since it holds back a new job of the name.
 //! Limits: the evaluation that ended the job stays for whoever follows it, with the deployment that it names, and so does a lost
-//! allocation that has held a new job back; the garbage collection takes these.
+//! allocation whose wait ends under a new job; the garbage collection takes these.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use model::link::MAX_UPDATES;
 use model::{
-    Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalTrigger, Job,
-    JobKind, Nanos, NodeId, TaskStates, Timestamp,
+    Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalStatus,
+    EvalTrigger, Job, JobKind, Nanos, NodeId, StopReason, TaskStates, Timestamp,
 };
 use state::{Command, State};
 
@@ -153,6 +153,9 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
     if alloc.client == ClientStatus::Unknown && update.status != ClientStatus::Unknown {
         return Some(EvalTrigger::Reconnect);
     }
+    if update.status.is_terminal() && holds_back_replacement(state, alloc) {
+        return Some(EvalTrigger::AllocStop);
+    }
     if !update.status.is_terminal() || alloc.client_terminal() {
         return None;
     }
@@ -179,6 +182,14 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
         },
         ClientStatus::Pending | ClientStatus::Running | ClientStatus::Lost | ClientStatus::Unknown => None,
     }
+}
+
+/// Whether an allocation was lost, and the wait for its client to stop it has yet to end by itself.
+fn holds_back_replacement(state: &State, alloc: &Alloc) -> bool {
+    alloc.reason == StopReason::Lost
+        && state.eval(alloc.followup_eval).is_some_and(|eval| eval.status == EvalStatus::Pending)
+        && state.time_to_own_stop(alloc).is_some()
+        && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped())
 }
 
 /// Whether its group's policy lets a failed allocation move at all. System jobs have no such policy.

@@ -128,6 +128,9 @@ pub enum RequestError {
     /// A group is not scaled.
     #[error(transparent)]
     Scale(#[from] super::ScaleError),
+    /// A silent client has yet to stop an allocation of the job.
+    #[error(transparent)]
+    OwnStop(#[from] super::OwnStopError),
     /// A promotion would stop healthy instances for a canary that has broken since it was healthy.
     #[error("cannot promote the canary {0}")]
     BrokenCanary(String),

@@ -5,6 +5,7 @@ use state::apply::JobRegistration;
 use state::{Command, State};
 
 use super::admission::check_namespace_priority;
+use super::own_stops::{check_purge, check_type};
 use super::scale_in::check_scale_in;
 use super::{AdmittedJob, RequestError};
 
@@ -61,7 +62,8 @@ pub struct EvaluateJob {
 /// The command that registers a job, with its evaluation.
 ///
 /// # Errors
-/// The priority is out of range, the stored job has another index than the caller expects, or a lower count would take a service down.
+/// The priority is out of range, the stored job has another index than the caller expects, a lower count would take a service down,
+/// or a system job would start beside what a silent client has yet to stop.
 pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Result<Command, RequestError> {
     let RegisterJob { job, submission, enforce_index, eval_priority, eval, .. } = request;
     let mut job = job.into_job();
@@ -88,6 +90,7 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
         }
     }
     check_scale_in(state, now, &job)?;
+    check_type(state, &job)?;
     job.submit_time = Some(now.0);
     let eval = (!job.is_parent()).then(|| {
         let priority = eval_priority.unwrap_or_else(|| priority_of(&job));
@@ -105,7 +108,8 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
 /// The command that stops a job, or forgets it. One that is not there is stopped without effect, as the API does.
 ///
 /// # Errors
-/// The priority is out of range, or the stored job has another index than the caller expects.
+/// The priority is out of range, the stored job has another index than the caller expects, or a purge would shorten the wait for a
+/// silent client.
 pub fn deregister_job(
     state: &State,
     now: Timestamp,
@@ -116,6 +120,9 @@ pub fn deregister_job(
     let job = state.job(&key);
     if let Some(wanted) = enforce_index {
         check_index(wanted, job.map(|job| job.job_modify_index))?;
+    }
+    if purge {
+        check_purge(state, &key)?;
     }
     // A parent can have allocations from a version that was neither periodic nor parameterized.
     let is_idle = || state.allocs_of_job(&key).all(|alloc| alloc.is_terminal());

@@ -13,6 +13,7 @@ mod job;
 mod job_version;
 mod launch;
 mod node;
+mod own_stops;
 mod plan;
 mod restart;
 mod scale;
@@ -33,6 +34,7 @@ pub use node::{
     set_status,
 };
 pub(crate) use node::{has_left, leave};
+pub use own_stops::OwnStopError;
 pub use plan::{PlanReport, plan_job, planned_state};
 pub use restart::{RestartError, RestartJob, restart_job};
 pub use scale::{ScaleError, ScaleJob, scale_job};

@@ -136,12 +136,16 @@ impl Cluster {
             term: 0,
             next_call: 1_000,
         };
-        cluster.elect();
-        for worker in 0..workers {
-            cluster.steps.push_back(Step::Worker(worker, WorkerEvent::Start));
-        }
-        cluster.run();
+        cluster.start();
         cluster
+    }
+
+    fn start(&mut self) {
+        self.elect();
+        for worker in 0..self.workers.len() {
+            self.steps.push_back(Step::Worker(worker, WorkerEvent::Start));
+        }
+        self.run();
     }
 
     /// Makes the server the leader, in a new term.
@@ -154,6 +158,14 @@ impl Cluster {
     pub(crate) fn depose(&mut self) {
         self.term += 1;
         self.send(Event::Watched { term: self.term, leading: false });
+    }
+
+    /// Puts a new server in the leader's place, whose date differs by `skew`.
+    pub(crate) fn fail_over(&mut self, skew: Nanos) {
+        (self.server, self.now, self.wake_at) =
+            (Server::new(ServerOptions::default()), self.now + skew, None);
+        self.workers.fill_with(Worker::default);
+        self.start();
     }
 
     /// Sends an event and carries out what follows.

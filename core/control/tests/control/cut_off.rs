@@ -1,13 +1,14 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
 use control::Event;
-use control::request::{self, DeregisterJob, StopAlloc};
+use control::request::{self, DeregisterJob, RequestError, StopAlloc};
 use model::{Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, Periodic};
+use state::Command;
 use state::storage::DiskOutlook;
 use testkit::node_id;
 
 use crate::returns::{BOTH, SECOND, last_deployment, play, start, update};
-use crate::servers::{add_node, counted, stop};
+use crate::servers::{counted, stop, try_register};
 use crate::twins::Twins;
 
 /// A service that its client stops after five minutes.
@@ -91,7 +92,7 @@ fn garbage_collection_does_not_end_the_wait() {
     assert_waits(&mut twins, "collected");
 }
 
-fn purge(twins: &mut Twins) {
+fn try_purge(twins: &Twins) -> Result<Command, RequestError> {
     let purge = DeregisterJob {
         key: twins.key(),
         purge: true,
@@ -100,9 +101,11 @@ fn purge(twins: &mut Twins) {
         eval_priority: None,
         eval: EvalId(77),
     };
-    twins.cluster.commit(
-        request::deregister_job(&twins.cluster.state, twins.cluster.now, purge).expect("a known job"),
-    );
+    request::deregister_job(&twins.cluster.state, twins.cluster.now, purge)
+}
+
+fn purge(twins: &mut Twins) {
+    twins.cluster.commit(try_purge(twins).expect("nothing is in its way"));
 }
 
 #[test]
@@ -135,33 +138,78 @@ fn a_job_that_stays_purged_leaves_nothing_after_the_wait() {
 }
 
 #[test]
-fn the_end_of_the_wait_treats_a_new_job_of_the_name_by_its_own_type() {
+fn a_system_job_cannot_take_the_name_during_the_wait() {
     let (mut twins, originals) = start(fenced(1));
     lose(&mut twins, &originals[0]);
     purge(&mut twins);
-    add_node(&mut twins.cluster, 3);
+    for (seconds, is_accepted) in [(290, false), (40, true)] {
+        play(&mut twins, &SECOND, seconds);
+        let registered = try_register(&twins.cluster, testkit::system_job("db"), 78);
+        assert_eq!(registered.is_ok(), is_accepted);
+    }
+}
+
+#[test]
+fn a_leftover_evaluation_treats_a_new_job_of_the_name_by_its_own_type() {
+    let (mut twins, originals) = start(fenced(1));
+    lose(&mut twins, &originals[0]);
+    purge(&mut twins);
+    come_back(&mut twins, &originals[0]);
     twins.job = testkit::system_job("db");
     twins.submit();
     let ids = |twins: &Twins| twins.live().iter().map(|alloc| alloc.id).collect::<Vec<_>>();
     let before = ids(&twins);
     assert_eq!(before.len(), 2);
 
-    play(&mut twins, &[2, 3], 400);
+    play(&mut twins, &BOTH, 400);
     assert_eq!(ids(&twins), before, "{}", twins.cluster.show("db"));
 }
 
+/// Has the first client return and report the end of its allocation.
+fn come_back(twins: &mut Twins, alloc: &Alloc) {
+    play(twins, &BOTH, 2);
+    twins.end(alloc, false);
+}
+
 #[test]
-fn the_end_of_the_wait_does_not_run_a_periodic_job_of_the_name() {
+fn the_wait_ends_when_the_client_reports_the_stop() {
+    for is_purged in [false, true] {
+        let (mut twins, originals) = start(fenced(1));
+        lose(&mut twins, &originals[0]);
+        if is_purged {
+            purge(&mut twins);
+            twins.submit();
+        }
+        come_back(&mut twins, &originals[0]);
+        assert_eq!(twins.live().len(), 1, "{}", twins.cluster.show("db"));
+    }
+}
+
+fn yearly() -> Periodic {
+    Periodic { enabled: true, specs: vec!["@yearly".to_owned()], ..Periodic::default() }
+}
+
+#[test]
+fn a_leftover_evaluation_does_not_run_a_periodic_job_of_the_name() {
     for job in [testkit::batch_job("db"), Job { job_type: "sysbatch".into(), ..testkit::batch_job("db") }] {
         let (mut twins, originals) = start(fenced(1));
         lose(&mut twins, &originals[0]);
         purge(&mut twins);
-        let yearly = Periodic { enabled: true, specs: vec!["@yearly".to_owned()], ..Periodic::default() };
-        twins.job = Job { periodic: Some(yearly), ..job };
+        come_back(&mut twins, &originals[0]);
+        twins.job = Job { periodic: Some(yearly()), ..job };
         twins.submit();
-        play(&mut twins, &SECOND, 400);
+        play(&mut twins, &BOTH, 400);
         assert_eq!(twins.homes(), []);
     }
+}
+
+#[test]
+fn work_goes_on_when_its_own_job_has_become_periodic() {
+    let (mut twins, originals) = start(testkit::batch_job("db"));
+    twins.job.periodic = Some(yearly());
+    twins.submit();
+    twins.cluster.commit(Command::UpsertEvals(vec![testkit::eval(78, &twins.job)]));
+    assert!(twins.live().iter().any(|alloc| alloc.id == originals[0].id), "{}", twins.cluster.show("db"));
 }
 
 #[test]
@@ -174,6 +222,17 @@ fn a_time_of_zero_leaves_the_client_the_time_to_notice_and_stop() {
     for (seconds, homes) in [(10, 0), (10, 1)] {
         play(&mut twins, &SECOND, seconds);
         assert_eq!(twins.homes().len(), homes);
+    }
+}
+
+#[test]
+fn a_new_leader_with_another_date_keeps_the_wait() {
+    for (jump, skew) in [(0, 45), (0, -1_800), (1_800, 0), (1_800, -1_800)] {
+        let (mut twins, originals) = start(fenced(1));
+        lose(&mut twins, &originals[0]);
+        twins.cluster.jump(Nanos::from_secs(jump));
+        twins.cluster.fail_over(Nanos::from_secs(skew));
+        assert_waits(&mut twins, &format!("jump of {jump} s, skew of {skew} s"));
     }
 }
 
@@ -211,6 +270,20 @@ fn a_shorter_time_or_none_counts_only_once_the_client_has_it() {
         play(&mut twins, &BOTH, 10);
         play(&mut twins, &SECOND, 100);
         assert_eq!(twins.homes(), [(0, node_id(2))], "{case}");
+    }
+}
+
+#[test]
+fn a_purge_is_refused_while_the_wait_depends_on_an_earlier_version() {
+    for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
+        let (mut twins, originals) = start(fenced(1));
+        change(&mut twins);
+        fall_silent(&mut twins);
+        assert!(try_purge(&twins).is_err(), "{case}");
+        lose(&mut twins, &originals[0]);
+        assert!(try_purge(&twins).is_err(), "{case}");
+        assert_waits(&mut twins, case);
+        assert!(try_purge(&twins).is_ok(), "{case}");
     }
 }
 
@@ -324,6 +397,21 @@ fn a_deployment_keeps_its_extension_through_a_purge_before_it_and_a_collection_i
         play(&mut twins, &SECOND, 5);
         assert_eq!(last_deployment(&twins).1, DeploymentStatus::Successful, "purged: {is_purged}");
     }
+}
+
+#[test]
+fn a_deployments_deadline_runs_from_the_clients_report() {
+    let mut job = fenced(1);
+    update(&mut job).progress_deadline = Nanos::from_mins(2);
+    let (mut twins, originals) = start(job);
+    lose(&mut twins, &originals[0]);
+    twins.edit();
+    come_back(&mut twins, &originals[0]);
+    for _ in 0..150 {
+        twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+        twins.cluster.pass(Nanos::from_secs(1));
+    }
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Failed));
 }
 
 #[test]

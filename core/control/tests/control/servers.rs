@@ -11,10 +11,14 @@ use testkit::{eval_id, node, node_id};
 use crate::cluster::Cluster;
 
 pub(crate) fn register(cluster: &mut Cluster, job: Job, eval: u64) {
+    let command = try_register(cluster, job, eval).expect("valid in a test");
+    cluster.commit(command);
+}
+
+pub(crate) fn try_register(cluster: &Cluster, job: Job, eval: u64) -> Result<Command, RequestError> {
     let job =
         request::admit(&cluster.state, job, Operation::Simulate { region: "global" }).expect("admitted");
-    let command = request_registration(cluster, job, eval).expect("valid in a test");
-    cluster.commit(command);
+    request_registration(cluster, job, eval)
 }
 
 pub(crate) fn request_registration(

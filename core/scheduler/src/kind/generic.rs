@@ -50,10 +50,12 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     }
 }
 
-/// Returns the job of an evaluation. A parent of jobs counts as none, except in a dry run, whose evaluation is not stored: any other
-/// is about what a purged job of that name has left.
+/// Returns the job of an evaluation. A parent of jobs that has never had allocations counts as none, since the evaluation is about what
+/// a purged job of that name has left. A dry run, whose evaluation is not stored, does plan for it.
 pub(super) fn job_to_run<'a>(snapshot: &'a Snapshot, eval: &Eval) -> Option<&'a Arc<Job>> {
-    snapshot.job(&eval.job).filter(|job| !job.is_parent() || snapshot.eval(eval.id).is_none())
+    let has_run =
+        |job: &Job| snapshot.allocs_of_job(&eval.job).any(|alloc| alloc.job.create_index == job.create_index);
+    snapshot.job(&eval.job).filter(|job| !job.is_parent() || snapshot.eval(eval.id).is_none() || has_run(job))
 }
 
 /// Makes one plan, which also respects the holds in `spared`.

@@ -87,7 +87,9 @@ pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Allo
         return None;
     }
     state.time_to_own_stop(alloc)?;
-    Some(state.eval(alloc.followup_eval)?.wait_until.min(now))
+    let is_reported = matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed);
+    let latest = if is_reported { alloc.modify_time } else { now };
+    Some(state.eval(alloc.followup_eval)?.wait_until.min(latest))
 }
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.

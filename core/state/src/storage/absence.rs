@@ -82,6 +82,12 @@ impl State {
         longest
     }
 
+    /// Whether [`Self::time_to_own_stop`] comes from an earlier version than the allocation's.
+    #[must_use]
+    pub fn may_have_missed_shorter_time(&self, alloc: &Alloc) -> bool {
+        self.time_to_own_stop(alloc) > alloc.task_group().and_then(time_to_own_stop)
+    }
+
     /// Whether a service waits for a sticky disk whose client fell silent between two allocations, so that none can come back with it.
     #[must_use]
     pub fn awaits_disk_of(&self, now: Timestamp, holder: &Alloc) -> bool {
@@ -118,7 +124,7 @@ pub fn longest_wait_for_disk(group: &TaskGroup) -> Option<Nanos> {
 }
 
 fn time_to_own_stop(group: &TaskGroup) -> Option<Nanos> {
-    let span = group.disconnect.as_ref()?.stop_on_client_after?;
+    let span = group.stop_on_client_after()?;
     Some(Nanos(CALL_LIMIT.0.saturating_add(span.0).saturating_add(group.time_to_stop().0)))
 }
 

@@ -27,6 +27,7 @@ fn request_status(error: &RequestError) -> StatusCode {
         | RequestError::NoJobId
         | RequestError::Volume(_)
         | RequestError::Scale(_)
+        | RequestError::OwnStop(_)
         | RequestError::Restart(_)
         | RequestError::BrokenCanary(_)
         | RequestError::ChildChanged { .. } => StatusCode::BAD_REQUEST,
@@ -67,6 +68,7 @@ fn request_kind(error: &RequestError) -> ErrorKind {
         | RequestError::RevertToCurrent
         | RequestError::TooManyUpdates { .. } => ErrorKind::Invalid,
         RequestError::BrokenCanary(..)
+        | RequestError::OwnStop(..)
         | RequestError::DeploymentTerminal { .. }
         | RequestError::JobModifyIndex { .. }
         | RequestError::PriorVersion { .. } => ErrorKind::Conflict,
