@@ -24,6 +24,8 @@ use crate::state_db::Location;
 use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
 use crate::{csi, devices, dns, downloads, network, permissions, proxies, services, setup};
 
+/// The longest time that a stop waits for its record: on a hung disk the task still has to end in time.
+const RECORD_STOP: Duration = Duration::from_secs(2);
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest wait for a driver's daemon, as during its upgrade or at boot.
@@ -332,6 +334,12 @@ pub(super) async fn stop(
             Signal::INTERRUPT
         })
     });
+    // Only the record tells the next agent that work which exits with 0 now was cut off.
+    if context.job.kind().is_batch()
+        && context.task_group().and_then(TaskGroup::stop_on_client_after).is_some()
+    {
+        let _ = tokio::time::timeout(RECORD_STOP, shared.db.synced()).await;
+    }
     let request = StopRequest { signal, timeout: timeout.to_duration() };
     let error = driver.stop(&context.task_id(task), request).await.err()?;
     Some(task::Event::StopFailed { message: with_causes(&error).into() })

@@ -16,6 +16,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
     ("stop_on_client_after_counts_while_a_connected_server_has_no_leader", without_leader),
     ("restarts_of_the_agent_do_not_postpone_stop_on_client_after", with_restarting_agent),
+    ("stop_on_client_after_is_recorded_before_batch_work_is_signalled", with_batch_work),
     ("stop_on_client_after_counts_an_agents_downtime_right_after_the_start", with_early_downtime),
     ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
 ];
@@ -229,5 +230,24 @@ fn with_early_downtime() {
 
         let second = host.client().await;
         eventually(|| !second.allocations()[0].running, || "it still runs".to_owned()).await;
+    });
+}
+
+/// An agent that is killed after the signal must not leave the next one to take the work for done.
+fn with_batch_work() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client().await;
+        let records = host.config().state_dir;
+        let look = format!("grep -rq 'was without server[s]' {}; echo status $?; exit", records.display());
+        let script = format!("look() {{ {look}; }}; trap look INT; echo up; sleep 600 & wait");
+        let (mut job, alloc) = (shell("batch", 0, &script), id());
+        job.task_groups[0].disconnect =
+            Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(1)), ..Disconnect::default() });
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        run(&host, alloc, 1).await;
+
+        host.servers.set_down(true);
+        assert_eq!(run(&host, alloc, 2).await, "status 0");
     });
 }
