@@ -13,7 +13,8 @@ use crate::server::Action;
 
 impl Leader {
     /// Hands a pending evaluation to the broker. One that ends such a wait is due when the whole wait has passed from now, or when its
-    /// date has passed on every clock that is nearly right. After a jump it gets a new date, which the next leader needs too.
+    /// date has passed on every clock that is nearly right. A date that has passed already may be by a wrong clock, and does not count.
+    /// After a jump it gets a new date, which the next leader needs too.
     pub(super) fn enqueue(&mut self, now: Timestamp, mut eval: Arc<Eval>, actions: &mut Vec<Action>) {
         if let Some(wait) = wait_ended_by(&self.snapshot, &eval) {
             let eval = Arc::make_mut(&mut eval);
@@ -22,7 +23,8 @@ impl Leader {
                 eval.wait_until = earliest;
                 self.insist(now, Command::UpsertEvals(vec![eval.clone()]), actions);
             }
-            eval.wait_until = (now + wait).min(eval.wait_until + CLOCK_SKEW);
+            let by_date = eval.wait_until + CLOCK_SKEW;
+            eval.wait_until = if by_date < now { now + wait } else { by_date.min(now + wait) };
         }
         self.broker.enqueue(now, eval);
     }

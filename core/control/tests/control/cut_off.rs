@@ -227,7 +227,7 @@ fn a_time_of_zero_leaves_the_client_the_time_to_notice_and_stop() {
 
 #[test]
 fn a_new_leader_with_another_date_keeps_the_wait() {
-    for (jump, skew) in [(0, 45), (0, -1_800), (1_800, 0), (1_800, -1_800)] {
+    for (jump, skew) in [(0, 45), (0, 1_800), (0, -1_800), (1_800, 0), (1_800, -1_800)] {
         let (mut twins, originals) = start(fenced(1));
         lose(&mut twins, &originals[0]);
         twins.cluster.jump(Nanos::from_secs(jump));
