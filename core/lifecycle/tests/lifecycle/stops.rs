@@ -1,9 +1,16 @@
 //! Stops that cannot be carried out at once.
 
 use expect_test::expect;
-use model::{Disconnect, Nanos, Task};
+use model::{Disconnect, Job, Nanos, Task};
 
 use crate::script::{check_alone, check_taken_over, task, with_tasks};
+
+/// Has a client stop the job's allocations after so long without servers.
+fn fenced(mut job: Job, after: Nanos) -> Job {
+    job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: Some(after), ..Disconnect::default() });
+    job
+}
 
 #[test]
 fn a_stop_is_repeated_until_the_task_is_gone_and_keeps_its_kill_timeout() {
@@ -93,9 +100,7 @@ fn a_restart_waits_for_a_process_that_survives_its_kill() {
 
 #[test]
 fn batch_work_that_is_cut_off_while_it_is_prepared_fails_without_a_failed_task() {
-    let mut job = testkit::batch_job("web");
-    job.task_groups[0].disconnect =
-        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(5)), ..Disconnect::default() });
+    let job = fenced(testkit::batch_job("web"), Nanos::from_secs(5));
     check_alone(
         &with_tasks(job, vec![task("web")]),
         "1s disconnected
@@ -116,10 +121,8 @@ fn batch_work_that_is_cut_off_while_it_is_prepared_fails_without_a_failed_task()
 
 #[test]
 fn a_stop_that_was_due_under_an_earlier_agent_gets_no_second_shutdown_delay() {
-    let mut job = testkit::job("web");
+    let mut job = fenced(testkit::job("web"), Nanos::from_secs(2));
     job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(50));
-    job.task_groups[0].disconnect =
-        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
     check_alone(
         &with_tasks(job, vec![task("web")]),
         "0s prepared
@@ -149,9 +152,7 @@ fn a_stop_that_was_due_under_an_earlier_agent_gets_no_second_shutdown_delay() {
 
 #[test]
 fn batch_work_that_an_earlier_agent_has_cut_off_still_fails() {
-    let mut job = testkit::batch_job("web");
-    job.task_groups[0].disconnect =
-        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    let job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
     check_taken_over(
         &with_tasks(job, vec![task("web")]),
         "0s prepared
@@ -173,9 +174,7 @@ fn batch_work_that_an_earlier_agent_has_cut_off_still_fails() {
 
 #[test]
 fn batch_work_that_finishes_in_an_earlier_agents_shutdown_delay_is_complete() {
-    let mut job = testkit::batch_job("web");
-    job.task_groups[0].disconnect =
-        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(2)), ..Disconnect::default() });
+    let job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
     check_taken_over(
         &with_tasks(job, vec![Task { shutdown_delay: Nanos::from_secs(50), ..task("web") }]),
         "0s prepared
