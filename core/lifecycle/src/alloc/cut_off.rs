@@ -29,7 +29,8 @@ impl AllocMachine {
     /// Goes on with an earlier agent's stop of batch work. Once it may have been signalled, it has to fail even if the servers are back
     /// and it exits with 0. Within its `shutdown_delay` it can still succeed.
     pub(super) fn resume_cut_off(&mut self, now: Now) {
-        let stopped = || self.tasks.iter().map(TaskMachine::state).filter(|task| was_cut_off(task));
+        let stopped =
+            || self.tasks.iter().map(TaskMachine::state).filter(|task| task.was_stopped_for(CUT_OFF));
         if stopped().next().is_some() {
             let is_signalled = stopped().any(|task| !is_in_shutdown_delay(task, now.date));
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
@@ -48,12 +49,6 @@ impl AllocMachine {
         }
         self.stop.get_or_insert(false);
     }
-}
-
-fn was_cut_off(task: &TaskState) -> bool {
-    task.events
-        .iter()
-        .any(|event| matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *CUT_OFF))
 }
 
 fn is_in_shutdown_delay(task: &TaskState, now: Timestamp) -> bool {

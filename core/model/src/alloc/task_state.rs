@@ -66,9 +66,15 @@ impl TaskState {
     /// Whether it was told to stop because of its group's `max_run_duration`.
     #[must_use]
     pub fn has_expired(&self) -> bool {
-        self.events.iter().any(|event| {
-            matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *TaskEventKind::EXPIRED)
-        })
+        self.was_stopped_for(TaskEventKind::EXPIRED)
+    }
+
+    /// Whether it was told to stop for this reason.
+    #[must_use]
+    pub fn was_stopped_for(&self, cause: &str) -> bool {
+        self.events
+            .iter()
+            .any(|event| matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *cause))
     }
 
     /// Whether it ended without failing.
