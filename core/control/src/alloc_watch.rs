@@ -63,7 +63,22 @@ pub fn changed_allocs(state: &State, news: &News) -> Option<impl Iterator<Item =
     };
     let changes = news.applied.iter().flat_map(|applied| &applied.changes);
     let disks = changes.clone().flat_map(|change| disks_affected_by(state, change));
-    (!news.incomplete).then(|| changes.flat_map(changed).flatten().chain(disks))
+    let released = changes.clone().flat_map(|change| heirs_released_by(state, change));
+    // An operator can delete the evaluation of such a wait, but only while the broker is paused.
+    let may_have_resumed = changes.clone().any(|change| matches!(change, Change::Config));
+    (!news.incomplete && !may_have_resumed)
+        .then(|| changes.flat_map(changed).flatten().chain(disks).chain(released))
+}
+
+/// Returns the allocations that may have waited for a client's own stop until this change of an evaluation.
+fn heirs_released_by<'a>(
+    state: &'a State,
+    change: &Change,
+) -> impl Iterator<Item = (NodeId, AllocId)> + use<'a> {
+    let eval = if let Change::Eval(id) = change { state.eval(*id) } else { None };
+    let ended = eval.filter(|eval| eval.status.is_terminal());
+    let lost = ended.into_iter().flat_map(|eval| state.allocs_delayed_by(eval));
+    lost.filter_map(|alloc| state.unstarted_successors(alloc).last()).map(|heir| (heir.node, heir.id))
 }
 
 /// Returns the allocations whose sticky disks may be needed elsewhere, or no longer, after a change.
@@ -218,13 +233,15 @@ impl AllocWatch {
 }
 
 /// Whether an allocation has to wait for the end of one on another node; on the same node the client sees to that. What a
-/// missed client runs is not waited for.
+/// missed client runs is waited for only if that client stops it by itself.
 fn waits(state: &State, alloc: &Alloc) -> bool {
     let starts = alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Pending;
     starts
         && state.lineage(alloc.previous).any(|previous| {
-            let ends = previous.desired.is_terminal() && !previous.client_terminal();
-            ends && previous.node != alloc.node && previous.client != ClientStatus::Unknown
+            let is_heard = !previous.client_terminal() && previous.client != ClientStatus::Unknown;
+            previous.desired.is_terminal()
+                && previous.node != alloc.node
+                && (is_heard || state.awaits_own_stop(previous))
         })
 }
 

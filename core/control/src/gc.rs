@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::{
-    Alloc, ClientStatus, DateTrust, Deployment, Eval, EvalStatus, EvalTrigger, GcOptions, JobKey, JobKind,
-    Nanos, NodeId, NodeStatus, StopReason, Timestamp,
+    Alloc, ClientStatus, DateTrust, Deployment, Eval, EvalStatus, GcOptions, JobKey, JobKind, Nanos, NodeId,
+    NodeStatus, StopReason, Timestamp,
 };
 use state::apply::{AclCommand, GcBatch};
 use state::storage::{DiskOutlook, Retention};
@@ -290,18 +290,13 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
 
 /// Whether an allocation is the record of a wait for its client to stop it: one that goes on, or that extends a deployment's deadline.
 pub(crate) fn records_wait(state: &State, alloc: &Alloc) -> bool {
-    let has_waited = alloc.reason == StopReason::Lost && state.time_to_own_stop(alloc).is_some();
-    state.awaits_own_stop(alloc) || (has_waited && is_deploying(state, &alloc.job_key()))
+    state.awaits_own_stop(alloc)
+        || (state.own_stop_wait(alloc).is_some() && is_deploying(state, &alloc.job_key()))
 }
 
 /// Whether an evaluation may hold the time at which such a wait ended, which a deployment still needs.
 pub(crate) fn may_date_wait(state: &State, eval: &Eval) -> bool {
-    is_delayed_replacement(eval) && is_deploying(state, &eval.job)
-}
-
-/// Whether an evaluation is of the kind that ends such a wait.
-pub(crate) fn is_delayed_replacement(eval: &Eval) -> bool {
-    eval.trigger == EvalTrigger::AllocFailure && !eval.wait_until.is_never()
+    eval.is_delayed_replacement() && is_deploying(state, &eval.job)
 }
 
 fn is_deploying(state: &State, job: &JobKey) -> bool {

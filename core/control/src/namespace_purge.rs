@@ -55,7 +55,7 @@ fn has_ended(state: &State, key: &JobKey) -> bool {
         Some(job) => job.status == JobStatus::Dead.as_str(),
         None => state.deployments_of_job(key).all(|deployment| !deployment.status.is_active()),
     };
-    is_dead && state.allocs_of_job(key).all(|alloc| state.is_released(alloc))
+    is_dead && state.allocs_of_job(key).all(|alloc| state.is_released(alloc) && !state.awaits_own_stop(alloc))
 }
 
 #[cfg(test)]

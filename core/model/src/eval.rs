@@ -201,6 +201,12 @@ impl Eval {
         }
     }
 
+    /// Whether it is of the kind that ends the wait for a client to stop a lost allocation.
+    #[must_use]
+    pub fn is_delayed_replacement(&self) -> bool {
+        self.trigger == EvalTrigger::AllocFailure && !self.wait_until.is_never()
+    }
+
     /// Returns the number of allocations that found no node.
     #[must_use]
     pub fn unplaced(&self) -> u64 {

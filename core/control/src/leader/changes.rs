@@ -287,7 +287,7 @@ impl Leader {
         match eval.status {
             EvalStatus::Pending => {
                 self.queue.forget(id);
-                self.enqueue(now, eval, actions);
+                self.enqueue(now, eval);
             }
             EvalStatus::Blocked => self.block(now, &eval, actions),
             EvalStatus::Complete | EvalStatus::Failed | EvalStatus::Canceled => {

@@ -134,7 +134,7 @@ impl Leader {
         if self.broker.has_forgotten() {
             let snapshot = Arc::clone(&self.snapshot);
             for eval in snapshot.evals().filter(|eval| eval.status == EvalStatus::Pending) {
-                self.enqueue(now, Arc::clone(eval), actions);
+                self.enqueue(now, Arc::clone(eval));
             }
         }
     }

@@ -194,7 +194,7 @@ impl Leader {
         self.queue.advance(&snapshot, now, room_index, opened);
         for eval in snapshot.evals() {
             match eval.status {
-                EvalStatus::Pending => self.enqueue(now, Arc::clone(eval), actions),
+                EvalStatus::Pending => self.enqueue(now, Arc::clone(eval)),
                 EvalStatus::Blocked => self.block(now, eval, actions),
                 EvalStatus::Complete | EvalStatus::Failed | EvalStatus::Canceled => {}
             }

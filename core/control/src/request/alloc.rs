@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use model::link::MAX_UPDATES;
 use model::{
-    Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalStatus,
-    EvalTrigger, Job, JobKind, Nanos, NodeId, StopReason, TaskStates, Timestamp,
+    Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalTrigger, Job,
+    JobKind, Nanos, NodeId, TaskStates, Timestamp,
 };
 use state::{Command, State};
 
@@ -186,9 +186,7 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
 
 /// Whether an allocation was lost, and the wait for its client to stop it has yet to end by itself.
 fn holds_back_replacement(state: &State, alloc: &Alloc) -> bool {
-    alloc.reason == StopReason::Lost
-        && state.eval(alloc.followup_eval).is_some_and(|eval| eval.status == EvalStatus::Pending)
-        && state.time_to_own_stop(alloc).is_some()
+    state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending())
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped())
 }
 

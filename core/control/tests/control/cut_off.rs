@@ -1,14 +1,19 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
-use control::Event;
+use control::alloc_watch::{AllocWatch, Dirty};
 use control::request::{self, DeregisterJob, RequestError, StopAlloc};
-use model::{Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, Periodic};
+use control::{Event, namespace_purge};
+use model::{
+    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, GANGS_ATTRIBUTE, Gang, Job,
+    Namespace, Nanos, Node, Periodic,
+};
 use state::Command;
 use state::storage::DiskOutlook;
 use testkit::node_id;
 
+use crate::cluster::Cluster;
 use crate::returns::{BOTH, SECOND, last_deployment, play, start, update};
-use crate::servers::{counted, stop, try_register};
+use crate::servers::{add, add_node, counted, stop, try_register};
 use crate::twins::Twins;
 
 /// A service that its client stops after five minutes.
@@ -35,24 +40,122 @@ fn numbers_on_second(twins: &Twins) -> Vec<u32> {
     twins.homes().into_iter().filter(|(_, node)| *node == node_id(2)).map(|(index, _)| index).collect()
 }
 
+/// The commands after which the instance gets an allocation that does not name its predecessor.
+const FRESH_STARTS: [&str; 5] =
+    ["stop and run", "purge and run", "scale to 0 and back", "rename", "rename and keep at 0"];
+
+fn give(twins: &mut Twins, command: &str, original: &Alloc) {
+    match command {
+        "none" => {}
+        "alloc stop" => stop_alloc(twins, original),
+        "update" => twins.edit(),
+        "stop and run" => stop(&mut twins.cluster, "db", 77),
+        "purge and run" => purge(twins),
+        "scale to 0 and back" => {
+            twins.job.task_groups[0].count = 0;
+            twins.submit();
+            twins.job.task_groups[0].count = 1;
+        }
+        "rename" => "renamed".clone_into(&mut twins.job.task_groups[0].name),
+        "rename and keep at 0" => {
+            let mut old = twins.job.task_groups[0].clone();
+            old.count = 0;
+            "renamed".clone_into(&mut twins.job.task_groups[0].name);
+            twins.job.task_groups.push(old);
+        }
+        _ => panic!("no such command: {command}"),
+    }
+    twins.submit();
+}
+
 #[test]
 fn no_command_during_the_grace_starts_a_second_copy() {
-    for command in ["none", "alloc stop", "update", "stop and run", "scale to 0 and back"] {
+    for command in ["none", "alloc stop", "update"].into_iter().chain(FRESH_STARTS) {
         let (mut twins, originals) = start(fenced(1));
         fall_silent(&mut twins);
-        match command {
-            "alloc stop" => stop_alloc(&mut twins, &originals[0]),
-            "update" => twins.edit(),
-            "stop and run" => stop(&mut twins.cluster, "db", 77),
-            "scale to 0 and back" => {
-                twins.job.task_groups[0].count = 0;
-                twins.submit();
-                twins.job.task_groups[0].count = 1;
-            }
-            _ => {}
-        }
-        twins.submit();
+        give(&mut twins, command, &originals[0]);
         assert_waits(&mut twins, command);
+    }
+}
+
+#[test]
+fn no_fresh_start_before_the_silence_is_noticed_starts_a_second_copy() {
+    for command in FRESH_STARTS {
+        let (mut twins, originals) = start(fenced(1));
+        give(&mut twins, command, &originals[0]);
+        assert_eq!(twins.homes(), [], "{command}");
+        assert_waits(&mut twins, command);
+    }
+}
+
+#[test]
+fn a_fresh_start_follows_the_stop_on_a_connected_client() {
+    for command in FRESH_STARTS {
+        let (mut twins, originals) = start(fenced(1));
+        give(&mut twins, command, &originals[0]);
+        play(&mut twins, &BOTH, 10);
+        assert_eq!(twins.live().len(), 1, "{command}: {}", twins.cluster.show("db"));
+    }
+}
+
+#[test]
+fn a_replacement_that_was_placed_before_the_silence_does_not_start() {
+    let (mut twins, _) = start(fenced(1));
+    twins.drain(node_id(1), true);
+    for (seconds, waits) in [(290, true), (100, false)] {
+        for _ in 0..seconds {
+            twins.cluster.send(Event::Pings(vec![node_id(2)]));
+            twins.cluster.pass(Nanos::from_secs(1));
+        }
+        let push = AllocWatch::default().next(&twins.cluster.state, node_id(2), &Dirty::Anything);
+        assert_eq!(push.unwrap().allocs.iter().map(|one| one.waits).collect::<Vec<_>>(), [waits]);
+    }
+}
+
+#[test]
+fn a_group_that_is_added_beside_it_does_not_wait() {
+    let (mut twins, originals) = start(fenced(1));
+    lose(&mut twins, &originals[0]);
+    let mut added = twins.job.task_groups[0].clone();
+    "added".clone_into(&mut added.name);
+    twins.job.task_groups.push(added);
+    twins.submit();
+    assert_eq!(twins.live().iter().map(|alloc| &*alloc.group).collect::<Vec<_>>(), ["added"]);
+}
+
+#[test]
+fn a_group_that_becomes_a_gang_waits() {
+    let (mut twins, originals) = start(fenced(1));
+    let mut node = Node::clone(twins.node(node_id(2)));
+    node.attributes.insert(GANGS_ATTRIBUTE.into(), "true".into());
+    add(&mut twins.cluster, 22, node);
+    lose(&mut twins, &originals[0]);
+    twins.job.task_groups[0].disconnect = None;
+    twins.job.task_groups[0].gang = Some(Gang::default());
+    twins.submit();
+    assert_waits(&mut twins, "gang");
+}
+
+#[test]
+fn a_deleted_namespace_keeps_the_record_of_the_wait() {
+    let job = Job { namespace: "team".to_owned(), ..fenced(1) };
+    let mut twins = Twins { cluster: Cluster::new(1), job };
+    let namespace = Namespace { name: "team".into(), ..Namespace::default() };
+    twins.cluster.commit(Command::UpsertNamespace(namespace.into()));
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    play(&mut twins, &[1], 10);
+    let original = twins.live().remove(0);
+    lose(&mut twins, &original);
+    purge(&mut twins);
+    twins.cluster.commit(Command::DeleteNamespace("team".into()));
+
+    for (seconds, left) in [(290, 1), (40, 0)] {
+        play(&mut twins, &[], seconds);
+        for command in namespace_purge::commands(&twins.cluster.state, "team") {
+            twins.cluster.commit(command);
+        }
+        assert_eq!(namespace_purge::leftovers(&twins.cluster.state, "team").len(), left);
     }
 }
 
@@ -227,13 +330,27 @@ fn a_time_of_zero_leaves_the_client_the_time_to_notice_and_stop() {
 
 #[test]
 fn a_new_leader_with_another_date_keeps_the_wait() {
-    for (jump, skew) in [(0, 45), (0, 1_800), (0, -1_800), (1_800, 0), (1_800, -1_800)] {
+    for (jump, skew) in [(0, 45), (0, 200), (0, 1_800), (0, -1_800), (1_800, 0), (1_800, -1_800)] {
         let (mut twins, originals) = start(fenced(1));
         lose(&mut twins, &originals[0]);
         twins.cluster.jump(Nanos::from_secs(jump));
         twins.cluster.fail_over(Nanos::from_secs(skew));
         assert_waits(&mut twins, &format!("jump of {jump} s, skew of {skew} s"));
     }
+}
+
+#[test]
+fn a_deployment_outlasts_a_wait_that_an_election_has_started_again() {
+    let mut job = fenced(1);
+    update(&mut job).progress_deadline = Nanos::from_mins(2);
+    let (mut twins, originals) = start(job);
+    lose(&mut twins, &originals[0]);
+    twins.job.task_groups[0].count = 2;
+    twins.edit();
+    play(&mut twins, &SECOND, 280);
+    twins.cluster.fail_over(Nanos::ZERO);
+    play(&mut twins, &SECOND, 400);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
 }
 
 #[test]
@@ -274,16 +391,32 @@ fn a_shorter_time_or_none_counts_only_once_the_client_has_it() {
 }
 
 #[test]
-fn a_purge_is_refused_while_the_wait_depends_on_an_earlier_version() {
+fn a_purge_is_refused_until_the_time_of_an_earlier_version_is_recorded() {
     for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
         let (mut twins, originals) = start(fenced(1));
         change(&mut twins);
         fall_silent(&mut twins);
         assert!(try_purge(&twins).is_err(), "{case}");
         lose(&mut twins, &originals[0]);
-        assert!(try_purge(&twins).is_err(), "{case}");
+        purge(&mut twins);
+        twins.submit();
+        twins.cluster.fail_over(Nanos::ZERO);
         assert_waits(&mut twins, case);
-        assert!(try_purge(&twins).is_ok(), "{case}");
+    }
+}
+
+#[test]
+fn the_wait_outlasts_the_version_that_it_comes_from() {
+    for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
+        let mut job = fenced(1);
+        update(&mut job).max_parallel = 0;
+        let (mut twins, originals) = start(job);
+        change(&mut twins);
+        lose(&mut twins, &originals[0]);
+        (0..8).for_each(|_| twins.edit());
+        assert!(twins.cluster.state.job_version(&twins.key(), 0).is_none());
+        twins.cluster.fail_over(Nanos::ZERO);
+        assert_waits(&mut twins, case);
     }
 }
 

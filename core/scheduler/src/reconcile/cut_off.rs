@@ -1,11 +1,12 @@
 //! Allocations that a client stops by itself once it has lost its servers (`stop_on_client_after`).
 //!
 //! Until then, their instances get no other allocation. The lost allocation's follow-up evaluation ends that wait.
+//! A client may be cut off before the servers notice, so an instance also waits for one that has only been told to stop.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocStop, ClientStatus, StopReason, Timestamp};
+use model::{Alloc, AllocId, AllocStop, ClientStatus, Job, Timestamp};
 use state::State;
 use state::availability::is_cut_off;
 
@@ -15,12 +16,17 @@ use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
 use super::taint::{Taint, has_started_task, taint};
 
+/// Postpones whatever would start a second copy of an instance.
+pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
+    if outcomes.iter().any(GroupOutcome::places) {
+        await_silent_clients(scope, outcomes);
+        await_reports(scope, outcomes);
+    }
+}
+
 /// Postpones the placements and updates of instances that may still run on a silent client. One that has started elsewhere since
 /// has nothing to gain from that.
-pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
-    if !outcomes.iter().any(GroupOutcome::places) {
-        return;
-    }
+fn await_silent_clients(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
     let state = scope.snapshot;
     let is_awaited = |alloc: &&Arc<Alloc>| {
         let is_due = alloc.client == ClientStatus::Lost && alloc.followup_eval == scope.eval.id;
@@ -32,12 +38,69 @@ pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) 
     }
 
     for outcome in outcomes {
-        let own: Vec<_> = awaited.iter().copied().filter(|alloc| alloc.group == outcome.group).collect();
-        let postponed = postpone_placements(scope, outcome, &own) + postpone_updates(outcome, &own);
+        let own = in_the_way(scope, outcome, &awaited);
+        if own.is_empty() {
+            continue;
+        }
+        let postponed = postpone_placements(scope, outcome, &own)
+            + postpone_updates(outcome, &own)
+            + postpone_gang(outcome);
         if let Some(alloc) = own.iter().find(|alloc| postponed > 0 && may_end_unnoticed(scope, alloc)) {
-            outcome.wait = Some(format!("client {}, which may still run {}", alloc.node_name, alloc.name()));
+            look_again(outcome, alloc);
         }
     }
+}
+
+/// Postpones the placements that name no predecessor while their instances are still stopping, as after a stop of the job. The others
+/// wait on their clients.
+fn await_reports(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
+    let state = scope.snapshot;
+    let told_now: BTreeSet<AllocId> =
+        outcomes.iter().flat_map(|outcome| &outcome.stops).map(|stop| stop.alloc.id).collect();
+    let is_stopping = |alloc: &&Arc<Alloc>| {
+        (alloc.desired.is_terminal() || told_now.contains(&alloc.id))
+            && !alloc.client_terminal()
+            && state.time_to_own_stop(alloc).is_some()
+            && !state.awaits_own_stop(alloc)
+    };
+    let stopping: Vec<&Arc<Alloc>> = state.allocs_of_job(&scope.eval.job).filter(is_stopping).collect();
+
+    for outcome in outcomes {
+        let own = in_the_way(scope, outcome, &stopping);
+        let Some(first) = own.first() else { continue };
+        let numbers: BTreeSet<u32> = own.iter().map(|alloc| alloc.index).collect();
+        let waits = |place: &mut PendingPlacement| {
+            place.previous.is_none() && !place.canary && numbers.contains(&place.index)
+        };
+        // They stay in the counts of `job plan`, since they follow in a moment.
+        if outcome.place.extract_if(.., waits).count() > 0 || outcome.gang.take().is_some() {
+            look_again(outcome, first);
+        }
+    }
+}
+
+fn look_again(outcome: &mut GroupOutcome, alloc: &Alloc) {
+    outcome.wait = Some(format!("client {}, which may still run {}", alloc.node_name, alloc.name()));
+}
+
+/// Returns those of some allocations that belong to an outcome's group, or to the gang that it starts.
+fn in_the_way<'a>(
+    scope: &Scope<'_>,
+    outcome: &GroupOutcome,
+    allocs: &[&'a Arc<Alloc>],
+) -> Vec<&'a Arc<Alloc>> {
+    let gang = outcome.gang.as_ref().and_then(|start| start.job().gang_of(&outcome.group));
+    let is_concerned = |alloc: &&Arc<Alloc>| match &gang {
+        Some(gang) => gang.groups.iter().any(|group| is_continued_by(alloc, scope.job, &group.name)),
+        None => is_continued_by(alloc, scope.job, &outcome.group),
+    };
+    allocs.iter().copied().filter(is_concerned).collect()
+}
+
+/// Whether a group of a job may run an allocation's instance: its own, or a new one if its own is gone or empty, as after a renaming.
+pub(super) fn is_continued_by(alloc: &Alloc, job: &Job, group: &str) -> bool {
+    *alloc.group == *group
+        || (job.group(&alloc.group).is_none_or(|own| own.count == 0) && alloc.job.group(group).is_none())
 }
 
 /// Whether the wait for an allocation can end without an evaluation: its client returns within its grace, or its follow-up is due and
@@ -78,18 +141,19 @@ fn postpone_updates(outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 
     postponed
 }
 
+fn postpone_gang(outcome: &mut GroupOutcome) -> u64 {
+    outcome.gang.take().map_or(0, |start| start.members.len() as u64)
+}
+
 /// Returns the last time at which an instance had to wait for a client to stop this allocation.
 pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Alloc) -> Option<Timestamp> {
     if state.awaits_own_stop(alloc) {
         return Some(now);
     }
-    if alloc.reason != StopReason::Lost {
-        return None;
-    }
-    state.time_to_own_stop(alloc)?;
+    let wait = state.own_stop_wait(alloc)?;
+    let end = if wait.is_pending() { now } else { wait.followup.modify_time };
     let is_reported = matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed);
-    let latest = if is_reported { alloc.modify_time } else { now };
-    Some(state.eval(alloc.followup_eval)?.wait_until.min(latest))
+    Some(if is_reported { end.min(alloc.modify_time) } else { end })
 }
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.

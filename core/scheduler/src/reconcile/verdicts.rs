@@ -4,7 +4,7 @@ use model::{Alloc, Deployment, JobKind, Timestamp};
 use state::State;
 use state::availability::differs_only_in_counts;
 
-use super::cut_off::last_wait_for_own_stop;
+use super::cut_off::{is_continued_by, last_wait_for_own_stop};
 use super::deployments::last_stable;
 use super::disconnect::is_unreplaced;
 use super::sticky::last_wait_for_disk;
@@ -35,7 +35,8 @@ pub fn last_wait_for_client(
     deployment: &Deployment,
     group: &str,
 ) -> Option<Timestamp> {
-    let allocs = state.allocs_of_job(&deployment.job).filter(|alloc| *alloc.group == *group);
+    let job = state.job(&deployment.job)?;
+    let allocs = state.allocs_of_job(&deployment.job).filter(|alloc| is_continued_by(alloc, job, group));
     let for_stop = allocs.filter_map(|alloc| last_wait_for_own_stop(state, now, alloc)).max();
     for_stop.max(last_wait_for_disk(state, now, deployment, group))
 }

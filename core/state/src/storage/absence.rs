@@ -1,12 +1,6 @@
-//! Silent clients: whether the next allocation waits for a sticky disk on one, or for its own stop, and for how long.
+//! Silent clients: whether the next allocation waits for a sticky disk on one, and for how long.
 
-use std::sync::Arc;
-
-use model::link::CALL_LIMIT;
-use model::{
-    Alloc, ClientStatus, EvalStatus, Job, JobKind, Nanos, Node, NodeStatus, ReconcileRule, TaskGroup,
-    Timestamp,
-};
+use model::{Alloc, ClientStatus, JobKind, Nanos, Node, NodeStatus, ReconcileRule, TaskGroup, Timestamp};
 
 use super::lineage::has_started;
 use crate::State;
@@ -37,55 +31,6 @@ impl State {
             }
             Some(_) | None => DiskOutlook::GivenUp,
         }
-    }
-
-    /// Whether an allocation may still run on a silent client that has yet to stop it by itself. For a lost one, the wait ends with
-    /// its follow-up evaluation and not by the date, which may jump.
-    #[must_use]
-    pub fn awaits_own_stop(&self, alloc: &Alloc) -> bool {
-        let may_run = || match alloc.client {
-            ClientStatus::Lost => {
-                self.eval(alloc.followup_eval).is_some_and(|eval| eval.status == EvalStatus::Pending)
-            }
-            ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown => {
-                self.node(alloc.node).is_none_or(|node| is_silent(node))
-            }
-            ClientStatus::Complete | ClientStatus::Failed => false,
-        };
-        // The first test spares most allocations any look-up.
-        let may_have_rule =
-            alloc.was_updated_in_place() || alloc.task_group().and_then(time_to_own_stop).is_some();
-        may_have_rule && may_run() && self.time_to_own_stop(alloc).is_some()
-    }
-
-    /// Returns how long a client may go on running an allocation after its last ping; none without `stop_on_client_after`.
-    /// The client may have missed the updates in place since its group's last successful deployment, so the longest of their times counts,
-    /// unless `lost_after` now decides about the allocation.
-    #[must_use]
-    pub fn time_to_own_stop(&self, alloc: &Alloc) -> Option<Nanos> {
-        let own = alloc.task_group()?;
-        let mut longest = time_to_own_stop(own);
-        if !alloc.was_updated_in_place() || own.lost_after().is_some() {
-            return longest;
-        }
-
-        let is_past =
-            |job: &&Arc<Job>| job.create_index == alloc.job.create_index && job.version <= alloc.job.version;
-        for job in self.job_versions(&alloc.job_key()).rev().filter(is_past) {
-            let Some(group) = job.group(&alloc.group) else { break };
-            longest = longest.max(time_to_own_stop(group));
-            if (job.stable && group.rolling_update().is_some()) || job.job_modify_index <= alloc.create_index
-            {
-                break;
-            }
-        }
-        longest
-    }
-
-    /// Whether [`Self::time_to_own_stop`] comes from an earlier version than the allocation's.
-    #[must_use]
-    pub fn may_have_missed_shorter_time(&self, alloc: &Alloc) -> bool {
-        self.time_to_own_stop(alloc) > alloc.task_group().and_then(time_to_own_stop)
     }
 
     /// Whether a service waits for a sticky disk whose client fell silent between two allocations, so that none can come back with it.
@@ -123,11 +68,6 @@ pub fn longest_wait_for_disk(group: &TaskGroup) -> Option<Nanos> {
     disconnect.lost_after.filter(|_| insists)
 }
 
-fn time_to_own_stop(group: &TaskGroup) -> Option<Nanos> {
-    let span = group.stop_on_client_after()?;
-    Some(Nanos(CALL_LIMIT.0.saturating_add(span.0).saturating_add(group.time_to_stop().0)))
-}
-
-const fn is_silent(node: &Node) -> bool {
+pub(super) const fn is_silent(node: &Node) -> bool {
     matches!(node.status, NodeStatus::Disconnected | NodeStatus::Down)
 }

@@ -8,6 +8,7 @@ mod absence;
 mod csi_queue;
 mod disks;
 mod lineage;
+mod own_stop;
 mod retention;
 mod volumes;
 
@@ -15,5 +16,6 @@ pub use absence::{DiskOutlook, longest_wait_for_disk};
 pub use csi_queue::CsiQueue;
 pub use disks::{took_over_at, unclaimed_disks};
 pub use lineage::MAX_CHAIN;
+pub use own_stop::OwnStopWait;
 pub use retention::Retention;
 pub use volumes::VolumeOwners;

@@ -44,8 +44,12 @@ impl Engine {
     }
 }
 
-/// Returns the time that a group may take to stop, if its tasks do so one after another.
+/// Returns the time that a group may take to stop, if its client is cut off and its tasks stop one after another.
 fn longest_stop(group: &TaskGroup) -> Duration {
     let delays = group.tasks.iter().flat_map(|task| [task.shutdown_delay, task.kill_timeout]);
-    delays.chain(group.shutdown_delay).map(Nanos::to_duration).fold(Duration::ZERO, Duration::saturating_add)
+    delays
+        .chain(group.shutdown_delay)
+        .chain(group.stop_on_client_after())
+        .map(Nanos::to_duration)
+        .fold(Duration::ZERO, Duration::saturating_add)
 }
