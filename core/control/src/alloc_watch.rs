@@ -65,7 +65,8 @@ pub fn changed_allocs(state: &State, news: &News) -> Option<impl Iterator<Item =
     let disks = changes.clone().flat_map(|change| disks_affected_by(state, change));
     let released = changes.clone().flat_map(|change| heirs_released_by(state, change));
     // An operator can delete the evaluation of such a wait, but only while the broker is paused.
-    let may_have_resumed = changes.clone().any(|change| matches!(change, Change::Config));
+    let may_have_resumed =
+        !state.config.pause_eval_broker && changes.clone().any(|change| matches!(change, Change::Config));
     (!news.incomplete && !may_have_resumed)
         .then(|| changes.flat_map(changed).flatten().chain(disks).chain(released))
 }

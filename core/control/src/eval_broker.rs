@@ -10,7 +10,8 @@
 //!               └── the others, on ack ──▶ cancelable
 //! ```
 //!
-//! One that waits for its time is never overtaken, also when it was due already by a clock that was set back since.
+//! One that waits for its time is never overtaken, also when it was due already by a clock that was set back since. Nor is a delayed
+//! replacement, since no other evaluation can end the wait for a client's own stop.
 //!
 //! An evaluation whose last delivery ended in a panic is quarantined: given up for good, without a follow-up.
 //!
@@ -459,9 +460,9 @@ impl EvalBroker {
             self.jobs.remove(key);
         }
         for (_, _, id) in overtaken {
-            let Some(until) = self.tracked.get(&id).map(|tracked| tracked.eval.wait_until) else { continue };
-            if is_early(now, until) {
-                self.delay(id, until);
+            let Some(Tracked { eval, .. }) = self.tracked.get(&id) else { continue };
+            if is_early(now, eval.wait_until) || eval.is_delayed_replacement() {
+                self.delay(id, eval.wait_until);
             } else if let Some(tracked) = self.release(id) {
                 self.cancelable.push(tracked.eval);
             }

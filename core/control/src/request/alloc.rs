@@ -184,9 +184,10 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
     }
 }
 
-/// Whether an allocation was lost, and the wait for its client to stop it has yet to end by itself.
+/// Whether an allocation's instance may be waiting for it to end: it was lost, or told to stop without a replacement.
 fn holds_back_replacement(state: &State, alloc: &Alloc) -> bool {
-    state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending())
+    let is_stopping = alloc.desired.is_terminal() && alloc.next.is_none() && state.may_be_cut_off(alloc);
+    (is_stopping || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending()))
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped())
 }
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use model::{Alloc, Job, JobKey, Name};
 use state::State;
 
-/// A request has to wait until a silent client has stopped an allocation.
+/// A request has to wait until a client has stopped an allocation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("cannot {refused} yet: silent client {node} may still run {alloc}; try again {until}")]
+#[error("cannot {refused} yet: client {node} may still run {alloc}; try again {until}")]
 pub struct OwnStopError {
     refused: &'static str,
     until: &'static str,
@@ -21,7 +21,11 @@ pub(super) fn check_purge(state: &State, key: &JobKey) -> Result<(), OwnStopErro
         !alloc.client_terminal() && state.awaits_own_stop(alloc) && state.may_have_missed_shorter_time(alloc)
     };
     let alloc = state.allocs_of_job(key).find(|alloc| depends_on_versions(alloc));
-    refuse_for(alloc, "purge the job", "when the client is back or down, or stop the job without purging it")
+    refuse_for(
+        alloc,
+        "purge the job",
+        "when that silent client is back or down, or stop the job without purging it",
+    )
 }
 
 /// Refuses system and sysbatch jobs, which would not wait.
@@ -29,8 +33,13 @@ pub(super) fn check_type(state: &State, job: &Job) -> Result<(), OwnStopError> {
     if !job.kind().is_system() {
         return Ok(());
     }
-    let alloc = state.allocs_of_job(&job.key()).find(|alloc| state.awaits_own_stop(alloc));
-    refuse_for(alloc, "run a system or sysbatch job of this name", "when its stop_on_client_after has passed")
+    let may_run = |alloc: &Alloc| state.awaits_own_stop(alloc) || state.may_be_cut_off(alloc);
+    let alloc = state.allocs_of_job(&job.key()).find(|alloc| may_run(alloc));
+    refuse_for(
+        alloc,
+        "run a system or sysbatch job of this name",
+        "when that has stopped, or its stop_on_client_after has passed",
+    )
 }
 
 fn refuse_for(

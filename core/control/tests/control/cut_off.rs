@@ -1,11 +1,13 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
+use std::sync::Arc;
+
 use control::alloc_watch::{AllocWatch, Dirty};
 use control::request::{self, DeregisterJob, RequestError, StopAlloc};
 use control::{Event, namespace_purge};
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, GANGS_ATTRIBUTE, Gang, Job,
-    Namespace, Nanos, Node, Periodic,
+    Alloc, AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, GANGS_ATTRIBUTE,
+    Gang, Job, Lifecycle, LifecycleHook, Namespace, Nanos, Node, Periodic, RunState, TaskState,
 };
 use state::Command;
 use state::storage::DiskOutlook;
@@ -93,7 +95,11 @@ fn a_fresh_start_follows_the_stop_on_a_connected_client() {
     for command in FRESH_STARTS {
         let (mut twins, originals) = start(fenced(1));
         give(&mut twins, command, &originals[0]);
-        play(&mut twins, &BOTH, 10);
+        for _ in 0..100 {
+            twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+            twins.cluster.pass(Nanos::from_secs(1));
+        }
+        twins.end(&originals[0], false);
         assert_eq!(twins.live().len(), 1, "{command}: {}", twins.cluster.show("db"));
     }
 }
@@ -121,6 +127,41 @@ fn a_group_that_is_added_beside_it_does_not_wait() {
     twins.job.task_groups.push(added);
     twins.submit();
     assert_eq!(twins.live().iter().map(|alloc| &*alloc.group).collect::<Vec<_>>(), ["added"]);
+}
+
+#[test]
+fn groups_that_swap_their_counts_wait() {
+    let mut job = fenced(1);
+    let mut spare = job.task_groups[0].clone();
+    (spare.name, spare.count) = ("spare".to_owned(), 0);
+    job.task_groups.push(spare);
+    let (mut twins, originals) = start(job);
+    lose(&mut twins, &originals[0]);
+    (twins.job.task_groups[0].count, twins.job.task_groups[1].count) = (0, 1);
+    twins.submit();
+    assert_waits(&mut twins, "swapped");
+}
+
+#[test]
+fn the_poststop_task_of_a_waiting_heir_does_not_end_the_wait() {
+    let mut job = fenced(1);
+    let mut cleanup = job.task_groups[0].tasks[0].clone();
+    "cleanup".clone_into(&mut cleanup.name);
+    cleanup.lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststop.into(), ..Lifecycle::default() });
+    job.task_groups[0].tasks.push(cleanup);
+    let (mut twins, _) = start(job);
+    twins.drain(node_id(1), true);
+    twins.cluster.pass(Nanos::from_secs(1));
+    let heir = twins.live().remove(0);
+    assert_eq!(heir.node, node_id(2));
+
+    stop(&mut twins.cluster, "db", 77);
+    let ran = TaskState { state: RunState::Dead, started_at: twins.cluster.now, ..TaskState::pending() };
+    let tasks = Arc::new([("cleanup".into(), ran)].into_iter().collect());
+    twins.report(&heir, AllocUpdate { tasks, ..testkit::update(heir.id, ClientStatus::Complete) });
+    fall_silent(&mut twins);
+    twins.submit();
+    assert_waits(&mut twins, "poststop");
 }
 
 #[test]
@@ -242,10 +283,9 @@ fn a_job_that_stays_purged_leaves_nothing_after_the_wait() {
 
 #[test]
 fn a_system_job_cannot_take_the_name_during_the_wait() {
-    let (mut twins, originals) = start(fenced(1));
-    lose(&mut twins, &originals[0]);
+    let (mut twins, _) = start(fenced(1));
     purge(&mut twins);
-    for (seconds, is_accepted) in [(290, false), (40, true)] {
+    for (seconds, is_accepted) in [(0, false), (310, false), (100, true)] {
         play(&mut twins, &SECOND, seconds);
         let registered = try_register(&twins.cluster, testkit::system_job("db"), 78);
         assert_eq!(registered.is_ok(), is_accepted);

@@ -9,12 +9,13 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, AllocStop, ClientStatus, Job, Timestamp};
 use state::State;
 use state::availability::is_cut_off;
+use state::storage::states_before_stop;
 
 use super::disconnect::heirs;
 use super::followup::Followups;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
-use super::taint::{Taint, has_started_task, taint};
+use super::taint::{Taint, taint};
 
 /// Postpones whatever would start a second copy of an instance.
 pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
@@ -30,14 +31,14 @@ fn await_silent_clients(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
     let state = scope.snapshot;
     let is_awaited = |alloc: &&Arc<Alloc>| {
         let is_due = alloc.client == ClientStatus::Lost && alloc.followup_eval == scope.eval.id;
-        !is_due && state.awaits_own_stop(alloc) && !heirs(state, alloc).any(|heir| has_started_task(heir))
+        !is_due && state.awaits_own_stop(alloc) && !heirs(state, alloc).any(|heir| has_done_work(heir))
     };
     let awaited: Vec<&Arc<Alloc>> = state.allocs_of_job(&scope.eval.job).filter(is_awaited).collect();
     if awaited.is_empty() {
         return;
     }
 
-    for outcome in outcomes {
+    for outcome in outcomes.iter_mut().filter(|outcome| outcome.places()) {
         let own = in_the_way(scope, outcome, &awaited);
         if own.is_empty() {
             continue;
@@ -45,7 +46,8 @@ fn await_silent_clients(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
         let postponed = postpone_placements(scope, outcome, &own)
             + postpone_updates(outcome, &own)
             + postpone_gang(outcome);
-        if let Some(alloc) = own.iter().find(|alloc| postponed > 0 && may_end_unnoticed(scope, alloc)) {
+        // A client that returns within its grace causes no evaluation.
+        if let Some(alloc) = own.iter().find(|alloc| postponed > 0 && taint(state, alloc) == Taint::Awaited) {
             look_again(outcome, alloc);
         }
     }
@@ -59,13 +61,12 @@ fn await_reports(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
         outcomes.iter().flat_map(|outcome| &outcome.stops).map(|stop| stop.alloc.id).collect();
     let is_stopping = |alloc: &&Arc<Alloc>| {
         (alloc.desired.is_terminal() || told_now.contains(&alloc.id))
-            && !alloc.client_terminal()
-            && state.time_to_own_stop(alloc).is_some()
+            && state.may_be_cut_off(alloc)
             && !state.awaits_own_stop(alloc)
     };
     let stopping: Vec<&Arc<Alloc>> = state.allocs_of_job(&scope.eval.job).filter(is_stopping).collect();
 
-    for outcome in outcomes {
+    for outcome in outcomes.iter_mut().filter(|outcome| outcome.places()) {
         let own = in_the_way(scope, outcome, &stopping);
         let Some(first) = own.first() else { continue };
         let numbers: BTreeSet<u32> = own.iter().map(|alloc| alloc.index).collect();
@@ -97,18 +98,14 @@ fn in_the_way<'a>(
     allocs.iter().copied().filter(is_concerned).collect()
 }
 
-/// Whether a group of a job may run an allocation's instance: its own, or a new one if its own is gone or empty, as after a renaming.
+/// Whether a group of a job may run an allocation's instance: its own, or one that has begun as its own has ended, as in a renaming.
 pub(super) fn is_continued_by(alloc: &Alloc, job: &Job, group: &str) -> bool {
-    *alloc.group == *group
-        || (job.group(&alloc.group).is_none_or(|own| own.count == 0) && alloc.job.group(group).is_none())
+    let is_empty = |job: &Job, group: &str| job.group(group).is_none_or(|group| group.count == 0);
+    *alloc.group == *group || (is_empty(job, &alloc.group) && is_empty(&alloc.job, group))
 }
 
-/// Whether the wait for an allocation can end without an evaluation: its client returns within its grace, or its follow-up is due and
-/// gets cancelled in favour of this one.
-fn may_end_unnoticed(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    let state = scope.snapshot;
-    taint(state, alloc) == Taint::Awaited
-        || state.eval(alloc.followup_eval).is_some_and(|followup| followup.wait_until <= scope.now)
+fn has_done_work(alloc: &Alloc) -> bool {
+    states_before_stop(alloc).any(|task| !task.started_at.is_never())
 }
 
 fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 {
@@ -159,9 +156,11 @@ pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Allo
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.
 pub(crate) fn follow_own_stops(scope: &Scope<'_>, stops: &mut [AllocStop], followups: &mut Followups<'_>) {
     let state = scope.snapshot;
+    // Its creation is dated by the state's clock, which may be ahead, and the difference records the length of the wait.
+    let start = scope.now.max(state.now);
     let lost = stops.iter_mut().filter(|stop| stop.client == Some(ClientStatus::Lost));
     let mut due: Vec<(Timestamp, &mut AllocStop)> = lost
-        .filter_map(|stop| Some((scope.now + state.time_to_own_stop(state.alloc(stop.id)?)?, stop)))
+        .filter_map(|stop| Some((start + state.time_to_own_stop(state.alloc(stop.id)?)?, stop)))
         .collect();
     due.sort_by_key(|(time, stop)| (*time, stop.id));
 

@@ -79,7 +79,7 @@ pub(crate) fn has_started(alloc: &Alloc) -> bool {
 }
 
 /// Whether its client has reported the start of a task. Its status does not tell that once it is lost.
-pub(super) fn has_started_task(alloc: &Alloc) -> bool {
+fn has_started_task(alloc: &Alloc) -> bool {
     alloc.tasks.values().any(|task| !task.started_at.is_never())
 }
 

@@ -6,7 +6,7 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup};
+use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup, TaskState};
 
 use super::VolumeOwners;
 use crate::State;
@@ -65,13 +65,17 @@ impl State {
     }
 }
 
-/// Whether a task has run or failed. Poststop tasks do not count: they run even if the allocation is stopped while it waits.
+/// Whether a task has run or failed.
 pub(super) fn has_started(alloc: &Alloc) -> bool {
+    states_before_stop(alloc).any(|state| state.failed || !state.started_at.is_never())
+}
+
+/// Returns the states of an allocation's tasks without poststop tasks, which run even if it is stopped while it waits.
+pub fn states_before_stop(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks
         .filter(|task| {
             task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook != LifecycleHook::Poststop)
         })
         .filter_map(|task| alloc.tasks.get(task.name.as_str()))
-        .any(|state| state.failed || !state.started_at.is_never())
 }

@@ -43,6 +43,12 @@ impl State {
         }
     }
 
+    /// Whether an allocation has not ended, and would be awaited if its client turned out to be silent.
+    #[must_use]
+    pub fn may_be_cut_off(&self, alloc: &Alloc) -> bool {
+        !alloc.client_terminal() && self.time_to_own_stop(alloc).is_some()
+    }
+
     /// Returns the wait that began when an allocation was lost, even if it is over or the client has reported since.
     #[must_use]
     pub fn own_stop_wait(&self, alloc: &Alloc) -> Option<OwnStopWait<'_>> {

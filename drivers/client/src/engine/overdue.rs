@@ -37,19 +37,18 @@ impl Engine {
 
     fn is_overdue(&self, id: AllocId, wait: &Wait) -> bool {
         // The settings of a predecessor on another node are unknown here, so the heir's stand in.
-        let runner = self.runners.get(&wait.predecessor).or_else(|| self.runners.get(&id));
-        let grace =
-            runner.and_then(|runner| runner.context.task_group()).map_or(Duration::ZERO, longest_stop);
-        wait.began.elapsed() >= MAX_WAIT.saturating_add(grace)
+        let local = self.runners.get(&wait.predecessor);
+        let group = local.or_else(|| self.runners.get(&id)).and_then(|runner| runner.context.task_group());
+        // The servers end the wait for a silent client's own stop.
+        if local.is_none() && group.and_then(TaskGroup::stop_on_client_after).is_some() {
+            return false;
+        }
+        wait.began.elapsed() >= MAX_WAIT.saturating_add(group.map_or(Duration::ZERO, longest_stop))
     }
 }
 
-/// Returns the time that a group may take to stop, if its client is cut off and its tasks stop one after another.
+/// Returns the time that a group may take to stop, if its tasks do so one after another.
 fn longest_stop(group: &TaskGroup) -> Duration {
     let delays = group.tasks.iter().flat_map(|task| [task.shutdown_delay, task.kill_timeout]);
-    delays
-        .chain(group.shutdown_delay)
-        .chain(group.stop_on_client_after())
-        .map(Nanos::to_duration)
-        .fold(Duration::ZERO, Duration::saturating_add)
+    delays.chain(group.shutdown_delay).map(Nanos::to_duration).fold(Duration::ZERO, Duration::saturating_add)
 }

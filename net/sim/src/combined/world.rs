@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use control::EvalIds;
-use control::alloc_watch::changed_allocs;
+use control::alloc_watch::{Dirty, changed_allocs};
 use model::{ClientGcOptions, Job, Nanos, Timestamp};
 use state::{News, Snapshot};
 
@@ -210,7 +210,12 @@ impl World {
 
         let news =
             News { applied: commits.into_iter().map(|commit| commit.applied).collect(), incomplete: false };
-        for (node, alloc) in changed_allocs(&self.servers.state, &news).into_iter().flatten() {
+        let changed = changed_allocs(&self.servers.state, &news);
+        if changed.is_none() {
+            let links = self.hosts.iter_mut().filter_map(|host| host.link.as_mut());
+            links.for_each(|(_, dirty)| *dirty = Dirty::Anything);
+        }
+        for (node, alloc) in changed.into_iter().flatten() {
             let links = self
                 .hosts
                 .iter_mut()
