@@ -1,11 +1,43 @@
 //! With `stop_on_client_after`, an instance gets no other allocation before its silent client has stopped it (`help job-files`,
-//! "Disconnected clients"), unless it was replaced before the silence.
+//! "Disconnected clients"). One that was placed before the silence does not start until then.
 
-use model::{Alloc, ClientStatus, NodeStatus, Timestamp};
+use std::collections::BTreeMap;
+
+use model::{Alloc, AllocId, ClientStatus, NodeStatus, Timestamp};
 use state::State;
 
-use super::Verdict;
+use super::{Scene, Verdict};
 use crate::combined::servers::Decision;
+
+/// The true time until which each lost allocation may run, whatever the servers' clocks say.
+#[derive(Default)]
+pub(super) struct Losses(BTreeMap<AllocId, Timestamp>);
+
+impl Losses {
+    pub(super) fn check(&mut self, scene: &Scene<'_>) -> Verdict {
+        let is_running = |heir: &Alloc| {
+            let mut hosts = scene.hosts.iter().filter(|host| host.node.id == heir.node);
+            hosts.any(|host| host.running(scene.now).any(|(id, _)| id == heir.id))
+        };
+        for alloc in scene.state.allocs().filter(|alloc| alloc.client == ClientStatus::Lost) {
+            let Some(span) = alloc.task_group().and_then(|group| group.stop_on_client_after()) else {
+                continue;
+            };
+            let heir =
+                scene.state.alloc(alloc.next).filter(|heir| heir.node != alloc.node && is_running(heir));
+            // One that runs already was started under `lost_after`.
+            let until =
+                *self.0.entry(alloc.id).or_insert(if heir.is_some() { scene.now } else { scene.now + span });
+            if heir.is_some() && scene.now < until {
+                return Err(format!(
+                    "two writers: {} starts while its silent client may run it",
+                    alloc.name()
+                ));
+            }
+        }
+        Ok(())
+    }
+}
 
 pub(super) fn check(decision: &Decision) -> Verdict {
     let Decision { date, state, outcome, .. } = decision;

@@ -40,6 +40,7 @@ pub(super) struct Scene<'a> {
 pub(super) struct Judge {
     data: data::Ledger,
     writers: writers::Writers,
+    losses: cut_off::Losses,
     limits: limits::Limits,
     finished: progress::FinishedWork,
 }
@@ -73,6 +74,7 @@ impl Judge {
     pub(super) fn each_second(&mut self, scene: &Scene<'_>, storage: &mut Storage) -> Verdict {
         self.limits.observe(scene);
         self.writers.check(scene)?;
+        self.losses.check(scene)?;
         self.data.write(scene, storage)
     }
 
