@@ -211,6 +211,22 @@ fn what_is_due_later_by_a_clock_that_was_set_back_is_not_overtaken() {
 }
 
 #[test]
+fn a_delayed_replacement_is_not_overtaken() {
+    let (mut broker, now) = (EvalBroker::new(BrokerOptions::default(), 1), at("9s"));
+    let replacement = Eval { trigger: EvalTrigger::AllocFailure, wait_until: now, ..eval(2, "web", 50) };
+    for eval in [eval(1, "web", 50), replacement, eval(3, "web", 50)] {
+        broker.enqueue(now, Arc::new(eval));
+    }
+
+    for number in [1, 3, 2] {
+        broker.tick(now);
+        let delivery = broker.dequeue(now, &[JobKind::Service]).expect("one is ready");
+        assert_eq!(delivery.eval.id, eval_id(number));
+        broker.ack(now, delivery.eval.id, delivery.token).expect("it is outstanding");
+    }
+}
+
+#[test]
 fn a_paused_broker_hands_nothing_out() {
     let mut broker = EvalBroker::new(BrokerOptions::default(), 7);
     broker.pause(true);

@@ -1,25 +1,18 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
-use std::sync::Arc;
-
-use control::alloc_watch::{AllocWatch, Dirty};
+use control::Event;
 use control::request::{self, DeregisterJob, RequestError, StopAlloc};
-use control::{Event, namespace_purge};
-use model::{
-    Alloc, AllocUpdate, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, GANGS_ATTRIBUTE,
-    Gang, Job, Lifecycle, LifecycleHook, Namespace, Nanos, Node, Periodic, RunState, TaskState,
-};
+use model::{Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, Periodic};
 use state::Command;
 use state::storage::DiskOutlook;
 use testkit::node_id;
 
-use crate::cluster::Cluster;
 use crate::returns::{BOTH, SECOND, last_deployment, play, start, update};
-use crate::servers::{add, add_node, counted, stop, try_register};
+use crate::servers::{counted, stop, try_register};
 use crate::twins::Twins;
 
 /// A service that its client stops after five minutes.
-fn fenced(count: i64) -> Job {
+pub(crate) fn fenced(count: i64) -> Job {
     let mut job = counted("db", count);
     job.task_groups[0].disconnect =
         Some(Disconnect { stop_on_client_after: Some(Nanos::from_mins(5)), ..Disconnect::default() });
@@ -27,13 +20,13 @@ fn fenced(count: i64) -> Job {
 }
 
 /// Lets the first client be silent until it is within its grace.
-fn fall_silent(twins: &mut Twins) {
+pub(crate) fn fall_silent(twins: &mut Twins) {
     while !twins.node(node_id(1)).awaited {
         play(twins, &SECOND, 1);
     }
 }
 
-fn stop_alloc(twins: &mut Twins, alloc: &Alloc) {
+pub(crate) fn stop_alloc(twins: &mut Twins, alloc: &Alloc) {
     let stop = StopAlloc { id: alloc.id, no_shutdown_delay: false, reschedule: false, eval: EvalId(77) };
     twins.cluster.commit(request::stop_alloc(&twins.cluster.state, twins.cluster.now, stop).expect("a stop"));
 }
@@ -42,167 +35,9 @@ fn numbers_on_second(twins: &Twins) -> Vec<u32> {
     twins.homes().into_iter().filter(|(_, node)| *node == node_id(2)).map(|(index, _)| index).collect()
 }
 
-/// The commands after which the instance gets an allocation that does not name its predecessor.
-const FRESH_STARTS: [&str; 5] =
-    ["stop and run", "purge and run", "scale to 0 and back", "rename", "rename and keep at 0"];
-
-fn give(twins: &mut Twins, command: &str, original: &Alloc) {
-    match command {
-        "none" => {}
-        "alloc stop" => stop_alloc(twins, original),
-        "update" => twins.edit(),
-        "stop and run" => stop(&mut twins.cluster, "db", 77),
-        "purge and run" => purge(twins),
-        "scale to 0 and back" => {
-            twins.job.task_groups[0].count = 0;
-            twins.submit();
-            twins.job.task_groups[0].count = 1;
-        }
-        "rename" => "renamed".clone_into(&mut twins.job.task_groups[0].name),
-        "rename and keep at 0" => {
-            let mut old = twins.job.task_groups[0].clone();
-            old.count = 0;
-            "renamed".clone_into(&mut twins.job.task_groups[0].name);
-            twins.job.task_groups.push(old);
-        }
-        _ => panic!("no such command: {command}"),
-    }
-    twins.submit();
-}
-
-#[test]
-fn no_command_during_the_grace_starts_a_second_copy() {
-    for command in ["none", "alloc stop", "update"].into_iter().chain(FRESH_STARTS) {
-        let (mut twins, originals) = start(fenced(1));
-        fall_silent(&mut twins);
-        give(&mut twins, command, &originals[0]);
-        assert_waits(&mut twins, command);
-    }
-}
-
-#[test]
-fn no_fresh_start_before_the_silence_is_noticed_starts_a_second_copy() {
-    for command in FRESH_STARTS {
-        let (mut twins, originals) = start(fenced(1));
-        give(&mut twins, command, &originals[0]);
-        assert_eq!(twins.homes(), [], "{command}");
-        assert_waits(&mut twins, command);
-    }
-}
-
-#[test]
-fn a_fresh_start_follows_the_stop_on_a_connected_client() {
-    for command in FRESH_STARTS {
-        let (mut twins, originals) = start(fenced(1));
-        give(&mut twins, command, &originals[0]);
-        for _ in 0..100 {
-            twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-            twins.cluster.pass(Nanos::from_secs(1));
-        }
-        twins.end(&originals[0], false);
-        assert_eq!(twins.live().len(), 1, "{command}: {}", twins.cluster.show("db"));
-    }
-}
-
-#[test]
-fn a_replacement_that_was_placed_before_the_silence_does_not_start() {
-    let (mut twins, _) = start(fenced(1));
-    twins.drain(node_id(1), true);
-    for (seconds, waits) in [(290, true), (100, false)] {
-        for _ in 0..seconds {
-            twins.cluster.send(Event::Pings(vec![node_id(2)]));
-            twins.cluster.pass(Nanos::from_secs(1));
-        }
-        let push = AllocWatch::default().next(&twins.cluster.state, node_id(2), &Dirty::Anything);
-        assert_eq!(push.unwrap().allocs.iter().map(|one| one.waits).collect::<Vec<_>>(), [waits]);
-    }
-}
-
-#[test]
-fn a_group_that_is_added_beside_it_does_not_wait() {
-    let (mut twins, originals) = start(fenced(1));
-    lose(&mut twins, &originals[0]);
-    let mut added = twins.job.task_groups[0].clone();
-    "added".clone_into(&mut added.name);
-    twins.job.task_groups.push(added);
-    twins.submit();
-    assert_eq!(twins.live().iter().map(|alloc| &*alloc.group).collect::<Vec<_>>(), ["added"]);
-}
-
-#[test]
-fn groups_that_swap_their_counts_wait() {
-    let mut job = fenced(1);
-    let mut spare = job.task_groups[0].clone();
-    (spare.name, spare.count) = ("spare".to_owned(), 0);
-    job.task_groups.push(spare);
-    let (mut twins, originals) = start(job);
-    lose(&mut twins, &originals[0]);
-    (twins.job.task_groups[0].count, twins.job.task_groups[1].count) = (0, 1);
-    twins.submit();
-    assert_waits(&mut twins, "swapped");
-}
-
-#[test]
-fn the_poststop_task_of_a_waiting_heir_does_not_end_the_wait() {
-    let mut job = fenced(1);
-    let mut cleanup = job.task_groups[0].tasks[0].clone();
-    "cleanup".clone_into(&mut cleanup.name);
-    cleanup.lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststop.into(), ..Lifecycle::default() });
-    job.task_groups[0].tasks.push(cleanup);
-    let (mut twins, _) = start(job);
-    twins.drain(node_id(1), true);
-    twins.cluster.pass(Nanos::from_secs(1));
-    let heir = twins.live().remove(0);
-    assert_eq!(heir.node, node_id(2));
-
-    stop(&mut twins.cluster, "db", 77);
-    let ran = TaskState { state: RunState::Dead, started_at: twins.cluster.now, ..TaskState::pending() };
-    let tasks = Arc::new([("cleanup".into(), ran)].into_iter().collect());
-    twins.report(&heir, AllocUpdate { tasks, ..testkit::update(heir.id, ClientStatus::Complete) });
-    fall_silent(&mut twins);
-    twins.submit();
-    assert_waits(&mut twins, "poststop");
-}
-
-#[test]
-fn a_group_that_becomes_a_gang_waits() {
-    let (mut twins, originals) = start(fenced(1));
-    let mut node = Node::clone(twins.node(node_id(2)));
-    node.attributes.insert(GANGS_ATTRIBUTE.into(), "true".into());
-    add(&mut twins.cluster, 22, node);
-    lose(&mut twins, &originals[0]);
-    twins.job.task_groups[0].disconnect = None;
-    twins.job.task_groups[0].gang = Some(Gang::default());
-    twins.submit();
-    assert_waits(&mut twins, "gang");
-}
-
-#[test]
-fn a_deleted_namespace_keeps_the_record_of_the_wait() {
-    let job = Job { namespace: "team".to_owned(), ..fenced(1) };
-    let mut twins = Twins { cluster: Cluster::new(1), job };
-    let namespace = Namespace { name: "team".into(), ..Namespace::default() };
-    twins.cluster.commit(Command::UpsertNamespace(namespace.into()));
-    add_node(&mut twins.cluster, 1);
-    twins.submit();
-    play(&mut twins, &[1], 10);
-    let original = twins.live().remove(0);
-    lose(&mut twins, &original);
-    purge(&mut twins);
-    twins.cluster.commit(Command::DeleteNamespace("team".into()));
-
-    for (seconds, left) in [(290, 1), (40, 0)] {
-        play(&mut twins, &[], seconds);
-        for command in namespace_purge::commands(&twins.cluster.state, "team") {
-            twins.cluster.commit(command);
-        }
-        assert_eq!(namespace_purge::leftovers(&twins.cluster.state, "team").len(), left);
-    }
-}
-
 /// Checks that the only instance gets its next allocation only after five more minutes of silence.
 #[track_caller]
-fn assert_waits(twins: &mut Twins, case: &str) {
+pub(crate) fn assert_waits(twins: &mut Twins, case: &str) {
     play(twins, &SECOND, 290);
     assert_eq!(numbers_on_second(twins), [0_u32; 0], "{case}");
     play(twins, &SECOND, 100);
@@ -210,7 +45,7 @@ fn assert_waits(twins: &mut Twins, case: &str) {
 }
 
 /// Lets the first client be silent until its allocation is lost.
-fn lose(twins: &mut Twins, alloc: &Alloc) {
+pub(crate) fn lose(twins: &mut Twins, alloc: &Alloc) {
     while twins.cluster.state.alloc(alloc.id).is_some_and(|alloc| !alloc.client_terminal()) {
         play(twins, &SECOND, 1);
     }
@@ -248,7 +83,7 @@ fn try_purge(twins: &Twins) -> Result<Command, RequestError> {
     request::deregister_job(&twins.cluster.state, twins.cluster.now, purge)
 }
 
-fn purge(twins: &mut Twins) {
+pub(crate) fn purge(twins: &mut Twins) {
     twins.cluster.commit(try_purge(twins).expect("nothing is in its way"));
 }
 

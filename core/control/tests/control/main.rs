@@ -50,6 +50,7 @@ mod returns;
 mod rollbacks;
 mod root_keys;
 mod scale_in;
+mod second_copies;
 mod servers;
 mod shares;
 mod short_faults;

@@ -16,7 +16,7 @@ use testkit::{deployment, eval, job, node};
 use crate::cluster::Cluster;
 use crate::servers::{add_node, counted, register};
 
-fn applied(changes: Vec<Change>) -> [Arc<Applied>; 1] {
+pub(crate) fn applied(changes: Vec<Change>) -> [Arc<Applied>; 1] {
     [Arc::new(Applied {
         index: 9,
         cause: Cause::Other,

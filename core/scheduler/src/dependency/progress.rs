@@ -141,11 +141,10 @@ impl GroupProgress {
         }
     }
 
-    /// Clients also report `complete` for work that they cut short.
     fn add_complete(&mut self, alloc: &Alloc) {
         if *alloc.client_description == *TaskEventKind::EXPIRED {
             self.failure = Some(AllocFailure::TimedOut(alloc.id));
-        } else if main_tasks(alloc).any(was_interrupted) {
+        } else if was_cut_short(alloc) {
             self.failure = Some(AllocFailure::Interrupted(alloc.id));
         } else {
             self.viable += 1;
@@ -164,6 +163,11 @@ impl GroupProgress {
             self.failure = Some(AllocFailure::Failed(alloc.id));
         }
     }
+}
+
+/// Whether a main task did not run to its end. Clients report such work as `complete` too.
+pub(crate) fn was_cut_short(alloc: &Alloc) -> bool {
+    main_tasks(alloc).any(was_interrupted)
 }
 
 fn main_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {

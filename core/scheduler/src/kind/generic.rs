@@ -16,9 +16,9 @@ use crate::options::Options;
 use crate::place::{Placer, RuledOut};
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, await_own_stops, await_silent_nodes,
-    follow_lost_after, follow_new_rules, follow_own_stops, is_given_up, is_joining, reconcile_gang,
-    reconcile_group, reconcile_held, reconcile_held_gang, settle,
+    Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, accept_late_results, await_own_stops,
+    await_silent_nodes, follow_lost_after, follow_new_rules, follow_own_stops, is_given_up, is_joining,
+    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -71,7 +71,10 @@ fn plan(
     let job = stored.unwrap_or_else(|| Arc::new(Job { stop: true, ..Job::default() }));
     let mut builder = PlanBuilder::new(snapshot, eval, (!gone).then_some(&*job));
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
-    let allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
+    let mut allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
+    if batch {
+        builder.plan.stops.extend(accept_late_results(snapshot, &job, &mut allocs));
+    }
     builder.lose_stopping(&allocs, |alloc| is_given_up(snapshot, alloc));
     let mut deployments = if batch {
         Deployments::default()

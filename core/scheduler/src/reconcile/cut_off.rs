@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocStop, ClientStatus, Job, Timestamp};
+use model::{Alloc, AllocId, AllocStop, ClientStatus, DesiredStatus, EvalId, Job, StopReason, Timestamp};
 use state::State;
 use state::availability::is_cut_off;
 use state::storage::states_before_stop;
@@ -16,8 +16,9 @@ use super::followup::Followups;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
 use super::taint::{Taint, taint};
+use crate::dependency::was_cut_short;
 
-/// Postpones whatever would start a second copy of an instance.
+/// Postpones whatever would start a second copy of an instance. That stays in the counts of `job plan`, since it is still to come.
 pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
     if outcomes.iter().any(GroupOutcome::places) {
         await_silent_clients(scope, outcomes);
@@ -70,10 +71,10 @@ fn await_reports(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
         let own = in_the_way(scope, outcome, &stopping);
         let Some(first) = own.first() else { continue };
         let numbers: BTreeSet<u32> = own.iter().map(|alloc| alloc.index).collect();
+        let all_wait = own.iter().any(|alloc| is_renumbered(alloc, scope.job, &outcome.group));
         let waits = |place: &mut PendingPlacement| {
-            place.previous.is_none() && !place.canary && numbers.contains(&place.index)
+            place.previous.is_none() && !place.canary && (all_wait || numbers.contains(&place.index))
         };
-        // They stay in the counts of `job plan`, since they follow in a moment.
         if outcome.place.extract_if(.., waits).count() > 0 || outcome.gang.take().is_some() {
             look_again(outcome, first);
         }
@@ -100,15 +101,26 @@ fn in_the_way<'a>(
 
 /// Whether a group of a job may run an allocation's instance: its own, or one that has begun as its own has ended, as in a renaming.
 pub(super) fn is_continued_by(alloc: &Alloc, job: &Job, group: &str) -> bool {
-    let is_empty = |job: &Job, group: &str| job.group(group).is_none_or(|group| group.count == 0);
     *alloc.group == *group || (is_empty(job, &alloc.group) && is_empty(&alloc.job, group))
+}
+
+/// Whether an allocation's instance may have any number in such a group, since groups were split or merged.
+fn is_renumbered(alloc: &Alloc, job: &Job, group: &str) -> bool {
+    let only_in = |one: &Job, other: &Job| {
+        one.task_groups.iter().filter(|group| group.count > 0 && is_empty(other, &group.name)).count()
+    };
+    *alloc.group != *group && (only_in(&alloc.job, job) > 1 || only_in(job, &alloc.job) > 1)
+}
+
+fn is_empty(job: &Job, group: &str) -> bool {
+    job.group(group).is_none_or(|group| group.count == 0)
 }
 
 fn has_done_work(alloc: &Alloc) -> bool {
     states_before_stop(alloc).any(|task| !task.started_at.is_never())
 }
 
-fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 {
+fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> usize {
     let ids: BTreeSet<AllocId> = awaited.iter().map(|alloc| alloc.id).collect();
     let numbers: BTreeSet<(u32, bool)> =
         awaited.iter().map(|alloc| (alloc.index, alloc.is_canary())).collect();
@@ -117,29 +129,52 @@ fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &
     let stands_in =
         |alloc: &Alloc| !alloc.is_canary() && i64::from(alloc.index) >= count && !is_cut_off(alloc, count);
     let mut stand_ins = awaited.iter().filter(|alloc| alloc.is_terminal() && stands_in(alloc));
+    let all_wait = awaited.iter().any(|alloc| is_renumbered(alloc, scope.job, &outcome.group));
 
     let waits = |place: &mut PendingPlacement| {
-        numbers.contains(&(place.index, place.canary))
+        all_wait
+            || numbers.contains(&(place.index, place.canary))
             || match &place.previous {
                 Some(previous) => ids.contains(&previous.id),
                 None => !place.canary && stand_ins.next().is_some(),
             }
     };
-    let postponed = outcome.place.extract_if(.., waits).count() as u64;
-    outcome.desired.place = outcome.desired.place.saturating_sub(postponed);
-    postponed
+    outcome.place.extract_if(.., waits).count()
 }
 
-fn postpone_updates(outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> u64 {
+fn postpone_updates(outcome: &mut GroupOutcome, awaited: &[&Arc<Alloc>]) -> usize {
     let ids: BTreeSet<AllocId> = awaited.iter().map(|alloc| alloc.id).collect();
-    let postponed = outcome.destructive.extract_if(.., |(_, alloc)| ids.contains(&alloc.id)).count() as u64;
-    outcome.desired.destructive_update = outcome.desired.destructive_update.saturating_sub(postponed);
-    outcome.desired.ignore += postponed;
-    postponed
+    outcome.destructive.extract_if(.., |(_, alloc)| ids.contains(&alloc.id)).count()
 }
 
-fn postpone_gang(outcome: &mut GroupOutcome) -> u64 {
-    outcome.gang.take().map_or(0, |start| start.members.len() as u64)
+fn postpone_gang(outcome: &mut GroupOutcome) -> usize {
+    outcome.gang.take().map_or(0, |start| start.members.len())
+}
+
+/// Takes back the stop of batch work that was lost, but had finished before anything replaced it, so that it counts as done.
+pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Alloc>]) -> Vec<AllocStop> {
+    let has_finished = |alloc: &Alloc| {
+        (alloc.desired, alloc.client) == (DesiredStatus::Stop, ClientStatus::Complete)
+            && alloc.job.job_modify_index == job.job_modify_index
+            && alloc.next.is_none()
+            && !alloc.transition().should_reschedule()
+            && state.own_stop_wait(alloc).is_some()
+            && alloc.ran_successfully()
+            && !was_cut_short(alloc)
+    };
+    let accept = |alloc: &mut Arc<Alloc>| {
+        Arc::make_mut(alloc).desired = DesiredStatus::Run;
+        AllocStop {
+            id: alloc.id,
+            desired: DesiredStatus::Run,
+            reason: StopReason::None,
+            client: None,
+            state: None,
+            followup: EvalId::NONE,
+            reschedule_failed: false,
+        }
+    };
+    allocs.iter_mut().filter(|alloc| has_finished(alloc)).map(accept).collect()
 }
 
 /// Returns the last time at which an instance had to wait for a client to stop this allocation.
