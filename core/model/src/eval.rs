@@ -201,7 +201,7 @@ impl Eval {
         }
     }
 
-    /// Whether it is of the kind that ends the wait for a client to stop a lost allocation.
+    /// Whether it replaces allocations at a later time: lost ones once their client has stopped them, or some that have failed.
     #[must_use]
     pub fn is_delayed_replacement(&self) -> bool {
         self.trigger == EvalTrigger::AllocFailure && !self.wait_until.is_never()

@@ -141,10 +141,11 @@ impl GroupProgress {
         }
     }
 
+    /// Clients also report `complete` for work that they cut short.
     fn add_complete(&mut self, alloc: &Alloc) {
         if *alloc.client_description == *TaskEventKind::EXPIRED {
             self.failure = Some(AllocFailure::TimedOut(alloc.id));
-        } else if was_cut_short(alloc) {
+        } else if main_tasks(alloc).any(was_interrupted) {
             self.failure = Some(AllocFailure::Interrupted(alloc.id));
         } else {
             self.viable += 1;
@@ -165,11 +166,6 @@ impl GroupProgress {
     }
 }
 
-/// Whether a main task did not run to its end. Clients report such work as `complete` too.
-pub(crate) fn was_cut_short(alloc: &Alloc) -> bool {
-    main_tasks(alloc).any(was_interrupted)
-}
-
 fn main_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     tasks.filter(|task| task.lifecycle.is_none()).filter_map(|task| alloc.tasks.get(&task.name))
@@ -188,12 +184,31 @@ fn is_healthy(kind: JobKind, alloc: &Alloc) -> bool {
 
 /// Whether a task was killed or never started, other than because its leader was done.
 fn was_interrupted(task: &TaskState) -> bool {
-    use TaskEventKind::{Killing, LeaderDead, Restarting, Started, Terminated};
+    let is_unfinished =
+        task.started_at.is_never() || matches!(ending(task), Some(TaskEventKind::Killing { .. }));
+    is_unfinished && !has_outlived_leader(task)
+}
+
+/// Whether the events of every main task show that it has done its work. One that a reboot ended shows no ending at all.
+pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
+    let has_exited =
+        |task| matches!(ending(task), Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }));
+    alloc.ran_successfully() && main_tasks(alloc).all(|task| has_exited(task) || has_outlived_leader(task))
+}
+
+/// Returns the event that began the end of a task's last run.
+fn ending(task: &TaskState) -> Option<&TaskEventKind> {
+    last_run(task)
+        .find(|event| matches!(event, TaskEventKind::Killing { .. } | TaskEventKind::Terminated { .. }))
+}
+
+fn has_outlived_leader(task: &TaskState) -> bool {
+    last_run(task).any(|event| *event == TaskEventKind::LeaderDead)
+}
+
+fn last_run(task: &TaskState) -> impl Iterator<Item = &TaskEventKind> {
+    use TaskEventKind::{Restarting, Started};
 
     let start = task.events.iter().rposition(|event| matches!(event.kind, Started | Restarting { .. }));
-    let last_run = || task.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind);
-    let ending = last_run().find(|event| matches!(event, Killing { .. } | Terminated { .. }));
-
-    let is_unfinished = task.started_at.is_never() || matches!(ending, Some(Killing { .. }));
-    is_unfinished && !last_run().any(|event| *event == LeaderDead)
+    task.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind)
 }

@@ -16,7 +16,7 @@ use super::followup::Followups;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
 use super::taint::{Taint, taint};
-use crate::dependency::was_cut_short;
+use crate::dependency::has_proof_of_success;
 
 /// Postpones whatever would start a second copy of an instance. That stays in the counts of `job plan`, since it is still to come.
 pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
@@ -129,15 +129,15 @@ fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &
     let stands_in =
         |alloc: &Alloc| !alloc.is_canary() && i64::from(alloc.index) >= count && !is_cut_off(alloc, count);
     let mut stand_ins = awaited.iter().filter(|alloc| alloc.is_terminal() && stands_in(alloc));
+    let is_own_group = awaited.iter().any(|alloc| alloc.group == outcome.group);
     let all_wait = awaited.iter().any(|alloc| is_renumbered(alloc, scope.job, &outcome.group));
 
     let waits = |place: &mut PendingPlacement| {
-        all_wait
-            || numbers.contains(&(place.index, place.canary))
-            || match &place.previous {
-                Some(previous) => ids.contains(&previous.id),
-                None => !place.canary && stand_ins.next().is_some(),
-            }
+        let has_number = numbers.contains(&(place.index, place.canary));
+        match &place.previous {
+            Some(previous) => ids.contains(&previous.id) || (has_number && is_own_group),
+            None => all_wait || has_number || (!place.canary && stand_ins.next().is_some()),
+        }
     };
     outcome.place.extract_if(.., waits).count()
 }
@@ -153,14 +153,21 @@ fn postpone_gang(outcome: &mut GroupOutcome) -> usize {
 
 /// Takes back the stop of batch work that was lost, but had finished before anything replaced it, so that it counts as done.
 pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Alloc>]) -> Vec<AllocStop> {
+    // A replacement after the wait does not name its predecessor, and that of a stand-in has a lower number.
+    let is_replaced = |alloc: &Alloc| {
+        let is_stand_in = job.group(&alloc.group).is_none_or(|group| i64::from(alloc.index) >= group.count);
+        let mut others = state.allocs_of_job(&alloc.job_key()).filter(|other| other.group == alloc.group);
+        is_stand_in
+            || others.any(|other| other.index == alloc.index && other.create_index > alloc.create_index)
+    };
     let has_finished = |alloc: &Alloc| {
         (alloc.desired, alloc.client) == (DesiredStatus::Stop, ClientStatus::Complete)
             && alloc.job.job_modify_index == job.job_modify_index
-            && alloc.next.is_none()
             && !alloc.transition().should_reschedule()
             && state.own_stop_wait(alloc).is_some()
-            && alloc.ran_successfully()
-            && !was_cut_short(alloc)
+            && has_proof_of_success(alloc)
+            && alloc.next.is_none()
+            && !is_replaced(alloc)
     };
     let accept = |alloc: &mut Arc<Alloc>| {
         Arc::make_mut(alloc).desired = DesiredStatus::Run;
