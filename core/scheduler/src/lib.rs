@@ -10,7 +10,7 @@
 //! Modules import only from earlier lines of this list, and from their left:
 //!
 //! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `backfill`, `quota`, `triggers`, `plain`,
-//!    `evicted_gangs`
+//!    `evicted_gangs`, `endings`
 //! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
 //! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `cluster`, `device_survey`
 //! 4. `place`, `gang`, `hold_plan`, `plan_builder`, `kind`
@@ -30,6 +30,7 @@ mod cluster;
 mod dependency;
 mod device_survey;
 mod dispatch_limit;
+mod endings;
 mod evicted_gangs;
 mod explain;
 mod feasible;

@@ -8,4 +8,3 @@ mod progress;
 
 pub use checker::{DependencyChecker, UnmetDependency};
 pub(crate) use inputs::has_stale_inputs;
-pub(crate) use progress::has_proof_of_success;

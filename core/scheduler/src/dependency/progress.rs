@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 
 use model::{
     Alloc, AllocId, ClientStatus, DependencyCondition, DesiredStatus, GangGroups, Job, JobKind, Name,
-    RunState, TaskEventKind, TaskState,
+    RunState, TaskEventKind,
 };
 use state::State;
 
+use crate::endings::{main_tasks, was_interrupted};
 use crate::reconcile::{GangRun, is_superseded, will_be_rescheduled};
 
 /// The allocations of a group by the conditions that they meet.
@@ -166,11 +167,6 @@ impl GroupProgress {
     }
 }
 
-fn main_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
-    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
-    tasks.filter(|task| task.lifecycle.is_none()).filter_map(|task| alloc.tasks.get(&task.name))
-}
-
 /// An allocation is already `running` while only its prestart tasks run.
 fn main_tasks_started(alloc: &Alloc) -> bool {
     main_tasks(alloc).all(|task| task.state == RunState::Running || task.successful())
@@ -180,35 +176,4 @@ fn main_tasks_started(alloc: &Alloc) -> bool {
 fn is_healthy(kind: JobKind, alloc: &Alloc) -> bool {
     let is_judged = kind == JobKind::Service || !alloc.deployment.is_none();
     alloc.health.and_then(|health| health.healthy).unwrap_or(!is_judged)
-}
-
-/// Whether a task was killed or never started, other than because its leader was done.
-fn was_interrupted(task: &TaskState) -> bool {
-    let is_unfinished =
-        task.started_at.is_never() || matches!(ending(task), Some(TaskEventKind::Killing { .. }));
-    is_unfinished && !has_outlived_leader(task)
-}
-
-/// Whether the events of every main task show that it has done its work. One that a reboot ended shows no ending at all.
-pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
-    let has_exited =
-        |task| matches!(ending(task), Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }));
-    alloc.ran_successfully() && main_tasks(alloc).all(|task| has_exited(task) || has_outlived_leader(task))
-}
-
-/// Returns the event that began the end of a task's last run.
-fn ending(task: &TaskState) -> Option<&TaskEventKind> {
-    last_run(task)
-        .find(|event| matches!(event, TaskEventKind::Killing { .. } | TaskEventKind::Terminated { .. }))
-}
-
-fn has_outlived_leader(task: &TaskState) -> bool {
-    last_run(task).any(|event| *event == TaskEventKind::LeaderDead)
-}
-
-fn last_run(task: &TaskState) -> impl Iterator<Item = &TaskEventKind> {
-    use TaskEventKind::{Restarting, Started};
-
-    let start = task.events.iter().rposition(|event| matches!(event.kind, Started | Restarting { .. }));
-    task.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind)
 }

@@ -71,11 +71,7 @@ fn plan(
     let job = stored.unwrap_or_else(|| Arc::new(Job { stop: true, ..Job::default() }));
     let mut builder = PlanBuilder::new(snapshot, eval, (!gone).then_some(&*job));
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
-    let mut allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
-    if batch {
-        builder.plan.stops.extend(accept_late_results(snapshot, &job, &mut allocs));
-    }
-    builder.lose_stopping(&allocs, |alloc| is_given_up(snapshot, alloc));
+    let allocs = settle_stopped(snapshot, &job, &mut builder);
     let mut deployments = if batch {
         Deployments::default()
     } else {
@@ -131,6 +127,16 @@ fn plan(
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
     outcome.eval.deployment = deployment.or(submitted).unwrap_or(eval.deployment);
     outcome
+}
+
+/// Returns the job's allocations, and plans what has become of stopped ones: their node is gone, or their work was done after all.
+fn settle_stopped(snapshot: &Snapshot, job: &Job, builder: &mut PlanBuilder<'_>) -> Vec<Arc<Alloc>> {
+    let mut allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&builder.plan.job).cloned().collect();
+    if job.kind().is_batch() {
+        builder.plan.stops.extend(accept_late_results(snapshot, job, &mut allocs));
+    }
+    builder.lose_stopping(&allocs, |alloc| is_given_up(snapshot, alloc));
+    allocs
 }
 
 /// Reconciles every group of the job, and groups that only its allocations have. Outcomes are in the order of the job's groups.

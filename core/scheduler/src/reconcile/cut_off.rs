@@ -16,7 +16,7 @@ use super::followup::Followups;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
 use super::taint::{Taint, taint};
-use crate::dependency::has_proof_of_success;
+use crate::endings::has_proof_of_success;
 
 /// Postpones whatever would start a second copy of an instance. That stays in the counts of `job plan`, since it is still to come.
 pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
