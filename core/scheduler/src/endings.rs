@@ -1,11 +1,15 @@
 //! The endings of tasks, read from their events: clients report `complete` for finished work and for work that was cut short.
 
-use model::{Alloc, TaskEventKind, TaskState};
+use model::{Alloc, Phase, Task, TaskEventKind, TaskState};
 
 /// Returns the states of the tasks without a `lifecycle`.
 pub(crate) fn main_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
+    tasks_where(alloc, |task| task.lifecycle.is_none())
+}
+
+fn tasks_where(alloc: &Alloc, is_wanted: fn(&Task) -> bool) -> impl Iterator<Item = &TaskState> {
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
-    tasks.filter(|task| task.lifecycle.is_none()).filter_map(|task| alloc.tasks.get(&task.name))
+    tasks.filter(move |task| is_wanted(task)).filter_map(|task| alloc.tasks.get(&task.name))
 }
 
 /// Whether a task was killed or never started, other than because its leader was done.
@@ -15,11 +19,12 @@ pub(crate) fn was_interrupted(task: &TaskState) -> bool {
     is_unfinished && !has_outlived_leader(task)
 }
 
-/// Whether the events of every main task show that it has done its work. One that a reboot ended shows no ending at all.
+/// Whether the events of every main and poststart task show that it has done its work. One that a reboot ended shows no ending at all.
 pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
     let has_exited =
         |task| matches!(ending(task), Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }));
-    alloc.ran_successfully() && main_tasks(alloc).all(|task| has_exited(task) || has_outlived_leader(task))
+    let mut work = tasks_where(alloc, |task| matches!(Phase::of(task), Phase::Main | Phase::Poststart));
+    alloc.ran_successfully() && work.all(|task| has_exited(task) || has_outlived_leader(task))
 }
 
 /// Returns the event that began the end of a task's last run.

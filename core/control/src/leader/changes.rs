@@ -8,6 +8,7 @@ use model::{
     VariableKey,
 };
 use scheduler::DispatchLimit;
+use state::storage::OwnStopWait;
 use state::{Applied, Change, Snapshot};
 
 use super::Leader;
@@ -27,6 +28,8 @@ struct Touched {
     /// Jobs that are gone, and something of them changed.
     purged: BTreeSet<JobKey>,
     ended_services: BTreeSet<JobKey>,
+    /// Follow-ups of lost allocations whose clients have reported.
+    own_stops: BTreeSet<EvalId>,
     restarts: BTreeSet<JobKey>,
     opened: Opened,
     variables: BTreeSet<VariableKey>,
@@ -78,6 +81,8 @@ impl Leader {
             self.dependencies.note(&snapshot, change);
             if let Change::Alloc { alloc, by_client: true } = change {
                 self.successors.note(&snapshot, now, alloc);
+                let wait = snapshot.own_stop_wait(alloc).filter(OwnStopWait::is_pending);
+                touched.own_stops.extend(wait.map(|wait| wait.followup.id));
             }
         }
         if touched.config {
@@ -101,6 +106,7 @@ impl Leader {
         for job in &touched.jobs {
             self.launcher.note(&snapshot, job);
         }
+        self.end_needless_waits(now, &touched.own_stops);
         self.forget_purged(now, &touched.purged, actions);
         self.replace_ended_services(now, &touched.ended_services, actions);
         for variable in &touched.variables {

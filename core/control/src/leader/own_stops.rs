@@ -3,12 +3,14 @@
 //! If it came early, two copies of an instance would run. Its date may be by another leader's clock, or from before a jump, so each
 //! leader measures the whole wait itself.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Eval, Nanos, Timestamp};
+use model::{Alloc, ClientStatus, Eval, EvalId, Nanos, StopReason, Timestamp};
 use state::State;
 
 use super::Leader;
+use crate::delivery::Progress;
 
 impl Leader {
     /// Hands a pending evaluation to the broker, which keeps the time of one that it has already.
@@ -17,6 +19,22 @@ impl Leader {
             Arc::make_mut(&mut eval).wait_until = now + wait;
         }
         self.broker.enqueue(now, eval);
+    }
+
+    /// Makes those of some follow-ups due whose allocations have all reported their ends. A job is not over while it has one.
+    pub(super) fn end_needless_waits(&mut self, now: Timestamp, followups: &BTreeSet<EvalId>) {
+        let state = &self.snapshot;
+        let has_reported = |alloc: &Arc<Alloc>| {
+            alloc.reason == StopReason::Lost
+                && matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed)
+        };
+        for eval in followups.iter().filter_map(|id| state.eval(*id)) {
+            let mut its = state.allocs_of_job(&eval.job).filter(|alloc| alloc.followup_eval == eval.id);
+            if self.broker.progress(eval.id) == Some(Progress::Stalled) && its.all(has_reported) {
+                self.broker.discard(now, eval.id);
+                self.broker.enqueue(now, Arc::new(Eval { wait_until: now, ..Eval::clone(eval) }));
+            }
+        }
     }
 }
 

@@ -2,7 +2,9 @@
 
 use control::Event;
 use control::request::{self, DeregisterJob, RequestError, StopAlloc};
-use model::{Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, EvalId, Job, Nanos, Periodic};
+use model::{
+    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, Eval, EvalId, Job, Nanos, Periodic,
+};
 use state::Command;
 use state::storage::DiskOutlook;
 use testkit::node_id;
@@ -127,12 +129,20 @@ fn a_system_job_cannot_take_the_name_during_the_wait() {
     }
 }
 
+/// Purges a service that has an evaluation five minutes ahead.
+fn purged_with_leftover() -> Twins {
+    let (mut twins, originals) = start(fenced(1));
+    let wait_until = twins.cluster.now + Nanos::from_mins(5);
+    twins.cluster.commit(Command::UpsertEvals(vec![Eval { wait_until, ..testkit::eval(9_000, &twins.job) }]));
+    purge(&mut twins);
+    twins.end(&originals[0], false);
+    assert_eq!(twins.cluster.state.open_evals_of_job(&twins.key()).count(), 1);
+    twins
+}
+
 #[test]
 fn a_leftover_evaluation_treats_a_new_job_of_the_name_by_its_own_type() {
-    let (mut twins, originals) = start(fenced(1));
-    lose(&mut twins, &originals[0]);
-    purge(&mut twins);
-    come_back(&mut twins, &originals[0]);
+    let mut twins = purged_with_leftover();
     twins.job = testkit::system_job("db");
     twins.submit();
     let ids = |twins: &Twins| twins.live().iter().map(|alloc| alloc.id).collect::<Vec<_>>();
@@ -170,10 +180,7 @@ fn yearly() -> Periodic {
 #[test]
 fn a_leftover_evaluation_does_not_run_a_periodic_job_of_the_name() {
     for job in [testkit::batch_job("db"), Job { job_type: "sysbatch".into(), ..testkit::batch_job("db") }] {
-        let (mut twins, originals) = start(fenced(1));
-        lose(&mut twins, &originals[0]);
-        purge(&mut twins);
-        come_back(&mut twins, &originals[0]);
+        let mut twins = purged_with_leftover();
         twins.job = Job { periodic: Some(yearly()), ..job };
         twins.submit();
         play(&mut twins, &BOTH, 400);
@@ -420,6 +427,27 @@ fn a_deployments_deadline_runs_from_the_clients_report() {
         twins.cluster.pass(Nanos::from_secs(1));
     }
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Failed));
+}
+
+#[test]
+fn a_deployments_deadline_runs_from_a_return_within_the_grace() {
+    let mut job = fenced(1);
+    update(&mut job).progress_deadline = Nanos::from_mins(2);
+    let (mut twins, originals) = start(job);
+    twins.edit();
+    while !twins.node(node_id(1)).awaited {
+        twins.cluster.send(Event::Pings(SECOND.map(node_id).to_vec()));
+        twins.cluster.pass(Nanos::from_secs(1));
+    }
+    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+    twins.end(&originals[0], false);
+    for (seconds, status) in [(117, DeploymentStatus::Running), (10, DeploymentStatus::Failed)] {
+        for _ in 0..seconds {
+            twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
+            twins.cluster.pass(Nanos::from_secs(1));
+        }
+        assert_eq!(last_deployment(&twins), (1, status));
+    }
 }
 
 #[test]

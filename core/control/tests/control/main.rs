@@ -32,6 +32,7 @@ mod held_updates;
 mod holds;
 mod identities;
 mod introductions;
+mod late_results;
 mod launches;
 mod locks;
 mod losses;

@@ -6,7 +6,7 @@ use control::alloc_watch::{AllocWatch, Dirty, changed_allocs};
 use control::{Event, namespace_purge};
 use model::{
     Alloc, AllocUpdate, ClientStatus, GANGS_ATTRIBUTE, Gang, Job, Lifecycle, LifecycleHook, Namespace, Nanos,
-    Node, RunState, TaskEvent, TaskEventKind, TaskGroup, TaskState,
+    Node, RunState, TaskGroup, TaskState,
 };
 use state::{Change, Command, News};
 use testkit::node_id;
@@ -14,7 +14,7 @@ use testkit::node_id;
 use crate::cluster::Cluster;
 use crate::cut_off::{assert_waits, fall_silent, fenced, lose, purge, stop_alloc};
 use crate::notices::applied;
-use crate::returns::{BOTH, SECOND, play, start};
+use crate::returns::{BOTH, play, start};
 use crate::servers::{add, add_node, stop};
 use crate::twins::Twins;
 
@@ -140,60 +140,6 @@ fn a_renamed_group_waits_only_for_its_missing_numbers() {
     give(&mut twins, "rename", &originals[0]);
     twins.end(&originals[0], false);
     assert_eq!(twins.homes(), [(0, node_id(2))]);
-}
-
-#[test]
-fn lost_batch_work_counts_as_done_only_if_it_ended_by_itself() {
-    let kill = TaskEventKind::Killing { reason: "".into(), kill_timeout: Nanos::ZERO };
-    for (events, runs) in [(vec![clean_exit()], 0), (vec![kill, clean_exit()], 1), (Vec::new(), 1)] {
-        let (mut twins, originals) = start(fenced_batch(1));
-        lose(&mut twins, &originals[0]);
-        report_complete(&mut twins, &originals[0], &events);
-        play(&mut twins, &BOTH, 400);
-        assert_eq!(twins.live().len(), runs, "{events:?}");
-    }
-}
-
-#[test]
-fn a_result_that_comes_after_its_replacement_stops_no_other_instance() {
-    let (mut twins, originals) = start(fenced_batch(2));
-    play(&mut twins, &SECOND, 400);
-    report_complete(&mut twins, &originals[0], &[clean_exit()]);
-    twins.submit();
-    assert_eq!(twins.homes(), [(0, node_id(2)), (1, node_id(2))]);
-}
-
-#[test]
-fn a_result_after_the_wait_counts_if_no_replacement_has_found_room() {
-    let (mut twins, originals) = start(fenced_batch(1));
-    twins.drain(node_id(2), true);
-    lose(&mut twins, &originals[0]);
-    twins.drain(node_id(1), true);
-    play(&mut twins, &SECOND, 400);
-    report_complete(&mut twins, &originals[0], &[clean_exit()]);
-    assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead", "{}", twins.cluster.show("db"));
-}
-
-fn fenced_batch(count: i64) -> Job {
-    let mut job = testkit::batch_job("db");
-    job.task_groups[0].count = count;
-    job.task_groups[0].disconnect.clone_from(&fenced(1).task_groups[0].disconnect);
-    job
-}
-
-fn clean_exit() -> TaskEventKind {
-    TaskEventKind::Terminated { exit_code: 0, signal: 0, oom_killed: false, message: "".into() }
-}
-
-/// Has the first client return and report an allocation as complete, with these events after its start.
-fn report_complete(twins: &mut Twins, alloc: &Alloc, events: &[TaskEventKind]) {
-    play(twins, &BOTH, 2);
-    let time = twins.cluster.now;
-    let mut tasks = testkit::finished(alloc.clone(), false, time).tasks;
-    for task in Arc::make_mut(&mut tasks).values_mut() {
-        task.events.extend(events.iter().map(|kind| TaskEvent { time, kind: kind.clone() }));
-    }
-    twins.report(alloc, AllocUpdate { tasks, ..testkit::update(alloc.id, ClientStatus::Complete) });
 }
 
 #[test]

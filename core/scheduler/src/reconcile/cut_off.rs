@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocStop, ClientStatus, DesiredStatus, EvalId, Job, StopReason, Timestamp};
+use model::{
+    Alloc, AllocId, AllocStop, ClientStatus, DesiredStatus, EvalId, Job, StopReason, TaskState, Timestamp,
+};
 use state::State;
 use state::availability::is_cut_off;
 use state::storage::states_before_stop;
@@ -151,7 +153,8 @@ fn postpone_gang(outcome: &mut GroupOutcome) -> usize {
     outcome.gang.take().map_or(0, |start| start.members.len())
 }
 
-/// Takes back the stop of batch work that was lost, but had finished before anything replaced it, so that it counts as done.
+/// Takes back the stop of batch work that was lost, but had finished or used up its time before anything replaced it, so that this
+/// result counts.
 pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Alloc>]) -> Vec<AllocStop> {
     // A replacement after the wait does not name its predecessor, and that of a stand-in has a lower number.
     let is_replaced = |alloc: &Alloc| {
@@ -165,7 +168,7 @@ pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Al
             && alloc.job.job_modify_index == job.job_modify_index
             && !alloc.transition().should_reschedule()
             && state.own_stop_wait(alloc).is_some()
-            && has_proof_of_success(alloc)
+            && (has_proof_of_success(alloc) || alloc.tasks.values().any(TaskState::has_expired))
             && alloc.next.is_none()
             && !is_replaced(alloc)
     };
@@ -189,10 +192,29 @@ pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Allo
     if state.awaits_own_stop(alloc) {
         return Some(now);
     }
-    let wait = state.own_stop_wait(alloc)?;
+    let Some(wait) = state.own_stop_wait(alloc) else { return return_before_stop(state, alloc) };
     let end = if wait.is_pending() { now } else { wait.followup.modify_time };
     let is_reported = matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed);
     Some(if is_reported { end.min(alloc.modify_time) } else { end })
+}
+
+/// Returns the time of a client's last return, if it had yet to stop an allocation then.
+fn return_before_stop(state: &State, alloc: &Alloc) -> Option<Timestamp> {
+    if !alloc.desired.is_terminal() {
+        return None;
+    }
+    state.time_to_own_stop(alloc)?;
+    let returned = state.node(alloc.node)?.status_updated_at;
+    (!alloc.client_terminal() || returned <= alloc.modify_time).then_some(returned)
+}
+
+/// Whether an instance of a batch group waits for a client's own stop. A higher number must not stand in for it, since that is other work.
+pub(super) fn awaits_batch_work(scope: &Scope<'_>, group: &str) -> bool {
+    let state = scope.snapshot;
+    scope.batch
+        && state
+            .allocs_of_job(&scope.eval.job)
+            .any(|alloc| *alloc.group == *group && state.awaits_own_stop(alloc))
 }
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.

@@ -10,6 +10,7 @@ use model::{
 use state::availability::was_unknown;
 
 use super::canary::{clean_up, stop_superseded, take};
+use super::cut_off::awaits_batch_work;
 use super::deployments::is_auto_revert;
 use super::disconnect::{
     has_heir, is_outdated, is_replaced, mark_unknown, reconnect, returns_down, stop_failed_heirs,
@@ -100,7 +101,7 @@ pub(crate) fn reconcile_group(
     outcome
 }
 
-/// Returns the group's count and the one that is in force, and gives up the instances with data that lie beyond the latter.
+/// Returns the group's count and the one that is in force, and gives up the instances beyond the latter that cannot stand in for others.
 fn apply_count(
     scope: &Scope<'_>,
     group: &TaskGroup,
@@ -111,7 +112,9 @@ fn apply_count(
 ) -> (usize, usize) {
     let count = usize::try_from(group.count).unwrap_or(0);
     let serving = surplus::serving_count(scope, group, state, kinds, can_stay).unwrap_or(count);
-    if group.is_stateful() {
+    let is_beyond = |alloc: &Arc<Alloc>| alloc.index as usize >= serving;
+    if group.is_stateful() || (kinds.untainted.iter().any(is_beyond) && awaits_batch_work(scope, &group.name))
+    {
         kinds.drop_beyond(serving, outcome);
     }
     (count, serving)

@@ -1,0 +1,115 @@
+//! Batch work with `stop_on_client_after` whose client reports its end after it was lost.
+
+use std::sync::Arc;
+
+use model::{
+    Alloc, AllocUpdate, ClientStatus, Job, Lifecycle, LifecycleHook, Nanos, TaskEvent, TaskEventKind,
+    TaskState,
+};
+use testkit::node_id;
+
+use crate::cut_off::{fenced, lose};
+use crate::returns::{BOTH, SECOND, play, start};
+use crate::twins::Twins;
+
+#[test]
+fn lost_batch_work_counts_as_done_only_if_it_ended_by_itself() {
+    for (events, runs) in [(vec![clean_exit()], 0), (vec![kill(""), clean_exit()], 1), (Vec::new(), 1)] {
+        let (mut twins, originals) = start(fenced_batch(1));
+        lose(&mut twins, &originals[0]);
+        report_complete(&mut twins, &originals[0], &events);
+        play(&mut twins, &BOTH, 400);
+        assert_eq!(twins.live().len(), runs, "{events:?}");
+    }
+}
+
+#[test]
+fn a_result_that_comes_after_its_replacement_stops_no_other_instance() {
+    let (mut twins, originals) = start(fenced_batch(2));
+    play(&mut twins, &SECOND, 400);
+    report_complete(&mut twins, &originals[0], &[clean_exit()]);
+    twins.submit();
+    assert_eq!(twins.homes(), [(0, node_id(2)), (1, node_id(2))]);
+}
+
+#[test]
+fn a_result_after_the_wait_counts_if_no_replacement_has_found_room() {
+    let (mut twins, originals) = start(fenced_batch(1));
+    twins.drain(node_id(2), true);
+    lose(&mut twins, &originals[0]);
+    twins.drain(node_id(1), true);
+    play(&mut twins, &SECOND, 400);
+    report_complete(&mut twins, &originals[0], &[clean_exit()]);
+    assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead", "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn a_killed_poststart_task_leaves_lost_work_unfinished() {
+    let mut job = fenced_batch(1);
+    let mut upload = job.task_groups[0].tasks[0].clone();
+    "upload".clone_into(&mut upload.name);
+    upload.lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststart.into(), ..Lifecycle::default() });
+    job.task_groups[0].tasks.push(upload);
+    let (mut twins, originals) = start(job);
+    lose(&mut twins, &originals[0]);
+    let events =
+        |task: &str| if task == "upload" { vec![kill(""), clean_exit()] } else { vec![clean_exit()] };
+    report_tasks(&mut twins, &originals[0], events);
+    assert_eq!(twins.live().len(), 1);
+}
+
+#[test]
+fn a_batch_job_ends_with_its_last_result_and_not_with_the_wait() {
+    for events in [vec![clean_exit()], vec![kill(TaskEventKind::EXPIRED), clean_exit()]] {
+        let (mut twins, originals) = start(fenced_batch(2));
+        lose(&mut twins, &originals[0]);
+        for (alloc, status) in originals.iter().zip(["pending", "dead"]) {
+            report_complete(&mut twins, alloc, &events);
+            assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, status, "{events:?}");
+        }
+    }
+}
+
+#[test]
+fn a_higher_number_does_not_stand_in_for_batch_work_that_is_awaited() {
+    let (mut twins, originals) = start(fenced_batch(1));
+    lose(&mut twins, &originals[0]);
+    for count in [2, 1] {
+        twins.job.task_groups[0].count = count;
+        twins.submit();
+    }
+    play(&mut twins, &SECOND, 400);
+    assert_eq!(twins.homes(), [(0, node_id(2))]);
+}
+
+fn kill(reason: &str) -> TaskEventKind {
+    TaskEventKind::Killing { reason: reason.into(), kill_timeout: Nanos::ZERO }
+}
+
+fn fenced_batch(count: i64) -> Job {
+    let mut job = testkit::batch_job("db");
+    job.task_groups[0].count = count;
+    job.task_groups[0].disconnect.clone_from(&fenced(1).task_groups[0].disconnect);
+    job
+}
+
+fn clean_exit() -> TaskEventKind {
+    TaskEventKind::Terminated { exit_code: 0, signal: 0, oom_killed: false, message: "".into() }
+}
+
+/// Has the first client return and report an allocation as complete, with these events after its start.
+fn report_complete(twins: &mut Twins, alloc: &Alloc, events: &[TaskEventKind]) {
+    report_tasks(twins, alloc, |_| events.to_vec());
+}
+
+fn report_tasks(twins: &mut Twins, alloc: &Alloc, events: impl Fn(&str) -> Vec<TaskEventKind>) {
+    play(twins, &BOTH, 2);
+    let time = twins.cluster.now;
+    let finished = testkit::finished(alloc.clone(), false, time);
+    let tasks = finished.tasks.iter().map(|(name, task)| {
+        let events = events(name).into_iter().map(|kind| TaskEvent { time, kind }).collect();
+        (name.clone(), TaskState { events, ..task.clone() })
+    });
+    let tasks = Arc::new(tasks.collect());
+    twins.report(alloc, AllocUpdate { tasks, ..testkit::update(alloc.id, ClientStatus::Complete) });
+}
