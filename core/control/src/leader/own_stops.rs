@@ -17,22 +17,19 @@ impl Leader {
     pub(super) fn enqueue(&mut self, now: Timestamp, mut eval: Arc<Eval>) {
         if let Some(wait) = wait_ended_by(&self.snapshot, &eval) {
             Arc::make_mut(&mut eval).wait_until = now + wait;
+        } else if is_needless(&self.snapshot, &eval) {
+            Arc::make_mut(&mut eval).wait_until = now;
         }
         self.broker.enqueue(now, eval);
     }
 
     /// Makes those of some follow-ups due whose allocations have all reported their ends. A job is not over while it has one.
     pub(super) fn end_needless_waits(&mut self, now: Timestamp, followups: &BTreeSet<EvalId>) {
-        let state = &self.snapshot;
-        let has_reported = |alloc: &Arc<Alloc>| {
-            alloc.reason == StopReason::Lost
-                && matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed)
-        };
+        let state = Arc::clone(&self.snapshot);
         for eval in followups.iter().filter_map(|id| state.eval(*id)) {
-            let mut its = state.allocs_of_job(&eval.job).filter(|alloc| alloc.followup_eval == eval.id);
-            if self.broker.progress(eval.id) == Some(Progress::Stalled) && its.all(has_reported) {
+            if self.broker.progress(eval.id) == Some(Progress::Stalled) && is_needless(&state, eval) {
                 self.broker.discard(now, eval.id);
-                self.broker.enqueue(now, Arc::new(Eval { wait_until: now, ..Eval::clone(eval) }));
+                self.enqueue(now, Arc::clone(eval));
             }
         }
     }
@@ -41,4 +38,17 @@ impl Leader {
 /// Returns the whole length of the wait that an evaluation ends, if there is one.
 fn wait_ended_by(state: &State, eval: &Eval) -> Option<Nanos> {
     state.allocs_delayed_by(eval).filter_map(|alloc| Some(state.own_stop_wait(alloc)?.length)).max()
+}
+
+/// Whether an evaluation follows up lost allocations, and all of them have reported their ends.
+fn is_needless(state: &State, eval: &Eval) -> bool {
+    if !eval.is_delayed_replacement() {
+        return false;
+    }
+    let has_reported = |alloc: &Arc<Alloc>| {
+        alloc.reason == StopReason::Lost
+            && matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed)
+    };
+    let mut its = state.allocs_of_job(&eval.job).filter(|alloc| alloc.followup_eval == eval.id).peekable();
+    its.peek().is_some() && its.all(has_reported)
 }

@@ -198,14 +198,14 @@ pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Allo
     Some(if is_reported { end.min(alloc.modify_time) } else { end })
 }
 
-/// Returns the time of a client's last return, if it had yet to stop an allocation then.
+/// Returns the time of the last return of a client that was to stop an allocation, or that of its report if this came first.
 fn return_before_stop(state: &State, alloc: &Alloc) -> Option<Timestamp> {
     if !alloc.desired.is_terminal() {
         return None;
     }
     state.time_to_own_stop(alloc)?;
     let returned = state.node(alloc.node)?.status_updated_at;
-    (!alloc.client_terminal() || returned <= alloc.modify_time).then_some(returned)
+    Some(if alloc.client_terminal() { returned.min(alloc.modify_time) } else { returned })
 }
 
 /// Whether an instance of a batch group waits for a client's own stop. A higher number must not stand in for it, since that is other work.

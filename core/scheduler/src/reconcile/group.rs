@@ -113,8 +113,7 @@ fn apply_count(
     let count = usize::try_from(group.count).unwrap_or(0);
     let serving = surplus::serving_count(scope, group, state, kinds, can_stay).unwrap_or(count);
     let is_beyond = |alloc: &Arc<Alloc>| alloc.index as usize >= serving;
-    if group.is_stateful() || (kinds.untainted.iter().any(is_beyond) && awaits_batch_work(scope, &group.name))
-    {
+    if group.is_stateful() || (kinds.all().any(is_beyond) && awaits_batch_work(scope, &group.name)) {
         kinds.drop_beyond(serving, outcome);
     }
     (count, serving)
