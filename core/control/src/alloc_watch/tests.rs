@@ -34,7 +34,7 @@ fn looking_at_what_changed_tells_the_same_as_looking_at_all() {
     for (step, (state, dirty)) in steps.into_iter().enumerate() {
         let sorted = |push: Option<AllocPush>| {
             push.map(|mut push| {
-                push.allocs.sort_by_key(|one| one.id);
+                push.allocs.sort_by_key(|assignment| assignment.id);
                 push.removed.sort();
                 push
             })
@@ -59,7 +59,7 @@ fn what_was_given_up_is_to_be_stopped_and_reported() {
             state = Arc::new(Builder::new().node(node(1)).alloc(lost).build());
         }
         let push = watch.next(&state, node(1).id, dirty).expect("news");
-        let desired: Vec<DesiredStatus> = push.allocs.iter().map(|one| one.desired).collect();
+        let desired: Vec<DesiredStatus> = push.allocs.iter().map(|assignment| assignment.desired).collect();
         (desired, push.ended.len(), push.report)
     };
     let returns = |client: ClientStatus| told(AllocWatch::default(), client, &Dirty::Anything);
@@ -97,7 +97,7 @@ fn heir(watch: &mut AllocWatch, old: Alloc, dirty: &Dirty) -> Option<bool> {
     let new = Alloc { previous: old.id, ..alloc(&job, 2, &node(1)) };
     let state = Builder::new().node(node(1)).node(node(2)).allocs([old, new]).build();
     let push = watch.next(&Arc::new(state), node(1).id, dirty)?;
-    push.allocs.first().map(|one| one.waits)
+    push.allocs.first().map(|assignment| assignment.waits)
 }
 
 #[test]

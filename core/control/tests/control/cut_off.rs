@@ -3,7 +3,8 @@
 use control::Event;
 use control::request::{self, DeregisterJob, RequestError, StopAlloc};
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, Eval, EvalId, Job, Nanos, Periodic,
+    Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, Eval, EvalId, Job, Lifecycle,
+    LifecycleHook, Nanos, Periodic,
 };
 use state::Command;
 use state::storage::DiskOutlook;
@@ -19,6 +20,22 @@ pub(crate) fn fenced(count: i64) -> Job {
     job.task_groups[0].disconnect =
         Some(Disconnect { stop_on_client_after: Some(Nanos::from_mins(5)), ..Disconnect::default() });
     job
+}
+
+/// Adds a copy of the job's task with a lifecycle hook.
+pub(crate) fn add_hook(job: &mut Job, name: &str, hook: LifecycleHook) {
+    let mut task = job.task_groups[0].tasks[0].clone();
+    name.clone_into(&mut task.name);
+    task.lifecycle = Some(Lifecycle { hook: hook.into(), ..Lifecycle::default() });
+    job.task_groups[0].tasks.push(task);
+}
+
+/// Lets time pass in which some clients are heard, but report nothing.
+pub(crate) fn idle(twins: &mut Twins, nodes: &[u64], seconds: i64) {
+    for _ in 0..seconds {
+        twins.cluster.send(Event::Pings(nodes.iter().copied().map(node_id).collect()));
+        twins.cluster.pass(Nanos::from_secs(1));
+    }
 }
 
 /// Lets the first client be silent until it is within its grace.
@@ -422,10 +439,7 @@ fn a_deployments_deadline_runs_from_the_clients_report() {
     lose(&mut twins, &originals[0]);
     twins.edit();
     come_back(&mut twins, &originals[0]);
-    for _ in 0..150 {
-        twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-        twins.cluster.pass(Nanos::from_secs(1));
-    }
+    idle(&mut twins, &BOTH, 150);
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Failed));
 }
 
@@ -436,16 +450,12 @@ fn a_deployments_deadline_runs_from_a_return_within_the_grace() {
     let (mut twins, originals) = start(job);
     twins.edit();
     while !twins.node(node_id(1)).awaited {
-        twins.cluster.send(Event::Pings(SECOND.map(node_id).to_vec()));
-        twins.cluster.pass(Nanos::from_secs(1));
+        idle(&mut twins, &SECOND, 1);
     }
     twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
     twins.end(&originals[0], false);
     for (seconds, status) in [(117, DeploymentStatus::Running), (10, DeploymentStatus::Failed)] {
-        for _ in 0..seconds {
-            twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-            twins.cluster.pass(Nanos::from_secs(1));
-        }
+        idle(&mut twins, &BOTH, seconds);
         assert_eq!(last_deployment(&twins), (1, status));
     }
 }
@@ -468,8 +478,7 @@ fn a_lost_instance_returns_under_a_failed_deployment_after_its_client_has_report
     let failure = request::fail_deployment(&twins.cluster.state, twins.cluster.now, id, EvalId(77));
     twins.cluster.commit(failure.expect("it is active"));
 
-    twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-    twins.cluster.pass(Nanos::from_secs(1));
+    idle(&mut twins, &BOTH, 1);
     twins.end(&originals[0], false);
     play(&mut twins, &BOTH, 400);
     assert!(twins.live().iter().any(|alloc| alloc.index == 0), "{}", twins.cluster.show("db"));

@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, Job, Lifecycle, LifecycleHook, Nanos, TaskEvent, TaskEventKind,
-    TaskState,
+    Alloc, AllocUpdate, ClientStatus, Job, LifecycleHook, Nanos, TaskEvent, TaskEventKind, TaskState,
 };
 use testkit::node_id;
 
-use crate::cut_off::{fenced, lose};
+use crate::cut_off::{add_hook, fenced, lose};
 use crate::returns::{BOTH, SECOND, play, start};
 use crate::twins::Twins;
 
@@ -46,10 +45,7 @@ fn a_result_after_the_wait_counts_if_no_replacement_has_found_room() {
 #[test]
 fn a_killed_poststart_task_leaves_lost_work_unfinished() {
     let mut job = fenced_batch(1);
-    let mut upload = job.task_groups[0].tasks[0].clone();
-    "upload".clone_into(&mut upload.name);
-    upload.lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststart.into(), ..Lifecycle::default() });
-    job.task_groups[0].tasks.push(upload);
+    add_hook(&mut job, "upload", LifecycleHook::Poststart);
     let (mut twins, originals) = start(job);
     lose(&mut twins, &originals[0]);
     let events =

@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use control::alloc_watch::{AllocWatch, Dirty, changed_allocs};
-use control::{Event, namespace_purge};
+use control::namespace_purge;
 use model::{
-    Alloc, AllocUpdate, ClientStatus, GANGS_ATTRIBUTE, Gang, Job, Lifecycle, LifecycleHook, Namespace, Nanos,
-    Node, RunState, TaskGroup, TaskState,
+    Alloc, AllocUpdate, ClientStatus, GANGS_ATTRIBUTE, Gang, Job, LifecycleHook, Namespace, Nanos, Node,
+    RunState, TaskGroup, TaskState,
 };
 use state::{Change, Command, News};
 use testkit::node_id;
 
 use crate::cluster::Cluster;
-use crate::cut_off::{assert_waits, fall_silent, fenced, lose, purge, stop_alloc};
+use crate::cut_off::{add_hook, assert_waits, fall_silent, fenced, idle, lose, purge, stop_alloc};
 use crate::notices::applied;
-use crate::returns::{BOTH, play, start};
+use crate::returns::{BOTH, SECOND, play, start};
 use crate::servers::{add, add_node, stop};
 use crate::twins::Twins;
 
@@ -71,10 +71,7 @@ fn a_fresh_start_follows_the_stop_on_a_connected_client() {
     for command in FRESH_STARTS {
         let (mut twins, originals) = start(fenced(1));
         give(&mut twins, command, &originals[0]);
-        for _ in 0..100 {
-            twins.cluster.send(Event::Pings(BOTH.map(node_id).to_vec()));
-            twins.cluster.pass(Nanos::from_secs(1));
-        }
+        idle(&mut twins, &BOTH, 100);
         twins.end(&originals[0], false);
         assert_eq!(twins.live().len(), 1, "{command}: {}", twins.cluster.show("db"));
     }
@@ -85,12 +82,12 @@ fn a_replacement_that_was_placed_before_the_silence_does_not_start() {
     let (mut twins, originals) = start(fenced(1));
     twins.drain(node_id(1), true);
     for (seconds, waits) in [(290, true), (100, false)] {
-        for _ in 0..seconds {
-            twins.cluster.send(Event::Pings(vec![node_id(2)]));
-            twins.cluster.pass(Nanos::from_secs(1));
-        }
+        idle(&mut twins, &SECOND, seconds);
         let push = AllocWatch::default().next(&twins.cluster.state, node_id(2), &Dirty::Anything);
-        assert_eq!(push.unwrap().allocs.iter().map(|one| one.waits).collect::<Vec<_>>(), [waits]);
+        assert_eq!(
+            push.unwrap().allocs.iter().map(|assignment| assignment.waits).collect::<Vec<_>>(),
+            [waits]
+        );
 
         let state = &twins.cluster.state;
         let followup = Change::Eval(state.alloc(originals[0].id).unwrap().followup_eval);
@@ -158,10 +155,7 @@ fn groups_that_swap_their_counts_wait() {
 #[test]
 fn the_poststop_task_of_a_waiting_heir_does_not_end_the_wait() {
     let mut job = fenced(1);
-    let mut cleanup = job.task_groups[0].tasks[0].clone();
-    "cleanup".clone_into(&mut cleanup.name);
-    cleanup.lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststop.into(), ..Lifecycle::default() });
-    job.task_groups[0].tasks.push(cleanup);
+    add_hook(&mut job, "cleanup", LifecycleHook::Poststop);
     let (mut twins, _) = start(job);
     twins.drain(node_id(1), true);
     twins.cluster.pass(Nanos::from_secs(1));
