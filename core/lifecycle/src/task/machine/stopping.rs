@@ -1,0 +1,108 @@
+//! Stops of a task: their reasons, the shutdown delay, and the signal.
+
+use model::{Name, Nanos, Now, TaskEventKind, Uptime};
+
+use super::{CUT_OFF, EXPIRED, Stage, TaskMachine};
+use crate::restart::Ended;
+use crate::task::stop::Stop;
+use crate::task::{Action, StopCause};
+
+impl TaskMachine {
+    pub(super) fn stop(&mut self, now: Now, cause: StopCause, no_shutdown_delay: bool) -> Vec<Action> {
+        if self.stage == Stage::Dead || (self.stopping && !no_shutdown_delay) {
+            return Vec::new();
+        }
+        if !self.stopping {
+            self.stopping = true;
+            // Of one that nobody had started there is nothing to end.
+            let begun = cause != StopCause::Requested || self.stage != Stage::Waiting;
+            let reason = if cause == StopCause::TimeOver {
+                EXPIRED
+            } else if cause == StopCause::CutOff && self.rules.runs_to_end {
+                // The servers may still want the work, and would take it for done.
+                self.doomed = true;
+                CUT_OFF
+            } else {
+                ""
+            };
+            self.record_cause(now, cause);
+            if begun {
+                self.record_kill(now, Name::from(reason));
+            }
+        }
+        match self.stage {
+            Stage::Waiting | Stage::BackingOff { .. } => self.die(now, false),
+            Stage::Running if self.rules.shutdown_delay > Nanos::ZERO && !no_shutdown_delay => {
+                let delay = self.rules.shutdown_delay;
+                self.record(now, TaskEventKind::WaitingShutdownDelay { delay });
+                self.stage = Stage::Delaying { until: now.uptime + delay };
+                Vec::new()
+            }
+            Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
+            Stage::Running | Stage::Delaying { .. } | Stage::Queued => self.send_stop(now),
+            // The result of what goes on is awaited: then it ends.
+            Stage::Preparing(_) => vec![Action::Interrupt],
+            Stage::Starting | Stage::Stopping(_) | Stage::Dead => Vec::new(),
+        }
+    }
+
+    fn record_cause(&mut self, now: Now, cause: StopCause) {
+        let kind = match cause {
+            StopCause::Requested | StopCause::TimeOver | StopCause::CutOff => return,
+            StopCause::SiblingFailed(task) => TaskEventKind::SiblingFailed { task },
+            StopCause::LeaderDead => TaskEventKind::LeaderDead,
+            StopCause::MainDead => TaskEventKind::Hook {
+                kind: Name::from("Main Tasks Dead"),
+                message: Name::from("Main tasks in the group died"),
+                details: std::collections::BTreeMap::new(),
+            },
+        };
+        self.record(now, kind);
+    }
+
+    fn record_kill(&mut self, now: Now, reason: Name) {
+        self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
+    }
+
+    pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
+        let (stop, action) = Stop::begin(now.uptime, &self.rules);
+        self.stage = Stage::Stopping(stop);
+        vec![action]
+    }
+
+    pub(super) fn stop_failed(
+        &mut self,
+        now: Now,
+        message: &str,
+        go_on: fn(&mut Stop, Uptime) -> Option<Action>,
+    ) -> Vec<Action> {
+        let Stage::Stopping(stop) = &mut self.stage else { return Vec::new() };
+        let next = go_on(stop, now.uptime);
+        if !std::mem::replace(&mut stop.has_failed, true) {
+            let message = Name::from(format!("Cannot stop the task, retrying until it is gone: {message}"));
+            self.record(now, TaskEventKind::Driver { message });
+        }
+        Vec::from_iter(next)
+    }
+
+    pub(super) fn killed(&mut self, now: Now) -> Vec<Action> {
+        if !matches!(self.stage, Stage::Stopping(_)) {
+            return Vec::new();
+        }
+        self.unhealthy = false;
+        self.record(
+            now,
+            TaskEventKind::Killed { error: Name::from("the driver did not stop the task in time") },
+        );
+        self.ended(now, Ended::Failure)
+    }
+
+    pub(super) fn fail(&mut self, now: Now, reason: Name) -> Vec<Action> {
+        if !self.is_serving() {
+            return Vec::new();
+        }
+        self.record_kill(now, reason);
+        self.doomed = true;
+        self.withdraw(now, self.rules.restart_delay())
+    }
+}
