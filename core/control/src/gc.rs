@@ -294,9 +294,9 @@ pub(crate) fn records_wait(state: &State, alloc: &Alloc) -> bool {
         || (state.own_stop_wait(alloc).is_some() && is_deploying(state, &alloc.job_key()))
 }
 
-/// Whether an evaluation may hold the time at which such a wait ended, which a deployment still needs.
+/// Whether an evaluation holds the length of such a wait, or may hold the time at which one ended, which a deployment still needs.
 pub(crate) fn may_date_wait(state: &State, eval: &Eval) -> bool {
-    eval.is_delayed_replacement() && is_deploying(state, &eval.job)
+    state.needs_record(eval) || (eval.is_delayed_replacement() && is_deploying(state, &eval.job))
 }
 
 fn is_deploying(state: &State, job: &JobKey) -> bool {

@@ -207,6 +207,18 @@ impl Eval {
         self.trigger == EvalTrigger::AllocFailure && !self.wait_until.is_never()
     }
 
+    /// Whether it never runs, and only records as its [delay](Self::delay) how long a client may follow an earlier `stop_on_client_after`.
+    #[must_use]
+    pub fn records_earlier_time(&self) -> bool {
+        self.trigger == EvalTrigger::Scheduled && !self.wait_until.is_never()
+    }
+
+    /// Returns the time from its creation until it is due.
+    #[must_use]
+    pub fn delay(&self) -> crate::Nanos {
+        self.wait_until.since(self.create_time)
+    }
+
     /// Returns the number of allocations that found no node.
     #[must_use]
     pub fn unplaced(&self) -> u64 {

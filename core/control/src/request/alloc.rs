@@ -187,9 +187,9 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
 /// Whether an allocation's instance may be waiting for it to end: it was lost, or told to stop without a replacement.
 fn holds_back_replacement(state: &State, alloc: &Alloc) -> bool {
     let is_stopping = alloc.desired.is_terminal() && alloc.next.is_none() && state.may_be_cut_off(alloc);
-    // The result of batch work can still make a replacement needless after the wait.
-    let may_bring_result = alloc.job.kind().is_batch() && alloc.client == ClientStatus::Lost;
-    (is_stopping || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending() || may_bring_result))
+    // Even after the wait, a replacement that has not been placed waits for this report.
+    let is_first_report = alloc.client == ClientStatus::Lost;
+    (is_stopping || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending() || is_first_report))
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped())
 }
 

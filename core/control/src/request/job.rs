@@ -5,7 +5,7 @@ use state::apply::JobRegistration;
 use state::{Command, State};
 
 use super::admission::check_namespace_priority;
-use super::own_stops::{check_purge, check_type};
+use super::own_stops::check_type;
 use super::scale_in::check_scale_in;
 use super::{AdmittedJob, RequestError};
 
@@ -108,8 +108,7 @@ pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Resu
 /// The command that stops a job, or forgets it. One that is not there is stopped without effect, as the API does.
 ///
 /// # Errors
-/// The priority is out of range, the stored job has another index than the caller expects, or a purge would shorten the wait for a
-/// silent client.
+/// The priority is out of range, or the stored job has another index than the caller expects.
 pub fn deregister_job(
     state: &State,
     now: Timestamp,
@@ -120,9 +119,6 @@ pub fn deregister_job(
     let job = state.job(&key);
     if let Some(wanted) = enforce_index {
         check_index(wanted, job.map(|job| job.job_modify_index))?;
-    }
-    if purge {
-        check_purge(state, &key)?;
     }
     // A parent can have allocations from a version that was neither periodic nor parameterized.
     let is_idle = || state.allocs_of_job(&key).all(|alloc| alloc.is_terminal());

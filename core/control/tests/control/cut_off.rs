@@ -1,7 +1,7 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
 use control::Event;
-use control::request::{self, DeregisterJob, RequestError, StopAlloc};
+use control::request::{self, DeregisterJob, StopAlloc};
 use model::{
     Alloc, ClientStatus, DeploymentStatus, Disconnect, EphemeralDisk, Eval, EvalId, Job, Lifecycle,
     LifecycleHook, Nanos, Periodic,
@@ -90,7 +90,7 @@ fn garbage_collection_does_not_end_the_wait() {
     assert_waits(&mut twins, "collected");
 }
 
-fn try_purge(twins: &Twins) -> Result<Command, RequestError> {
+pub(crate) fn purge(twins: &mut Twins) {
     let purge = DeregisterJob {
         key: twins.key(),
         purge: true,
@@ -99,11 +99,8 @@ fn try_purge(twins: &Twins) -> Result<Command, RequestError> {
         eval_priority: None,
         eval: EvalId(77),
     };
-    request::deregister_job(&twins.cluster.state, twins.cluster.now, purge)
-}
-
-pub(crate) fn purge(twins: &mut Twins) {
-    twins.cluster.commit(try_purge(twins).expect("nothing is in its way"));
+    let command = request::deregister_job(&twins.cluster.state, twins.cluster.now, purge);
+    twins.cluster.commit(command.expect("nothing is in its way"));
 }
 
 #[test]
@@ -190,6 +187,17 @@ fn the_wait_ends_when_the_client_reports_the_stop() {
     }
 }
 
+#[test]
+fn a_client_that_has_just_returned_gets_the_time_to_report() {
+    let (mut twins, originals) = start(fenced(1));
+    lose(&mut twins, &originals[0]);
+    idle(&mut twins, &SECOND, 290);
+    for (seconds, copies) in [(300, 0), (60, 1)] {
+        idle(&mut twins, &BOTH, seconds);
+        assert_eq!(twins.live().len(), copies, "{}", twins.cluster.show("db"));
+    }
+}
+
 fn yearly() -> Periodic {
     Periodic { enabled: true, specs: vec!["@yearly".to_owned()], ..Periodic::default() }
 }
@@ -263,62 +271,6 @@ fn a_jump_of_the_leaders_date_does_not_end_the_wait() {
     }
 }
 
-fn shorten(twins: &mut Twins) {
-    twins.job.task_groups[0].disconnect =
-        Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(10)), ..Disconnect::default() });
-    twins.submit();
-}
-
-fn remove(twins: &mut Twins) {
-    twins.job.task_groups[0].disconnect = None;
-    twins.submit();
-}
-
-#[test]
-fn a_shorter_time_or_none_counts_only_once_the_client_has_it() {
-    for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
-        let (mut twins, _) = start(fenced(1));
-        change(&mut twins);
-        assert_waits(&mut twins, case);
-
-        let (mut twins, _) = start(fenced(1));
-        change(&mut twins);
-        play(&mut twins, &BOTH, 10);
-        play(&mut twins, &SECOND, 100);
-        assert_eq!(twins.homes(), [(0, node_id(2))], "{case}");
-    }
-}
-
-#[test]
-fn a_purge_is_refused_until_the_time_of_an_earlier_version_is_recorded() {
-    for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
-        let (mut twins, originals) = start(fenced(1));
-        change(&mut twins);
-        fall_silent(&mut twins);
-        assert!(try_purge(&twins).is_err(), "{case}");
-        lose(&mut twins, &originals[0]);
-        purge(&mut twins);
-        twins.submit();
-        twins.cluster.fail_over(Nanos::ZERO);
-        assert_waits(&mut twins, case);
-    }
-}
-
-#[test]
-fn the_wait_outlasts_the_version_that_it_comes_from() {
-    for (case, change) in [("shorter", shorten as fn(&mut Twins)), ("none", remove)] {
-        let mut job = fenced(1);
-        update(&mut job).max_parallel = 0;
-        let (mut twins, originals) = start(job);
-        change(&mut twins);
-        lose(&mut twins, &originals[0]);
-        (0..8).for_each(|_| twins.edit());
-        assert!(twins.cluster.state.job_version(&twins.key(), 0).is_none());
-        twins.cluster.fail_over(Nanos::ZERO);
-        assert_waits(&mut twins, case);
-    }
-}
-
 #[test]
 fn a_version_with_lost_after_gets_its_replacement_at_once() {
     let (mut twins, _) = start(fenced(1));
@@ -327,16 +279,6 @@ fn a_version_with_lost_after_gets_its_replacement_at_once() {
     twins.submit();
     play(&mut twins, &SECOND, 100);
     assert_eq!(numbers_on_second(&twins), [0]);
-}
-
-#[test]
-fn an_heir_that_is_lost_before_it_starts_does_not_shorten_its_predecessors_wait() {
-    let mut job = fenced(1);
-    job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: false, size_mb: 300 });
-    let (mut twins, _) = start(job);
-    twins.job.task_groups[0].tasks[0].env.insert("VERSION".to_owned(), "2".to_owned());
-    shorten(&mut twins);
-    assert_waits(&mut twins, "stopping");
 }
 
 #[test]

@@ -37,6 +37,7 @@ mod launches;
 mod locks;
 mod losses;
 mod mesh;
+mod missed_updates;
 mod notices;
 mod outages;
 mod plans;

@@ -18,7 +18,7 @@ use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{
     Deployments, Followups, GroupOutcome, Scope, UnclaimedDisks, accept_late_results, await_own_stops,
     await_silent_nodes, follow_lost_after, follow_new_rules, follow_own_stops, is_given_up, is_joining,
-    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, settle,
+    reconcile_gang, reconcile_group, reconcile_held, reconcile_held_gang, record_shortenings, settle,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -121,6 +121,7 @@ fn plan(
     writer.write(&outcomes);
 
     follow_own_stops(&scope, &mut builder.plan.stops, &mut followups);
+    record_shortenings(&scope, &mut builder.plan.updates, &mut followups);
     builder.hold = next_hold(&scope, &builder, &outcomes);
     builder.quota_hold = next_quota_hold(&scope, &builder, &outcomes);
     hold_through_delays(&scope, &outcomes, &mut followups);

@@ -3,11 +3,12 @@
 //! Until then, their instances get no other allocation. The lost allocation's follow-up evaluation ends that wait.
 //! A client may be cut off before the servers notice, so an instance also waits for one that has only been told to stop.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocStop, ClientStatus, DesiredStatus, EvalId, Job, StopReason, TaskState, Timestamp,
+    Alloc, AllocId, AllocStop, ClientStatus, DesiredStatus, EvalId, InPlaceUpdate, Job, StopReason,
+    TaskState, Timestamp,
 };
 use state::State;
 use state::availability::is_cut_off;
@@ -28,13 +29,17 @@ pub(crate) fn await_own_stops(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) 
     }
 }
 
-/// Postpones the placements and updates of instances that may still run on a silent client. One that has started elsewhere since
-/// has nothing to gain from that.
+/// Postpones the placements and updates of instances that may still run on a silent client, or on one that has just returned. One that
+/// has started elsewhere since has nothing to gain from that.
 fn await_silent_clients(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
     let state = scope.snapshot;
-    let is_awaited = |alloc: &&Arc<Alloc>| {
+    let is_in_wait = |alloc: &Alloc| {
         let is_due = alloc.client == ClientStatus::Lost && alloc.followup_eval == scope.eval.id;
-        !is_due && state.awaits_own_stop(alloc) && !heirs(state, alloc).any(|heir| has_done_work(heir))
+        !is_due && state.awaits_own_stop(alloc)
+    };
+    let is_awaited = |alloc: &&Arc<Alloc>| {
+        (is_in_wait(alloc) || state.expects_report(scope.now, alloc))
+            && !heirs(state, alloc).any(|heir| has_done_work(heir))
     };
     let awaited: Vec<&Arc<Alloc>> = state.allocs_of_job(&scope.eval.job).filter(is_awaited).collect();
     if awaited.is_empty() {
@@ -49,8 +54,9 @@ fn await_silent_clients(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
         let postponed = postpone_placements(scope, outcome, &own)
             + postpone_updates(outcome, &own)
             + postpone_gang(outcome);
-        // A client that returns within its grace causes no evaluation.
-        if let Some(alloc) = own.iter().find(|alloc| postponed > 0 && taint(state, alloc) == Taint::Awaited) {
+        // Neither a return within the grace nor the end of the time to report causes an evaluation.
+        let needs_poll = |alloc: &Alloc| taint(state, alloc) == Taint::Awaited || !is_in_wait(alloc);
+        if let Some(alloc) = own.iter().find(|alloc| postponed > 0 && needs_poll(alloc)) {
             look_again(outcome, alloc);
         }
     }
@@ -220,8 +226,7 @@ pub(super) fn awaits_batch_work(scope: &Scope<'_>, group: &str) -> bool {
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.
 pub(crate) fn follow_own_stops(scope: &Scope<'_>, stops: &mut [AllocStop], followups: &mut Followups<'_>) {
     let state = scope.snapshot;
-    // Its creation is dated by the state's clock, which may be ahead, and the difference records the length of the wait.
-    let start = scope.now.max(state.now);
+    let start = start_of_record(scope);
     let lost = stops.iter_mut().filter(|stop| stop.client == Some(ClientStatus::Lost));
     let mut due: Vec<(Timestamp, &mut AllocStop)> = lost
         .filter_map(|stop| Some((start + state.time_to_own_stop(state.alloc(stop.id)?)?, stop)))
@@ -232,4 +237,28 @@ pub(crate) fn follow_own_stops(scope: &Scope<'_>, stops: &mut [AllocStop], follo
     for ((_, stop), followup) in due.into_iter().zip(followups.stopped_by_client(&times)) {
         stop.followup = followup;
     }
+}
+
+/// Gives each allocation whose time to stop a plan shortens in place a record of the earlier time.
+pub(crate) fn record_shortenings(
+    scope: &Scope<'_>,
+    updates: &mut [InPlaceUpdate],
+    followups: &mut Followups<'_>,
+) {
+    let state = scope.snapshot;
+    let earlier_time =
+        |alloc: &Arc<Alloc>| state.time_before_shortening(alloc, scope.job.group(&alloc.group)?);
+    let mut records = BTreeMap::new();
+    for update in updates.iter_mut().filter(|update| update.job_version.is_some()) {
+        if let Some(time) = state.alloc(update.id).and_then(earlier_time) {
+            let end = start_of_record(scope) + time;
+            let create = || followups.record_earlier_time(end, scope.job.job_modify_index);
+            update.followup = *records.entry(end).or_insert_with(create);
+        }
+    }
+}
+
+/// An evaluation's creation is dated by the state's clock, which may be ahead, and its delay from then records the length of a wait.
+fn start_of_record(scope: &Scope<'_>) -> Timestamp {
+    scope.now.max(scope.snapshot.now)
 }

@@ -58,8 +58,7 @@ impl<'a> Followups<'a> {
             return;
         }
 
-        let last =
-            if is_poll(self.eval) { self.eval.wait_until.since(self.eval.create_time) } else { Nanos::ZERO };
+        let last = if is_poll(self.eval) { self.eval.delay() } else { Nanos::ZERO };
         let pause = Nanos(last.0 + FIRST_PAUSE.0).clamp(FIRST_PAUSE, LONGEST_PAUSE);
         self.create(EvalTrigger::RollingUpdate, &format!("created to wait for {cause}"), now + pause);
     }
@@ -107,5 +106,14 @@ impl<'a> Followups<'a> {
     pub(crate) fn stopped_by_client(&mut self, times: &[Timestamp]) -> Vec<EvalId> {
         let trigger = |_| (EvalTrigger::AllocFailure, "created for delayed rescheduling");
         times.chunk_by(PartialEq::eq).flat_map(|equal| self.batches(equal, trigger)).collect()
+    }
+
+    /// Creates the [record of an earlier time](Eval::records_earlier_time), which the version with this index has shortened.
+    pub(crate) fn record_earlier_time(&mut self, end: Timestamp, job_modify_index: u64) -> EvalId {
+        let description = "records the earlier time to stop, for clients that have missed the update";
+        let record = self.create(EvalTrigger::Scheduled, description, end);
+        record.status = EvalStatus::Canceled;
+        record.job_modify_index = job_modify_index;
+        record.id
     }
 }

@@ -1,11 +1,13 @@
 //! The wait for a silent client to stop an allocation by itself (`stop_on_client_after`).
 //!
-//! Its length comes from the job's versions. Once the allocation is lost, its follow-up evaluation records that length and ends the wait.
+//! Its length comes from the allocation's version, or from an earlier one if the client may have missed an update in place. Versions
+//! are pruned and purged, so the allocation's follow-up evaluation records such a length: first one that never runs, and once the
+//! allocation is lost, the one that ends the wait.
 
 use std::sync::Arc;
 
 use model::link::CALL_LIMIT;
-use model::{Alloc, ClientStatus, Eval, EvalStatus, Job, Nanos, StopReason, TaskGroup};
+use model::{Alloc, ClientStatus, Eval, EvalStatus, Job, Nanos, StopReason, TaskGroup, Timestamp};
 
 use super::absence::is_silent;
 use crate::State;
@@ -57,9 +59,8 @@ impl State {
         }
         let followup = self.eval(alloc.followup_eval)?;
 
-        // The version that the length came from may have been pruned or purged since.
         let recorded = (may_follow_earlier_version(alloc) && followup.is_delayed_replacement())
-            .then(|| followup.wait_until.since(followup.create_time));
+            .then(|| followup.delay());
         Some(OwnStopWait { followup, length: self.time_to_own_stop(alloc).max(recorded)? })
     }
 
@@ -71,32 +72,62 @@ impl State {
         allocs.into_iter().flatten().filter(is_its)
     }
 
-    /// Returns how long a client may go on running an allocation after its last ping; none without `stop_on_client_after`.
-    /// The client may have missed the updates in place since its group's last successful deployment, so the longest of their times counts.
+    /// Returns how long the client of a lost allocation still has to end it; none without `stop_on_client_after`.
     #[must_use]
-    pub fn time_to_own_stop(&self, alloc: &Alloc) -> Option<Nanos> {
-        let mut longest = own_time(alloc);
-        if !may_follow_earlier_version(alloc) {
-            return longest;
+    pub fn time_left_to_stop(&self, alloc: &Alloc) -> Option<Nanos> {
+        if alloc.client != ClientStatus::Lost {
+            return None;
         }
-
-        let is_past =
-            |job: &&Arc<Job>| job.create_index == alloc.job.create_index && job.version <= alloc.job.version;
-        for job in self.job_versions(&alloc.job_key()).rev().filter(is_past) {
-            let Some(group) = job.group(&alloc.group) else { break };
-            longest = longest.max(time_of_group(group));
-            if (job.stable && group.rolling_update().is_some()) || job.job_modify_index <= alloc.create_index
-            {
-                break;
-            }
-        }
-        longest
+        let Some(wait) = self.own_stop_wait(alloc) else { return own_time(alloc).map(|_| Nanos::ZERO) };
+        let left = if wait.is_pending() { wait.followup.wait_until.since(self.now) } else { Nanos::ZERO };
+        // The answer may take that long to arrive.
+        Some(Nanos(left.min(wait.length).0.saturating_sub(CALL_LIMIT.0).max(0)))
     }
 
-    /// Whether [`Self::time_to_own_stop`] comes from an earlier version than the allocation's.
+    /// Whether the client of a lost allocation has just returned, and is about to report its end. It gets the length of the wait for that.
     #[must_use]
-    pub fn may_have_missed_shorter_time(&self, alloc: &Alloc) -> bool {
-        self.time_to_own_stop(alloc) > own_time(alloc)
+    pub fn expects_report(&self, now: Timestamp, alloc: &Alloc) -> bool {
+        let wait = self.own_stop_wait(alloc).filter(|_| alloc.client == ClientStatus::Lost);
+        wait.zip(self.node(alloc.node))
+            .is_some_and(|(wait, node)| !is_silent(node) && now < node.status_updated_at + wait.length)
+    }
+
+    /// Returns how long a client may go on running an allocation after its last ping; none without `stop_on_client_after`.
+    #[must_use]
+    pub fn time_to_own_stop(&self, alloc: &Alloc) -> Option<Nanos> {
+        own_time(alloc).max(self.missed_time(alloc))
+    }
+
+    /// Returns the time that has to be recorded if an update in place to `group` shortens that of an allocation.
+    #[must_use]
+    pub fn time_before_shortening(&self, alloc: &Alloc, group: &TaskGroup) -> Option<Nanos> {
+        let is_shorter = group.lost_after().is_none() && time_of_group(group) < own_time(alloc);
+        if is_shorter { self.time_to_own_stop(alloc) } else { None }
+    }
+
+    /// Whether an evaluation is the record of such a time for an allocation that has not ended.
+    #[must_use]
+    pub fn needs_record(&self, eval: &Eval) -> bool {
+        eval.records_earlier_time()
+            && self
+                .allocs_of_job(&eval.job)
+                .any(|alloc| alloc.followup_eval == eval.id && !alloc.client_terminal())
+    }
+
+    /// Returns the time from before a shortening that the client may have missed. A successful deployment shows that it has not.
+    fn missed_time(&self, alloc: &Alloc) -> Option<Nanos> {
+        if !may_follow_earlier_version(alloc) {
+            return None;
+        }
+        let record = self.eval(alloc.followup_eval).filter(|eval| eval.records_earlier_time())?;
+
+        let since = record.job_modify_index..=alloc.job.job_modify_index;
+        let was_deployed = |job: &Arc<Job>| {
+            job.stable
+                && since.contains(&job.job_modify_index)
+                && job.group(&alloc.group).is_some_and(|group| group.rolling_update().is_some())
+        };
+        (!self.job_versions(&record.job).any(was_deployed)).then(|| record.delay())
     }
 }
 
