@@ -87,7 +87,7 @@ fn work_that_its_client_interrupted_is_no_success() {
     };
     assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
     assert_eq!(code(&["Started", "Terminated", "Restarting", "Killing"]), 1);
-    for cause in ["Main Tasks Dead", "Leader Task Dead"] {
+    for cause in ["Main Tasks Dead", "Leader Task Dead", "Finished Before Signal"] {
         assert_eq!(code(&["Started", cause, "Killing", "Terminated", "Killed"]), 0, "{cause}");
         assert_eq!(code(&["Started", "Killing", cause, "Terminated"]), 0, "{cause} during a restart");
     }

@@ -319,6 +319,7 @@ fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) ->
         created: alloc.create_time,
         waits,
         missed: alloc.client == ClientStatus::Unknown,
+        awaited_for: state.time_left_to_stop(alloc),
         isolated: state.is_isolated(&alloc.job.namespace),
         restart: alloc.restart().filter(|restart| restart.healthy.is_none()).map(|restart| restart.request),
     }

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::AllocId;
 use model::link::{AllocPush, Assignment};
+use model::{AllocId, Nanos};
 
 /// A client's local state of an allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,6 +40,8 @@ pub enum Step<'a> {
         /// Leaves shutdown delays out.
         no_shutdown_delay: bool,
     },
+    /// Note for how long the servers still wait for the end of an allocation that is lost.
+    Lost(AllocId, Nanos),
     /// Start an allocation that waited: what it replaces on another node has ended.
     GoOn(AllocId),
     /// Note that an allocation was taken for unknown until now.
@@ -70,6 +72,7 @@ pub fn reconcile<'a, T>(
     // What stops goes first: others may replace it.
     for assignment in known {
         let Some(local) = here.get(&assignment.id).map(&local) else { continue };
+        steps.extend(loss(assignment));
         if local.modify_index != assignment.alloc_modify_index {
             steps.push(Step::Update(assignment));
             steps.extend(stop(assignment, local.stop));
@@ -86,6 +89,7 @@ pub fn reconcile<'a, T>(
     new.sort_by_key(|assignment| !assignment.desired.is_terminal());
     for assignment in new {
         steps.push(Step::Add(assignment));
+        steps.extend(loss(assignment));
         steps.extend(stop(assignment, None));
     }
     if push.report {
@@ -95,6 +99,11 @@ pub fn reconcile<'a, T>(
         steps.extend(assigned.filter(|id| here.contains_key(id)).map(Step::Report));
     }
     steps
+}
+
+/// It comes before the stop, which could start a poststop task.
+fn loss<'a>(assignment: &Assignment) -> Option<Step<'a>> {
+    Some(Step::Lost(assignment.id, assignment.awaited_for?))
 }
 
 /// The stop that an assignment means, unless the allocation was `told` to stop as fast before.

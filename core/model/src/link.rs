@@ -296,6 +296,9 @@ pub struct Assignment {
     /// Whether the servers took it for unknown, since they missed its client.
     #[serde(default, skip_serializing_if = "is_false")]
     pub missed: bool,
+    /// If it is lost and has `stop_on_client_after`, the time left until its instance may start elsewhere.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub awaited_for: Option<crate::Nanos>,
     /// Whether its namespace drops bridge traffic from other namespaces. Later changes come with the catalog.
     #[serde(default, skip_serializing_if = "is_false")]
     pub isolated: bool,

@@ -93,6 +93,7 @@ mod tests {
             created: Timestamp::NEVER,
             waits: false,
             missed: false,
+            awaited_for: None,
             isolated: false,
             restart: None,
         }

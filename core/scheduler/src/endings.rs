@@ -27,10 +27,15 @@ pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
     alloc.ran_successfully() && work.all(|task| has_exited(task) || has_outlived_leader(task))
 }
 
-/// Returns the event that began the end of a task's last run.
+/// Returns the event that began the end of a task's last run. A stop that never came to its signal does not count.
 fn ending(task: &TaskState) -> Option<&TaskEventKind> {
-    last_run(task)
-        .find(|event| matches!(event, TaskEventKind::Killing { .. } | TaskEventKind::Terminated { .. }))
+    use TaskEventKind::{Hook, Killing, Terminated};
+
+    let is_unsignalled = last_run(task)
+        .any(|event| matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::FINISHED_BEFORE_SIGNAL));
+    last_run(task).find(|event| {
+        matches!(event, Terminated { .. }) || (matches!(event, Killing { .. }) && !is_unsignalled)
+    })
 }
 
 fn has_outlived_leader(task: &TaskState) -> bool {

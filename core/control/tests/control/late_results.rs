@@ -1,5 +1,6 @@
 //! Batch work with `stop_on_client_after` whose client reports its end after it was lost.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
@@ -40,6 +41,28 @@ fn a_result_after_the_wait_counts_if_no_replacement_has_found_room() {
     play(&mut twins, &SECOND, 400);
     report_complete(&mut twins, &originals[0], &[clean_exit()]);
     assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead", "{}", twins.cluster.show("db"));
+}
+
+#[test]
+fn a_clients_return_does_not_give_its_room_to_the_work_that_it_has_finished() {
+    let (mut twins, originals) = start(fenced_batch(1));
+    twins.drain(node_id(2), true);
+    play(&mut twins, &SECOND, 400);
+    report_complete(&mut twins, &originals[0], &[clean_exit()]);
+    play(&mut twins, &BOTH, 5);
+    assert_eq!(twins.cluster.state.alloc_count(), 1, "{}", twins.cluster.show("db"));
+    assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead");
+}
+
+#[test]
+fn work_that_finishes_within_its_shutdown_delay_counts_as_done() {
+    let (mut twins, originals) = start(fenced_batch(1));
+    lose(&mut twins, &originals[0]);
+    let kind = TaskEventKind::FINISHED_BEFORE_SIGNAL.into();
+    let finished = TaskEventKind::Hook { kind, message: "".into(), details: BTreeMap::new() };
+    report_complete(&mut twins, &originals[0], &[kill(""), finished, clean_exit()]);
+    play(&mut twins, &BOTH, 400);
+    assert_eq!(twins.homes(), []);
 }
 
 #[test]

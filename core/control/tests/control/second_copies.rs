@@ -78,6 +78,23 @@ fn a_fresh_start_follows_the_stop_on_a_connected_client() {
 }
 
 #[test]
+fn the_client_of_a_lost_allocation_is_told_how_long_it_has_left() {
+    let (mut twins, originals) = start(fenced(1));
+    let told = |twins: &Twins| {
+        let push = AllocWatch::default().next(&twins.cluster.state, node_id(1), &Dirty::Anything);
+        push.unwrap().allocs[0].awaited_for.map(|left| left.0 / Nanos::from_secs(1).0)
+    };
+    assert_eq!(told(&twins), None);
+
+    lose(&mut twins, &originals[0]);
+    for (seconds, left) in [(100, 200..=205), (300, 0..=0)] {
+        idle(&mut twins, &SECOND, seconds);
+        add_node(&mut twins.cluster, 3);
+        assert!(left.contains(&told(&twins).unwrap()), "{:?}", told(&twins));
+    }
+}
+
+#[test]
 fn a_replacement_that_was_placed_before_the_silence_does_not_start() {
     let (mut twins, originals) = start(fenced(1));
     twins.drain(node_id(1), true);

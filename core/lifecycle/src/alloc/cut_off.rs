@@ -4,6 +4,7 @@ use model::{Name, Nanos, Now, TaskEventKind, TaskState, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
+use crate::Phase;
 use crate::task::{CUT_OFF, StopCause, TaskMachine};
 
 impl AllocMachine {
@@ -49,6 +50,38 @@ impl AllocMachine {
         }
         self.stop.get_or_insert(false);
     }
+
+    /// Notes the end of the servers' wait. The earliest counts, since a later word may be measured from a date that has jumped.
+    pub(super) fn note_loss(&mut self, now: Now, wait: Nanos) {
+        let end = now.uptime + wait;
+        self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
+    }
+
+    /// Returns the time from which a replacement may run, as long as a poststop task could still run beside it.
+    pub(super) fn poststop_deadline(&self) -> Option<Uptime> {
+        let own = self.stop_after().zip(self.rules.task_group()).map(|(at, group)| at + group.time_to_stop());
+        own.into_iter().chain(self.awaited_until).min().filter(|_| self.tasks.iter().any(is_open_poststop))
+    }
+
+    /// Kills the poststop tasks at their deadline, or keeps them from starting. Batch work is unfinished without them.
+    pub(super) fn end_overdue_poststops(&mut self, now: Now, actions: &mut Vec<Action>) {
+        if self.poststop_deadline().is_none_or(|at| now.uptime < at) {
+            return;
+        }
+
+        let has_started = self.tasks.iter().any(|task| !task.state().started_at.is_never());
+        let fails = self.rules.job.kind().is_batch() && has_started && !self.was_expired();
+        let cause = if fails { StopCause::CutOff } else { StopCause::Requested };
+        for task in self.tasks.iter_mut().filter(|task| is_open_poststop(task)) {
+            let follow = task.end_overdue(now, cause.clone());
+            let name = &task.rules().name;
+            actions.extend(follow.into_iter().map(|action| Action::Task { task: name.clone(), action }));
+        }
+    }
+}
+
+fn is_open_poststop(task: &TaskMachine) -> bool {
+    task.rules().phase == Phase::Poststop && !task.is_dead() && !task.is_stopping()
 }
 
 fn is_in_shutdown_delay(task: &TaskState, now: Timestamp) -> bool {

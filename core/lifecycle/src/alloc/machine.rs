@@ -47,6 +47,8 @@ pub struct AllocMachine {
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
     pub(super) disconnected_at: Option<Uptime>,
+    /// The end of the servers' wait for it, once they have said that it is lost.
+    pub(super) awaited_until: Option<Uptime>,
     /// The checks that run, and what they found.
     pub(super) checks: BTreeMap<Name, CheckTrack>,
     reported: Option<AllocUpdate>,
@@ -127,6 +129,7 @@ impl AllocMachine {
             withdrawn: false,
             forgotten: false,
             disconnected_at: None,
+            awaited_until: None,
             checks: BTreeMap::new(),
             reported: None,
             wake_at: None,
@@ -216,6 +219,7 @@ impl AllocMachine {
                 }
             }
             Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
+            Event::Lost(wait) => self.note_loss(now, wait),
             Event::Forget => {
                 self.forgotten = true;
                 self.stop = Some(true);
@@ -275,6 +279,7 @@ impl AllocMachine {
             self.cut_off(now, actions);
         }
         self.expire(now);
+        self.end_overdue_poststops(now, actions);
         if self.stage == Stage::Running || self.stop.is_some() {
             self.stop_tasks(now, actions);
         }
@@ -312,7 +317,7 @@ impl AllocMachine {
     }
 
     /// Whether it was stopped because its group had run for as long as it may, by this agent or an earlier one.
-    fn was_expired(&self) -> bool {
+    pub(super) fn was_expired(&self) -> bool {
         self.tasks.iter().any(|task| task.state().has_expired())
     }
 
@@ -442,7 +447,7 @@ impl AllocMachine {
         let stop = self.stop_after().filter(|_| self.stop.is_none());
         let end = self.rules.runs_until().filter(|_| self.stop.is_none() && !self.is_over());
         let hold = if let Hold::Until(at) = self.hold { Some(at) } else { None };
-        let waits = health.chain(stop).chain(hold).chain(end);
+        let waits = health.chain(stop).chain(self.poststop_deadline()).chain(hold).chain(end);
         let next = self.tasks.iter().filter_map(TaskMachine::wake_at).chain(waits).min();
         if let Some(at) = next
             && self.wake_at != Some(at)

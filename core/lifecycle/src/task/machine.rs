@@ -301,6 +301,7 @@ impl TaskMachine {
         let is_done = ended == Ended::Success && self.rules.runs_to_end;
         if is_done && matches!(self.stage, Stage::Delaying { .. }) {
             self.restarting &= !self.paused || self.in_order;
+            self.record_finish_in_delay(now);
             // One that was withdrawn for a failure of its own has still failed.
             self.doomed &= self.withdrawn;
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use expect_test::{Expect, expect};
 use lifecycle::reconcile::{Local, Step, reconcile};
 use model::link::{AllocPush, Assignment};
-use model::{AllocId, Assigned, DesiredStatus, Timestamp};
+use model::{AllocId, Assigned, DesiredStatus, Nanos, Timestamp};
 use testkit::alloc_id;
 
 /// Number of an allocation of the test, by its id.
@@ -35,6 +35,7 @@ fn assigned(one: u64, changed: u64, desired: DesiredStatus) -> Assignment {
         created: Timestamp::NEVER,
         waits: false,
         missed: false,
+        awaited_for: None,
         isolated: false,
         restart: None,
     }
@@ -51,6 +52,7 @@ fn check(here: &[(u64, Local)], push: &AllocPush, expect: &Expect) {
         Step::Stop { id, no_shutdown_delay } => {
             format!("stop {}{}", number(id), if no_shutdown_delay { " now" } else { "" })
         }
+        Step::Lost(id, wait) => format!("{} is awaited for {wait}", number(id)),
         Step::GoOn(id) => format!("go on with {}", number(id)),
         Step::Reconnect(id) => format!("reconnect {}", number(id)),
         Step::Report(id) => format!("report {}", number(id)),
@@ -121,4 +123,17 @@ fn what_waited_for_another_node_goes_on_and_what_was_missed_says_so() {
     check(&[(1, RUNS)], &push(true, false), &expect![""]);
     check(&[(1, RUNS)], &push(false, true), &expect!["reconnect 1"]);
     check(&[(1, Local { is_over: true, ..RUNS })], &push(false, true), &expect![""]);
+}
+
+#[test]
+fn the_end_of_the_servers_wait_is_known_before_a_stop_and_after_a_restart() {
+    let lost = |one, changed| Assignment {
+        awaited_for: Some(Nanos::from_secs(7)),
+        ..assigned(one, changed, DesiredStatus::Stop)
+    };
+    let push = AllocPush { allocs: vec![lost(1, 7), lost(2, 5), lost(3, 7)], ..AllocPush::default() };
+    let steps = expect![
+        "1 is awaited for 7s, update 1, stop 1, 2 is awaited for 7s, add 3, 3 is awaited for 7s, stop 3"
+    ];
+    check(&[(1, RUNS), (2, STOPS)], &push, &steps);
 }

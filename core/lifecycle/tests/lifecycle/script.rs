@@ -82,9 +82,14 @@ fn show_event(kind: &TaskEventKind) -> String {
 
 /// Checks what a new allocation that no deployment waits for does.
 pub(crate) fn check_alone(job: &Arc<Job>, script: &str, expected: Expect) {
+    expected.assert_eq(&play_alone(job, script));
+}
+
+/// Returns what a new allocation that no deployment waits for does.
+pub(crate) fn play_alone(job: &Arc<Job>, script: &str) -> String {
     let rules = AllocRules { in_deployment: false, ..rules(job) };
     let (machine, actions) = AllocMachine::new(BEGIN, rules);
-    expected.assert_eq(&Run::new(machine, &actions).play(script));
+    Run::new(machine, &actions).play(script)
 }
 
 /// Checks what a new allocation that offers services does.
@@ -115,6 +120,13 @@ pub(crate) fn check_taken_over(job: &Arc<Job>, script: &str, later: &str, expect
 /// Plays a script, then checks what is recorded of a task once another agent has taken over.
 pub(crate) fn check_events_taken_over(job: &Arc<Job>, task: &str, script: &str, expected: Expect) {
     expected.assert_eq(&taken_over(job, script).events(task));
+}
+
+/// Plays a script and, under another agent, a `later` one. Returns what is recorded of the task `web`.
+pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -> String {
+    let mut run = taken_over(job, script);
+    run.advance(later);
+    run.events("web")
 }
 
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.
@@ -297,6 +309,8 @@ fn parse_event(words: &str) -> Event {
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(Some(Nanos::ZERO)),
         "disconnected for 3s" => return Event::Disconnected(Some(Nanos::from_secs(3))),
+        "lost for good" => return Event::Lost(Nanos::ZERO),
+        "lost in 8s" => return Event::Lost(Nanos::from_secs(8)),
         "connected" => return Event::Disconnected(None),
         _ => {}
     }

@@ -1,9 +1,14 @@
 //! Stops that cannot be carried out at once.
 
+use std::sync::Arc;
+
 use expect_test::expect;
 use model::{Disconnect, Job, Nanos, Task};
 
-use crate::script::{check_alone, check_taken_over, task, with_tasks};
+use crate::script::{
+    check_alone, check_events, check_taken_over, events_after_takeover, hook, play_alone, steps_after, task,
+    with_tasks,
+};
 
 /// Has a client stop the job's allocations after so long without servers.
 fn fenced(mut job: Job, after: Nanos) -> Job {
@@ -191,5 +196,81 @@ fn batch_work_that_finishes_in_an_earlier_agents_shutdown_delay_is_complete() {
                 cleanup
                 report complete (All tasks have completed) web=dead
         "#]],
+    );
+}
+
+const STARTED: &str = "0s prepared\n0s web prepared\n0s web started\n";
+
+/// Adds a poststop task to a job that its client stops after ten seconds. The time to stop is another ten.
+fn with_poststop(job: Job) -> Arc<Job> {
+    with_tasks(fenced(job, Nanos::from_secs(10)), vec![task("web"), hook("flush", "poststop", false)])
+}
+
+#[test]
+fn a_poststop_task_is_killed_at_the_end_of_the_time_to_stop() {
+    let later = "1s disconnected\n12s web exit 0\n12s flush prepared\n12s flush started\n22s flush exit 137";
+    let steps = steps_after(&with_poststop(testkit::job("web")), Vec::new(), STARTED, later);
+    expect![[r#"
+        11s web: stop by SIGINT within 5s
+        12s flush: prepare
+        21s flush: stop by SIGINT within 0s"#]]
+    .assert_eq(&steps);
+}
+
+#[test]
+fn a_poststop_task_runs_to_its_end_if_the_servers_are_back_and_wait_for_it() {
+    let later = "1s disconnected\n12s web exit 0\n12s flush prepared\n12s flush started\n15s connected\n9m flush exit 0";
+    let steps = steps_after(&with_poststop(testkit::job("web")), Vec::new(), STARTED, later);
+    assert!(!steps.contains("flush: stop"), "{steps}");
+}
+
+#[test]
+fn the_poststop_task_of_a_lost_allocation_ends_with_the_servers_wait() {
+    let later = "1s lost in 8s\n1s stop\n2s web exit 0\n2s flush prepared\n2s flush started\n5s lost in 8s\n20s flush exit 137";
+    let steps = steps_after(&with_poststop(testkit::job("web")), Vec::new(), STARTED, later);
+    assert!(steps.ends_with("\n9s flush: stop by SIGINT within 0s"), "{steps}");
+}
+
+#[test]
+fn a_poststop_task_does_not_start_after_the_wait_which_fails_only_batch_work() {
+    let script = format!("{STARTED}1s lost for good\n1s stop\n2s web exit 0");
+    for (job, end) in [
+        (testkit::job("web"), "complete (All tasks have completed) flush=dead web=dead"),
+        (testkit::batch_job("web"), "failed (Failed tasks) flush=dead! web=dead"),
+    ] {
+        let shown = play_alone(&with_poststop(job), &script);
+        assert!(shown.trim_end().ends_with(end) && !shown.contains("flush: prepare"), "{shown}");
+    }
+}
+
+#[test]
+fn work_that_an_earlier_agent_may_have_signalled_does_not_count_as_finished() {
+    let web = Task { shutdown_delay: Nanos::from_secs(5), ..task("web") };
+    let events = events_after_takeover(
+        &with_tasks(testkit::batch_job("web"), vec![web]),
+        &format!("{STARTED}1s stop\n7s connected"),
+        "7s stop\n8s web exit 0",
+    );
+    assert!(events.ends_with("Killing\nWaitingShutdownDelay\nTerminated\nKilled"), "{events}");
+}
+
+#[test]
+fn work_that_finishes_within_its_shutdown_delay_says_so() {
+    check_events(
+        &with_tasks(
+            testkit::batch_job("web"),
+            vec![Task { shutdown_delay: Nanos::from_secs(50), ..task("web") }],
+        ),
+        "web",
+        &format!("{STARTED}1s stop\n5s web exit 0"),
+        expect![[r#"
+            Received
+            Setup
+            Started
+            Killing
+            WaitingShutdownDelay
+            Finished Before Signal Task finished by itself within its shutdown delay
+            Terminated
+            Killed"#]],
     );
 }

@@ -91,6 +91,7 @@ impl Engine {
                 created: runner.created,
                 waits: false,
                 missed: false,
+                awaited_for: None,
                 isolated: false,
             });
         }

@@ -132,6 +132,7 @@ impl Servers {
                 created: model::Timestamp::NEVER,
                 waits: false,
                 missed: false,
+                awaited_for: None,
                 isolated: false,
                 restart: None,
             };

@@ -1,5 +1,7 @@
 //! Stops of a task: their reasons, the shutdown delay, and the signal.
 
+use std::collections::BTreeMap;
+
 use model::{Name, Nanos, Now, TaskEventKind, Uptime};
 
 use super::{CUT_OFF, EXPIRED, Stage, TaskMachine};
@@ -8,6 +10,15 @@ use crate::task::stop::Stop;
 use crate::task::{Action, StopCause};
 
 impl TaskMachine {
+    /// Ends it without its shutdown delay and its kill timeout, because a replacement may run.
+    pub(crate) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
+        let message =
+            "stop_on_client_after and the time to stop have passed, so a replacement may be running";
+        self.record(now, hook("Stop Overdue", message));
+        self.rules.kill_timeout = Nanos::ZERO;
+        self.stop(now, cause, true)
+    }
+
     pub(super) fn stop(&mut self, now: Now, cause: StopCause, no_shutdown_delay: bool) -> Vec<Action> {
         if self.stage == Stage::Dead || (self.stopping && !no_shutdown_delay) {
             return Vec::new();
@@ -51,17 +62,27 @@ impl TaskMachine {
             StopCause::Requested | StopCause::TimeOver | StopCause::CutOff => return,
             StopCause::SiblingFailed(task) => TaskEventKind::SiblingFailed { task },
             StopCause::LeaderDead => TaskEventKind::LeaderDead,
-            StopCause::MainDead => TaskEventKind::Hook {
-                kind: Name::from("Main Tasks Dead"),
-                message: Name::from("Main tasks in the group died"),
-                details: std::collections::BTreeMap::new(),
-            },
+            StopCause::MainDead => hook("Main Tasks Dead", "Main tasks in the group died"),
         };
         self.record(now, kind);
     }
 
     fn record_kill(&mut self, now: Now, reason: Name) {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
+    }
+
+    /// Records that the work ended by itself within the shutdown delay of a stop, unless an earlier agent may have signalled it.
+    pub(super) fn record_finish_in_delay(&mut self, now: Now) {
+        let events = self.state.events.iter().rev().map(|event| &event.kind);
+        let run = events.take_while(|kind| **kind != TaskEventKind::Started);
+        let stops = run.filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count();
+        // A client's own stop gets a second delay only if the first was not over.
+        let is_unsignalled = stops == 1 || self.doomed;
+
+        if self.stopping && !self.withdrawn && is_unsignalled {
+            let message = "Task finished by itself within its shutdown delay";
+            self.record(now, hook(TaskEventKind::FINISHED_BEFORE_SIGNAL, message));
+        }
     }
 
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
@@ -105,4 +126,8 @@ impl TaskMachine {
         self.doomed = true;
         self.withdraw(now, self.rules.restart_delay())
     }
+}
+
+fn hook(kind: &str, message: &str) -> TaskEventKind {
+    TaskEventKind::Hook { kind: Name::from(kind), message: Name::from(message), details: BTreeMap::new() }
 }

@@ -22,6 +22,7 @@ fn assignment(id: u128) -> Assignment {
         created: model::Timestamp(5),
         waits: false,
         missed: false,
+        awaited_for: None,
         isolated: false,
         restart: None,
     }
