@@ -41,7 +41,7 @@ pub enum Step<'a> {
         no_shutdown_delay: bool,
     },
     /// Note for how long the servers still wait for the end of an allocation that is lost.
-    Lost(AllocId, Nanos),
+    AwaitedFor(AllocId, Nanos),
     /// Start an allocation that waited: what it replaces on another node has ended.
     GoOn(AllocId),
     /// Note that an allocation was taken for unknown until now.
@@ -103,7 +103,7 @@ pub fn reconcile<'a, T>(
 
 /// It comes before the stop, which could start a poststop task.
 fn loss<'a>(assignment: &Assignment) -> Option<Step<'a>> {
-    Some(Step::Lost(assignment.id, assignment.awaited_for?))
+    Some(Step::AwaitedFor(assignment.id, assignment.awaited_for?))
 }
 
 /// The stop that an assignment means, unless the allocation was `told` to stop as fast before.

@@ -59,5 +59,7 @@ pub(super) fn services_with_complete_allocs(state: &State) -> BTreeSet<JobKey> {
 fn lacks_evaluation(state: &State, key: &JobKey) -> bool {
     let ends =
         state.allocs_of_job(key).filter(|alloc| ended_while_wanted(alloc)).map(|alloc| alloc.modify_index);
-    ends.max().is_some_and(|end| state.evals_of_job(key).all(|eval| eval.create_index < end))
+    ends.max().is_some_and(|end| {
+        state.evals_of_job(key).all(|eval| eval.create_index < end || eval.records_earlier_time())
+    })
 }

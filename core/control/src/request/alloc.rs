@@ -188,8 +188,8 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
 fn holds_back_replacement(state: &State, alloc: &Alloc) -> bool {
     let is_stopping = alloc.desired.is_terminal() && alloc.next.is_none() && state.may_be_cut_off(alloc);
     // Even after the wait, a replacement that has not been placed waits for this report.
-    let is_first_report = alloc.client == ClientStatus::Lost;
-    (is_stopping || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending() || is_first_report))
+    let is_unreported = alloc.client == ClientStatus::Lost;
+    (is_stopping || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending() || is_unreported))
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped())
 }
 

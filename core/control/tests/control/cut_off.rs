@@ -198,6 +198,15 @@ fn a_client_that_has_just_returned_gets_the_time_to_report() {
     }
 }
 
+#[test]
+fn a_service_that_is_blocked_after_the_wait_takes_its_clients_room_at_once() {
+    let (mut twins, _) = start(fenced(1));
+    twins.drain(node_id(2), true);
+    play(&mut twins, &SECOND, 400);
+    idle(&mut twins, &BOTH, 3);
+    assert_eq!(twins.homes(), [(0, node_id(1))]);
+}
+
 fn yearly() -> Periodic {
     Periodic { enabled: true, specs: vec!["@yearly".to_owned()], ..Periodic::default() }
 }

@@ -54,6 +54,16 @@ fn the_longest_of_several_missed_times_counts() {
 }
 
 #[test]
+fn the_earlier_time_outlasts_being_unknown() {
+    let (mut twins, _) = start(fenced(1));
+    let after = Some(Nanos::from_secs(10));
+    twins.job.task_groups[0].disconnect =
+        Some(Disconnect { stop_on_client_after: after, replace: Some(false), ..Disconnect::default() });
+    twins.submit();
+    assert_waits(&mut twins, "replace = false");
+}
+
+#[test]
 fn the_earlier_time_outlasts_a_purge() {
     for (case, change) in CHANGES {
         for moment in ["before the silence is noticed", "in the grace", "when lost"] {

@@ -59,8 +59,21 @@ impl AllocMachine {
 
     /// Returns the time from which a replacement may run, as long as a poststop task could still run beside it.
     pub(super) fn poststop_deadline(&self) -> Option<Uptime> {
-        let own = self.stop_after().zip(self.rules.task_group()).map(|(at, group)| at + group.time_to_stop());
+        let own = self.disconnected_at.and_then(|since| Some(since + self.time_for_poststop()?));
         own.into_iter().chain(self.awaited_until).min().filter(|_| self.tasks.iter().any(is_open_poststop))
+    }
+
+    /// Whether a poststop task has yet to end, and would be overdue after so long without servers.
+    #[must_use]
+    pub fn has_overdue_poststop(&self, absence: Nanos) -> bool {
+        self.time_for_poststop().is_some_and(|time| time <= absence)
+            && self.tasks.iter().any(is_open_poststop)
+    }
+
+    /// Returns for how long without servers a poststop task may run.
+    fn time_for_poststop(&self) -> Option<Nanos> {
+        let group = self.rules.task_group()?;
+        Some(Nanos(group.stop_on_client_after()?.0.saturating_add(group.time_to_stop().0)))
     }
 
     /// Kills the poststop tasks at their deadline, or keeps them from starting. Batch work is unfinished without them.

@@ -67,7 +67,7 @@ pub enum Event {
     /// The client has been without its servers for so long, or has found them again (`None`).
     Disconnected(Option<Nanos>),
     /// The servers have given it up as lost, and its instance may start elsewhere after so long.
-    Lost(Nanos),
+    AwaitedFor(Nanos),
     /// The servers have forgotten it: it is to be stopped and removed.
     Forget,
     /// Its tasks have to end for now, through no fault of their own.

@@ -82,7 +82,7 @@ impl AllocMachine {
 
     pub(super) fn stop_cause(&self) -> Option<StopCause> {
         if self.stop.is_some() {
-            return Some(self.cause.clone());
+            return Some(self.end_of_work().unwrap_or_else(|| self.cause.clone()));
         }
         let others = || self.tasks.iter().filter(|task| task.rules().phase != Phase::Poststop);
         if let Some(failed) = others().find(|task| task.is_dead() && task.state().failed) {
@@ -93,6 +93,20 @@ impl AllocMachine {
         }
         let mut poststart = others().filter(|task| task.rules().phase == Phase::Poststart);
         (self.is_main_dead() && poststart.all(TaskMachine::is_dead)).then_some(StopCause::MainDead)
+    }
+
+    /// Returns why the other tasks stop if batch work has finished by itself during a stop, as it can within a shutdown delay.
+    fn end_of_work(&self) -> Option<StopCause> {
+        if !self.rules.job.kind().is_batch() || self.cause == StopCause::TimeOver {
+            return None;
+        }
+        let is_done = |task: &TaskMachine| task.state().has_finished_by_itself();
+        if self.tasks.iter().any(|task| task.rules().leader && is_done(task)) {
+            return Some(StopCause::LeaderDead);
+        }
+        let mut work =
+            self.tasks.iter().filter(|task| matches!(task.rules().phase, Phase::Main | Phase::Poststart));
+        (self.is_main_dead() && work.all(is_done)).then_some(StopCause::MainDead)
     }
 
     pub(super) fn is_main_dead(&self) -> bool {

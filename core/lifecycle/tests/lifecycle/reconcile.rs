@@ -52,7 +52,7 @@ fn check(here: &[(u64, Local)], push: &AllocPush, expect: &Expect) {
         Step::Stop { id, no_shutdown_delay } => {
             format!("stop {}{}", number(id), if no_shutdown_delay { " now" } else { "" })
         }
-        Step::Lost(id, wait) => format!("{} is awaited for {wait}", number(id)),
+        Step::AwaitedFor(id, wait) => format!("{} is awaited for {wait}", number(id)),
         Step::GoOn(id) => format!("go on with {}", number(id)),
         Step::Reconnect(id) => format!("reconnect {}", number(id)),
         Step::Report(id) => format!("report {}", number(id)),

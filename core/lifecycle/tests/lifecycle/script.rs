@@ -309,8 +309,8 @@ fn parse_event(words: &str) -> Event {
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(Some(Nanos::ZERO)),
         "disconnected for 3s" => return Event::Disconnected(Some(Nanos::from_secs(3))),
-        "lost for good" => return Event::Lost(Nanos::ZERO),
-        "lost in 8s" => return Event::Lost(Nanos::from_secs(8)),
+        "lost for good" => return Event::AwaitedFor(Nanos::ZERO),
+        "lost in 8s" => return Event::AwaitedFor(Nanos::from_secs(8)),
         "connected" => return Event::Disconnected(None),
         _ => {}
     }

@@ -274,3 +274,22 @@ fn work_that_finishes_within_its_shutdown_delay_says_so() {
             Killed"#]],
     );
 }
+
+#[test]
+fn a_leader_that_finishes_within_its_shutdown_delay_ends_its_group_in_order() {
+    let leader = Task { leader: true, shutdown_delay: Nanos::from_secs(50), ..task("web") };
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![leader, task("logs")]);
+    let script =
+        format!("{STARTED}0s logs prepared\n0s logs started\n1s disconnected\n5s web exit 0\n6s logs exit 0");
+    let shown = play_alone(&job, &script);
+    assert!(shown.contains("report complete"), "{shown}");
+}
+
+#[test]
+fn work_whose_delay_was_cut_short_fails_under_the_next_agent_too() {
+    let web = Task { shutdown_delay: Nanos::from_secs(50), ..task("web") };
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
+    let events =
+        events_after_takeover(&job, &format!("{STARTED}1s disconnected\n5s stop now"), "6s web exit 0");
+    assert!(!events.contains("Finished Before Signal"), "{events}");
+}

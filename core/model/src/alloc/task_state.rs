@@ -77,6 +77,34 @@ impl TaskState {
             .any(|event| matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *cause))
     }
 
+    /// Returns the events since its last start or restart.
+    pub fn last_run(&self) -> impl Iterator<Item = &TaskEventKind> {
+        use TaskEventKind::{Restarting, Started};
+
+        let start = self.events.iter().rposition(|event| matches!(event.kind, Started | Restarting { .. }));
+        self.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind)
+    }
+
+    /// Returns the event that began the end of its last run. A stop that never came to its signal does not count.
+    #[must_use]
+    pub fn ending(&self) -> Option<&TaskEventKind> {
+        use TaskEventKind::{Hook, Killing, Terminated};
+
+        let is_unsignalled = self.last_run().any(
+            |event| matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::FINISHED_BEFORE_SIGNAL),
+        );
+        self.last_run().find(|event| {
+            matches!(event, Terminated { .. }) || (matches!(event, Killing { .. }) && !is_unsignalled)
+        })
+    }
+
+    /// Whether it has succeeded without being signalled.
+    #[must_use]
+    pub fn has_finished_by_itself(&self) -> bool {
+        self.successful()
+            && matches!(self.ending(), Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }))
+    }
+
     /// Whether it ended without failing.
     #[must_use]
     pub fn successful(&self) -> bool {

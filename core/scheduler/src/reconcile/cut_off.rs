@@ -195,7 +195,7 @@ pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Al
 
 /// Returns the last time at which an instance had to wait for a client to stop this allocation.
 pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Alloc) -> Option<Timestamp> {
-    if state.awaits_own_stop(alloc) {
+    if state.awaits_client(now, alloc) {
         return Some(now);
     }
     let Some(wait) = state.own_stop_wait(alloc) else { return return_before_stop(state, alloc) };
@@ -220,7 +220,7 @@ pub(super) fn awaits_batch_work(scope: &Scope<'_>, group: &str) -> bool {
     scope.batch
         && state
             .allocs_of_job(&scope.eval.job)
-            .any(|alloc| *alloc.group == *group && state.awaits_own_stop(alloc))
+            .any(|alloc| *alloc.group == *group && state.awaits_client(scope.now, alloc))
 }
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.
@@ -239,21 +239,24 @@ pub(crate) fn follow_own_stops(scope: &Scope<'_>, stops: &mut [AllocStop], follo
     }
 }
 
-/// Gives each allocation whose time to stop a plan shortens in place a record of the earlier time.
+/// Gives each allocation whose time to stop a plan shortens in place a record of the earlier time. No other follow-up takes its place
+/// before the allocation is lost, as that of one that becomes unknown would.
 pub(crate) fn record_shortenings(
     scope: &Scope<'_>,
     updates: &mut [InPlaceUpdate],
     followups: &mut Followups<'_>,
 ) {
     let state = scope.snapshot;
-    let earlier_time =
-        |alloc: &Arc<Alloc>| state.time_before_shortening(alloc, scope.job.group(&alloc.group)?);
     let mut records = BTreeMap::new();
-    for update in updates.iter_mut().filter(|update| update.job_version.is_some()) {
-        if let Some(time) = state.alloc(update.id).and_then(earlier_time) {
+    for update in updates {
+        let Some(alloc) = state.alloc(update.id).filter(|alloc| !alloc.client_terminal()) else { continue };
+        let group = update.job_version.and_then(|_| scope.job.group(&alloc.group));
+        if let Some(time) = group.and_then(|group| state.time_before_shortening(alloc, group)) {
             let end = start_of_record(scope) + time;
             let create = || followups.record_earlier_time(end, scope.job.job_modify_index);
             update.followup = *records.entry(end).or_insert_with(create);
+        } else if state.missed_time(alloc).is_some() {
+            update.followup = EvalId::NONE;
         }
     }
 }

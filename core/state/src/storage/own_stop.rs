@@ -84,12 +84,22 @@ impl State {
         Some(Nanos(left.min(wait.length).0.saturating_sub(CALL_LIMIT.0).max(0)))
     }
 
-    /// Whether the client of a lost allocation has just returned, and is about to report its end. It gets the length of the wait for that.
+    /// Whether a replacement waits for the report of a client that has just returned, which gets the length of the wait for that.
+    /// After a return that follows the wait only batch work does, for its result: meanwhile another job may take the room.
     #[must_use]
     pub fn expects_report(&self, now: Timestamp, alloc: &Alloc) -> bool {
         let wait = self.own_stop_wait(alloc).filter(|_| alloc.client == ClientStatus::Lost);
-        wait.zip(self.node(alloc.node))
-            .is_some_and(|(wait, node)| !is_silent(node) && now < node.status_updated_at + wait.length)
+        wait.zip(self.node(alloc.node).filter(|node| !is_silent(node))).is_some_and(|(wait, node)| {
+            let returned = node.status_updated_at;
+            let is_in_time = wait.is_pending() || returned <= wait.followup.modify_time;
+            (is_in_time || alloc.job.kind().is_batch()) && now < returned + wait.length
+        })
+    }
+
+    /// Whether an allocation's instance waits for its client: for its own stop, or for its report of that.
+    #[must_use]
+    pub fn awaits_client(&self, now: Timestamp, alloc: &Alloc) -> bool {
+        self.awaits_own_stop(alloc) || self.expects_report(now, alloc)
     }
 
     /// Returns how long a client may go on running an allocation after its last ping; none without `stop_on_client_after`.
@@ -107,7 +117,7 @@ impl State {
 
     /// Whether an evaluation is the record of such a time for an allocation that has not ended.
     #[must_use]
-    pub fn needs_record(&self, eval: &Eval) -> bool {
+    pub fn is_needed_record(&self, eval: &Eval) -> bool {
         eval.records_earlier_time()
             && self
                 .allocs_of_job(&eval.job)
@@ -115,7 +125,8 @@ impl State {
     }
 
     /// Returns the time from before a shortening that the client may have missed. A successful deployment shows that it has not.
-    fn missed_time(&self, alloc: &Alloc) -> Option<Nanos> {
+    #[must_use]
+    pub fn missed_time(&self, alloc: &Alloc) -> Option<Nanos> {
         if !may_follow_earlier_version(alloc) {
             return None;
         }

@@ -42,6 +42,8 @@ struct TakenOver {
     running: Vec<Name>,
     actions: Vec<Action>,
     has_dir: bool,
+    /// Whether the servers had said that it is lost, and awaited only for a time.
+    is_lost: bool,
 }
 
 /// Asks the drivers for the tasks of recorded allocations.
@@ -146,8 +148,12 @@ impl Engine {
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
         self.restore_disks();
-        for TakenOver { id, running, actions, has_dir } in known {
-            if running.is_empty() && self.runners.get(&id).is_some_and(|runner| !runner.machine.is_over()) {
+        let absence = self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
+        for TakenOver { id, running, actions, has_dir, is_lost } in known {
+            let may_be_replaced = |machine: &AllocMachine| {
+                (running.is_empty() && !machine.is_over()) || machine.has_overdue_poststop(absence)
+            };
+            if self.runners.get(&id).is_some_and(|runner| may_be_replaced(&runner.machine)) {
                 self.unconfirmed.insert(id, Vec::new());
             }
             for task in &running {
@@ -155,6 +161,10 @@ impl Engine {
             }
             self.act(id, actions);
             self.shared.allocs.show_dir(id, has_dir);
+            // How much of the servers' wait is left is not on record.
+            if is_lost {
+                self.tell(id, Event::AwaitedFor(Nanos::ZERO));
+            }
             let stop = self.runners.get(&id).and_then(|runner| runner.stop_told);
             if let Some(no_shutdown_delay) = stop {
                 self.tell(id, Event::Stop { no_shutdown_delay });
@@ -265,6 +275,6 @@ impl Engine {
             runner.foreign = !cluster.is_empty() && cluster != self.cluster;
             runner.cluster = cluster;
         }
-        TakenOver { id, running, actions, has_dir }
+        TakenOver { id, running, actions, has_dir, is_lost: assignment.awaited_for.is_some() }
     }
 }

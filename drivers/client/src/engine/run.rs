@@ -24,8 +24,8 @@ pub(crate) struct Engine {
     pub(super) runners: BTreeMap<AllocId, Runner>,
     /// Those that wait for the end of the allocation that they replace, with that one.
     pub(super) waiting: BTreeMap<AllocId, Wait>,
-    /// Allocations of an earlier agent of which nothing runs any more, with what would start them: another client may have
-    /// their work by now, so they wait for the first complete push.
+    /// Allocations of an earlier agent of which nothing runs any more or a poststop task is overdue, with what would start them: another
+    /// client may have their work by now, so they wait for the first complete push.
     pub(super) unconfirmed: BTreeMap<AllocId, Vec<Action>>,
     /// The operations that run beside the loop; all of them end with the engine.
     pub(super) operations: JoinSet<()>,

@@ -4,7 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Client, ShutdownMode, Watched};
-use model::{AllocId, ClientStatus, Disconnect, Identity, Nanos, Restart, SecretBlock, Task};
+use model::{
+    AllocId, ClientStatus, DesiredStatus, Disconnect, Identity, Lifecycle, LifecycleHook, Nanos, Restart,
+    SecretBlock, Task,
+};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
 use crate::templates::{PORTS, template};
@@ -19,6 +22,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("stop_on_client_after_is_recorded_before_batch_work_is_signalled", with_batch_work),
     ("stop_on_client_after_counts_an_agents_downtime_right_after_the_start", with_early_downtime),
     ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
+    ("an_overdue_poststop_task_waits_for_the_servers_word_after_a_restart", with_overdue_poststop),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -249,5 +253,37 @@ fn with_batch_work() {
 
         host.servers.set_down(true);
         assert_eq!(run(&host, alloc, 2).await, "status 0");
+    });
+}
+
+fn with_overdue_poststop() {
+    block_on(async {
+        let host = Host::new();
+        let first = host.client().await;
+        let (mut job, alloc) = (shell("batch", 0, "sleep 2"), id());
+        let group = &mut job.task_groups[0];
+        group.disconnect =
+            Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(1)), ..Disconnect::default() });
+        group.tasks[0].kill_timeout = Nanos::ZERO;
+        let lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststop.into(), sidecar: false });
+        group.tasks.push(Task { name: "flush".to_owned(), lifecycle, ..group.tasks[0].clone() });
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+        detach(first).await;
+        tokio::time::sleep(Duration::from_secs(3)).await;
+
+        host.servers.hang();
+        let second = host.client().await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        detach(second).await;
+
+        host.servers.change(alloc, |assignment, _| {
+            (assignment.desired, assignment.awaited_for) = (DesiredStatus::Stop, Some(Nanos::ZERO));
+        });
+        host.servers.set_down(false);
+        let _third = host.client().await;
+        host.reach(alloc, ClientStatus::Failed).await;
+        let tasks = host.servers.update_of(alloc).expect("it has reported").tasks;
+        assert!(tasks.get("flush").is_some_and(|task| task.started_at.is_never()), "{tasks:?}");
     });
 }

@@ -222,7 +222,7 @@ impl Servers {
     /// Ends every connection, and refuses new ones until it is up again.
     pub(crate) fn set_down(&self, down: bool) {
         let mut state = self.0.lock();
-        state.down = down;
+        (state.down, state.hangs) = (down, false);
         state.watchers.clear();
     }
 

@@ -34,7 +34,9 @@ impl Placing {
         }
 
         let over = found.over.entry(alloc.job_key()).or_insert_with_key(|job| {
-            let evals = state.evals_of_job(job).filter(|eval| eval.status.is_terminal());
+            let evals = state
+                .evals_of_job(job)
+                .filter(|eval| eval.status.is_terminal() && !eval.records_earlier_time());
             evals.map(|eval| (eval.modify_index, eval.id)).collect()
         });
         over.get(&alloc.create_index).copied().unwrap_or(alloc.eval)

@@ -116,7 +116,9 @@ impl Agent {
                     runner.stop = Some(true);
                     runner.tell(now, Event::Forget);
                 }),
-                Step::Lost(id, wait) => self.with(id, |runner| runner.tell(now, Event::Lost(wait))),
+                Step::AwaitedFor(id, wait) => {
+                    self.with(id, |runner| runner.tell(now, Event::AwaitedFor(wait)))
+                }
                 Step::GoOn(id) => self.with(id, |runner| runner.assignment.waits = false),
                 Step::Reconnect(id) => self.with(id, |runner| runner.tell(now, Event::Reconnected)),
                 Step::Report(id) => {

@@ -210,7 +210,7 @@ impl Agent {
                     }
                     self.tell(records, id, Event::Stop { no_shutdown_delay });
                 }
-                Step::Lost(id, wait) => self.tell(records, id, Event::Lost(wait)),
+                Step::AwaitedFor(id, wait) => self.tell(records, id, Event::AwaitedFor(wait)),
                 Step::GoOn(id) => {
                     if let Some(runner) = self.runners.get_mut(&id) {
                         runner.waits = false;

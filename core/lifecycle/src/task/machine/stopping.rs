@@ -50,6 +50,11 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
+            Stage::Delaying { .. } if self.doomed => {
+                // The next agent must not take it for still in its delay, and its exit for a result.
+                self.record(now, TaskEventKind::WaitingShutdownDelay { delay: Nanos::ZERO });
+                self.send_stop(now)
+            }
             Stage::Running | Stage::Delaying { .. } | Stage::Queued => self.send_stop(now),
             // The result of what goes on is awaited: then it ends.
             Stage::Preparing(_) => vec![Action::Interrupt],
@@ -73,9 +78,8 @@ impl TaskMachine {
 
     /// Records that the work ended by itself within the shutdown delay of a stop, unless an earlier agent may have signalled it.
     pub(super) fn record_finish_in_delay(&mut self, now: Now) {
-        let events = self.state.events.iter().rev().map(|event| &event.kind);
-        let run = events.take_while(|kind| **kind != TaskEventKind::Started);
-        let stops = run.filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count();
+        let stops =
+            self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count();
         // A client's own stop gets a second delay only if the first was not over.
         let is_unsignalled = stops == 1 || self.doomed;
 
