@@ -13,13 +13,13 @@ use lifecycle::reconcile::{Local, Step, reconcile};
 use lifecycle::{AllocMachine, task};
 use model::link::{AllocPush, Assignment};
 use model::{
-    AllocId, AllocUpdate, ClientGcOptions, CsiClaim, Job, Name, Nanos, NodeId, Now, ServiceHealth,
-    ServiceInstance, Timestamp, Uptime,
+    AllocId, AllocUpdate, ClientGcOptions, ClientStatus, CsiClaim, Job, Name, Nanos, NodeId, Now,
+    ServiceHealth, ServiceInstance, Timestamp, Uptime,
 };
 use state::State;
 
 use super::handover::{Handover, Progress};
-use super::job_file::{self, MAIN};
+use super::job_file::{self, MAIN, POSTSTOP};
 use super::processes::{Process, Processes};
 use super::storage::{Place, Storage};
 use crate::Random;
@@ -127,6 +127,11 @@ impl Agent {
                 }
             }
         }
+    }
+
+    /// Tells every allocation for how long the servers have been out of reach; none if they are back.
+    pub(super) fn note_absence(&mut self, now: Now, absence: Option<Nanos>) {
+        self.runners.values_mut().for_each(|runner| runner.tell(now, Event::Disconnected(absence)));
     }
 
     pub(super) fn pause_all(&mut self, now: Now, pause: Pause) {
@@ -319,6 +324,13 @@ impl Runner {
         })
     }
 
+    /// Whether it has `stop_on_client_after`, and is cut off or lost.
+    fn may_be_replaced(&self, around: &Surroundings<'_>) -> bool {
+        let alloc = around.state.and_then(|state| state.alloc(self.assignment.id));
+        self.job.task_groups[0].stop_on_client_after().is_some()
+            && alloc.is_none_or(|alloc| alloc.client == ClientStatus::Lost)
+    }
+
     fn operate(&mut self, around: &mut Surroundings<'_>, task: Name, action: &task::Action) {
         let (now, key) = (around.now, (self.assignment.id, task.clone()));
         let event = match action {
@@ -330,6 +342,9 @@ impl Runner {
                 let has_bad_setting = around.bad_settings.get(&self.job.id).is_some_and(|until| now < *until);
                 if *task == *MAIN && (has_bad_setting || job_file::crashes(&self.job)) {
                     process.exit_at(now + Nanos::from_secs(1), 1);
+                }
+                if *task == *POSTSTOP && self.may_be_replaced(around) {
+                    process.linger(now);
                 }
                 assert!(around.processes.insert(key, process).is_none(), "a task was started twice");
                 task::Event::Started

@@ -83,6 +83,9 @@ impl Host {
     /// Comes back if it is time, and hears what the servers want.
     pub(super) fn listen(&mut self, now: Timestamp, servers: &mut Servers, ids: &mut EvalIds) {
         if let Status::Away(absence, until) = self.status {
+            if absence == Absence::Partition {
+                self.agent.note_absence(self.clock.read(now), (now < until).then_some(Nanos::ZERO));
+            }
             if now < until {
                 return;
             }

@@ -11,6 +11,7 @@ use crate::Random;
 pub(super) const GROUP: &str = "g";
 /// The task that serves and writes.
 pub(super) const MAIN: &str = "main";
+pub(super) const POSTSTOP: &str = "cleanup";
 /// The host volume that jobs compete for.
 pub(super) const SHARED_VOLUME: &str = "shared";
 pub(super) const MAX_COUNT: u64 = 4;
@@ -150,6 +151,9 @@ impl JobFile {
 
     fn add(&mut self, feature: Feature, random: &mut Random) {
         let is_system = self.has(Feature::System);
+        // A partition has to outlast the servers' wait, which the times to stop of hooks lengthen.
+        let own_stop =
+            format!("stop_on_client_after = {:?}", if self.has(Feature::Hooks) { "10s" } else { "1m" });
         let volume = |name: &str, kind: &str, source: &str, mode: &str, more: &str| {
             let access = format!(r#"access_mode = "{mode}"; attachment_mode = "file-system""#);
             block(
@@ -178,7 +182,7 @@ impl JobFile {
                 hook("init", "prestart", false),
                 hook("sidecar", "prestart", true),
                 hook("announce", "poststart", false),
-                hook("cleanup", "poststop", false),
+                hook(POSTSTOP, "poststop", false),
             ]),
             Feature::Gang => of_group
                 .push(block("gang", if random.chance(1, 3) { r#"same = "${meta.rack}""# } else { "" })),
@@ -188,7 +192,7 @@ impl JobFile {
                     r#"lost_after = "1m"; reconcile = "keep_replacement""#,
                     r#"lost_after = "1m"; replace = false"#,
                 ];
-                let rules = rules.into_iter().chain((!is_system).then_some(r#"stop_on_client_after = "1m""#));
+                let rules = rules.into_iter().chain((!is_system).then_some(own_stop.as_str()));
                 of_group.extend(random.choose(rules).map(|rules| block("disconnect", rules)));
             }
             Feature::Dependency => of_job.push(block("depends_on", r#"job = "job0"; condition = "started""#)),

@@ -37,6 +37,11 @@ impl Process {
         now < self.answers_from
     }
 
+    /// Has it take longer than the servers wait for a silent client.
+    pub(super) fn linger(&mut self, now: Timestamp) {
+        self.end = Some((now + Nanos::from_mins(2), 0));
+    }
+
     /// Has it exit at that time, unless it does so earlier.
     pub(super) fn exit_at(&mut self, at: Timestamp, code: i32) {
         self.end = Some(self.end.map_or((at, code), |end| end.min((at, code))));

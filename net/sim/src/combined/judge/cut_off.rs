@@ -7,6 +7,7 @@ use model::{Alloc, AllocId, ClientStatus, NodeStatus, Timestamp};
 use state::State;
 
 use super::{Scene, Verdict};
+use crate::combined::job_file::POSTSTOP;
 use crate::combined::servers::Decision;
 
 /// The true time until which each lost allocation may run, whatever the servers' clocks say.
@@ -37,6 +38,36 @@ impl Losses {
         }
         Ok(())
     }
+}
+
+/// No poststop task of a lost allocation runs beside a later copy of its instance. Only a running agent can end one.
+pub(super) fn check_poststops(scene: &Scene<'_>) -> Verdict {
+    for host in scene.hosts.iter().filter(|host| host.has_agent()) {
+        for ((id, task), process) in &host.processes {
+            let group = &process.job.task_groups[0];
+            let is_bound = **task == *POSTSTOP
+                && process.exit_code(scene.now).is_none()
+                && group.stop_on_client_after().is_some();
+            let alloc = scene.state.alloc(*id).filter(|alloc| is_bound && alloc.client == ClientStatus::Lost);
+            if let Some(alloc) = alloc.filter(|alloc| has_running_replacement(scene, alloc)) {
+                return Err(format!(
+                    "two writers: the poststop task of {} runs beside its replacement",
+                    alloc.name()
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Whether a copy runs that was placed after an allocation's loss. Canaries run beside their instance.
+fn has_running_replacement(scene: &Scene<'_>, lost: &Alloc) -> bool {
+    let running = scene.hosts.iter().flat_map(|host| host.running(scene.now));
+    running.filter_map(|(id, _)| scene.state.alloc(id)).any(|other| {
+        (other.job_key(), other.index) == (lost.job_key(), lost.index)
+            && other.create_index > lost.alloc_modify_index
+            && !other.is_canary()
+    })
 }
 
 pub(super) fn check(decision: &Decision) -> Verdict {

@@ -75,6 +75,7 @@ impl Judge {
         self.limits.observe(scene);
         self.writers.check(scene)?;
         self.losses.check(scene)?;
+        cut_off::check_poststops(scene)?;
         self.data.write(scene, storage)
     }
 
