@@ -184,7 +184,7 @@ fn garbage_of(
     let mut allocs = BTreeSet::new();
     let all_evals = keys.iter().flat_map(|key| state.evals_of_job(key));
     for eval in all_evals.filter(|eval| old_eval(state, eval, now, options, &jobs)) {
-        let mut is_needed = describes_wait(state, eval);
+        let mut is_needed = is_eval_of_wait(state, eval);
         for alloc in state.allocs_of_eval(eval.id) {
             if old_alloc(state, alloc, now, retention_of(eval, options)) && !data.keeps_record(alloc) {
                 allocs.insert(alloc.id);
@@ -295,7 +295,7 @@ pub(crate) fn records_wait(state: &State, alloc: &Alloc) -> bool {
 }
 
 /// Whether an evaluation holds the length of such a wait, or may hold the time at which one ended, which a deployment still needs.
-pub(crate) fn describes_wait(state: &State, eval: &Eval) -> bool {
+pub(crate) fn is_eval_of_wait(state: &State, eval: &Eval) -> bool {
     state.is_needed_record(eval) || (eval.is_delayed_replacement() && is_deploying(state, &eval.job))
 }
 

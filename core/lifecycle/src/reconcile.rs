@@ -72,7 +72,7 @@ pub fn reconcile<'a, T>(
     // What stops goes first: others may replace it.
     for assignment in known {
         let Some(local) = here.get(&assignment.id).map(&local) else { continue };
-        steps.extend(loss(assignment));
+        steps.extend(end_of_wait(assignment));
         if local.modify_index != assignment.alloc_modify_index {
             steps.push(Step::Update(assignment));
             steps.extend(stop(assignment, local.stop));
@@ -89,7 +89,7 @@ pub fn reconcile<'a, T>(
     new.sort_by_key(|assignment| !assignment.desired.is_terminal());
     for assignment in new {
         steps.push(Step::Add(assignment));
-        steps.extend(loss(assignment));
+        steps.extend(end_of_wait(assignment));
         steps.extend(stop(assignment, None));
     }
     if push.report {
@@ -102,7 +102,7 @@ pub fn reconcile<'a, T>(
 }
 
 /// It comes before the stop, which could start a poststop task.
-fn loss<'a>(assignment: &Assignment) -> Option<Step<'a>> {
+fn end_of_wait<'a>(assignment: &Assignment) -> Option<Step<'a>> {
     Some(Step::AwaitedFor(assignment.id, assignment.awaited_for?))
 }
 

@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocStub, EvalView, JobView};
-use frontend::follow::IN_ORDER;
 
 /// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
 const EXPIRED: &str = "allocation exceeded max_run_duration";
@@ -117,12 +116,14 @@ pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
     Some(format!("task {task:?}: {}", state.telling_event()?.display_message))
 }
 
-/// Whether its client killed a task although the work was not done, as a dev cluster does when it ends.
+/// Whether its client killed a task although the work was not done, as a dev cluster does when it ends. Sidecars and the
+/// followers of a leader are told why, and work that beats its signal says so.
 fn was_interrupted(alloc: &AllocStub) -> bool {
     alloc.task_states.values().any(|state| {
         let began = state.events.iter().rposition(|event| matches!(&*event.kind, "Started" | "Restarting"));
         let last_run = || state.events.iter().skip(began.unwrap_or(0)).map(|event| event.kind.as_str());
-        let is_in_order = last_run().any(|kind| IN_ORDER.contains(&kind));
+        let is_in_order = last_run()
+            .any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead" | "Finished Before Signal"));
         let ended_by = last_run().find(|kind| matches!(*kind, "Killing" | "Terminated"));
         ended_by == Some("Killing") && !is_in_order
     })

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use api::view::{DesiredTransition, TaskStateView};
 
-/// Events with which a stop leaves no work undone: the task ran beside others that have ended, or was done before its signal.
-pub const IN_ORDER: [&str; 3] = ["Main Tasks Dead", "Leader Task Dead", "Finished Before Signal"];
+/// Events after which the end of a task is in order: it ran beside others that have ended.
+const IN_ORDER: [&str; 2] = ["Main Tasks Dead", "Leader Task Dead"];
 
 /// Whether an allocation that has ended was cut off by a drain and is not placed anew.
 #[must_use]

@@ -14,7 +14,7 @@ use state::{Command, State};
 
 use super::Leader;
 use super::proposals::Purpose;
-use crate::gc::{BATCH, describes_wait, records_wait};
+use crate::gc::{BATCH, is_eval_of_wait, records_wait};
 use crate::server::Action;
 
 impl Leader {
@@ -47,7 +47,7 @@ fn rest_of(state: &State, key: &JobKey) -> Vec<Command> {
     let (last, others): (Vec<_>, Vec<_>) =
         earlier().partition(|eval| eval.trigger == EvalTrigger::JobDeregister);
     let followed: BTreeSet<DeploymentId> = last.iter().map(|eval| eval.deployment).collect();
-    let evals = others.into_iter().filter(|eval| eval.status.is_terminal() && !describes_wait(state, eval));
+    let evals = others.into_iter().filter(|eval| eval.status.is_terminal() && !is_eval_of_wait(state, eval));
     let evals = evals.map(|eval| eval.id).collect();
     let deployments = state.deployments_of_job(key).filter(|one| one.job_create_index < since);
     let deployments = deployments.filter(|one| !one.status.is_active() && !followed.contains(&one.id));

@@ -395,6 +395,19 @@ fn a_deployments_deadline_runs_from_the_clients_report() {
 }
 
 #[test]
+fn a_deployment_outlasts_the_time_that_a_returned_client_has_to_report() {
+    let mut job = fenced(1);
+    update(&mut job).progress_deadline = Nanos::from_mins(2);
+    let (mut twins, originals) = start(job);
+    lose(&mut twins, &originals[0]);
+    twins.job.task_groups[0].count = 2;
+    twins.edit();
+    play(&mut twins, &SECOND, 290);
+    play(&mut twins, &BOTH, 400);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
+}
+
+#[test]
 fn a_deployments_deadline_runs_from_a_return_within_the_grace() {
     let mut job = fenced(1);
     update(&mut job).progress_deadline = Nanos::from_mins(2);

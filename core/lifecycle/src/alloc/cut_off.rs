@@ -1,6 +1,6 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, TaskEventKind, TaskState, Timestamp, Uptime};
+use model::{Name, Nanos, Now, TaskEventKind, TaskGroup, TaskState, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
@@ -33,7 +33,8 @@ impl AllocMachine {
         let stopped =
             || self.tasks.iter().map(TaskMachine::state).filter(|task| task.was_stopped_for(CUT_OFF));
         if stopped().next().is_some() {
-            let is_signalled = stopped().any(|task| !is_in_shutdown_delay(task, now.date));
+            let is_signalled =
+                stopped().any(|task| !task.has_finished_by_itself() && !is_in_shutdown_delay(task, now.date));
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
         }
     }
@@ -52,9 +53,15 @@ impl AllocMachine {
     }
 
     /// Notes the end of the servers' wait. The earliest counts, since a later word may be measured from a date that has jumped.
-    pub(super) fn note_loss(&mut self, now: Now, wait: Nanos) {
+    /// A stop that could not end by then leaves out the shutdown delays.
+    pub(super) fn note_end_of_wait(&mut self, now: Now, wait: Nanos) {
         let end = now.uptime + wait;
         self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
+
+        let needed = self.rules.task_group().map_or(Nanos::ZERO, TaskGroup::time_to_stop);
+        if wait == Nanos::ZERO || (self.stop.is_none() && wait < needed) {
+            self.stop = Some(true);
+        }
     }
 
     /// Returns the time from which a replacement may run, as long as a poststop task could still run beside it.

@@ -219,7 +219,7 @@ impl AllocMachine {
                 }
             }
             Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
-            Event::AwaitedFor(wait) => self.note_loss(now, wait),
+            Event::AwaitedFor(wait) => self.note_end_of_wait(now, wait),
             Event::Forget => {
                 self.forgotten = true;
                 self.stop = Some(true);

@@ -282,6 +282,10 @@ impl TaskMachine {
         self.started = Some(now.uptime);
         self.withdrawn = self.restarting;
         self.record(now, TaskEventKind::Started);
+        // The earlier event is not part of this run, whose exit would pass for a result.
+        if self.stopping && self.rules.runs_to_end {
+            self.record_kill(now, Name::from(""));
+        }
         // A stop or a restart that came while the driver was busy.
         if self.stopping || self.restarting { self.send_stop(now) } else { Vec::new() }
     }

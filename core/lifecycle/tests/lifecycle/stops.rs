@@ -293,3 +293,39 @@ fn work_whose_delay_was_cut_short_fails_under_the_next_agent_too() {
         events_after_takeover(&job, &format!("{STARTED}1s disconnected\n5s stop now"), "6s web exit 0");
     assert!(!events.contains("Finished Before Signal"), "{events}");
 }
+
+#[test]
+fn a_stop_that_would_outlast_the_servers_wait_leaves_out_the_delays() {
+    let web = Task { shutdown_delay: Nanos::from_secs(50), ..task("web") };
+    let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![web]);
+    for later in ["2s lost in 8s\n2s stop", "1s stop\n2s lost for good"] {
+        assert_eq!(steps_after(&job, Vec::new(), STARTED, later), "2s web: stop by SIGINT within 5s");
+    }
+}
+
+#[test]
+fn work_that_was_stopped_while_it_started_does_not_count_as_finished() {
+    check_events(
+        &with_tasks(testkit::batch_job("web"), vec![task("web")]),
+        "web",
+        "0s prepared\n0s web prepared\n1s stop\n2s web started\n3s web exit 0",
+        expect![[r#"
+            Received
+            Setup
+            Killing
+            Started
+            Killing
+            Terminated
+            Killed"#]],
+    );
+}
+
+#[test]
+fn a_task_that_has_finished_in_its_delay_does_not_hurry_its_sibling_under_the_next_agent() {
+    let slow = |name| Task { shutdown_delay: Nanos::from_secs(50), ..task(name) };
+    let job =
+        with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![slow("web"), slow("fast")]);
+    let script = format!("{STARTED}0s fast prepared\n0s fast started\n1s disconnected\n5s fast exit 0");
+    let events = events_after_takeover(&job, &script, "6s web exit 0");
+    assert!(events.contains("Finished Before Signal"), "{events}");
+}

@@ -195,11 +195,12 @@ pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Al
 
 /// Returns the last time at which an instance had to wait for a client to stop this allocation.
 pub(super) fn last_wait_for_own_stop(state: &State, now: Timestamp, alloc: &Alloc) -> Option<Timestamp> {
-    if state.awaits_client(now, alloc) {
+    if state.awaits_own_stop(alloc) {
         return Some(now);
     }
     let Some(wait) = state.own_stop_wait(alloc) else { return return_before_stop(state, alloc) };
     let end = if wait.is_pending() { now } else { wait.followup.modify_time };
+    let end = state.end_of_time_to_report(alloc).map_or(end, |extended| extended.clamp(end, now.max(end)));
     let is_reported = matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed);
     Some(if is_reported { end.min(alloc.modify_time) } else { end })
 }
@@ -218,9 +219,9 @@ fn return_before_stop(state: &State, alloc: &Alloc) -> Option<Timestamp> {
 pub(super) fn awaits_batch_work(scope: &Scope<'_>, group: &str) -> bool {
     let state = scope.snapshot;
     scope.batch
-        && state
-            .allocs_of_job(&scope.eval.job)
-            .any(|alloc| *alloc.group == *group && state.awaits_client(scope.now, alloc))
+        && state.allocs_of_job(&scope.eval.job).any(|alloc| {
+            *alloc.group == *group && (state.awaits_own_stop(alloc) || state.expects_report(scope.now, alloc))
+        })
 }
 
 /// Gives each allocation that a plan marks as lost an evaluation for the time at which its client has stopped it.

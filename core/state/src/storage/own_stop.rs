@@ -84,22 +84,20 @@ impl State {
         Some(Nanos(left.min(wait.length).0.saturating_sub(CALL_LIMIT.0).max(0)))
     }
 
-    /// Whether a replacement waits for the report of a client that has just returned, which gets the length of the wait for that.
-    /// After a return that follows the wait only batch work does, for its result: meanwhile another job may take the room.
+    /// Whether a replacement waits for the report of a client that has just returned.
     #[must_use]
     pub fn expects_report(&self, now: Timestamp, alloc: &Alloc) -> bool {
-        let wait = self.own_stop_wait(alloc).filter(|_| alloc.client == ClientStatus::Lost);
-        wait.zip(self.node(alloc.node).filter(|node| !is_silent(node))).is_some_and(|(wait, node)| {
-            let returned = node.status_updated_at;
-            let is_in_time = wait.is_pending() || returned <= wait.followup.modify_time;
-            (is_in_time || alloc.job.kind().is_batch()) && now < returned + wait.length
-        })
+        alloc.client == ClientStatus::Lost && self.end_of_time_to_report(alloc).is_some_and(|end| now < end)
     }
 
-    /// Whether an allocation's instance waits for its client: for its own stop, or for its report of that.
+    /// Returns until when the client of an allocation that was lost may report: for the length of the wait from its return.
+    /// After a return that follows the wait only batch work gets that time, for its result, since another job may take the room meanwhile.
     #[must_use]
-    pub fn awaits_client(&self, now: Timestamp, alloc: &Alloc) -> bool {
-        self.awaits_own_stop(alloc) || self.expects_report(now, alloc)
+    pub fn end_of_time_to_report(&self, alloc: &Alloc) -> Option<Timestamp> {
+        let wait = self.own_stop_wait(alloc)?;
+        let returned = self.node(alloc.node).filter(|node| !is_silent(node))?.status_updated_at;
+        let is_in_time = wait.is_pending() || returned <= wait.followup.modify_time;
+        (is_in_time || alloc.job.kind().is_batch()).then(|| returned + wait.length)
     }
 
     /// Returns how long a client may go on running an allocation after its last ping; none without `stop_on_client_after`.

@@ -46,11 +46,16 @@ impl Engine {
         }
     }
 
+    /// Returns for how long this agent and earlier ones have been without a leader.
+    pub(super) fn absence(&self) -> Nanos {
+        self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at))
+    }
+
     /// Tells every allocation whether its servers can be reached.
     pub(super) fn tell_connection(&mut self) {
         let lost = |runner: &Runner| !self.connected || runner.foreign;
         let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
-        let absence = self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
+        let absence = self.absence();
         for (id, lost) in all {
             self.tell(id, Event::Disconnected(lost.then_some(absence)));
         }

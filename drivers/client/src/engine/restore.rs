@@ -148,7 +148,7 @@ impl Engine {
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
         self.restore_disks();
-        let absence = self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at));
+        let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {
             let may_be_replaced = |machine: &AllocMachine| {
                 (running.is_empty() && !machine.is_over()) || machine.has_overdue_poststop(absence)
@@ -161,16 +161,16 @@ impl Engine {
             }
             self.act(id, actions);
             self.shared.allocs.show_dir(id, has_dir);
-            // How much of the servers' wait is left is not on record.
-            if is_lost {
-                self.tell(id, Event::AwaitedFor(Nanos::ZERO));
-            }
             let stop = self.runners.get(&id).and_then(|runner| runner.stop_told);
             if let Some(no_shutdown_delay) = stop {
                 self.tell(id, Event::Stop { no_shutdown_delay });
             }
             for task in running {
                 self.tell_known_exit(id, task);
+            }
+            // How much of the servers' wait is left is not on record. What has ended by itself is not cut short by this.
+            if is_lost {
+                self.tell(id, Event::AwaitedFor(Nanos::ZERO));
             }
         }
         if self.foreign().next().is_some() {
@@ -181,7 +181,7 @@ impl Engine {
             let allocations = self.unconfirmed.len();
             tracing::info!(
                 allocations,
-                "what has no process any more is started once a server says that it is still wanted"
+                "what may have been replaced is started once a server says that it is still wanted"
             );
         }
     }

@@ -50,7 +50,7 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
-            Stage::Delaying { .. } if self.doomed => {
+            Stage::Delaying { .. } if self.doomed && !self.withdrawn => {
                 // The next agent must not take it for still in its delay, and its exit for a result.
                 self.record(now, TaskEventKind::WaitingShutdownDelay { delay: Nanos::ZERO });
                 self.send_stop(now)
@@ -72,7 +72,7 @@ impl TaskMachine {
         self.record(now, kind);
     }
 
-    fn record_kill(&mut self, now: Now, reason: Name) {
+    pub(super) fn record_kill(&mut self, now: Now, reason: Name) {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
