@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::link::MAX_UPDATES;
 use model::{
     Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalTrigger, Job,
-    JobKind, Nanos, NodeId, TaskStates, Timestamp,
+    JobKind, Nanos, NodeId, StopReason, TaskStates, Timestamp,
 };
 use state::{Command, State};
 
@@ -115,8 +115,11 @@ fn has_passed_for_good(state: &State, alloc: &Alloc) -> bool {
         && state.deployment(alloc.deployment).is_some_and(|deployment| !deployment.status.is_active())
 }
 
-/// Dates the end of a failed allocation by the servers' clock, on which its reschedule delay is measured.
+/// Dates the end of a failed allocation by the servers' clock, on which its reschedule delay is measured. A lost one has no delay.
 fn date_failure(alloc: &Alloc, now: Timestamp, update: &mut AllocUpdate) {
+    if alloc.reason == StopReason::Lost {
+        return;
+    }
     let end = |tasks: &TaskStates| {
         tasks.values().map(|task| task.finished_at).max().filter(|date| !date.is_never())
     };

@@ -66,6 +66,16 @@ fn work_that_finishes_within_its_shutdown_delay_counts_as_done() {
 }
 
 #[test]
+fn lost_work_that_has_failed_keeps_the_date_of_its_end() {
+    let (mut twins, originals) = start(fenced_batch(1));
+    let ended = testkit::finished(Alloc::clone(&originals[0]), true, twins.cluster.now);
+    play(&mut twins, &SECOND, 200);
+    let tasks = Arc::clone(&ended.tasks);
+    twins.report(&ended, AllocUpdate { tasks, ..testkit::update(ended.id, ClientStatus::Failed) });
+    assert_eq!(twins.cluster.state.alloc(ended.id).unwrap().tasks, ended.tasks);
+}
+
+#[test]
 fn a_killed_poststart_task_leaves_lost_work_unfinished() {
     let mut job = fenced_batch(1);
     add_hook(&mut job, "upload", LifecycleHook::Poststart);

@@ -52,14 +52,24 @@ impl AllocMachine {
         self.stop.get_or_insert(false);
     }
 
+    /// Whether it has `stop_on_client_after` and is not prepared yet, so that the allocation before it may still run.
+    pub(super) fn awaits_its_turn(&self) -> bool {
+        self.stage == Stage::Preparing && !self.has_started() && self.time_for_poststop().is_some()
+    }
+
+    fn has_started(&self) -> bool {
+        self.tasks.iter().any(|task| !task.state().started_at.is_never())
+    }
+
     /// Notes the end of the servers' wait. The earliest counts, since a later word may be measured from a date that has jumped.
-    /// A stop that could not end by then leaves out the shutdown delays.
+    /// A stop that could not end by then leaves out the shutdown delays. A group that has dropped the key is not bound.
     pub(super) fn note_end_of_wait(&mut self, now: Now, wait: Nanos) {
+        let group = self.rules.task_group().filter(|group| group.stop_on_client_after().is_some());
+        let Some(needed) = group.map(TaskGroup::time_to_stop) else { return };
+
         let end = now.uptime + wait;
         self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
-
-        let needed = self.rules.task_group().map_or(Nanos::ZERO, TaskGroup::time_to_stop);
-        if wait == Nanos::ZERO || (self.stop.is_none() && wait < needed) {
+        if end <= self.stopping_since.unwrap_or(now.uptime) + needed {
             self.stop = Some(true);
         }
     }
@@ -89,8 +99,7 @@ impl AllocMachine {
             return;
         }
 
-        let has_started = self.tasks.iter().any(|task| !task.state().started_at.is_never());
-        let fails = self.rules.job.kind().is_batch() && has_started && !self.was_expired();
+        let fails = self.rules.job.kind().is_batch() && self.has_started() && !self.was_expired();
         let cause = if fails { StopCause::CutOff } else { StopCause::Requested };
         for task in self.tasks.iter_mut().filter(|task| is_open_poststop(task)) {
             let follow = task.end_overdue(now, cause.clone());

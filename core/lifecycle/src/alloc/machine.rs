@@ -42,6 +42,8 @@ pub struct AllocMachine {
     /// The reason for `stop`.
     pub(super) cause: StopCause,
     pub(super) hold: Hold,
+    /// The time at which this agent began to stop its tasks.
+    pub(super) stopping_since: Option<Uptime>,
     pub(super) pause: Option<Pause>,
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
@@ -125,6 +127,7 @@ impl AllocMachine {
             stop: None,
             cause: StopCause::Requested,
             hold: Hold::NotYet,
+            stopping_since: None,
             pause: None,
             withdrawn: false,
             forgotten: false,

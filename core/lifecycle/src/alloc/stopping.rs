@@ -28,9 +28,10 @@ impl AllocMachine {
     pub(super) fn stop_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
         let Some(cause) = self.stop_cause() else {
             // A task that was revived takes the cause away.
-            self.hold = Hold::NotYet;
+            (self.hold, self.stopping_since) = (Hold::NotYet, None);
             return;
         };
+        self.stopping_since.get_or_insert(now.uptime);
         let holds = self.holds(now);
         for rank in 0..=Phase::LAST_STOP_RANK {
             let alive: Vec<Name> = self
@@ -52,11 +53,11 @@ impl AllocMachine {
         }
     }
 
-    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten.
+    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten or has not had its turn.
     fn has_to_stop(&self, task: &TaskMachine) -> bool {
         let is_due = |task: &TaskMachine| task.rules().phase == Phase::Poststop && !task.is_dead();
         let is_needed = is_due(task) || (is_running_proxy(task) && self.tasks.iter().any(is_due));
-        !task.is_dead() && (self.forgotten || !is_needed)
+        !task.is_dead() && (self.forgotten || !is_needed || self.awaits_its_turn())
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.

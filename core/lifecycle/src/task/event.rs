@@ -32,6 +32,8 @@ pub struct Exit {
     pub oom_killed: bool,
     /// The error that kept the driver from learning more; empty if there was none.
     pub error: Name,
+    /// How long ago it ended, as far as the driver knows.
+    pub age: Nanos,
 }
 
 impl Exit {

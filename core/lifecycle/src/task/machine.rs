@@ -303,9 +303,11 @@ impl TaskMachine {
         let ended = if exit.is_success() && !unhealthy { Ended::Success } else { Ended::Failure };
         // Work that has finished before the signal of a pause or a stop was not interrupted.
         let is_done = ended == Ended::Success && self.rules.runs_to_end;
-        if is_done && matches!(self.stage, Stage::Delaying { .. }) {
+        if is_done
+            && (matches!(self.stage, Stage::Delaying { .. }) || self.ended_before_signal(now, exit.age))
+        {
             self.restarting &= !self.paused || self.in_order;
-            self.record_finish_in_delay(now);
+            self.record_finish_before_signal(now);
             // One that was withdrawn for a failure of its own has still failed.
             self.doomed &= self.withdrawn;
         }

@@ -20,6 +20,8 @@ const RETRY_PAUSE: Nanos = Nanos::from_secs(2);
 /// A stop in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Stop {
+    /// The time of the first signal.
+    pub(super) began: Uptime,
     overdue_at: Uptime,
     attempt: Attempt,
     /// Whether [`Action::Kill`] has been tried.
@@ -40,6 +42,7 @@ impl Stop {
         let (until, action) = signal(now, rules);
         (
             Self {
+                began: now,
                 overdue_at: until,
                 attempt: Attempt::Signalled { until },
                 forced: false,

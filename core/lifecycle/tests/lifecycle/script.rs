@@ -339,17 +339,31 @@ fn parse_event(words: &str) -> Event {
         "stop failed" => task::Event::StopFailed { message: Name::from("no daemon") },
         "kill failed" => task::Event::KillFailed { message: Name::from("no daemon") },
         "killed" => task::Event::Killed,
+        "succeeded 5s ago" => task::Event::Exited(Exit {
+            code: 0,
+            signal: 0,
+            oom_killed: false,
+            error: Name::from(""),
+            age: Nanos::from_secs(5),
+        }),
         "untracked" => task::Event::Exited(Exit {
             code: 0,
             signal: 0,
             oom_killed: false,
             error: Name::from("not found"),
+            age: Nanos::ZERO,
         }),
         "misconfigured" => task::Event::InvalidConfig { message: Name::from("no such key") },
         "start refused" => task::Event::StartFailed { message: Name::from("bad config"), recoverable: false },
         other => {
             let code = other.strip_prefix("exit ").expect("a known event").parse().expect("a code");
-            task::Event::Exited(Exit { code, signal: 0, oom_killed: false, error: Name::from("") })
+            task::Event::Exited(Exit {
+                code,
+                signal: 0,
+                oom_killed: false,
+                error: Name::from(""),
+                age: Nanos::ZERO,
+            })
         }
     };
     Event::Task { task: Name::from(task), event }

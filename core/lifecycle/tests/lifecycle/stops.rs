@@ -269,7 +269,7 @@ fn work_that_finishes_within_its_shutdown_delay_says_so() {
             Started
             Killing
             WaitingShutdownDelay
-            Finished Before Signal Task finished by itself within its shutdown delay
+            Finished Before Signal Task finished by itself before it was signalled
             Terminated
             Killed"#]],
     );
@@ -328,4 +328,26 @@ fn a_task_that_has_finished_in_its_delay_does_not_hurry_its_sibling_under_the_ne
     let script = format!("{STARTED}0s fast prepared\n0s fast started\n1s disconnected\n5s fast exit 0");
     let events = events_after_takeover(&job, &script, "6s web exit 0");
     assert!(events.contains("Finished Before Signal"), "{events}");
+}
+
+#[test]
+fn a_late_exit_is_a_result_only_if_it_came_before_the_signal() {
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(9)), vec![task("web")]);
+    for (time, end) in [(11, "report complete"), (15, "report failed")] {
+        let shown = play_alone(&job, &format!("{STARTED}1s disconnected\n{time}s web succeeded 5s ago"));
+        assert!(shown.contains(end), "{shown}");
+    }
+}
+
+#[test]
+fn a_replacement_that_is_stopped_before_its_turn_runs_no_poststop_task() {
+    let shown = play_alone(&with_poststop(testkit::job("web")), "1s stop\n2s prepared");
+    assert!(shown.contains("cleanup") && !shown.contains("flush: prepare"), "{shown}");
+}
+
+#[test]
+fn the_servers_wait_does_not_bind_a_group_that_has_dropped_the_key() {
+    let job = with_tasks(testkit::batch_job("web"), vec![task("web"), hook("flush", "poststop", false)]);
+    let shown = play_alone(&job, &format!("{STARTED}1s lost for good\n1s stop\n2s web exit 0"));
+    assert!(shown.contains("flush: prepare"), "{shown}");
 }

@@ -2,7 +2,7 @@
 
 use lifecycle::alloc::Event;
 use model::link::AllocPush;
-use model::{AllocId, Nanos};
+use model::{AllocId, Nanos, Now};
 
 use super::run::Engine;
 use super::runner::Runner;
@@ -34,7 +34,10 @@ impl Engine {
     pub(super) fn set_connected(&mut self, connected: bool) {
         if !connected && self.cut_off_at.is_none() {
             let now = clock::both();
-            self.cut_off_at = Some(now.uptime - Nanos::from(self.shared.contact.overdue()));
+            let uptime = now.uptime - Nanos::from(self.shared.contact.overdue());
+            self.cut_off_at = Some(uptime);
+            // The next agent counts from the same moment.
+            self.shared.db.put_contact(Some(Now { date: now.date_at(uptime), uptime }));
             self.shared.db.put_missed_contact(now);
         }
         if self.connected != connected {
@@ -51,10 +54,15 @@ impl Engine {
         self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at))
     }
 
-    /// Tells every allocation whether its servers can be reached.
+    /// Tells every allocation whether its servers can be reached. Without them, a wait of unknown length counts as over.
     pub(super) fn tell_connection(&mut self) {
         let lost = |runner: &Runner| !self.connected || runner.foreign;
         let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
+        if !self.connected {
+            for id in std::mem::take(&mut self.lost_before) {
+                self.tell(id, Event::AwaitedFor(Nanos::ZERO));
+            }
+        }
         let absence = self.absence();
         for (id, lost) in all {
             self.tell(id, Event::Disconnected(lost.then_some(absence)));

@@ -8,7 +8,7 @@ use driver::{ConfigMap, Driver, ExitResult, OutputGap, StopRequest, TaskError, T
 use futures::FutureExt as _;
 use lifecycle::alloc::{Event, Pause};
 use lifecycle::task::{self, Exit, Step};
-use model::{AllocId, AssignedPort, Name, Nanos, Task, TaskEventKind, TaskGroup};
+use model::{AllocId, AssignedPort, Name, Nanos, Task, TaskEventKind, TaskGroup, Timestamp};
 use text::with_causes;
 use tokio::sync::oneshot;
 
@@ -22,7 +22,7 @@ use crate::remains::{self, forget};
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
-use crate::{csi, devices, dns, downloads, network, permissions, proxies, services, setup};
+use crate::{clock, csi, devices, dns, downloads, network, permissions, proxies, services, setup};
 
 /// The longest time that a stop waits for its record: on a hung disk the task still has to end in time.
 const RECORD_STOP: Duration = Duration::from_secs(2);
@@ -309,7 +309,9 @@ pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> task::Event {
         }
         Err(error) => ExitResult::unknown(with_causes(&error), 0),
     };
+    let finished = i64::try_from(result.finished_ns).ok().filter(|time| *time > 0).map(Timestamp);
     task::Event::Exited(Exit {
+        age: finished.map_or(Nanos::ZERO, |date| clock::now().since(date)),
         code: result.exit_code,
         signal: result.signal,
         oom_killed: result.oom_killed,

@@ -53,7 +53,10 @@ impl Engine {
                     }
                 }
                 Step::Stop { id, no_shutdown_delay } => self.stop(id, no_shutdown_delay),
-                Step::AwaitedFor(id, wait) => self.tell(id, Event::AwaitedFor(wait)),
+                Step::AwaitedFor(id, wait) => {
+                    self.lost_before.remove(&id);
+                    self.tell(id, Event::AwaitedFor(wait));
+                }
                 Step::GoOn(id) => {
                     if let Some(runner) = self.runners.get_mut(&id) {
                         runner.waits = false;

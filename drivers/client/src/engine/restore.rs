@@ -151,10 +151,13 @@ impl Engine {
         let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {
             let may_be_replaced = |machine: &AllocMachine| {
-                (running.is_empty() && !machine.is_over()) || machine.has_overdue_poststop(absence)
+                (running.is_empty() && !machine.is_over()) || is_lost || machine.has_overdue_poststop(absence)
             };
             if self.runners.get(&id).is_some_and(|runner| may_be_replaced(&runner.machine)) {
                 self.unconfirmed.insert(id, Vec::new());
+            }
+            if is_lost {
+                self.lost_before.insert(id);
             }
             for task in &running {
                 self.watch(id, task, false);
@@ -167,10 +170,6 @@ impl Engine {
             }
             for task in running {
                 self.tell_known_exit(id, task);
-            }
-            // How much of the servers' wait is left is not on record. What has ended by itself is not cut short by this.
-            if is_lost {
-                self.tell(id, Event::AwaitedFor(Nanos::ZERO));
             }
         }
         if self.foreign().next().is_some() {
@@ -275,6 +274,6 @@ impl Engine {
             runner.foreign = !cluster.is_empty() && cluster != self.cluster;
             runner.cluster = cluster;
         }
-        TakenOver { id, running, actions, has_dir, is_lost: assignment.awaited_for.is_some() }
+        TakenOver { id, running, actions, has_dir, is_lost: !over && assignment.awaited_for.is_some() }
     }
 }

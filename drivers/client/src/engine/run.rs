@@ -24,9 +24,11 @@ pub(crate) struct Engine {
     pub(super) runners: BTreeMap<AllocId, Runner>,
     /// Those that wait for the end of the allocation that they replace, with that one.
     pub(super) waiting: BTreeMap<AllocId, Wait>,
-    /// Allocations of an earlier agent of which nothing runs any more or a poststop task is overdue, with what would start them: another
-    /// client may have their work by now, so they wait for the first complete push.
+    /// Allocations of an earlier agent that another client may have replaced by now, with what would start their tasks. They wait
+    /// for the first complete push.
     pub(super) unconfirmed: BTreeMap<AllocId, Vec<Action>>,
+    /// Allocations that an earlier agent knew to be lost, until the servers say how much of their wait is left.
+    pub(super) lost_before: BTreeSet<AllocId>,
     /// The operations that run beside the loop; all of them end with the engine.
     pub(super) operations: JoinSet<()>,
     pub(super) sender: mpsc::Sender<Message>,
@@ -53,6 +55,7 @@ impl Engine {
             runners: BTreeMap::new(),
             waiting: BTreeMap::new(),
             unconfirmed: BTreeMap::new(),
+            lost_before: BTreeSet::new(),
             operations: JoinSet::new(),
             sender,
             wakes: BTreeSet::new(),

@@ -23,6 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("stop_on_client_after_counts_an_agents_downtime_right_after_the_start", with_early_downtime),
     ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
     ("an_overdue_poststop_task_waits_for_the_servers_word_after_a_restart", with_overdue_poststop),
+    ("the_poststop_task_of_a_lost_allocation_outlives_a_restart_only_with_servers", with_lost_poststop),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -256,19 +257,30 @@ fn with_batch_work() {
     });
 }
 
+/// Starts batch work that has no time to stop, and whose poststop task `flush` runs the same script.
+async fn start_with_poststop(host: &Host, script: &str, after: Nanos) -> AllocId {
+    let (mut job, alloc) = (shell("batch", 0, script), id());
+    let group = &mut job.task_groups[0];
+    group.disconnect = Some(Disconnect { stop_on_client_after: Some(after), ..Disconnect::default() });
+    group.tasks[0].kill_timeout = Nanos::ZERO;
+    let lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststop.into(), sidecar: false });
+    group.tasks.push(Task { name: "flush".to_owned(), lifecycle, ..group.tasks[0].clone() });
+    host.servers.assign(&Arc::new(job), &[alloc]);
+    host.reach(alloc, ClientStatus::Running).await;
+    alloc
+}
+
+fn lose(host: &Host, alloc: AllocId, left: Nanos) {
+    host.servers.change(alloc, |assignment, _| {
+        (assignment.desired, assignment.awaited_for) = (DesiredStatus::Stop, Some(left));
+    });
+}
+
 fn with_overdue_poststop() {
     block_on(async {
         let host = Host::new();
         let first = host.client().await;
-        let (mut job, alloc) = (shell("batch", 0, "sleep 2"), id());
-        let group = &mut job.task_groups[0];
-        group.disconnect =
-            Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(1)), ..Disconnect::default() });
-        group.tasks[0].kill_timeout = Nanos::ZERO;
-        let lifecycle = Some(Lifecycle { hook: LifecycleHook::Poststop.into(), sidecar: false });
-        group.tasks.push(Task { name: "flush".to_owned(), lifecycle, ..group.tasks[0].clone() });
-        host.servers.assign(&Arc::new(job), &[alloc]);
-        host.reach(alloc, ClientStatus::Running).await;
+        let alloc = start_with_poststop(&host, "sleep 2", Nanos::from_secs(1)).await;
         detach(first).await;
         tokio::time::sleep(Duration::from_secs(3)).await;
 
@@ -277,13 +289,37 @@ fn with_overdue_poststop() {
         tokio::time::sleep(Duration::from_secs(1)).await;
         detach(second).await;
 
-        host.servers.change(alloc, |assignment, _| {
-            (assignment.desired, assignment.awaited_for) = (DesiredStatus::Stop, Some(Nanos::ZERO));
-        });
+        lose(&host, alloc, Nanos::ZERO);
         host.servers.set_down(false);
         let _third = host.client().await;
         host.reach(alloc, ClientStatus::Failed).await;
         let tasks = host.servers.update_of(alloc).expect("it has reported").tasks;
         assert!(tasks.get("flush").is_some_and(|task| task.started_at.is_never()), "{tasks:?}");
+    });
+}
+
+fn with_lost_poststop() {
+    block_on(async {
+        let host = Host::new();
+        let first = host.client().await;
+        let alloc = start_with_poststop(&host, "exec sleep 600", Nanos::from_mins(10)).await;
+        lose(&host, alloc, Nanos::from_mins(10));
+        let is_flushing = || {
+            let update = host.servers.update_of(alloc);
+            update.is_some_and(|update| {
+                update.tasks.get("flush").is_some_and(|task| !task.started_at.is_never())
+            })
+        };
+        eventually(is_flushing, || "it has not started".to_owned()).await;
+        detach(first).await;
+
+        let second = host.client().await;
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        assert!(second.allocations()[0].running);
+        detach(second).await;
+
+        host.servers.set_down(true);
+        let third = host.client().await;
+        eventually(|| !third.allocations()[0].running, || "it still runs".to_owned()).await;
     });
 }

@@ -293,7 +293,7 @@ impl Runner {
         };
         for ((_, task), process) in around.processes.extract_if(.., has_exited) {
             let code = process.exit_code(around.now).unwrap_or_default();
-            let exit = task::Exit { code, signal: 0, oom_killed: false, error: "".into() };
+            let exit = task::Exit { code, signal: 0, oom_killed: false, error: "".into(), age: Nanos::ZERO };
             self.tell(now, Event::Task { task, event: task::Event::Exited(exit) });
         }
 

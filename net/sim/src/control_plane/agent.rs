@@ -164,7 +164,8 @@ impl Agent {
                 self.processes(|processes| processes.get(self.node, id).and_then(|one| one.exit_code(since)));
             let task = self.runners.get(&id).and_then(Runner::task);
             if let Some((code, task)) = exit.zip(task) {
-                let exit = Exit { code, signal: 0, oom_killed: false, error: Name::from("") };
+                let exit =
+                    Exit { code, signal: 0, oom_killed: false, error: Name::from(""), age: Nanos::ZERO };
                 self.tell(records, id, Event::Task { task, event: task::Event::Exited(exit) });
             }
             let Some(runner) = self.runners.get_mut(&id) else { continue };

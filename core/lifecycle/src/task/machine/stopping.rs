@@ -9,6 +9,9 @@ use crate::restart::Ended;
 use crate::task::stop::Stop;
 use crate::task::{Action, StopCause};
 
+/// The error that a driver's date of an exit may have.
+const EXIT_MARGIN: Nanos = Nanos::from_secs(1);
+
 impl TaskMachine {
     /// Ends it without its shutdown delay and its kill timeout, because a replacement may run.
     pub(crate) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
@@ -76,17 +79,24 @@ impl TaskMachine {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
-    /// Records that the work ended by itself within the shutdown delay of a stop, unless an earlier agent may have signalled it.
-    pub(super) fn record_finish_in_delay(&mut self, now: Now) {
-        let stops =
-            self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count();
-        // A client's own stop gets a second delay only if the first was not over.
-        let is_unsignalled = stops == 1 || self.doomed;
+    /// Whether the signal of a stop went to a task that had ended already, as when its agent was frozen.
+    pub(super) fn ended_before_signal(&self, now: Now, age: Nanos) -> bool {
+        let is_earlier =
+            matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
+        is_earlier && self.stopping && self.is_first_stop()
+    }
 
-        if self.stopping && !self.withdrawn && is_unsignalled {
-            let message = "Task finished by itself within its shutdown delay";
+    /// Records that the work ended by itself despite a stop, unless an earlier agent may have signalled it.
+    pub(super) fn record_finish_before_signal(&mut self, now: Now) {
+        // A client's own stop gets a second delay only if the first was not over.
+        if self.stopping && !self.withdrawn && (self.is_first_stop() || self.doomed) {
+            let message = "Task finished by itself before it was signalled";
             self.record(now, hook(TaskEventKind::FINISHED_BEFORE_SIGNAL, message));
         }
+    }
+
+    fn is_first_stop(&self) -> bool {
+        self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count() == 1
     }
 
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
