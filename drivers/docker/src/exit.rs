@@ -72,6 +72,12 @@ pub(crate) fn nanoseconds(text: &str) -> Option<u64> {
     u64::try_from(time.as_nanosecond()).ok().filter(|time| *time > 0)
 }
 
+/// Converts a time of the daemon's to this host's clock by the date in its `info`. Without one, it is taken for now.
+pub(crate) fn by_own_clock(time: u64, info: &Value, now_ns: u64) -> u64 {
+    let age = info["SystemTime"].as_str().and_then(nanoseconds).map_or(0, |date| date.saturating_sub(time));
+    now_ns.saturating_sub(age)
+}
+
 /// Returns the time of this host, in nanoseconds since the epoch.
 pub(crate) fn now_ns() -> u64 {
     u64::try_from(Timestamp::now().as_nanosecond()).unwrap_or(0)

@@ -15,10 +15,12 @@ use tokio::sync::watch;
 use crate::api::Error;
 use crate::daemon::{Daemon, is_missing};
 use crate::events::{Cause, cause_of_end};
-use crate::exit::{KILLED, exit_result, now_ns};
+use crate::exit::{KILLED, by_own_clock, exit_result, now_ns};
 use crate::logs::Copier;
 
 const AGAIN: Duration = Duration::from_secs(1);
+/// An exit that seems older may be dated by a daemon whose clock is behind, and would seem to precede its signal.
+const RECENT_NS: u64 = 500_000_000;
 
 /// The end of a container.
 #[derive(Clone, Debug)]
@@ -140,5 +142,10 @@ async fn look(daemon: &Daemon, monitored: &MonitoredContainer) -> Option<End> {
             Err(_) => return None,
         }
     }
-    Some(End::Exited(exit_result(&state, monitored.signalled.load(Ordering::Relaxed), now_ns())))
+    let mut exit = exit_result(&state, monitored.signalled.load(Ordering::Relaxed), now_ns());
+    if exit.finished_ns + RECENT_NS < now_ns() {
+        let info = connection.api.get("/info").await.unwrap_or_default();
+        exit.finished_ns = by_own_clock(exit.finished_ns, &info, now_ns());
+    }
+    Some(End::Exited(exit))
 }

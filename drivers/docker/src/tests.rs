@@ -331,6 +331,14 @@ fn a_code_above_128_is_a_signal() {
 }
 
 #[test]
+fn an_exit_keeps_its_age_if_the_daemons_clock_is_behind() {
+    const SECOND: u64 = 1_000_000_000;
+    let date = |info| crate::exit::by_own_clock(8 * SECOND, &info, 100 * SECOND) / SECOND;
+    assert_eq!(date(serde_json::json!({"SystemTime": "1970-01-01T00:00:10Z"})), 98);
+    assert_eq!(date(serde_json::Value::Null), 100);
+}
+
+#[test]
 fn systemd_makes_containers_beside_the_other_tasks() {
     assert_eq!(own_slice("nomad.slice").as_deref(), Some("nomad_containers.slice"));
     assert_eq!(own_slice("nomad"), None);

@@ -13,7 +13,7 @@ pub struct ExitResult {
     pub oom_killed: bool,
     /// The reason why the driver has no exit status, or cannot be sure of it.
     pub err: Option<String>,
-    /// The time at which it ended, in nanoseconds since the epoch.
+    /// The time at which it ended by this host's clock, in nanoseconds since the epoch.
     pub finished_ns: u64,
 }
 

@@ -1,11 +1,11 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, TaskEventKind, TaskGroup, TaskState, Timestamp, Uptime};
+use model::{Name, Nanos, Now, TaskGroup, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
 use crate::Phase;
-use crate::task::{CUT_OFF, StopCause, TaskMachine};
+use crate::task::{CUT_OFF, StopCause, TaskMachine, first_signal};
 
 impl AllocMachine {
     /// The end of what the job tolerates without servers.
@@ -33,8 +33,9 @@ impl AllocMachine {
         let stopped =
             || self.tasks.iter().map(TaskMachine::state).filter(|task| task.was_stopped_for(CUT_OFF));
         if stopped().next().is_some() {
-            let is_signalled =
-                stopped().any(|task| !task.has_finished_by_itself() && !is_in_shutdown_delay(task, now.date));
+            let is_signalled = stopped().any(|task| {
+                !task.has_finished_by_itself() && first_signal(task).is_none_or(|date| date <= now.date)
+            });
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
         }
     }
@@ -53,8 +54,13 @@ impl AllocMachine {
     }
 
     /// Whether it has `stop_on_client_after` and is not prepared yet, so that the allocation before it may still run.
-    pub(super) fn awaits_its_turn(&self) -> bool {
-        self.stage == Stage::Preparing && !self.has_started() && self.time_for_poststop().is_some()
+    pub(super) fn may_follow_running_copy(&self) -> bool {
+        self.stage == Stage::Preparing && !self.has_started() && self.self_stopping_group().is_some()
+    }
+
+    /// Returns its group if that has `stop_on_client_after`.
+    fn self_stopping_group(&self) -> Option<&TaskGroup> {
+        self.rules.task_group().filter(|group| group.stop_on_client_after().is_some())
     }
 
     fn has_started(&self) -> bool {
@@ -64,12 +70,13 @@ impl AllocMachine {
     /// Notes the end of the servers' wait. The earliest counts, since a later word may be measured from a date that has jumped.
     /// A stop that could not end by then leaves out the shutdown delays. A group that has dropped the key is not bound.
     pub(super) fn note_end_of_wait(&mut self, now: Now, wait: Nanos) {
-        let group = self.rules.task_group().filter(|group| group.stop_on_client_after().is_some());
-        let Some(needed) = group.map(TaskGroup::time_to_stop) else { return };
+        let Some(needed) = self.self_stopping_group().map(TaskGroup::time_to_stop) else { return };
 
         let end = now.uptime + wait;
         self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
-        if end <= self.stopping_since.unwrap_or(now.uptime) + needed {
+        // One that is behind its schedule, as after a freeze, may have all its delays ahead.
+        let began = self.stopping_since.filter(|since| now.uptime < *since + needed).unwrap_or(now.uptime);
+        if end <= began + needed {
             self.stop = Some(true);
         }
     }
@@ -111,10 +118,4 @@ impl AllocMachine {
 
 fn is_open_poststop(task: &TaskMachine) -> bool {
     task.rules().phase == Phase::Poststop && !task.is_dead() && !task.is_stopping()
-}
-
-fn is_in_shutdown_delay(task: &TaskState, now: Timestamp) -> bool {
-    task.events.last().is_some_and(|event| {
-        matches!(event.kind, TaskEventKind::WaitingShutdownDelay { delay } if now < event.time + delay)
-    })
 }

@@ -53,11 +53,11 @@ impl AllocMachine {
         }
     }
 
-    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten or has not had its turn.
+    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten or the one before it may still run.
     fn has_to_stop(&self, task: &TaskMachine) -> bool {
         let is_due = |task: &TaskMachine| task.rules().phase == Phase::Poststop && !task.is_dead();
         let is_needed = is_due(task) || (is_running_proxy(task) && self.tasks.iter().any(is_due));
-        !task.is_dead() && (self.forgotten || !is_needed || self.awaits_its_turn())
+        !task.is_dead() && (self.forgotten || !is_needed || self.may_follow_running_copy())
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.

@@ -5,6 +5,7 @@ mod stopping;
 
 use model::{Name, Nanos, Now, RunState, TaskEvent, TaskEventKind, TaskState, Uptime};
 
+pub(crate) use self::stopping::first_signal;
 use super::stop::Stop;
 use super::{Action, Event, Exit, Step, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
@@ -303,11 +304,12 @@ impl TaskMachine {
         let ended = if exit.is_success() && !unhealthy { Ended::Success } else { Ended::Failure };
         // Work that has finished before the signal of a pause or a stop was not interrupted.
         let is_done = ended == Ended::Success && self.rules.runs_to_end;
-        if is_done
-            && (matches!(self.stage, Stage::Delaying { .. }) || self.ended_before_signal(now, exit.age))
-        {
-            self.restarting &= !self.paused || self.in_order;
+        let is_unsignalled = is_done && self.ended_before_signal(now, exit.age);
+        if is_unsignalled {
             self.record_finish_before_signal(now);
+        }
+        if is_unsignalled || (is_done && matches!(self.stage, Stage::Delaying { .. })) {
+            self.restarting &= !self.paused || self.in_order;
             // One that was withdrawn for a failure of its own has still failed.
             self.doomed &= self.withdrawn;
         }

@@ -351,3 +351,26 @@ fn the_servers_wait_does_not_bind_a_group_that_has_dropped_the_key() {
     let shown = play_alone(&job, &format!("{STARTED}1s lost for good\n1s stop\n2s web exit 0"));
     assert!(shown.contains("flush: prepare"), "{shown}");
 }
+
+#[test]
+fn a_stop_that_is_behind_its_schedule_is_hurried_when_the_wait_is_over() {
+    let leader = Task { leader: true, ..task("lead") };
+    let web = Task { shutdown_delay: Nanos::from_secs(30), ..task("web") };
+    let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![leader, web]);
+    let script = format!("{STARTED}0s lead prepared\n0s lead started\n1s stop");
+    let steps = steps_after(&job, Vec::new(), &script, "2m lead exit 0\n2m lost for good");
+    assert!(steps.ends_with("2m0s web: stop by SIGINT within 5s"), "{steps}");
+}
+
+#[test]
+fn work_that_ended_within_an_earlier_agents_delay_counts_as_finished() {
+    let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
+    for (script, later) in [
+        ("1s stop\n3s connected", "3s stop\n5s web exit 0"),
+        ("1s disconnected\n14s disconnected", "14s web succeeded 5s ago"),
+    ] {
+        let events = events_after_takeover(&job, &format!("{STARTED}{script}"), later);
+        assert!(events.contains("Finished Before Signal"), "{events}");
+    }
+}

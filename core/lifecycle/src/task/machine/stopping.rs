@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Name, Nanos, Now, TaskEventKind, Uptime};
+use model::{Name, Nanos, Now, TaskEventKind, TaskState, Timestamp, Uptime};
 
 use super::{CUT_OFF, EXPIRED, Stage, TaskMachine};
 use crate::restart::Ended;
@@ -53,7 +53,7 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
-            Stage::Delaying { .. } if self.doomed && !self.withdrawn => {
+            Stage::Delaying { .. } if self.rules.runs_to_end && !self.withdrawn => {
                 // The next agent must not take it for still in its delay, and its exit for a result.
                 self.record(now, TaskEventKind::WaitingShutdownDelay { delay: Nanos::ZERO });
                 self.send_stop(now)
@@ -79,24 +79,20 @@ impl TaskMachine {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
-    /// Whether the signal of a stop went to a task that had ended already, as when its agent was frozen.
+    /// Whether it ended, so long ago, before any signal of its stop: within the shutdown delay, or while its agent was frozen or down.
     pub(super) fn ended_before_signal(&self, now: Now, age: Nanos) -> bool {
-        let is_earlier =
-            matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
-        is_earlier && self.stopping && self.is_first_stop()
+        let is_before_own = matches!(self.stage, Stage::Delaying { .. })
+            || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
+        // Each agent records the stop once. Only dates tell of an earlier one's signal.
+        let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
+        let is_before_earlier = stops.count() == 1
+            || first_signal(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
+        self.stopping && !self.withdrawn && is_before_own && is_before_earlier
     }
 
-    /// Records that the work ended by itself despite a stop, unless an earlier agent may have signalled it.
     pub(super) fn record_finish_before_signal(&mut self, now: Now) {
-        // A client's own stop gets a second delay only if the first was not over.
-        if self.stopping && !self.withdrawn && (self.is_first_stop() || self.doomed) {
-            let message = "Task finished by itself before it was signalled";
-            self.record(now, hook(TaskEventKind::FINISHED_BEFORE_SIGNAL, message));
-        }
-    }
-
-    fn is_first_stop(&self) -> bool {
-        self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count() == 1
+        let message = "Task finished by itself before it was signalled";
+        self.record(now, hook(TaskEventKind::FINISHED_BEFORE_SIGNAL, message));
     }
 
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
@@ -140,6 +136,22 @@ impl TaskMachine {
         self.doomed = true;
         self.withdraw(now, self.rules.restart_delay())
     }
+}
+
+/// Returns the date at which a task's first signal was or is due, by the stops and shutdown delays among its events.
+pub(crate) fn first_signal(task: &TaskState) -> Option<Timestamp> {
+    let mut due: Option<Timestamp> = None;
+    for event in &task.events {
+        let is_ahead = due.map(|due| event.time <= due);
+        if let TaskEventKind::WaitingShutdownDelay { delay } = event.kind
+            && is_ahead == Some(true)
+        {
+            due = Some(event.time + delay);
+        } else if matches!(event.kind, TaskEventKind::Killing { .. }) && is_ahead != Some(false) {
+            due = Some(event.time);
+        }
+    }
+    due
 }
 
 fn hook(kind: &str, message: &str) -> TaskEventKind {
