@@ -78,7 +78,8 @@ fn heirs_released_by<'a>(
 ) -> impl Iterator<Item = (NodeId, AllocId)> + use<'a> {
     let eval = if let Change::Eval(id) = change { state.eval(*id) } else { None };
     let ended = eval.filter(|eval| eval.status.is_terminal());
-    let lost = ended.into_iter().flat_map(|eval| state.allocs_delayed_by(eval));
+    let delayed = ended.into_iter().flat_map(|eval| state.allocs_delayed_by(eval));
+    let lost = delayed.filter(|alloc| alloc.client == ClientStatus::Lost);
     lost.filter_map(|alloc| state.unstarted_successors(alloc).last()).map(|heir| (heir.node, heir.id))
 }
 

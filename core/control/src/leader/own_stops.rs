@@ -37,18 +37,16 @@ impl Leader {
 
 /// Returns the whole length of the wait that an evaluation ends, if there is one.
 fn wait_ended_by(state: &State, eval: &Eval) -> Option<Nanos> {
-    state.allocs_delayed_by(eval).filter_map(|alloc| Some(state.own_stop_wait(alloc)?.length)).max()
+    let lost = state.allocs_delayed_by(eval).filter(|alloc| alloc.client == ClientStatus::Lost);
+    lost.filter_map(|alloc| Some(state.own_stop_wait(alloc)?.length)).max()
 }
 
 /// Whether an evaluation follows up lost allocations, and all of them have reported their ends.
 fn is_needless(state: &State, eval: &Eval) -> bool {
-    if !eval.is_delayed_replacement() {
-        return false;
-    }
     let has_reported = |alloc: &Arc<Alloc>| {
         alloc.reason == StopReason::Lost
             && matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed)
     };
-    let mut its = state.allocs_of_job(&eval.job).filter(|alloc| alloc.followup_eval == eval.id).peekable();
+    let mut its = state.allocs_delayed_by(eval).peekable();
     its.peek().is_some() && its.all(has_reported)
 }

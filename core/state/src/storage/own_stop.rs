@@ -64,12 +64,10 @@ impl State {
         Some(OwnStopWait { followup, length: self.time_to_own_stop(alloc).max(recorded)? })
     }
 
-    /// Returns the lost allocations whose replacement an evaluation has delayed.
+    /// Returns the allocations whose replacement an evaluation has delayed, also those that have reported since.
     pub fn allocs_delayed_by<'a>(&'a self, eval: &'a Eval) -> impl Iterator<Item = &'a Arc<Alloc>> {
         let allocs = eval.is_delayed_replacement().then(|| self.allocs_of_job(&eval.job));
-        let is_its =
-            |alloc: &&Arc<Alloc>| alloc.followup_eval == eval.id && alloc.client == ClientStatus::Lost;
-        allocs.into_iter().flatten().filter(is_its)
+        allocs.into_iter().flatten().filter(|alloc| alloc.followup_eval == eval.id)
     }
 
     /// Returns how long the client of a lost allocation still has to end it; none without `stop_on_client_after`.
