@@ -4,8 +4,12 @@ use model::{Name, Nanos, Now, TaskGroup, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
+use super::stopping::{Hold, rank_of};
 use crate::Phase;
-use crate::task::{CUT_OFF, StopCause, TaskMachine, first_signal};
+use crate::task::{CUT_OFF, StopCause, TaskMachine, signal_due_at};
+
+/// The time by which a stop may be behind its schedule and still keep its delays.
+const LATENESS: Nanos = Nanos::from_secs(1);
 
 impl AllocMachine {
     /// The end of what the job tolerates without servers.
@@ -34,9 +38,10 @@ impl AllocMachine {
             || self.tasks.iter().map(TaskMachine::state).filter(|task| task.was_stopped_for(CUT_OFF));
         if stopped().next().is_some() {
             let is_signalled = stopped().any(|task| {
-                !task.has_finished_by_itself() && first_signal(task).is_none_or(|date| date <= now.date)
+                !task.has_finished_by_itself() && signal_due_at(task).is_none_or(|date| date <= now.date)
             });
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
+            self.hold = Hold::Over;
         }
     }
 
@@ -55,12 +60,11 @@ impl AllocMachine {
 
     /// Whether it has `stop_on_client_after` and is not prepared yet, so that the allocation before it may still run.
     pub(super) fn may_follow_running_copy(&self) -> bool {
-        self.stage == Stage::Preparing && !self.has_started() && self.self_stopping_group().is_some()
+        self.stage == Stage::Preparing && !self.has_started() && self.has_own_stop()
     }
 
-    /// Returns its group if that has `stop_on_client_after`.
-    fn self_stopping_group(&self) -> Option<&TaskGroup> {
-        self.rules.task_group().filter(|group| group.stop_on_client_after().is_some())
+    fn has_own_stop(&self) -> bool {
+        self.rules.task_group().and_then(TaskGroup::stop_on_client_after).is_some()
     }
 
     fn has_started(&self) -> bool {
@@ -68,34 +72,46 @@ impl AllocMachine {
     }
 
     /// Notes the end of the servers' wait. The earliest counts, since a later word may be measured from a date that has jumped.
-    /// A stop that could not end by then leaves out the shutdown delays. A group that has dropped the key is not bound.
+    /// A group that has dropped the key is not bound.
     pub(super) fn note_end_of_wait(&mut self, now: Now, wait: Nanos) {
-        let Some(needed) = self.self_stopping_group().map(TaskGroup::time_to_stop) else { return };
-
-        let end = now.uptime + wait;
-        self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
-        // One that is behind its schedule, as after a freeze, may have all its delays ahead.
-        let began = self.stopping_since.filter(|since| now.uptime < *since + needed).unwrap_or(now.uptime);
-        if end <= began + needed {
-            self.stop = Some(true);
+        if self.has_own_stop() {
+            let end = now.uptime + wait;
+            self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
         }
     }
 
-    /// Returns the time from which a replacement may run, as long as a poststop task could still run beside it.
+    /// Returns the time from which a replacement may run.
+    fn deadline(&self) -> Option<Uptime> {
+        let own = self.disconnected_at.and_then(|since| Some(since + self.longest_absence()?));
+        own.into_iter().chain(self.awaited_until).min()
+    }
+
+    /// Returns the time from which only the remaining kill timeouts fit before the deadline, so that shutdown delays are left out.
+    /// A stop reaches it only if it began late or its agent was frozen.
+    pub(super) fn end_of_delays(&self) -> Option<Uptime> {
+        let deadline = self.deadline().filter(|_| self.stop != Some(true) && !self.is_over())?;
+        let unsignalled = || self.tasks.iter().filter(|task| !task.is_dead() && !task.is_signalled());
+        let timeout = |rank| {
+            unsignalled().filter(|task| rank_of(task) == rank).map(|task| task.rules().kill_timeout).max()
+        };
+        Some(
+            (0..=Phase::LAST_STOP_RANK).filter_map(timeout).fold(deadline + LATENESS, |end, span| end - span),
+        )
+    }
+
+    /// Returns the deadline as long as a poststop task could miss it.
     pub(super) fn poststop_deadline(&self) -> Option<Uptime> {
-        let own = self.disconnected_at.and_then(|since| Some(since + self.time_for_poststop()?));
-        own.into_iter().chain(self.awaited_until).min().filter(|_| self.tasks.iter().any(is_open_poststop))
+        self.deadline().filter(|_| self.tasks.iter().any(is_open_poststop))
     }
 
     /// Whether a poststop task has yet to end, and would be overdue after so long without servers.
     #[must_use]
     pub fn has_overdue_poststop(&self, absence: Nanos) -> bool {
-        self.time_for_poststop().is_some_and(|time| time <= absence)
-            && self.tasks.iter().any(is_open_poststop)
+        self.longest_absence().is_some_and(|time| time <= absence) && self.tasks.iter().any(is_open_poststop)
     }
 
-    /// Returns for how long without servers a poststop task may run.
-    fn time_for_poststop(&self) -> Option<Nanos> {
+    /// Returns for how long without servers any of its tasks may run.
+    fn longest_absence(&self) -> Option<Nanos> {
         let group = self.rules.task_group()?;
         Some(Nanos(group.stop_on_client_after()?.0.saturating_add(group.time_to_stop().0)))
     }

@@ -42,8 +42,6 @@ pub struct AllocMachine {
     /// The reason for `stop`.
     pub(super) cause: StopCause,
     pub(super) hold: Hold,
-    /// The time at which this agent began to stop its tasks.
-    pub(super) stopping_since: Option<Uptime>,
     pub(super) pause: Option<Pause>,
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
@@ -127,7 +125,6 @@ impl AllocMachine {
             stop: None,
             cause: StopCause::Requested,
             hold: Hold::NotYet,
-            stopping_since: None,
             pause: None,
             withdrawn: false,
             forgotten: false,
@@ -280,6 +277,9 @@ impl AllocMachine {
     fn advance(&mut self, now: Now, actions: &mut Vec<Action>) {
         if self.stop_after().is_some_and(|at| at <= now.uptime) {
             self.cut_off(now, actions);
+        }
+        if self.end_of_delays().is_some_and(|at| at <= now.uptime) {
+            self.stop = Some(true);
         }
         self.expire(now);
         self.end_overdue_poststops(now, actions);
@@ -450,7 +450,8 @@ impl AllocMachine {
         let stop = self.stop_after().filter(|_| self.stop.is_none());
         let end = self.rules.runs_until().filter(|_| self.stop.is_none() && !self.is_over());
         let hold = if let Hold::Until(at) = self.hold { Some(at) } else { None };
-        let waits = health.chain(stop).chain(self.poststop_deadline()).chain(hold).chain(end);
+        let limits = self.end_of_delays().into_iter().chain(self.poststop_deadline());
+        let waits = health.chain(stop).chain(limits).chain(hold).chain(end);
         let next = self.tasks.iter().filter_map(TaskMachine::wake_at).chain(waits).min();
         if let Some(at) = next
             && self.wake_at != Some(at)

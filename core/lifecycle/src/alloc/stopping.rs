@@ -28,10 +28,9 @@ impl AllocMachine {
     pub(super) fn stop_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
         let Some(cause) = self.stop_cause() else {
             // A task that was revived takes the cause away.
-            (self.hold, self.stopping_since) = (Hold::NotYet, None);
+            self.hold = Hold::NotYet;
             return;
         };
-        self.stopping_since.get_or_insert(now.uptime);
         let holds = self.holds(now);
         for rank in 0..=Phase::LAST_STOP_RANK {
             let alive: Vec<Name> = self

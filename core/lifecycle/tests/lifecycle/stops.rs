@@ -298,8 +298,12 @@ fn work_whose_delay_was_cut_short_fails_under_the_next_agent_too() {
 fn a_stop_that_would_outlast_the_servers_wait_leaves_out_the_delays() {
     let web = Task { shutdown_delay: Nanos::from_secs(50), ..task("web") };
     let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![web]);
-    for later in ["2s lost in 8s\n2s stop", "1s stop\n2s lost for good"] {
-        assert_eq!(steps_after(&job, Vec::new(), STARTED, later), "2s web: stop by SIGINT within 5s");
+    for (later, time) in [("2s lost in 8s\n2s stop\n9s connected", "6s"), ("1s stop\n2s lost for good", "2s")]
+    {
+        assert_eq!(
+            steps_after(&job, Vec::new(), STARTED, later),
+            format!("{time} web: stop by SIGINT within 5s")
+        );
     }
 }
 
@@ -373,4 +377,36 @@ fn work_that_ended_within_an_earlier_agents_delay_counts_as_finished() {
         let events = events_after_takeover(&job, &format!("{STARTED}{script}"), later);
         assert!(events.contains("Finished Before Signal"), "{events}");
     }
+}
+
+#[test]
+fn a_cut_off_client_shortens_a_delay_only_if_its_stop_is_late() {
+    let leader = Task { leader: true, ..task("lead") };
+    let web = Task { shutdown_delay: Nanos::from_secs(30), ..task("web") };
+    let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![leader, web]);
+    let script = format!("{STARTED}0s lead prepared\n0s lead started\n1s disconnected");
+    for (exit, signal) in [(8, 38), (25, 39)] {
+        let later = format!("{exit}s lead exit 0\n42s web exit 0");
+        let steps = steps_after(&job, Vec::new(), &script, &later);
+        assert!(steps.ends_with(&format!("\n{signal}s web: stop by SIGINT within 5s")), "{steps}");
+    }
+}
+
+#[test]
+fn work_that_was_signalled_after_the_date_was_set_back_does_not_count_as_finished() {
+    let web = Task { shutdown_delay: Nanos::from_secs(60), ..task("web") };
+    let job = with_tasks(testkit::batch_job("web"), vec![web]);
+    let script = format!("{STARTED}1s stop\n9s date jumps -30s\n62s connected");
+    let events = events_after_takeover(&job, &script, "62s stop\n63s web exit 0");
+    assert!(!events.contains("Finished Before Signal"), "{events}");
+}
+
+#[test]
+fn a_groups_delay_under_the_next_agent_does_not_hide_a_result() {
+    let mut job = testkit::batch_job("web");
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(5));
+    let job = with_tasks(job, vec![Task { shutdown_delay: Nanos::from_secs(60), ..task("web") }]);
+    let script = format!("{STARTED}1s stop\n20s connected");
+    let events = events_after_takeover(&job, &script, "20s stop\n21s date jumps 10ms\n40s web exit 0");
+    assert!(events.contains("Finished Before Signal"), "{events}");
 }

@@ -78,11 +78,17 @@ impl TaskState {
     }
 
     /// Returns the events since its last start or restart.
-    pub fn last_run(&self) -> impl Iterator<Item = &TaskEventKind> {
+    #[must_use]
+    pub fn events_of_last_run(&self) -> &[TaskEvent] {
         use TaskEventKind::{Restarting, Started};
 
         let start = self.events.iter().rposition(|event| matches!(event.kind, Started | Restarting { .. }));
-        self.events.iter().skip(start.unwrap_or(0)).map(|event| &event.kind)
+        &self.events[start.unwrap_or(0)..]
+    }
+
+    /// Returns the kinds of those events.
+    pub fn last_run(&self) -> impl Iterator<Item = &TaskEventKind> {
+        self.events_of_last_run().iter().map(|event| &event.kind)
     }
 
     /// Returns the event that began the end of its last run. A stop that never came to its signal does not count.

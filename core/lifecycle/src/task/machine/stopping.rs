@@ -53,11 +53,6 @@ impl TaskMachine {
                 Vec::new()
             }
             Stage::Delaying { .. } if !no_shutdown_delay => Vec::new(),
-            Stage::Delaying { .. } if self.rules.runs_to_end && !self.withdrawn => {
-                // The next agent must not take it for still in its delay, and its exit for a result.
-                self.record(now, TaskEventKind::WaitingShutdownDelay { delay: Nanos::ZERO });
-                self.send_stop(now)
-            }
             Stage::Running | Stage::Delaying { .. } | Stage::Queued => self.send_stop(now),
             // The result of what goes on is awaited: then it ends.
             Stage::Preparing(_) => vec![Action::Interrupt],
@@ -79,15 +74,20 @@ impl TaskMachine {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
+    /// Whether this agent has signalled it.
+    pub(crate) const fn is_signalled(&self) -> bool {
+        matches!(self.stage, Stage::Stopping(_))
+    }
+
     /// Whether it ended, so long ago, before any signal of its stop: within the shutdown delay, or while its agent was frozen or down.
     pub(super) fn ended_before_signal(&self, now: Now, age: Nanos) -> bool {
-        let is_before_own = matches!(self.stage, Stage::Delaying { .. })
+        let precedes_this_agents = matches!(self.stage, Stage::Delaying { .. })
             || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
         // Each agent records the stop once. Only dates tell of an earlier one's signal.
         let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
-        let is_before_earlier = stops.count() == 1
-            || first_signal(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
-        self.stopping && !self.withdrawn && is_before_own && is_before_earlier
+        let precedes_earlier_agents = stops.count() == 1
+            || signal_due_at(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
+        self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
     }
 
     pub(super) fn record_finish_before_signal(&mut self, now: Now) {
@@ -96,6 +96,12 @@ impl TaskMachine {
     }
 
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
+        // The next agent must not take it for still in its delay, and its exit for a result.
+        let is_early = signal_due_at(&self.state).is_some_and(|date| now.date + EXIT_MARGIN < date);
+        if is_early && self.stopping && self.rules.runs_to_end {
+            self.record(now, TaskEventKind::WaitingShutdownDelay { delay: Nanos::ZERO });
+        }
+
         let (stop, action) = Stop::begin(now.uptime, &self.rules);
         self.stage = Stage::Stopping(stop);
         vec![action]
@@ -139,17 +145,22 @@ impl TaskMachine {
 }
 
 /// Returns the date at which a task's first signal was or is due, by the stops and shutdown delays among its events.
-pub(crate) fn first_signal(task: &TaskState) -> Option<Timestamp> {
-    let mut due: Option<Timestamp> = None;
-    for event in &task.events {
-        let is_ahead = due.map(|due| event.time <= due);
-        if let TaskEventKind::WaitingShutdownDelay { delay } = event.kind
-            && is_ahead == Some(true)
+pub(crate) fn signal_due_at(task: &TaskState) -> Option<Timestamp> {
+    let (mut due, mut follows_stop) = (None::<Timestamp>, false);
+    for event in task.events_of_last_run() {
+        if due.is_some_and(|due| due < event.time) {
+            break;
+        }
+        let is_stop = matches!(event.kind, TaskEventKind::Killing { .. });
+        if is_stop {
+            due = Some(event.time);
+        } else if let TaskEventKind::WaitingShutdownDelay { delay } = event.kind
+            // Any other is the group's.
+            && (follows_stop || delay == Nanos::ZERO)
         {
             due = Some(event.time + delay);
-        } else if matches!(event.kind, TaskEventKind::Killing { .. }) && is_ahead != Some(false) {
-            due = Some(event.time);
         }
+        follows_stop = is_stop;
     }
     due
 }
