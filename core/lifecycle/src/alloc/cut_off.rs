@@ -6,9 +6,9 @@ use super::Action;
 use super::machine::{AllocMachine, Stage};
 use super::stopping::{Hold, rank_of};
 use crate::Phase;
-use crate::task::{CUT_OFF, StopCause, TaskMachine, signal_due_at};
+use crate::task::{CUT_OFF, StopCause, TaskMachine, end_of_delay};
 
-/// The time by which a stop may be behind its schedule and still keep its delays.
+/// The time by which a stop may be behind its schedule. The servers wait some seconds longer.
 const LATENESS: Nanos = Nanos::from_secs(1);
 
 impl AllocMachine {
@@ -38,7 +38,7 @@ impl AllocMachine {
             || self.tasks.iter().map(TaskMachine::state).filter(|task| task.was_stopped_for(CUT_OFF));
         if stopped().next().is_some() {
             let is_signalled = stopped().any(|task| {
-                !task.has_finished_by_itself() && signal_due_at(task).is_none_or(|date| date <= now.date)
+                !task.has_finished_by_itself() && end_of_delay(task).is_none_or(|date| date <= now.date)
             });
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
             self.hold = Hold::Over;
@@ -80,22 +80,24 @@ impl AllocMachine {
         }
     }
 
-    /// Returns the time from which a replacement may run.
+    /// Returns the time by which its tasks have to be gone, since a replacement may run soon after.
     fn deadline(&self) -> Option<Uptime> {
         let own = self.disconnected_at.and_then(|since| Some(since + self.longest_absence()?));
-        own.into_iter().chain(self.awaited_until).min()
+        own.map(|end| end + LATENESS).into_iter().chain(self.awaited_until).min()
     }
 
-    /// Returns the time from which only the remaining kill timeouts fit before the deadline, so that shutdown delays are left out.
-    /// A stop reaches it only if it began late or its agent was frozen.
-    pub(super) fn end_of_delays(&self) -> Option<Uptime> {
-        let deadline = self.deadline().filter(|_| self.stop != Some(true) && !self.is_over())?;
-        let unsignalled = || self.tasks.iter().filter(|task| !task.is_dead() && !task.is_signalled());
+    /// Returns the time by which a task has to be signalled, whatever its shutdown delay, so that it and those after it end by the
+    /// deadline. A stop reaches that only if it began late or its agent was frozen.
+    pub(super) fn latest_signal(&self, task: &TaskMachine) -> Option<Uptime> {
+        let latest = self.deadline()? - task.rules().kill_timeout;
         let timeout = |rank| {
-            unsignalled().filter(|task| rank_of(task) == rank).map(|task| task.rules().kill_timeout).max()
+            let tasks = self.tasks.iter().filter(|other| rank_of(other) == rank && !other.is_dead());
+            tasks.map(|other| other.rules().kill_timeout).max()
         };
         Some(
-            (0..=Phase::LAST_STOP_RANK).filter_map(timeout).fold(deadline + LATENESS, |end, span| end - span),
+            (rank_of(task) + 1..=Phase::LAST_STOP_RANK)
+                .filter_map(timeout)
+                .fold(latest, |end, span| end - span),
         )
     }
 

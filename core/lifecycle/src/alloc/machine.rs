@@ -9,7 +9,7 @@ use model::{
 };
 
 use super::rolling::Turn;
-use super::stopping::{Hold, is_running_proxy, stop};
+use super::stopping::{Hold, is_running, is_running_proxy, stop};
 use super::{Action, AllocRules, Event, Pause};
 use crate::Phase;
 use crate::health::{HealthInput, HealthMachine, Unhealthy};
@@ -64,7 +64,7 @@ impl AllocMachine {
         let mut machine = Self::with_tasks(rules, Stage::Preparing, tasks, health);
         let mut actions = vec![Action::Prepare];
         machine.report(&mut actions);
-        machine.wake(&mut actions);
+        machine.wake(now, &mut actions);
         (machine, actions)
     }
 
@@ -278,9 +278,6 @@ impl AllocMachine {
         if self.stop_after().is_some_and(|at| at <= now.uptime) {
             self.cut_off(now, actions);
         }
-        if self.end_of_delays().is_some_and(|at| at <= now.uptime) {
-            self.stop = Some(true);
-        }
         self.expire(now);
         self.end_overdue_poststops(now, actions);
         if self.stage == Stage::Running || self.stop.is_some() {
@@ -307,7 +304,7 @@ impl AllocMachine {
             actions.push(Action::Remove);
             return;
         }
-        self.wake(actions);
+        self.wake(now, actions);
     }
 
     /// Stops it once its group has run for as long as it may.
@@ -443,14 +440,16 @@ impl AllocMachine {
         Arc::new(tasks)
     }
 
-    fn wake(&mut self, actions: &mut Vec<Action>) {
+    fn wake(&mut self, now: Now, actions: &mut Vec<Action>) {
         let health = (self.health.iter().chain(self.turn.as_ref().map(|turn| &turn.health)))
             .filter(|_| self.stop.is_none() && self.stage == Stage::Running)
             .filter_map(HealthMachine::wake_at);
         let stop = self.stop_after().filter(|_| self.stop.is_none());
         let end = self.rules.runs_until().filter(|_| self.stop.is_none() && !self.is_over());
         let hold = if let Hold::Until(at) = self.hold { Some(at) } else { None };
-        let limits = self.end_of_delays().into_iter().chain(self.poststop_deadline());
+        let signals =
+            self.tasks.iter().filter(|task| is_running(task)).filter_map(|task| self.latest_signal(task));
+        let limits = signals.filter(|at| now.uptime < *at).chain(self.poststop_deadline());
         let waits = health.chain(stop).chain(limits).chain(hold).chain(end);
         let next = self.tasks.iter().filter_map(TaskMachine::wake_at).chain(waits).min();
         if let Some(at) = next

@@ -46,6 +46,7 @@ impl AllocRules {
             let mut rules =
                 TaskRules::new(self.id, &self.job, task, group.restart.as_ref(), self.max_kill_timeout);
             rules.group_shutdown_delay = group.shutdown_delay.unwrap_or(Nanos::ZERO);
+            rules.has_own_stop = group.stop_on_client_after().is_some();
             rules
         };
         group.tasks.iter().map(rules).collect()

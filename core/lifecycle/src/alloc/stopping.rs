@@ -33,23 +33,26 @@ impl AllocMachine {
         };
         let holds = self.holds(now);
         for rank in 0..=Phase::LAST_STOP_RANK {
-            let alive: Vec<Name> = self
+            let alive: Vec<(Name, bool)> = self
                 .tasks
                 .iter()
                 .filter(|task| {
                     rank_of(task) == rank && self.has_to_stop(task) && !(holds && is_running(task))
                 })
-                .map(|task| task.rules().name.clone())
+                .map(|task| (task.rules().name.clone(), self.is_hurried(now, task)))
                 .collect();
-            for name in &alive {
-                let hurry = self.stop == Some(true);
-                self.tell_task(now, name, stop(cause.clone(), hurry), actions);
+            for (name, hurry) in alive {
+                self.tell_task(now, &name, stop(cause.clone(), hurry), actions);
             }
             let waits = self.tasks.iter().any(|task| rank_of(task) == rank && self.has_to_stop(task));
             if waits && !holds {
                 return;
             }
         }
+    }
+
+    fn is_hurried(&self, now: Now, task: &TaskMachine) -> bool {
+        self.stop == Some(true) || self.latest_signal(task).is_some_and(|at| at <= now.uptime)
     }
 
     /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten or the one before it may still run.
@@ -70,8 +73,7 @@ impl AllocMachine {
                 }
             }
         }
-        let hurried = self.stop == Some(true);
-        if hurried
+        if self.tasks.iter().any(|task| is_running(task) && self.is_hurried(now, task))
             || !self.tasks.iter().any(is_running)
             || matches!(self.hold, Hold::Until(at) if at <= now.uptime)
         {
@@ -125,7 +127,7 @@ pub(super) fn rank_of(task: &TaskMachine) -> u8 {
 }
 
 /// Poststop tasks are to run: nothing waits for them.
-fn is_running(task: &TaskMachine) -> bool {
+pub(super) fn is_running(task: &TaskMachine) -> bool {
     task.state().state == RunState::Running && task.rules().phase != Phase::Poststop
 }
 

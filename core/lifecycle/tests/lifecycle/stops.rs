@@ -208,12 +208,12 @@ fn with_poststop(job: Job) -> Arc<Job> {
 
 #[test]
 fn a_poststop_task_is_killed_at_the_end_of_the_time_to_stop() {
-    let later = "1s disconnected\n12s web exit 0\n12s flush prepared\n12s flush started\n22s flush exit 137";
+    let later = "1s disconnected\n12s web exit 0\n12s flush prepared\n12s flush started\n23s flush exit 137";
     let steps = steps_after(&with_poststop(testkit::job("web")), Vec::new(), STARTED, later);
     expect![[r#"
         11s web: stop by SIGINT within 5s
         12s flush: prepare
-        21s flush: stop by SIGINT within 0s"#]]
+        22s flush: stop by SIGINT within 0s"#]]
     .assert_eq(&steps);
 }
 
@@ -298,7 +298,7 @@ fn work_whose_delay_was_cut_short_fails_under_the_next_agent_too() {
 fn a_stop_that_would_outlast_the_servers_wait_leaves_out_the_delays() {
     let web = Task { shutdown_delay: Nanos::from_secs(50), ..task("web") };
     let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![web]);
-    for (later, time) in [("2s lost in 8s\n2s stop\n9s connected", "6s"), ("1s stop\n2s lost for good", "2s")]
+    for (later, time) in [("2s lost in 8s\n2s stop\n9s connected", "5s"), ("1s stop\n2s lost for good", "2s")]
     {
         assert_eq!(
             steps_after(&job, Vec::new(), STARTED, later),
@@ -372,7 +372,8 @@ fn work_that_ended_within_an_earlier_agents_delay_counts_as_finished() {
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
     for (script, later) in [
         ("1s stop\n3s connected", "3s stop\n5s web exit 0"),
-        ("1s disconnected\n14s disconnected", "14s web succeeded 5s ago"),
+        // The jump stands for the time without an agent.
+        ("1s disconnected\n4s date jumps 10s", "4s web succeeded 5s ago"),
     ] {
         let events = events_after_takeover(&job, &format!("{STARTED}{script}"), later);
         assert!(events.contains("Finished Before Signal"), "{events}");
@@ -393,20 +394,33 @@ fn a_cut_off_client_shortens_a_delay_only_if_its_stop_is_late() {
 }
 
 #[test]
-fn work_that_was_signalled_after_the_date_was_set_back_does_not_count_as_finished() {
+fn signalled_work_does_not_count_as_finished_if_the_date_is_set_back() {
     let web = Task { shutdown_delay: Nanos::from_secs(60), ..task("web") };
-    let job = with_tasks(testkit::batch_job("web"), vec![web]);
-    let script = format!("{STARTED}1s stop\n9s date jumps -30s\n62s connected");
-    let events = events_after_takeover(&job, &script, "62s stop\n63s web exit 0");
-    assert!(!events.contains("Finished Before Signal"), "{events}");
+    for job in [testkit::batch_job("web"), fenced(testkit::batch_job("web"), Nanos::from_secs(2))] {
+        let job = with_tasks(job, vec![web.clone()]);
+        for jump in [9, 62] {
+            let script = format!("{STARTED}1s stop\n{jump}s date jumps -30s\n63s connected");
+            let events = events_after_takeover(&job, &script, "63s stop\n64s web exit 0");
+            assert!(!events.contains("Finished Before Signal"), "{events}");
+        }
+    }
 }
 
 #[test]
 fn a_groups_delay_under_the_next_agent_does_not_hide_a_result() {
-    let mut job = testkit::batch_job("web");
+    let mut job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
     job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(5));
     let job = with_tasks(job, vec![Task { shutdown_delay: Nanos::from_secs(60), ..task("web") }]);
     let script = format!("{STARTED}1s stop\n20s connected");
     let events = events_after_takeover(&job, &script, "20s stop\n21s date jumps 10ms\n40s web exit 0");
     assert!(events.contains("Finished Before Signal"), "{events}");
+}
+
+#[test]
+fn a_long_kill_timeout_does_not_take_the_delay_of_a_task_that_stops_beside_it() {
+    let db = Task { kill_timeout: Nanos::from_secs(30), ..task("db") };
+    let web = Task { shutdown_delay: Nanos::from_secs(2), ..task("web") };
+    let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![db, web]);
+    let steps = steps_after(&job, Vec::new(), STARTED, "1s lost in 8s\n1s stop\n4s web exit 0");
+    assert_eq!(steps, "3s web: stop by SIGINT within 5s");
 }

@@ -12,6 +12,8 @@ use crate::task::{Action, StopCause};
 /// The error that a driver's date of an exit may have.
 const EXIT_MARGIN: Nanos = Nanos::from_secs(1);
 
+const DELAY_OVER: &str = "Shutdown Delay Over";
+
 impl TaskMachine {
     /// Ends it without its shutdown delay and its kill timeout, because a replacement may run.
     pub(crate) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
@@ -74,19 +76,15 @@ impl TaskMachine {
         self.record(now, TaskEventKind::Killing { kill_timeout: self.rules.kill_timeout, reason });
     }
 
-    /// Whether this agent has signalled it.
-    pub(crate) const fn is_signalled(&self) -> bool {
-        matches!(self.stage, Stage::Stopping(_))
-    }
-
     /// Whether it ended, so long ago, before any signal of its stop: within the shutdown delay, or while its agent was frozen or down.
     pub(super) fn ended_before_signal(&self, now: Now, age: Nanos) -> bool {
         let precedes_this_agents = matches!(self.stage, Stage::Delaying { .. })
             || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
-        // Each agent records the stop once. Only dates tell of an earlier one's signal.
+        // Each agent records the stop once. An earlier one has recorded its signal only with `stop_on_client_after`.
         let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
         let precedes_earlier_agents = stops.count() == 1
-            || signal_due_at(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
+            || (self.rules.has_own_stop
+                && end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date));
         self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
     }
 
@@ -97,9 +95,9 @@ impl TaskMachine {
 
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
         // The next agent must not take it for still in its delay, and its exit for a result.
-        let is_early = signal_due_at(&self.state).is_some_and(|date| now.date + EXIT_MARGIN < date);
-        if is_early && self.stopping && self.rules.runs_to_end {
-            self.record(now, TaskEventKind::WaitingShutdownDelay { delay: Nanos::ZERO });
+        let ends_delay = self.stopping && matches!(self.stage, Stage::Delaying { .. });
+        if ends_delay && self.rules.runs_to_end && self.rules.has_own_stop {
+            self.record(now, hook(DELAY_OVER, "Signalling the task"));
         }
 
         let (stop, action) = Stop::begin(now.uptime, &self.rules);
@@ -144,25 +142,30 @@ impl TaskMachine {
     }
 }
 
-/// Returns the date at which a task's first signal was or is due, by the stops and shutdown delays among its events.
-pub(crate) fn signal_due_at(task: &TaskState) -> Option<Timestamp> {
-    let (mut due, mut follows_stop) = (None::<Timestamp>, false);
-    for event in task.events_of_last_run() {
-        if due.is_some_and(|due| due < event.time) {
+/// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
+/// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
+pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
+    if task.last_run().any(|event| matches!(event, TaskEventKind::Hook { kind, .. } if **kind == *DELAY_OVER))
+    {
+        return None;
+    }
+
+    let events = task.events_of_last_run();
+    let stops =
+        events.iter().enumerate().filter(|(_, event)| matches!(event.kind, TaskEventKind::Killing { .. }));
+    let mut end = None;
+    for (position, stop) in stops {
+        if end.is_some_and(|end| end < stop.time) {
             break;
         }
-        let is_stop = matches!(event.kind, TaskEventKind::Killing { .. });
-        if is_stop {
-            due = Some(event.time);
-        } else if let TaskEventKind::WaitingShutdownDelay { delay } = event.kind
-            // Any other is the group's.
-            && (follows_stop || delay == Nanos::ZERO)
-        {
-            due = Some(event.time + delay);
-        }
-        follows_stop = is_stop;
+        let Some(&TaskEventKind::WaitingShutdownDelay { delay }) =
+            events.get(position + 1).map(|next| &next.kind)
+        else {
+            return end.map(|_| stop.time);
+        };
+        end = Some(stop.time + delay);
     }
-    due
+    end
 }
 
 fn hook(kind: &str, message: &str) -> TaskEventKind {
