@@ -87,7 +87,7 @@ fn the_client_of_a_lost_allocation_is_told_how_long_it_has_left() {
     assert_eq!(told(&twins), None);
 
     lose(&mut twins, &originals[0]);
-    for (seconds, left) in [(100, 200..=205), (300, 0..=0)] {
+    for (seconds, left) in [(100, 208..=213), (300, 0..=0)] {
         idle(&mut twins, &SECOND, seconds);
         add_node(&mut twins.cluster, 3);
         assert!(left.contains(&told(&twins).unwrap()), "{:?}", told(&twins));

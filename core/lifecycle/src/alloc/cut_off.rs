@@ -106,10 +106,11 @@ impl AllocMachine {
         self.deadline().filter(|_| self.tasks.iter().any(is_open_poststop))
     }
 
-    /// Whether a poststop task has yet to end, and would be overdue after so long without servers.
+    /// Whether it has not ended, and has to stop after so long without servers.
     #[must_use]
-    pub fn has_overdue_poststop(&self, absence: Nanos) -> bool {
-        self.longest_absence().is_some_and(|time| time <= absence) && self.tasks.iter().any(is_open_poststop)
+    pub fn must_stop_after(&self, absence: Nanos) -> bool {
+        let allowed = self.rules.task_group().and_then(TaskGroup::stop_on_client_after);
+        !self.is_over() && allowed.is_some_and(|allowed| allowed <= absence)
     }
 
     /// Returns for how long without servers any of its tasks may run.

@@ -12,6 +12,9 @@ use model::{Alloc, ClientStatus, Eval, EvalStatus, Job, Nanos, StopReason, TaskG
 use super::absence::is_silent;
 use crate::State;
 
+/// The time for a client to get the word and act on it. If that takes longer, the replacement waits for its report.
+const TIME_TO_TELL: Nanos = Nanos::from_secs(2);
+
 /// The wait for an allocation that was lost.
 #[derive(Clone, Copy, Debug)]
 pub struct OwnStopWait<'a> {
@@ -78,8 +81,7 @@ impl State {
         }
         let Some(wait) = self.own_stop_wait(alloc) else { return own_time(alloc).map(|_| Nanos::ZERO) };
         let left = if wait.is_pending() { wait.followup.wait_until.since(self.now) } else { Nanos::ZERO };
-        // The answer may take that long to arrive.
-        Some(Nanos(left.min(wait.length).0.saturating_sub(CALL_LIMIT.0).max(0)))
+        Some(Nanos(left.min(wait.length).0.saturating_sub(TIME_TO_TELL.0).max(0)))
     }
 
     /// Whether a replacement waits for the report of a client that has just returned.

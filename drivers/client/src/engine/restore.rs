@@ -151,7 +151,7 @@ impl Engine {
         let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {
             let may_be_replaced = |machine: &AllocMachine| {
-                (running.is_empty() && !machine.is_over()) || is_lost || machine.has_overdue_poststop(absence)
+                (running.is_empty() && !machine.is_over()) || is_lost || machine.must_stop_after(absence)
             };
             if self.runners.get(&id).is_some_and(|runner| may_be_replaced(&runner.machine)) {
                 self.unconfirmed.insert(id, Vec::new());
@@ -222,14 +222,15 @@ impl Engine {
         }
     }
 
-    /// Lets the restarts go on that the earlier agent would have made without servers too, now that none answers.
+    /// Lets the restarts go on that the earlier agent would have made without servers too, now that none answers. So does the stop
+    /// of an allocation whose `stop_on_client_after` has passed, which starts only poststop tasks.
     pub(super) fn resume_restarts(&mut self) {
         for (id, actions) in std::mem::take(&mut self.unconfirmed) {
             let own = self.runners.get(&id).filter(|runner| !runner.foreign);
             let report = own.and_then(|runner| runner.machine.reported());
-            if !self.shared.rebooted
-                && report.is_some_and(|report| report.tasks.values().any(is_in_restart_delay))
-            {
+            let is_restarting = report.is_some_and(|report| report.tasks.values().any(is_in_restart_delay));
+            let is_stopping = own.is_some_and(|runner| runner.machine.must_stop_after(self.absence()));
+            if !self.shared.rebooted && (is_restarting || is_stopping) {
                 self.act(id, actions);
             } else {
                 self.unconfirmed.insert(id, actions);

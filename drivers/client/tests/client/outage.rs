@@ -23,6 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("stop_on_client_after_counts_an_agents_downtime_right_after_the_start", with_early_downtime),
     ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
     ("an_overdue_poststop_task_waits_for_the_servers_word_after_a_restart", with_overdue_poststop),
+    ("no_task_starts_when_stop_on_client_after_has_passed_without_an_agent", with_finished_prestart),
     ("the_poststop_task_of_a_lost_allocation_outlives_a_restart_only_with_servers", with_lost_poststop),
 ];
 
@@ -321,5 +322,34 @@ fn with_lost_poststop() {
         host.servers.set_down(true);
         let third = host.client().await;
         eventually(|| !third.allocations()[0].running, || "it still runs".to_owned()).await;
+    });
+}
+
+fn with_finished_prestart() {
+    block_on(async {
+        let host = Host::new();
+        let first = host.client().await;
+        let (mut job, alloc) = (shell("service", 0, "sleep 2"), id());
+        let group = &mut job.task_groups[0];
+        group.disconnect =
+            Some(Disconnect { stop_on_client_after: Some(Nanos::from_secs(1)), ..Disconnect::default() });
+        group.tasks.push(Task { name: "db".to_owned(), ..group.tasks[0].clone() });
+        group.tasks[0].lifecycle = Some(Lifecycle { hook: LifecycleHook::Prestart.into(), sidecar: false });
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+        detach(first).await;
+        tokio::time::sleep(Duration::from_secs(3)).await;
+
+        host.servers.hang();
+        let second = host.client().await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        detach(second).await;
+
+        lose(&host, alloc, Nanos::ZERO);
+        host.servers.set_down(false);
+        let _third = host.client().await;
+        host.reach(alloc, ClientStatus::Complete).await;
+        let tasks = host.servers.update_of(alloc).expect("it has reported").tasks;
+        assert!(tasks.get("db").is_some_and(|task| task.started_at.is_never()), "{tasks:?}");
     });
 }
