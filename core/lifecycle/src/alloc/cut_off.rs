@@ -4,7 +4,7 @@ use model::{Name, Nanos, Now, TaskGroup, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
-use super::stopping::{Hold, rank_of};
+use super::stopping::rank_of;
 use crate::Phase;
 use crate::task::{CUT_OFF, StopCause, TaskMachine, end_of_delay};
 
@@ -41,7 +41,6 @@ impl AllocMachine {
                 !task.has_finished_by_itself() && end_of_delay(task).is_none_or(|date| date <= now.date)
             });
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
-            self.hold = Hold::Over;
         }
     }
 

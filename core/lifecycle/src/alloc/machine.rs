@@ -42,6 +42,8 @@ pub struct AllocMachine {
     /// The reason for `stop`.
     pub(super) cause: StopCause,
     pub(super) hold: Hold,
+    /// The end of the group's shutdown delay, if an earlier agent began it.
+    pub(super) earlier_hold: Option<Uptime>,
     pub(super) pause: Option<Pause>,
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
@@ -102,6 +104,7 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
+        machine.resume_hold(now);
         machine.resume_cut_off(now);
         machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
@@ -125,6 +128,7 @@ impl AllocMachine {
             stop: None,
             cause: StopCause::Requested,
             hold: Hold::NotYet,
+            earlier_hold: None,
             pause: None,
             withdrawn: false,
             forgotten: false,

@@ -66,6 +66,7 @@ impl AllocMachine {
     fn holds(&mut self, now: Now) -> bool {
         if self.hold == Hold::NotYet {
             let delay = self.rules.task_group().and_then(|group| group.shutdown_delay).unwrap_or(Nanos::ZERO);
+            let delay = self.earlier_hold.take().map_or(delay, |end| end.since(now.uptime).min(delay));
             self.hold = Hold::Until(now.uptime + delay);
             if delay > Nanos::ZERO && self.stop != Some(true) {
                 for task in self.tasks.iter_mut().filter(|task| is_running(task)) {
@@ -80,6 +81,21 @@ impl AllocMachine {
             self.hold = Hold::Over;
         }
         self.hold != Hold::Over
+    }
+
+    /// Notes the end of the group's shutdown delay if an earlier agent began it, which it has recorded before any stop of a task.
+    pub(super) fn resume_hold(&mut self, now: Now) {
+        let running = self.tasks.iter().filter(|task| is_running(task) && !task.state().awaits_restart());
+        let ends = running.filter_map(|task| {
+            let events = task.state().events_of_last_run().iter();
+            events.take_while(|event| !matches!(event.kind, TaskEventKind::Killing { .. })).find_map(
+                |event| {
+                    let TaskEventKind::WaitingShutdownDelay { delay } = event.kind else { return None };
+                    Some(now.uptime_at(event.time) + delay)
+                },
+            )
+        });
+        self.earlier_hold = ends.max();
     }
 
     pub(super) fn stop_cause(&self) -> Option<StopCause> {

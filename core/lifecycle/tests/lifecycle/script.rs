@@ -114,7 +114,12 @@ pub(crate) fn check_restored(
 
 /// Plays a script, then has another agent take over what it recorded, and checks what that one does.
 pub(crate) fn check_taken_over(job: &Arc<Job>, script: &str, later: &str, expected: Expect) {
-    expected.assert_eq(&taken_over(job, script).play(later));
+    expected.assert_eq(&play_after_takeover(job, script, later));
+}
+
+/// Plays a script, then returns what another agent does with a `later` one.
+pub(crate) fn play_after_takeover(job: &Arc<Job>, script: &str, later: &str) -> String {
+    taken_over(job, script).play(later)
 }
 
 /// Plays a script, then checks what is recorded of a task once another agent has taken over.

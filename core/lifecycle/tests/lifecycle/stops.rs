@@ -6,8 +6,8 @@ use expect_test::expect;
 use model::{Disconnect, Job, Nanos, Task};
 
 use crate::script::{
-    check_alone, check_events, check_taken_over, events_after_takeover, hook, play_alone, steps_after, task,
-    with_tasks,
+    check_alone, check_events, check_taken_over, events_after_takeover, hook, play_after_takeover,
+    play_alone, steps_after, task, with_tasks,
 };
 
 /// Has a client stop the job's allocations after so long without servers.
@@ -251,7 +251,7 @@ fn work_that_an_earlier_agent_may_have_signalled_does_not_count_as_finished() {
         &format!("{STARTED}1s stop\n7s connected"),
         "7s stop\n8s web exit 0",
     );
-    assert!(events.ends_with("Killing\nWaitingShutdownDelay\nTerminated\nKilled"), "{events}");
+    assert!(events.ends_with("Killing\nTerminated\nKilled"), "{events}");
 }
 
 #[test]
@@ -423,4 +423,16 @@ fn a_long_kill_timeout_does_not_take_the_delay_of_a_task_that_stops_beside_it() 
     let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![db, web]);
     let steps = steps_after(&job, Vec::new(), STARTED, "1s lost in 8s\n1s stop\n4s web exit 0");
     assert_eq!(steps, "3s web: stop by SIGINT within 5s");
+}
+
+#[test]
+fn the_next_agent_waits_only_for_the_rest_of_the_shutdown_delays() {
+    let mut job = testkit::job("web");
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    let job = with_tasks(job, vec![Task { shutdown_delay: Nanos::from_secs(10), ..task("web") }]);
+    for restart in [5, 15] {
+        let script = format!("{STARTED}1s stop\n{restart}s connected");
+        let shown = play_after_takeover(&job, &script, &format!("{restart}s stop\n22s web exit 0"));
+        assert!(shown.contains("21s (tick)\n    web: stop"), "{shown}");
+    }
 }

@@ -28,6 +28,7 @@ impl TaskMachine {
         if self.stage == Stage::Dead || (self.stopping && !no_shutdown_delay) {
             return Vec::new();
         }
+        let delay = self.rest_of_delay(now);
         if !self.stopping {
             self.stopping = true;
             // Of one that nobody had started there is nothing to end.
@@ -48,8 +49,7 @@ impl TaskMachine {
         }
         match self.stage {
             Stage::Waiting | Stage::BackingOff { .. } => self.die(now, false),
-            Stage::Running if self.rules.shutdown_delay > Nanos::ZERO && !no_shutdown_delay => {
-                let delay = self.rules.shutdown_delay;
+            Stage::Running if delay > Nanos::ZERO && !no_shutdown_delay => {
                 self.record(now, TaskEventKind::WaitingShutdownDelay { delay });
                 self.stage = Stage::Delaying { until: now.uptime + delay };
                 Vec::new()
@@ -60,6 +60,20 @@ impl TaskMachine {
             Stage::Preparing(_) => vec![Action::Interrupt],
             Stage::Starting | Stage::Stopping(_) | Stage::Dead => Vec::new(),
         }
+    }
+
+    /// Returns its shutdown delay, or what is left of one that an earlier agent began.
+    fn rest_of_delay(&self, now: Now) -> Nanos {
+        let whole = self.rules.shutdown_delay;
+        if self.stops() == 0 {
+            return whole;
+        }
+        end_of_delay(&self.state).map_or(Nanos::ZERO, |end| end.since(now.date).min(whole))
+    }
+
+    /// Returns how many agents have begun to stop its last run.
+    fn stops(&self) -> usize {
+        self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count()
     }
 
     fn record_cause(&mut self, now: Now, cause: StopCause) {
@@ -80,9 +94,8 @@ impl TaskMachine {
     pub(super) fn ended_before_signal(&self, now: Now, age: Nanos) -> bool {
         let precedes_this_agents = matches!(self.stage, Stage::Delaying { .. })
             || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
-        // Each agent records the stop once. An earlier one has recorded its signal only with `stop_on_client_after`.
-        let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
-        let precedes_earlier_agents = stops.count() == 1
+        // An earlier agent has recorded its signal only with `stop_on_client_after`.
+        let precedes_earlier_agents = self.stops() == 1
             || (self.rules.has_own_stop
                 && end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date));
         self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
