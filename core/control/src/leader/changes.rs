@@ -8,11 +8,11 @@ use model::{
     VariableKey,
 };
 use scheduler::DispatchLimit;
-use state::storage::OwnStopWait;
 use state::{Applied, Change, Snapshot};
 
 use super::Leader;
 use super::ended_services::ended_while_wanted;
+use super::own_stops::waits_ended_with;
 use crate::heartbeat::Pulse;
 use crate::queue::Opened;
 use crate::server::Action;
@@ -28,8 +28,8 @@ struct Touched {
     /// Jobs that are gone, and something of them changed.
     purged: BTreeSet<JobKey>,
     ended_services: BTreeSet<JobKey>,
-    /// Follow-ups of lost allocations whose clients have reported.
-    own_stops: BTreeSet<EvalId>,
+    /// Evaluations that wait for silent clients, of jobs in which an allocation has ended.
+    waits: BTreeSet<EvalId>,
     restarts: BTreeSet<JobKey>,
     opened: Opened,
     variables: BTreeSet<VariableKey>,
@@ -81,8 +81,7 @@ impl Leader {
             self.dependencies.note(&snapshot, change);
             if let Change::Alloc { alloc, by_client: true } = change {
                 self.successors.note(&snapshot, now, alloc);
-                let wait = snapshot.own_stop_wait(alloc).filter(OwnStopWait::is_pending);
-                touched.own_stops.extend(wait.map(|wait| wait.followup.id));
+                touched.waits.extend(waits_ended_with(&snapshot, alloc));
             }
         }
         if touched.config {
@@ -106,7 +105,7 @@ impl Leader {
         for job in &touched.jobs {
             self.launcher.note(&snapshot, job);
         }
-        self.end_needless_waits(now, &touched.own_stops);
+        self.end_needless_waits(now, &touched.waits);
         self.forget_purged(now, &touched.purged, actions);
         self.replace_ended_services(now, &touched.ended_services, actions);
         for variable in &touched.variables {

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, Eval, EvalId, Nanos, StopReason, Timestamp};
+use model::{Alloc, ClientStatus, Eval, EvalId, EvalTrigger, Nanos, StopReason, Timestamp};
 use state::State;
 
 use super::Leader;
@@ -23,7 +23,7 @@ impl Leader {
         self.broker.enqueue(now, eval);
     }
 
-    /// Makes those of some follow-ups due whose allocations have all reported their ends. A job is not over while it has one.
+    /// Makes those of some follow-ups due whose allocations have all ended. A job is not over while it has one.
     pub(super) fn end_needless_waits(&mut self, now: Timestamp, followups: &BTreeSet<EvalId>) {
         let state = Arc::clone(&self.snapshot);
         for eval in followups.iter().filter_map(|id| state.eval(*id)) {
@@ -41,8 +41,24 @@ fn wait_ended_by(state: &State, eval: &Eval) -> Option<Nanos> {
     lost.filter_map(|alloc| Some(state.own_stop_wait(alloc)?.length)).max()
 }
 
-/// Whether an evaluation follows up lost allocations, and all of them have reported their ends.
+/// Returns the evaluations that an allocation's end may have made needless.
+pub(super) fn waits_ended_with(state: &State, alloc: &Alloc) -> Vec<EvalId> {
+    if !alloc.client_terminal() {
+        return Vec::new();
+    }
+    let is_concerned = |eval: &&Arc<Eval>| {
+        eval.trigger == EvalTrigger::MaxDisconnectTimeout
+            || (eval.id == alloc.followup_eval && alloc.reason == StopReason::Lost)
+    };
+    state.open_evals_of_job(&alloc.job_key()).filter(is_concerned).map(|eval| eval.id).collect()
+}
+
+/// Whether an evaluation follows up lost allocations that have all reported their ends, or ends `lost_after` in a job of which
+/// nothing runs any more.
 fn is_needless(state: &State, eval: &Eval) -> bool {
+    if eval.trigger == EvalTrigger::MaxDisconnectTimeout {
+        return state.allocs_of_job(&eval.job).all(|alloc| alloc.client_terminal());
+    }
     let has_reported = |alloc: &Arc<Alloc>| {
         alloc.reason == StopReason::Lost
             && matches!(alloc.client, ClientStatus::Complete | ClientStatus::Failed)

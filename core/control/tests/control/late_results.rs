@@ -9,7 +9,7 @@ use model::{
 use testkit::node_id;
 
 use crate::cut_off::{add_hook, fenced, lose};
-use crate::returns::{BOTH, SECOND, play, start};
+use crate::returns::{BOTH, SECOND, play, service, start};
 use crate::twins::Twins;
 
 #[test]
@@ -109,6 +109,18 @@ fn a_higher_number_does_not_stand_in_for_batch_work_that_is_awaited() {
     }
     play(&mut twins, &SECOND, 400);
     assert_eq!(twins.homes(), [(0, node_id(2))]);
+}
+
+#[test]
+fn a_batch_job_ends_with_its_work_and_not_with_the_lost_after_of_an_earlier_absence() {
+    let mut job = testkit::batch_job("db");
+    job.task_groups[0].count = 1;
+    job.task_groups[0].disconnect.clone_from(&service(1, false).task_groups[0].disconnect);
+    let (mut twins, originals) = start(job);
+    play(&mut twins, &SECOND, 70);
+    play(&mut twins, &BOTH, 10);
+    report_complete(&mut twins, &originals[0], &[clean_exit()]);
+    assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead", "{}", twins.cluster.show("db"));
 }
 
 fn kill(reason: &str) -> TaskEventKind {
