@@ -67,7 +67,7 @@ fn an_allocation_that_failed_after_its_client_came_back_is_replaced() {
         2 × eval alloc-reschedule pending
         1 × eval deployment-watcher complete
         1 × eval job-register complete
-        1 × eval max-disconnect-timeout pending
+        1 × eval max-disconnect-timeout canceled
         2 × eval node-update complete
         1 × eval reconnect complete
         1 × node-1 run/failed
