@@ -10,7 +10,7 @@ use model::{Name, Nanos, Now, RunState, TaskEventKind, Uptime};
 use super::Action;
 use super::machine::AllocMachine;
 use crate::Phase;
-use crate::task::{self, StopCause, TaskMachine};
+use crate::task::{self, StopCause, TaskMachine, left_of_delay};
 
 /// The progress of the group's shutdown delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,7 +66,8 @@ impl AllocMachine {
     fn holds(&mut self, now: Now) -> bool {
         if self.hold == Hold::NotYet {
             let delay = self.rules.task_group().and_then(|group| group.shutdown_delay).unwrap_or(Nanos::ZERO);
-            let delay = self.earlier_hold.take().map_or(delay, |end| end.since(now.uptime).min(delay));
+            let delay =
+                self.earlier_hold.take().map_or(delay, |end| left_of_delay(delay, end.since(now.uptime)));
             self.hold = Hold::Until(now.uptime + delay);
             if delay > Nanos::ZERO && self.stop != Some(true) {
                 for task in self.tasks.iter_mut().filter(|task| is_running(task)) {

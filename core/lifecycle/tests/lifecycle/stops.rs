@@ -436,3 +436,16 @@ fn the_next_agent_waits_only_for_the_rest_of_the_shutdown_delays() {
         assert!(shown.contains("21s (tick)\n    web: stop"), "{shown}");
     }
 }
+
+#[test]
+fn a_stop_that_was_given_up_does_not_take_the_delays_of_a_later_one() {
+    let mut job = fenced(testkit::job("web"), Nanos::from_secs(2));
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    let job = with_tasks(job, vec![Task { shutdown_delay: Nanos::from_secs(10), ..task("web") }]);
+    let shown = play_after_takeover(
+        &job,
+        &format!("{STARTED}1s disconnected\n15s connected"),
+        "9m stop\n10m web exit 0",
+    );
+    assert!(shown.contains("9m20s (tick)\n    web: stop"), "{shown}");
+}

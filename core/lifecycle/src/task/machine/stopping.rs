@@ -12,6 +12,8 @@ use crate::task::{Action, StopCause};
 /// The error that a driver's date of an exit may have.
 const EXIT_MARGIN: Nanos = Nanos::from_secs(1);
 
+/// A delay that ended longer ago may belong to a stop that the next agent did not go on with.
+const STALE: Nanos = Nanos::from_mins(1);
 const DELAY_OVER: &str = "Shutdown Delay Over";
 
 impl TaskMachine {
@@ -65,15 +67,11 @@ impl TaskMachine {
     /// Returns its shutdown delay, or what is left of one that an earlier agent began.
     fn rest_of_delay(&self, now: Now) -> Nanos {
         let whole = self.rules.shutdown_delay;
-        if self.stops() == 0 {
+        let mut events = self.state.events_of_last_run().iter();
+        let Some(stop) = events.rfind(|event| matches!(event.kind, TaskEventKind::Killing { .. })) else {
             return whole;
-        }
-        end_of_delay(&self.state).map_or(Nanos::ZERO, |end| end.since(now.date).min(whole))
-    }
-
-    /// Returns how many agents have begun to stop its last run.
-    fn stops(&self) -> usize {
-        self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. })).count()
+        };
+        left_of_delay(whole, end_of_delay(&self.state).unwrap_or(stop.time).since(now.date))
     }
 
     fn record_cause(&mut self, now: Now, cause: StopCause) {
@@ -95,7 +93,8 @@ impl TaskMachine {
         let precedes_this_agents = matches!(self.stage, Stage::Delaying { .. })
             || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
         // An earlier agent has recorded its signal only with `stop_on_client_after`.
-        let precedes_earlier_agents = self.stops() == 1
+        let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
+        let precedes_earlier_agents = stops.count() == 1
             || (self.rules.has_own_stop
                 && end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date));
         self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
@@ -179,6 +178,11 @@ pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
         end = Some(stop.time + delay);
     }
     end
+}
+
+/// Returns how much of a `whole` shutdown delay to wait, if one that an earlier agent began ends after so long.
+pub(crate) fn left_of_delay(whole: Nanos, until_end: Nanos) -> Nanos {
+    if until_end.0 < -STALE.0 { whole } else { until_end.min(whole).max(Nanos::ZERO) }
 }
 
 fn hook(kind: &str, message: &str) -> TaskEventKind {
