@@ -96,6 +96,21 @@ fn work_that_its_client_interrupted_is_no_success() {
 }
 
 #[test]
+fn drained_work_is_a_success_only_if_it_finished_by_itself() {
+    let code = |kinds: &[&str]| {
+        let mut alloc = done(6);
+        let events: Vec<_> = kinds.iter().map(|kind| json!({ "Type": kind })).collect();
+        alloc["DesiredStatus"] = json!("stop");
+        alloc["DesiredTransition"] = json!({ "MigrateDisablePlacement": true });
+        alloc["TaskStates"] = json!({ "t": { "State": "dead", "Events": events } });
+        waited(&json!({}), &[(200, OVER)], &alloc).code
+    };
+    assert_eq!(code(&["Started", "Killing", "Finished Before Signal", "Terminated", "Killed"]), 0);
+    assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
+    assert_eq!(code(&["Started", "Failed Restoring Task"]), 1, "a reboot has ended it");
+}
+
+#[test]
 fn a_task_that_ran_out_of_memory_says_so() {
     let mut alloc = done(6);
     let exit = json!({ "Type": "Terminated", "Details": { "exit_code": "137", "oom_killed": "true" } });

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocStub, EvalView, JobView};
+use frontend::follow::is_lost;
 
 /// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
 const EXPIRED: &str = "allocation exceeded max_run_duration";
@@ -122,10 +123,9 @@ fn was_interrupted(alloc: &AllocStub) -> bool {
     alloc.task_states.values().any(|state| {
         let began = state.events.iter().rposition(|event| matches!(&*event.kind, "Started" | "Restarting"));
         let last_run = || state.events.iter().skip(began.unwrap_or(0)).map(|event| event.kind.as_str());
-        let is_in_order = last_run()
-            .any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead" | "Finished Before Signal"));
+        let is_in_order = last_run().any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"));
         let ended_by = last_run().find(|kind| matches!(*kind, "Killing" | "Terminated"));
-        ended_by == Some("Killing") && !is_in_order
+        ended_by == Some("Killing") && !is_in_order && !state.has_beaten_signal()
     })
 }
 
@@ -146,9 +146,12 @@ impl Ended {
         let found = i64::try_from(last.len()).unwrap_or(i64::MAX);
         let mut ended = Self { wanted: count.max(found), ..Self::default() };
         for alloc in last {
-            match (alloc.client_status.as_str(), alloc.desired_status.as_str()) {
+            let drain = &alloc.desired_transition;
+            let has_beaten_drain =
+                drain.migrate_disable_placement == Some(true) && !is_lost(drain, &alloc.task_states);
+            match (alloc.client_status.as_str(), alloc.desired_status == "run" || has_beaten_drain) {
                 ("failed" | "lost", _) => ended.failed += 1,
-                ("complete", "run") if alloc.client_description != EXPIRED && !was_interrupted(alloc) => {
+                ("complete", true) if alloc.client_description != EXPIRED && !was_interrupted(alloc) => {
                     ended.succeeded += 1;
                 }
                 _ => ended.stopped += 1,

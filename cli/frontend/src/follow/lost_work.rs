@@ -13,7 +13,17 @@ pub fn is_lost(wanted: &DesiredTransition, tasks: &BTreeMap<String, TaskStateVie
     let has = |task: &TaskStateView, kinds: &[&str]| {
         task.events.iter().any(|event| kinds.contains(&event.kind.as_str()))
     };
-    let cut_off = tasks.values().any(|task| has(task, &["Killing"]) && !has(task, &IN_ORDER));
+    let was_interrupted = |task: &TaskStateView| {
+        let mut last_run = task
+            .events
+            .iter()
+            .rev()
+            .take_while(|event| !["Started", "Restarting"].contains(&event.kind.as_str()));
+        // It never started, or a reboot ended it.
+        let was_left_out = task.state == "dead" && last_run.all(|event| event.kind != "Terminated");
+        (has(task, &["Killing"]) || was_left_out) && !has(task, &IN_ORDER) && !task.has_beaten_signal()
+    };
+    let cut_off = tasks.values().any(was_interrupted);
     let began = tasks.values().any(|task| has(task, &["Started"]));
     wanted.migrate_disable_placement == Some(true) && (cut_off || !began)
 }

@@ -63,7 +63,7 @@ pub(super) fn download(task: &TaskStateView) -> Option<&TaskEventView> {
 
 /// Returns the latest failure of a task. An exit that somebody asked for is none.
 pub(super) fn failure(task: &TaskStateView) -> Option<(NewsKind, &TaskEventView)> {
-    let (stage, event) = task.failure_event()?;
+    let (stage, event) = task.failure_event().filter(|_| !task.has_beaten_signal())?;
     let kind = match stage {
         FailureStage::Start => NewsKind::StartFailed,
         FailureStage::Run => NewsKind::Exited,

@@ -165,6 +165,9 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
     let Some(job) = state.job(&alloc.job_key()) else {
         return (alloc.desired == DesiredStatus::Run).then_some(EvalTrigger::JobDeregister);
     };
+    if !job.stopped() && may_have_beaten_eviction(alloc, update) {
+        return Some(EvalTrigger::AllocStop);
+    }
     // A replacement that was stopped when this one came back does not take its place any more.
     let has_heir = state.alloc(alloc.next).is_some_and(|heir| !heir.is_terminal());
     let awaited = state.eval(alloc.followup_eval).is_some_and(|eval| !eval.status.is_terminal());
@@ -185,6 +188,18 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
         },
         ClientStatus::Pending | ClientStatus::Running | ClientStatus::Lost | ClientStatus::Unknown => None,
     }
+}
+
+/// Whether evicted batch work may have finished after all, which makes a replacement that waits for room needless.
+fn may_have_beaten_eviction(alloc: &Alloc, update: &AllocUpdate) -> bool {
+    let has_finished = |task: &model::Task| {
+        task.lifecycle.is_none()
+            && update.tasks.get(task.name.as_str()).is_some_and(model::TaskState::has_finished_by_itself)
+    };
+    (alloc.desired, update.status) == (DesiredStatus::Evict, ClientStatus::Complete)
+        && alloc.job.kind() == JobKind::Batch
+        && alloc.next.is_none()
+        && alloc.task_group().into_iter().flat_map(|group| &group.tasks).any(has_finished)
 }
 
 /// Whether an allocation's instance may be waiting for it to end: it was lost, or told to stop without a replacement.

@@ -8,7 +8,11 @@ use model::{
 };
 use testkit::node_id;
 
-use crate::cut_off::{add_hook, fenced, lose};
+use crate::cut_off::{add_hook, fenced, idle, lose};
+use crate::dependencies::{after, live, run};
+use crate::drains::drain;
+use crate::farm::gpu_job;
+use crate::gangs::preempting;
 use crate::returns::{BOTH, SECOND, play, service, start};
 use crate::twins::Twins;
 
@@ -123,6 +127,38 @@ fn a_batch_job_ends_with_its_work_and_not_with_the_lost_after_of_an_earlier_abse
     assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead", "{}", twins.cluster.show("db"));
 }
 
+#[test]
+fn evicted_work_runs_again_only_if_it_was_interrupted() {
+    for (events, status) in [(vec![clean_exit()], "dead"), (vec![kill(""), clean_exit()], "pending")] {
+        let mut farm = preempting(&[1]);
+        farm.submit(Job { priority: 10, ..gpu_job("filler", 1, 1) });
+        let victim = farm.cluster.state.allocs().next().cloned().expect("it is placed");
+        farm.submit(gpu_job("urgent", 1, 1));
+
+        let mut twins = Twins { cluster: farm.cluster, job: Job::clone(&victim.job) };
+        report_at_once(&mut twins, &victim, |_| events.clone());
+        assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, status);
+    }
+}
+
+#[test]
+fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
+    for (events, released) in [(vec![clean_exit()], 1), (vec![kill(""), clean_exit()], 0)] {
+        let mut job = testkit::batch_job("db");
+        job.task_groups[0].count = 1;
+        let mut report = after("db", "succeeded", job.clone());
+        (report.id, report.name) = ("report".to_owned(), "report".to_owned());
+        let (mut twins, originals) = start(job);
+        run(&mut twins.cluster, report);
+
+        drain(&mut twins.cluster, Some(Nanos::from_secs(1)));
+        idle(&mut twins, &BOTH, 5);
+        assert_eq!(twins.homes(), []);
+        report_at_once(&mut twins, &originals[0], |_| events.clone());
+        assert_eq!(live(&twins.cluster, "report").len(), released, "{events:?}");
+    }
+}
+
 fn kill(reason: &str) -> TaskEventKind {
     TaskEventKind::Killing { reason: reason.into(), kill_timeout: Nanos::ZERO }
 }
@@ -145,6 +181,10 @@ fn report_complete(twins: &mut Twins, alloc: &Alloc, events: &[TaskEventKind]) {
 
 fn report_tasks(twins: &mut Twins, alloc: &Alloc, events: impl Fn(&str) -> Vec<TaskEventKind>) {
     play(twins, &BOTH, 2);
+    report_at_once(twins, alloc, events);
+}
+
+fn report_at_once(twins: &mut Twins, alloc: &Alloc, events: impl Fn(&str) -> Vec<TaskEventKind>) {
     let time = twins.cluster.now;
     let finished = testkit::finished(alloc.clone(), false, time);
     let tasks = finished.tasks.iter().map(|(name, task)| {

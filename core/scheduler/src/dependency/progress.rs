@@ -10,7 +10,7 @@ use model::{
 };
 use state::State;
 
-use crate::endings::{main_tasks, was_interrupted};
+use crate::endings::{has_proof_of_success, main_tasks, was_interrupted};
 use crate::reconcile::{GangRun, is_superseded, will_be_rescheduled};
 
 /// The allocations of a group by the conditions that they meet.
@@ -55,7 +55,7 @@ impl GroupProgress {
             let is_current = alloc.job.create_index == job.create_index && alloc.job.version == version;
             if is_current && kind == JobKind::Sysbatch {
                 *instances.entry((&alloc.group, alloc.node, alloc.index)).or_insert(true) &=
-                    alloc.desired != DesiredStatus::Run || alloc.client == ClientStatus::Lost;
+                    is_given_up(alloc) || alloc.client == ClientStatus::Lost;
             }
             if is_current && !alloc.is_canary() {
                 progress.add(state, kind, alloc);
@@ -111,7 +111,7 @@ impl GroupProgress {
     }
 
     fn add(&mut self, state: &State, kind: JobKind, alloc: &Alloc) {
-        if alloc.desired != DesiredStatus::Run {
+        if is_given_up(alloc) {
             // Batch work that a drain's deadline ends is not placed again, unless it is a gang.
             if kind.is_batch()
                 && alloc.transition().migrate_disable_placement == Some(true)
@@ -126,6 +126,7 @@ impl GroupProgress {
 
         match alloc.client {
             ClientStatus::Pending => self.viable += 1,
+            ClientStatus::Running if alloc.desired != DesiredStatus::Run => self.viable += 1,
             ClientStatus::Running => {
                 self.viable += 1;
                 if main_tasks_started(alloc) {
@@ -165,6 +166,16 @@ impl GroupProgress {
             self.failure = Some(AllocFailure::Failed(alloc.id));
         }
     }
+}
+
+/// Whether an allocation was told to stop, unless a drain did that and its work has finished or may yet, within its shutdown delay.
+fn is_given_up(alloc: &Alloc) -> bool {
+    let is_drained = alloc.transition().migrate_disable_placement == Some(true) && alloc.gang().is_none();
+    let may_succeed = || {
+        alloc.client == ClientStatus::Running
+            || (alloc.client == ClientStatus::Complete && has_proof_of_success(alloc))
+    };
+    alloc.desired != DesiredStatus::Run && !(alloc.job.kind().is_batch() && is_drained && may_succeed())
 }
 
 /// An allocation is already `running` while only its prestart tasks run.

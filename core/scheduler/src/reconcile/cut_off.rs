@@ -159,8 +159,8 @@ fn postpone_gang(outcome: &mut GroupOutcome) -> usize {
     outcome.gang.take().map_or(0, |start| start.members.len())
 }
 
-/// Takes back the stop of batch work that was lost, but had finished or used up its time before anything replaced it, so that this
-/// result counts.
+/// Takes back the stop of batch work that was lost or evicted, but had finished before anything replaced it, so that this result
+/// counts. For lost work, so does the end of its time.
 pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Alloc>]) -> Vec<AllocStop> {
     // A replacement after the wait does not name its predecessor, and that of a stand-in has a lower number.
     let is_replaced = |alloc: &Alloc| {
@@ -170,11 +170,20 @@ pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Al
             || others.any(|other| other.index == alloc.index && other.create_index > alloc.create_index)
     };
     let has_finished = |alloc: &Alloc| {
-        (alloc.desired, alloc.client) == (DesiredStatus::Stop, ClientStatus::Complete)
+        let has_result = || match alloc.desired {
+            DesiredStatus::Stop => {
+                state.own_stop_wait(alloc).is_some()
+                    && (has_proof_of_success(alloc) || alloc.tasks.values().any(TaskState::has_expired))
+            }
+            DesiredStatus::Evict => {
+                alloc.gang().is_none() && has_proof_of_success(alloc) && !alloc.expired_before_eviction()
+            }
+            DesiredStatus::Run => false,
+        };
+        alloc.client == ClientStatus::Complete
+            && has_result()
             && alloc.job.job_modify_index == job.job_modify_index
             && !alloc.transition().should_reschedule()
-            && state.own_stop_wait(alloc).is_some()
-            && (has_proof_of_success(alloc) || alloc.tasks.values().any(TaskState::has_expired))
             && alloc.next.is_none()
             && !is_replaced(alloc)
     };

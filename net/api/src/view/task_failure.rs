@@ -32,6 +32,12 @@ pub enum FailureStage {
 }
 
 impl TaskStateView {
+    /// Whether it was told to stop, but finished its work before the signal.
+    #[must_use]
+    pub fn has_beaten_signal(&self) -> bool {
+        self.events.iter().any(|event| event.kind == "Finished Before Signal")
+    }
+
     /// Returns the event of its last failure. An exit that somebody asked for is none.
     #[must_use]
     pub fn failure_event(&self) -> Option<(FailureStage, &TaskEventView)> {
