@@ -72,7 +72,11 @@ impl WaitArgs {
                 reported_at = Instant::now();
             }
         }
-        let (mut allocs, summary) = read_results(client, id).await?;
+        let (mut allocs, mut summary) = read_results(client, id).await?;
+        while allocs.iter().any(may_beat_drain) && !context.ui.is_closed() {
+            tokio::time::sleep(TaskReporter::POLL_INTERVAL).await;
+            (allocs, summary) = read_results(client, id).await?;
+        }
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if !json {
@@ -108,6 +112,12 @@ impl WaitArgs {
             _ => Exit::FAILED,
         })
     }
+}
+
+/// Whether a drain has told an allocation to stop, which ends its job, and it can still finish within its shutdown delay.
+fn may_beat_drain(alloc: &AllocStub) -> bool {
+    alloc.desired_transition.migrate_disable_placement == Some(true)
+        && matches!(alloc.client_status.as_str(), "pending" | "running")
 }
 
 /// Describes what keeps a job that is over from being a success.

@@ -64,6 +64,10 @@ pub(super) fn download(task: &TaskStateView) -> Option<&TaskEventView> {
 /// Returns the latest failure of a task. An exit that somebody asked for is none.
 pub(super) fn failure(task: &TaskStateView) -> Option<(NewsKind, &TaskEventView)> {
     let (stage, event) = task.failure_event().filter(|_| !task.has_beaten_signal())?;
+    if event.kind == "Killing" && task.state == "running" {
+        // It may yet finish within its shutdown delay.
+        return None;
+    }
     let kind = match stage {
         FailureStage::Start => NewsKind::StartFailed,
         FailureStage::Run => NewsKind::Exited,

@@ -154,6 +154,8 @@ fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
         drain(&mut twins.cluster, Some(Nanos::from_secs(1)));
         idle(&mut twins, &BOTH, 5);
         assert_eq!(twins.homes(), []);
+        // It is pending between its main task and a poststop task.
+        twins.report(&originals[0], testkit::update(originals[0].id, ClientStatus::Pending));
         report_at_once(&mut twins, &originals[0], |_| events.clone());
         assert_eq!(live(&twins.cluster, "report").len(), released, "{events:?}");
     }

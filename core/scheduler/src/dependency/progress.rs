@@ -172,7 +172,7 @@ impl GroupProgress {
 fn is_given_up(alloc: &Alloc) -> bool {
     let is_drained = alloc.transition().migrate_disable_placement == Some(true) && alloc.gang().is_none();
     let may_succeed = || {
-        alloc.client == ClientStatus::Running
+        matches!(alloc.client, ClientStatus::Pending | ClientStatus::Running)
             || (alloc.client == ClientStatus::Complete && has_proof_of_success(alloc))
     };
     alloc.desired != DesiredStatus::Run && !(alloc.job.kind().is_batch() && is_drained && may_succeed())
