@@ -164,5 +164,7 @@ pub fn start_time(pid: u32) -> Option<u64> {
         return None;
     }
     let stat = os::proc_stat::read(pid.try_into().ok()?).ok()?;
-    (!stat.is_zombie()).then_some(stat.start_ticks)
+    // The first thread is a zombie while others are still ending, and until then the process holds its locks.
+    let has_threads = || fs::read_dir(format!("/proc/{pid}/task")).is_ok_and(|threads| threads.count() > 1);
+    (!stat.is_zombie() || has_threads()).then_some(stat.start_ticks)
 }
