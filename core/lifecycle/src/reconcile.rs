@@ -72,10 +72,13 @@ pub fn reconcile<'a, T>(
     // What stops goes first: others may replace it.
     for assignment in known {
         let Some(local) = here.get(&assignment.id).map(&local) else { continue };
-        let is_changed = local.modify_index != assignment.alloc_modify_index;
-        steps.extend(is_changed.then_some(Step::Update(assignment)));
         steps.extend(end_of_wait(assignment));
-        steps.extend(stop(assignment, local.stop).filter(|_| is_changed));
+        if local.modify_index != assignment.alloc_modify_index {
+            // The wait binds it if either version has the key.
+            steps.push(Step::Update(assignment));
+            steps.extend(end_of_wait(assignment));
+            steps.extend(stop(assignment, local.stop));
+        }
         steps.extend((local.waits && !assignment.waits).then_some(Step::GoOn(assignment.id)));
         steps.extend((assignment.missed && !local.is_over).then_some(Step::Reconnect(assignment.id)));
     }
@@ -100,7 +103,7 @@ pub fn reconcile<'a, T>(
     steps
 }
 
-/// It comes after the update, which may add or drop the key, and before the stop, which could start a poststop task.
+/// It comes before the stop, which could start a poststop task.
 fn end_of_wait<'a>(assignment: &Assignment) -> Option<Step<'a>> {
     Some(Step::AwaitedFor(assignment.id, assignment.awaited_for?))
 }

@@ -133,7 +133,7 @@ fn the_end_of_the_servers_wait_is_known_before_a_stop_and_after_a_restart() {
     };
     let push = AllocPush { allocs: vec![lost(1, 7), lost(2, 5), lost(3, 7)], ..AllocPush::default() };
     let steps = expect![
-        "update 1, 1 is awaited for 7s, stop 1, 2 is awaited for 7s, add 3, 3 is awaited for 7s, stop 3"
+        "1 is awaited for 7s, update 1, 1 is awaited for 7s, stop 1, 2 is awaited for 7s, add 3, 3 is awaited for 7s, stop 3"
     ];
     check(&[(1, RUNS), (2, STOPS)], &push, &steps);
 }
