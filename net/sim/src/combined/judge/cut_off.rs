@@ -67,6 +67,7 @@ fn has_running_replacement(scene: &Scene<'_>, lost: &Alloc) -> bool {
         (other.job_key(), other.index) == (lost.job_key(), lost.index)
             && other.create_index > lost.alloc_modify_index
             && !other.is_canary()
+            && !lost.is_canary()
     })
 }
 
