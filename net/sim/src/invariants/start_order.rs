@@ -74,12 +74,21 @@ fn target<'a>(state: &'a State, owner: &Job, dependency: &Dependency) -> Option<
     state.job(&JobKey::new(owner.namespace.as_str(), dependency.job_id(owner))).map(|job| &**job)
 }
 
+/// Whether batch work has succeeded by itself after a drain told it to stop.
+fn has_beaten_drain(alloc: &Alloc) -> bool {
+    alloc.transition().migrate_disable_placement == Some(true)
+        && alloc.gang().is_none()
+        && alloc.client == ClientStatus::Complete
+        && alloc.tasks.values().all(model::TaskState::has_finished_by_itself)
+}
+
 fn is_met(state: &State, owner: &Job, dependency: &Dependency) -> bool {
     let Some(target) = target(state, owner, dependency) else { return false };
     let (key, version) = (target.key(), target.version - u64::from(target.stop));
 
     let is_wanted = |alloc: &Alloc| {
-        alloc.job.version == version && alloc.desired == DesiredStatus::Run && !alloc.is_canary()
+        let counts = alloc.desired == DesiredStatus::Run || has_beaten_drain(alloc);
+        alloc.job.version == version && counts && !alloc.is_canary()
     };
     let runs = |alloc: &Alloc| alloc.client == ClientStatus::Running && !target.stop;
     let meets = |alloc: &Alloc| match dependency.condition.as_str() {
