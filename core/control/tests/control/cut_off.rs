@@ -1,5 +1,7 @@
 //! Clients that stop their allocations by themselves once they have lost their servers (`stop_on_client_after`).
 
+use std::sync::Arc;
+
 use control::Event;
 use control::request::{self, DeregisterJob, StopAlloc};
 use model::{
@@ -255,14 +257,25 @@ fn a_new_leader_with_another_date_keeps_the_wait() {
     }
 }
 
-#[test]
-fn a_deployment_outlasts_a_wait_that_an_election_has_started_again() {
+/// Starts an instance whose deployments have two minutes to make progress.
+fn start_with_deadline() -> (Twins, Vec<Arc<Alloc>>) {
     let mut job = fenced(1);
     update(&mut job).progress_deadline = Nanos::from_mins(2);
-    let (mut twins, originals) = start(job);
+    start(job)
+}
+
+/// Loses such an instance, and deploys a version with two.
+fn deploy_during_wait() -> Twins {
+    let (mut twins, originals) = start_with_deadline();
     lose(&mut twins, &originals[0]);
     twins.job.task_groups[0].count = 2;
     twins.edit();
+    twins
+}
+
+#[test]
+fn a_deployment_outlasts_a_wait_that_an_election_has_started_again() {
+    let mut twins = deploy_during_wait();
     play(&mut twins, &SECOND, 280);
     twins.cluster.fail_over(Nanos::ZERO);
     play(&mut twins, &SECOND, 400);
@@ -348,9 +361,7 @@ fn a_number_that_a_lower_count_has_ended_holds_back_no_other() {
 
 #[test]
 fn a_deployment_outlasts_the_wait() {
-    let mut job = fenced(1);
-    update(&mut job).progress_deadline = Nanos::from_mins(2);
-    let (mut twins, _) = start(job);
+    let (mut twins, _) = start_with_deadline();
     twins.edit();
     let heir = twins.live().remove(0);
     let other = if heir.node == node_id(1) { 2 } else { 1 };
@@ -361,9 +372,7 @@ fn a_deployment_outlasts_the_wait() {
 #[test]
 fn a_deployment_keeps_its_extension_through_a_purge_before_it_and_a_collection_in_it() {
     for is_purged in [true, false] {
-        let mut job = fenced(1);
-        update(&mut job).progress_deadline = Nanos::from_mins(2);
-        let (mut twins, originals) = start(job);
+        let (mut twins, originals) = start_with_deadline();
         lose(&mut twins, &originals[0]);
         if is_purged {
             purge(&mut twins);
@@ -384,9 +393,7 @@ fn a_deployment_keeps_its_extension_through_a_purge_before_it_and_a_collection_i
 
 #[test]
 fn a_deployments_deadline_runs_from_the_clients_report() {
-    let mut job = fenced(1);
-    update(&mut job).progress_deadline = Nanos::from_mins(2);
-    let (mut twins, originals) = start(job);
+    let (mut twins, originals) = start_with_deadline();
     lose(&mut twins, &originals[0]);
     twins.edit();
     come_back(&mut twins, &originals[0]);
@@ -396,12 +403,7 @@ fn a_deployments_deadline_runs_from_the_clients_report() {
 
 #[test]
 fn a_deployment_outlasts_the_time_that_a_returned_client_has_to_report() {
-    let mut job = fenced(1);
-    update(&mut job).progress_deadline = Nanos::from_mins(2);
-    let (mut twins, originals) = start(job);
-    lose(&mut twins, &originals[0]);
-    twins.job.task_groups[0].count = 2;
-    twins.edit();
+    let mut twins = deploy_during_wait();
     play(&mut twins, &SECOND, 290);
     play(&mut twins, &BOTH, 400);
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful), "{}", twins.cluster.show("db"));
@@ -409,9 +411,7 @@ fn a_deployment_outlasts_the_time_that_a_returned_client_has_to_report() {
 
 #[test]
 fn a_deployments_deadline_runs_from_a_return_within_the_grace() {
-    let mut job = fenced(1);
-    update(&mut job).progress_deadline = Nanos::from_mins(2);
-    let (mut twins, originals) = start(job);
+    let (mut twins, originals) = start_with_deadline();
     twins.edit();
     while !twins.node(node_id(1)).awaited {
         idle(&mut twins, &SECOND, 1);

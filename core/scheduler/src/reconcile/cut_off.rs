@@ -79,7 +79,7 @@ fn await_reports(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
         let own = in_the_way(scope, outcome, &stopping);
         let Some(first) = own.first() else { continue };
         let numbers: BTreeSet<u32> = own.iter().map(|alloc| alloc.index).collect();
-        let all_wait = own.iter().any(|alloc| is_renumbered(alloc, scope.job, &outcome.group));
+        let all_wait = are_renumbered(&own, scope.job, &outcome.group);
         let waits = |place: &mut PendingPlacement| {
             place.previous.is_none() && !place.canary && (all_wait || numbers.contains(&place.index))
         };
@@ -112,12 +112,13 @@ pub(super) fn is_continued_by(alloc: &Alloc, job: &Job, group: &str) -> bool {
     *alloc.group == *group || (is_empty(job, &alloc.group) && is_empty(&alloc.job, group))
 }
 
-/// Whether an allocation's instance may have any number in such a group, since groups were split or merged.
-fn is_renumbered(alloc: &Alloc, job: &Job, group: &str) -> bool {
+/// Whether the instances of some allocations may have any numbers in such a group, since groups were split or merged.
+fn are_renumbered(allocs: &[&Arc<Alloc>], job: &Job, group: &str) -> bool {
     let only_in = |one: &Job, other: &Job| {
         one.task_groups.iter().filter(|group| group.count > 0 && is_empty(other, &group.name)).count()
     };
-    *alloc.group != *group && (only_in(&alloc.job, job) > 1 || only_in(job, &alloc.job) > 1)
+    let mut of_others = allocs.iter().filter(|alloc| *alloc.group != *group);
+    of_others.any(|alloc| only_in(&alloc.job, job) > 1 || only_in(job, &alloc.job) > 1)
 }
 
 fn is_empty(job: &Job, group: &str) -> bool {
@@ -138,7 +139,7 @@ fn postpone_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, awaited: &
         |alloc: &Alloc| !alloc.is_canary() && i64::from(alloc.index) >= count && !is_cut_off(alloc, count);
     let mut stand_ins = awaited.iter().filter(|alloc| alloc.is_terminal() && stands_in(alloc));
     let is_own_group = awaited.iter().any(|alloc| alloc.group == outcome.group);
-    let all_wait = awaited.iter().any(|alloc| is_renumbered(alloc, scope.job, &outcome.group));
+    let all_wait = are_renumbered(awaited, scope.job, &outcome.group);
 
     let waits = |place: &mut PendingPlacement| {
         let has_number = numbers.contains(&(place.index, place.canary));
