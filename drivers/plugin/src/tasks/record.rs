@@ -65,7 +65,12 @@ impl Record {
 
     fn read(path: &Path) -> io::Result<Option<Self>> {
         let json = files::if_present(files::retry_read(|| fs::read(path)))?;
-        Ok(json.and_then(|json| serde_json::from_slice(&json).ok()))
+        let damaged = |error| {
+            let message =
+                format!("{} is damaged ({error}); remove it once the task has ended", path.display());
+            io::Error::new(io::ErrorKind::InvalidData, message)
+        };
+        json.map(|json| serde_json::from_slice(&json).map_err(damaged)).transpose()
     }
 
     /// Writes the record and waits for the disk. Async callers need the multi-threaded runtime.
@@ -101,5 +106,21 @@ impl Record {
         let record = self.clone();
         // Fails only when the runtime shuts down.
         let _ = tokio::task::spawn_blocking(move || work(&record)).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_record_is_not_a_missing_one() {
+        let dir = tempfile::tempdir().expect("directory");
+        let path = dir.path().join("web.task");
+        assert!(Record::read(&path).expect("absent").is_none());
+
+        fs::write(&path, "{\"task\":").expect("written");
+        let error = Record::read(&path).expect_err("damaged").to_string();
+        assert!(error.contains("web.task is damaged"), "{error}");
     }
 }
