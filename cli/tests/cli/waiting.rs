@@ -27,15 +27,20 @@ fn done(placed: u64) -> Value {
 
 /// Waits for a job of one allocation, whose evaluation has index 5.
 fn waited(failed_groups: &Value, job: &[(u16, &str)], alloc: &Value) -> Ran {
+    waited_through(failed_groups, job, &[alloc])
+}
+
+/// Waits for such a job while its allocation goes through several states.
+fn waited_through(failed_groups: &Value, job: &[(u16, &str)], states: &[&Value]) -> Ran {
     let eval = json!({ "ID": "e1", "Status": "complete", "CreateIndex": 5, "FailedTGAllocs": failed_groups });
-    let allocs = json!([alloc]);
-    let (eval, allocs) = (eval.to_string(), allocs.to_string());
+    let eval = eval.to_string();
+    let lists: Vec<String> = states.iter().map(|alloc| json!([alloc]).to_string()).collect();
     let mut answers = vec![
         ("PUT /v1/jobs", 200, r#"{"EvalID":"e1"}"#),
         ("GET /v1/evaluation/e1", 200, eval.as_str()),
         ("GET /v1/job/once/summary", 200, "{}"),
-        ("GET /v1/job/once/allocations", 200, allocs.as_str()),
     ];
+    answers.extend(lists.iter().map(|list| ("GET /v1/job/once/allocations", 200, list.as_str())));
     answers.extend(job.iter().map(|&(status, body)| ("GET /v1/job/once", status, body)));
     let agent = Agent::start(&answers);
     run_with(&["job", "run", "-wait", "-address", &agent.address, "-"], Environment::default(), FILE)
@@ -95,16 +100,30 @@ fn work_that_its_client_interrupted_is_no_success() {
     assert_eq!(code(&["Started", "Terminated", "Killing"]), 0, "it had ended by itself");
 }
 
+/// An allocation that a drain has ended, and whose task has events of these kinds.
+fn drained(status: &str, kinds: &[&str]) -> Value {
+    let mut alloc = done(6);
+    let events: Vec<_> = kinds.iter().map(|kind| json!({ "Type": kind })).collect();
+    alloc["ClientStatus"] = json!(status);
+    alloc["DesiredStatus"] = json!("stop");
+    alloc["DesiredTransition"] = json!({ "MigrateDisablePlacement": true });
+    alloc["TaskStates"] = json!({ "t": { "State": "dead", "Events": events } });
+    alloc
+}
+
+#[test]
+fn drained_work_that_is_lost_is_awaited_as_long_as_its_job_is_pending() {
+    let (lost, finished) = (drained("lost", &["Started"]), drained("complete", &["Started", "Terminated"]));
+    let pending = OVER.replace("dead", "pending");
+    let job = [(200, OVER), (200, pending.as_str()), (200, OVER)];
+    assert_eq!(waited_through(&json!({}), &job, &[&lost, &finished]).code, 0);
+    assert_eq!(waited(&json!({}), &job, &lost).code, 2);
+}
+
 #[test]
 fn drained_work_is_a_success_only_if_it_finished_by_itself() {
-    let code = |kinds: &[&str]| {
-        let mut alloc = done(6);
-        let events: Vec<_> = kinds.iter().map(|kind| json!({ "Type": kind })).collect();
-        alloc["DesiredStatus"] = json!("stop");
-        alloc["DesiredTransition"] = json!({ "MigrateDisablePlacement": true });
-        alloc["TaskStates"] = json!({ "t": { "State": "dead", "Events": events } });
-        waited(&json!({}), &[(200, OVER)], &alloc).code
-    };
+    let code = |kinds: &[&str]| waited(&json!({}), &[(200, OVER)], &drained("complete", kinds)).code;
+    assert_eq!(code(&["Started", "Killing", "Terminated", "Restarting", "Started", "Terminated"]), 0);
     assert_eq!(code(&["Started", "Killing", "Finished Before Signal", "Terminated", "Killed"]), 0);
     assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
     assert_eq!(code(&["Started", "Failed Restoring Task"]), 1, "a reboot has ended it");

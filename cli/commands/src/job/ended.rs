@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use api::view::{AllocStub, EvalView, JobView};
+use api::view::{AllocStub, EvalView, JobView, TaskStateView};
 use frontend::follow::is_lost;
 
 /// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
@@ -117,18 +117,6 @@ pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
     Some(format!("task {task:?}: {}", state.telling_event()?.display_message))
 }
 
-/// Whether its client killed a task although the work was not done, as a dev cluster does when it ends. Sidecars and the
-/// followers of a leader are told why, and work that beats its signal says so.
-fn was_interrupted(alloc: &AllocStub) -> bool {
-    alloc.task_states.values().any(|state| {
-        let began = state.events.iter().rposition(|event| matches!(&*event.kind, "Started" | "Restarting"));
-        let last_run = || state.events.iter().skip(began.unwrap_or(0)).map(|event| event.kind.as_str());
-        let is_in_order = last_run().any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"));
-        let ended_by = last_run().find(|kind| matches!(*kind, "Killing" | "Terminated"));
-        ended_by == Some("Killing") && !is_in_order && !state.has_beaten_signal()
-    })
-}
-
 impl Ended {
     /// Looks at all allocations of a job.
     pub(super) fn of(job: &JobView, allocs: &[AllocStub]) -> Self {
@@ -149,11 +137,11 @@ impl Ended {
             let drain = &alloc.desired_transition;
             let has_beaten_drain =
                 drain.migrate_disable_placement == Some(true) && !is_lost(drain, &alloc.task_states);
+            let was_cut_short = alloc.client_description == EXPIRED
+                || alloc.task_states.values().any(TaskStateView::was_interrupted);
             match (alloc.client_status.as_str(), alloc.desired_status == "run" || has_beaten_drain) {
                 ("failed" | "lost", _) => ended.failed += 1,
-                ("complete", true) if alloc.client_description != EXPIRED && !was_interrupted(alloc) => {
-                    ended.succeeded += 1;
-                }
+                ("complete", true) if !was_cut_short => ended.succeeded += 1,
                 _ => ended.stopped += 1,
             }
         }

@@ -60,23 +60,18 @@ impl WaitArgs {
         if self.logs {
             reporter = reporter.without_stderr();
         }
-        let mut reported_at = Instant::now();
         if job.status != "dead" {
             report_dependencies(client, context, &job).await;
         }
-        while job.status != "dead" && !context.ui.is_closed() {
-            tokio::time::sleep(PAUSE).await;
-            job = read(client, id).await?;
-            if !json && reported_at.elapsed() >= TaskReporter::POLL_INTERVAL {
-                report_tasks(client, context, &mut reporter, &poll_allocs(client, &job).await).await;
-                reported_at = Instant::now();
+        let (mut allocs, summary) = loop {
+            job = await_end(client, context, job, (!json).then_some(&mut reporter)).await?;
+            let (allocs, summary) = read_results(client, id).await?;
+            if context.ui.is_closed() || !may_beat_drain(client, id, &allocs).await? {
+                break (allocs, summary);
             }
-        }
-        let (mut allocs, mut summary) = read_results(client, id).await?;
-        while allocs.iter().any(may_beat_drain) && !context.ui.is_closed() {
             tokio::time::sleep(TaskReporter::POLL_INTERVAL).await;
-            (allocs, summary) = read_results(client, id).await?;
-        }
+            job = read(client, id).await?;
+        };
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if !json {
@@ -114,10 +109,33 @@ impl WaitArgs {
     }
 }
 
-/// Whether a drain has told an allocation to stop, which ends its job, and it can still finish within its shutdown delay.
-fn may_beat_drain(alloc: &AllocStub) -> bool {
-    alloc.desired_transition.migrate_disable_placement == Some(true)
-        && matches!(alloc.client_status.as_str(), "pending" | "running")
+/// Returns a job once it is dead. With a `reporter`, it says meanwhile what goes wrong with its tasks.
+async fn await_end(
+    client: &Client,
+    context: &Context<'_>,
+    mut job: JobView,
+    mut reporter: Option<&mut TaskReporter>,
+) -> Result<JobView, CommandError> {
+    let mut reported_at = Instant::now();
+    while job.status != "dead" && !context.ui.is_closed() {
+        tokio::time::sleep(PAUSE).await;
+        job = read(client, &job.id).await?;
+        if let Some(reporter) = &mut reporter
+            && reported_at.elapsed() >= TaskReporter::POLL_INTERVAL
+        {
+            report_tasks(client, context, reporter, &poll_allocs(client, &job).await).await;
+            reported_at = Instant::now();
+        }
+    }
+    Ok(job)
+}
+
+/// Whether a drain has told an allocation to stop, which ends its job, and it can still finish within its shutdown delay. If it is lost,
+/// its job is pending again for as long as its client may report that.
+async fn may_beat_drain(client: &Client, id: &str, allocs: &[AllocStub]) -> Result<bool, CommandError> {
+    let is_drained = |alloc: &&AllocStub| alloc.desired_transition.migrate_disable_placement == Some(true);
+    let any = |status: &str| allocs.iter().filter(is_drained).any(|alloc| alloc.client_status == status);
+    Ok(any("pending") || any("running") || (any("lost") && read(client, id).await?.status != "dead"))
 }
 
 /// Describes what keeps a job that is over from being a success.

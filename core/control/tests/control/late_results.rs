@@ -144,21 +144,38 @@ fn evicted_work_runs_again_only_if_it_was_interrupted() {
 #[test]
 fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
     for (events, released) in [(vec![clean_exit()], 1), (vec![kill(""), clean_exit()], 0)] {
-        let mut job = testkit::batch_job("db");
-        job.task_groups[0].count = 1;
-        let mut report = after("db", "succeeded", job.clone());
-        (report.id, report.name) = ("report".to_owned(), "report".to_owned());
-        let (mut twins, originals) = start(job);
-        run(&mut twins.cluster, report);
-
-        drain(&mut twins.cluster, Some(Nanos::from_secs(1)));
-        idle(&mut twins, &BOTH, 5);
-        assert_eq!(twins.homes(), []);
+        let mut job = fenced_batch(1);
+        job.task_groups[0].disconnect = None;
+        let (mut twins, original) = drain_before_report(job);
         // It is pending between its main task and a poststop task.
-        twins.report(&originals[0], testkit::update(originals[0].id, ClientStatus::Pending));
-        report_at_once(&mut twins, &originals[0], |_| events.clone());
+        twins.report(&original, testkit::update(original.id, ClientStatus::Pending));
+        report_at_once(&mut twins, &original, |_| events.clone());
         assert_eq!(live(&twins.cluster, "report").len(), released, "{events:?}");
     }
+}
+
+#[test]
+fn drained_work_that_is_lost_fails_its_dependents_only_when_the_wait_is_over() {
+    for (absence, released) in [(100, 1), (400, 0)] {
+        let (mut twins, original) = drain_before_report(fenced_batch(1));
+        lose(&mut twins, &original);
+        play(&mut twins, &SECOND, absence);
+        report_complete(&mut twins, &original, &[clean_exit()]);
+        assert_eq!(live(&twins.cluster, "report").len(), released, "{absence} s");
+    }
+}
+
+/// Starts a job on which the job `report` depends, and has a drain tell its allocation to stop.
+fn drain_before_report(job: Job) -> (Twins, Arc<Alloc>) {
+    let mut report = after("db", "succeeded", job.clone());
+    (report.id, report.name) = ("report".to_owned(), "report".to_owned());
+    let (mut twins, mut originals) = start(job);
+    run(&mut twins.cluster, report);
+
+    drain(&mut twins.cluster, Some(Nanos::from_secs(1)));
+    idle(&mut twins, &BOTH, 5);
+    assert_eq!(twins.homes(), []);
+    (twins, originals.remove(0))
 }
 
 fn kill(reason: &str) -> TaskEventKind {

@@ -55,7 +55,7 @@ impl GroupProgress {
             let is_current = alloc.job.create_index == job.create_index && alloc.job.version == version;
             if is_current && kind == JobKind::Sysbatch {
                 *instances.entry((&alloc.group, alloc.node, alloc.index)).or_insert(true) &=
-                    is_given_up(alloc) || alloc.client == ClientStatus::Lost;
+                    is_written_off(state, alloc) || alloc.client == ClientStatus::Lost;
             }
             if is_current && !alloc.is_canary() {
                 progress.add(state, kind, alloc);
@@ -111,7 +111,7 @@ impl GroupProgress {
     }
 
     fn add(&mut self, state: &State, kind: JobKind, alloc: &Alloc) {
-        if is_given_up(alloc) {
+        if is_written_off(state, alloc) {
             // Batch work that a drain's deadline ends is not placed again, unless it is a gang.
             if kind.is_batch()
                 && alloc.transition().migrate_disable_placement == Some(true)
@@ -169,11 +169,14 @@ impl GroupProgress {
 }
 
 /// Whether an allocation was told to stop, unless a drain did that and its work has finished or may yet, within its shutdown delay.
-fn is_given_up(alloc: &Alloc) -> bool {
+/// A silent client may report that as long as the servers wait for its own stop.
+fn is_written_off(state: &State, alloc: &Alloc) -> bool {
     let is_drained = alloc.transition().migrate_disable_placement == Some(true) && alloc.gang().is_none();
-    let may_succeed = || {
-        matches!(alloc.client, ClientStatus::Pending | ClientStatus::Running)
-            || (alloc.client == ClientStatus::Complete && has_proof_of_success(alloc))
+    let may_succeed = || match alloc.client {
+        ClientStatus::Pending | ClientStatus::Running => true,
+        ClientStatus::Complete => has_proof_of_success(alloc),
+        ClientStatus::Lost | ClientStatus::Unknown => state.awaits_own_stop(alloc),
+        ClientStatus::Failed => false,
     };
     alloc.desired != DesiredStatus::Run && !(alloc.job.kind().is_batch() && is_drained && may_succeed())
 }

@@ -38,6 +38,33 @@ impl TaskStateView {
         self.events.iter().any(|event| event.kind == "Finished Before Signal")
     }
 
+    /// Whether its client killed it although its work was not done.
+    #[must_use]
+    pub fn was_interrupted(&self) -> bool {
+        self.ending() == Some("Killing") && !self.has_outlived_others() && !self.has_beaten_signal()
+    }
+
+    /// Whether it is dead without an exit: it never started, or a reboot ended it.
+    #[must_use]
+    pub fn was_left_out(&self) -> bool {
+        self.state == "dead" && self.ending().is_none() && !self.has_outlived_others()
+    }
+
+    /// Whether it was stopped in order, as a sidecar or the follower of a leader.
+    fn has_outlived_others(&self) -> bool {
+        self.last_run().any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"))
+    }
+
+    fn ending(&self) -> Option<&str> {
+        self.last_run().find(|kind| matches!(*kind, "Killing" | "Terminated"))
+    }
+
+    /// Returns the kinds of its events since its last start or restart.
+    fn last_run(&self) -> impl Iterator<Item = &str> {
+        let began = self.events.iter().rposition(|event| matches!(&*event.kind, "Started" | "Restarting"));
+        self.events.iter().skip(began.unwrap_or(0)).map(|event| event.kind.as_str())
+    }
+
     /// Returns the event of its last failure. An exit that somebody asked for is none.
     #[must_use]
     pub fn failure_event(&self) -> Option<(FailureStage, &TaskEventView)> {
