@@ -1,12 +1,12 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, TaskGroup, Uptime};
+use model::{Name, Nanos, Now, TaskEventKind, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
 use super::stopping::rank_of;
 use crate::Phase;
-use crate::task::{CUT_OFF, StopCause, TaskMachine, end_of_delay};
+use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, end_of_delay, start_of_requested_stop};
 
 /// The time by which a stop may be behind its schedule. The servers wait some seconds longer.
 const LATENESS: Nanos = Nanos::from_secs(1);
@@ -14,8 +14,21 @@ const LATENESS: Nanos = Nanos::from_secs(1);
 impl AllocMachine {
     /// The end of what the job tolerates without servers.
     pub(super) fn stop_after(&self) -> Option<Uptime> {
-        let allowed = self.rules.task_group()?.stop_on_client_after()?;
-        Some(self.disconnected_at? + allowed)
+        Some(self.disconnected_at? + self.rules.stop_on_client_after()?)
+    }
+
+    /// Returns the date at which an earlier agent lost its servers, if it began to stop the allocation and they had not asked for that.
+    #[must_use]
+    pub fn start_of_absence(&self) -> Option<Timestamp> {
+        // The group's delay is recorded before the reason for a stop.
+        let shows_reason = |task: &&TaskMachine| {
+            self.stop_cause().is_none()
+                || matches!(task.state().ending(), Some(TaskEventKind::Killing { .. }))
+        };
+        let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main);
+        let began =
+            main.filter(shows_reason).filter_map(|task| start_of_requested_stop(task.state())).min()?;
+        Some(began - self.rules.stop_on_client_after().filter(|_| !self.is_over())?)
     }
 
     /// Notes for how long the servers have been out of reach. A stop that is overdue by then, as after an agent's restart,
@@ -59,11 +72,7 @@ impl AllocMachine {
 
     /// Whether it has `stop_on_client_after` and is not prepared yet, so that the allocation before it may still run.
     pub(super) fn may_follow_running_copy(&self) -> bool {
-        self.stage == Stage::Preparing && !self.has_started() && self.has_own_stop()
-    }
-
-    fn has_own_stop(&self) -> bool {
-        self.rules.task_group().and_then(TaskGroup::stop_on_client_after).is_some()
+        self.stage == Stage::Preparing && !self.has_started() && self.rules.stop_on_client_after().is_some()
     }
 
     fn has_started(&self) -> bool {
@@ -73,7 +82,7 @@ impl AllocMachine {
     /// Notes the end of the servers' wait. The earliest counts, since a later word may be measured from a date that has jumped.
     /// A group that has dropped the key is not bound.
     pub(super) fn note_end_of_wait(&mut self, now: Now, wait: Nanos) {
-        if self.has_own_stop() {
+        if self.rules.stop_on_client_after().is_some() {
             let end = now.uptime + wait;
             self.awaited_until = Some(self.awaited_until.map_or(end, |known| known.min(end)));
         }
@@ -108,14 +117,13 @@ impl AllocMachine {
     /// Whether it has not ended, and has to stop after so long without servers.
     #[must_use]
     pub fn must_stop_after(&self, absence: Nanos) -> bool {
-        let allowed = self.rules.task_group().and_then(TaskGroup::stop_on_client_after);
-        !self.is_over() && allowed.is_some_and(|allowed| allowed <= absence)
+        !self.is_over() && self.rules.stop_on_client_after().is_some_and(|allowed| allowed <= absence)
     }
 
     /// Returns for how long without servers any of its tasks may run.
     fn longest_absence(&self) -> Option<Nanos> {
-        let group = self.rules.task_group()?;
-        Some(Nanos(group.stop_on_client_after()?.0.saturating_add(group.time_to_stop().0)))
+        let time_to_stop = self.rules.task_group()?.time_to_stop();
+        Some(Nanos(self.rules.stop_on_client_after()?.0.saturating_add(time_to_stop.0)))
     }
 
     /// Kills the poststop tasks at their deadline, or keeps them from starting. Batch work is unfinished without them.
@@ -126,10 +134,10 @@ impl AllocMachine {
 
         let fails = self.rules.job.kind().is_batch() && self.has_started() && !self.was_expired();
         let cause = if fails { StopCause::CutOff } else { StopCause::Requested };
-        for task in self.tasks.iter_mut().filter(|task| is_open_poststop(task)) {
-            let follow = task.end_overdue(now, cause.clone());
-            let name = &task.rules().name;
-            actions.extend(follow.into_iter().map(|action| Action::Task { task: name.clone(), action }));
+        let open = self.tasks.iter().filter(|task| is_open_poststop(task));
+        let names: Vec<Name> = open.map(|task| task.rules().name.clone()).collect();
+        for name in names {
+            self.tell_task(now, &name, Event::Overdue { cause: cause.clone() }, actions);
         }
     }
 }

@@ -35,6 +35,10 @@ impl AllocRules {
         self.job.group(&self.group)
     }
 
+    pub(super) fn stop_on_client_after(&self) -> Option<Nanos> {
+        self.task_group()?.stop_on_client_after()
+    }
+
     /// Until when it may run.
     pub(super) fn runs_until(&self) -> Option<Uptime> {
         Some(self.received + self.run_delay? + self.task_group()?.max_run_duration?)
@@ -46,7 +50,6 @@ impl AllocRules {
             let mut rules =
                 TaskRules::new(self.id, &self.job, task, group.restart.as_ref(), self.max_kill_timeout);
             rules.group_shutdown_delay = group.shutdown_delay.unwrap_or(Nanos::ZERO);
-            rules.has_own_stop = group.stop_on_client_after().is_some();
             rules
         };
         group.tasks.iter().map(rules).collect()

@@ -98,6 +98,11 @@ pub enum Event {
         /// Leaves the shutdown delay out.
         no_shutdown_delay: bool,
     },
+    /// It is to end without its shutdown delay and its kill timeout, because a replacement may run.
+    Overdue {
+        /// The reason for the stop.
+        cause: StopCause,
+    },
     /// Somebody asks for a restart, which does not count.
     Restart {
         /// Whether it is started again when it is over.

@@ -5,7 +5,7 @@ mod stopping;
 
 use model::{Name, Nanos, Now, RunState, TaskEvent, TaskEventKind, TaskState, Uptime};
 
-pub(crate) use self::stopping::{end_of_delay, left_of_delay};
+pub(crate) use self::stopping::{end_of_delay, left_of_delay, start_of_requested_stop};
 use super::stop::Stop;
 use super::{Action, Event, Exit, Step, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
@@ -225,6 +225,7 @@ impl TaskMachine {
             Event::StopFailed { message } => self.stop_failed(now, &message, Stop::signal_failed),
             Event::KillFailed { message } => self.stop_failed(now, &message, Stop::pause),
             Event::Stop { cause, no_shutdown_delay } => self.stop(now, cause, no_shutdown_delay),
+            Event::Overdue { cause } => self.end_overdue(now, cause),
             Event::Restart { revive, reason } => {
                 self.restart(now, revive, reason, self.rules.restart_delay())
             }

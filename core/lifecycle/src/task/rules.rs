@@ -25,8 +25,6 @@ pub struct TaskRules {
     pub shutdown_delay: Nanos,
     /// The group's delay. A restart waits for it here; for a stop, the allocation does.
     pub(crate) group_shutdown_delay: Nanos,
-    /// Whether its group has `stop_on_client_after`.
-    pub(crate) has_own_stop: bool,
     /// The delay of a restart for changed inputs. Instances of a system job have none, since they cannot be staggered.
     pub(super) input_change_delay: Nanos,
     /// The steps that run before each start.
@@ -63,7 +61,6 @@ impl TaskRules {
             kill_signal: Name::from(kill_signal),
             shutdown_delay: task.shutdown_delay,
             group_shutdown_delay: Nanos::ZERO,
-            has_own_stop: false,
             input_change_delay: if job.kind().is_system() { Nanos::ZERO } else { task.shutdown_delay },
             steps: Step::of(task, job),
             restart,

@@ -134,6 +134,11 @@ pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -
     run.events("web")
 }
 
+/// Plays a script, then returns after how long another agent takes the servers to have been lost.
+pub(crate) fn absence_after_takeover(job: &Arc<Job>, script: &str) -> Option<Nanos> {
+    taken_over(job, script).machine.start_of_absence().map(|date| date.since(BEGIN.date))
+}
+
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.
 pub(crate) fn steps_after(job: &Arc<Job>, offers: Vec<Offer>, script: &str, later: &str) -> String {
     let (machine, actions) = AllocMachine::new(BEGIN, rules_with(job, offers));

@@ -6,8 +6,8 @@ use expect_test::expect;
 use model::{Disconnect, Job, Nanos, Task};
 
 use crate::script::{
-    check_alone, check_events, check_taken_over, events_after_takeover, hook, play_after_takeover,
-    play_alone, steps_after, task, with_tasks,
+    absence_after_takeover, check_alone, check_events, check_taken_over, events_after_takeover, hook,
+    play_after_takeover, play_alone, steps_after, task, with_tasks,
 };
 
 /// Has a client stop the job's allocations after so long without servers.
@@ -369,12 +369,15 @@ fn a_stop_that_is_behind_its_schedule_is_hurried_when_the_wait_is_over() {
 #[test]
 fn work_that_ended_within_an_earlier_agents_delay_counts_as_finished() {
     let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
-    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
-    for (script, later) in [
-        ("1s stop\n3s connected", "3s stop\n5s web exit 0"),
+    let (plain, with_key) =
+        (testkit::batch_job("web"), fenced(testkit::batch_job("web"), Nanos::from_secs(2)));
+    for (job, script, later) in [
+        (&plain, "1s stop\n3s connected", "3s stop\n5s web exit 0"),
+        (&with_key, "1s stop\n3s connected", "3s stop\n5s web exit 0"),
         // The jump stands for the time without an agent.
-        ("1s disconnected\n4s date jumps 10s", "4s web succeeded 5s ago"),
+        (&with_key, "1s disconnected\n4s date jumps 10s", "4s web succeeded 5s ago"),
     ] {
+        let job = with_tasks(job.clone(), vec![web.clone()]);
         let events = events_after_takeover(&job, &format!("{STARTED}{script}"), later);
         assert!(events.contains("Finished Before Signal"), "{events}");
     }
@@ -448,4 +451,22 @@ fn a_stop_that_was_given_up_does_not_take_the_delays_of_a_later_one() {
         "9m stop\n10m web exit 0",
     );
     assert!(shown.contains("9m20s (tick)\n    web: stop"), "{shown}");
+}
+
+#[test]
+fn only_a_stop_without_another_reason_shows_an_earlier_agents_absence() {
+    let mut job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    let job = with_tasks(job, vec![Task { leader: true, ..task("lead") }, task("web")]);
+    // Earlier releases record their own stop like one that the servers have asked for.
+    for (script, absence) in [
+        ("3s stop", Some(Nanos::from_secs(1))),
+        ("3s stop\n14s lead exit 130", Some(Nanos::from_secs(1))),
+        ("3s restart", None),
+        ("3s lead exit 0", None),
+        ("3s lead exit 0\n14s connected", None),
+    ] {
+        let script = format!("{STARTED}0s lead prepared\n0s lead started\n{script}");
+        assert_eq!(absence_after_takeover(&job, &script), absence, "{script}");
+    }
 }

@@ -32,6 +32,7 @@ fn texts(event: &mut Event) -> Vec<&mut Name> {
         | Event::Killed
         | Event::Stop { .. }
         | Event::Interrupted { .. }
+        | Event::Overdue { .. }
         | Event::Tick => Vec::new(),
     }
 }

@@ -113,16 +113,6 @@ fn arrival(shared: &Shared, assignment: &Assignment) -> Uptime {
     uptime
 }
 
-/// Returns when an earlier agent last had servers. After a reboot it is recorded anew, by this boot's clock.
-fn last_contact(shared: &Shared) -> Option<Uptime> {
-    let mut contact = shared.db.contact()?;
-    if shared.rebooted {
-        contact.uptime = clock::both().uptime_at(contact.date);
-        shared.db.put_contact(Some(contact));
-    }
-    Some(contact.uptime)
-}
-
 /// The tasks that a driver holds again.
 pub(super) fn recovered(found: &BTreeMap<Name, TaskRecovery>) -> Vec<Name> {
     found
@@ -144,9 +134,9 @@ fn is_in_restart_delay(task: &TaskState) -> bool {
 impl Engine {
     /// Goes on with what an earlier agent ran.
     pub(crate) fn restore(&mut self, restored: Vec<Restored>) {
-        self.cut_off_at = last_contact(&self.shared);
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
+        self.cut_off_at = self.last_contact();
         self.restore_disks();
         let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {

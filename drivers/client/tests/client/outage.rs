@@ -25,6 +25,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_overdue_poststop_task_waits_for_the_servers_word_after_a_restart", with_overdue_poststop),
     ("no_task_starts_when_stop_on_client_after_has_passed_without_an_agent", with_finished_prestart),
     ("the_poststop_task_of_a_lost_allocation_outlives_a_restart_only_with_servers", with_lost_poststop),
+    ("an_earlier_releases_own_stop_shows_for_how_long_the_servers_have_been_gone", with_earlier_release),
 ];
 
 /// Starts a task that prints what it was given, and fails when it finds the file `crash`.
@@ -277,25 +278,34 @@ fn lose(host: &Host, alloc: AllocId, left: Nanos) {
     });
 }
 
+/// Leaves the host without an agent for three seconds, then with one that gets no answer. Returns a third, which finds the allocation lost.
+async fn return_after_wait(host: &Host, first: Client, alloc: AllocId) -> Client {
+    detach(first).await;
+    tokio::time::sleep(Duration::from_secs(3)).await;
+
+    host.servers.hang();
+    let second = host.client().await;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    detach(second).await;
+
+    lose(host, alloc, Nanos::ZERO);
+    host.servers.set_down(false);
+    host.client().await
+}
+
+fn has_started(host: &Host, alloc: AllocId, task: &str) -> bool {
+    let tasks = host.servers.update_of(alloc).expect("it has reported").tasks;
+    !tasks.get(task).expect("the task's state").started_at.is_never()
+}
+
 fn with_overdue_poststop() {
     block_on(async {
         let host = Host::new();
         let first = host.client().await;
         let alloc = start_with_poststop(&host, "sleep 2", Nanos::from_secs(1)).await;
-        detach(first).await;
-        tokio::time::sleep(Duration::from_secs(3)).await;
-
-        host.servers.hang();
-        let second = host.client().await;
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        detach(second).await;
-
-        lose(&host, alloc, Nanos::ZERO);
-        host.servers.set_down(false);
-        let _third = host.client().await;
+        let _last = return_after_wait(&host, first, alloc).await;
         host.reach(alloc, ClientStatus::Failed).await;
-        let tasks = host.servers.update_of(alloc).expect("it has reported").tasks;
-        assert!(tasks.get("flush").is_some_and(|task| task.started_at.is_never()), "{tasks:?}");
+        assert!(!has_started(&host, alloc, "flush"));
     });
 }
 
@@ -305,13 +315,7 @@ fn with_lost_poststop() {
         let first = host.client().await;
         let alloc = start_with_poststop(&host, "exec sleep 600", Nanos::from_mins(10)).await;
         lose(&host, alloc, Nanos::from_mins(10));
-        let is_flushing = || {
-            let update = host.servers.update_of(alloc);
-            update.is_some_and(|update| {
-                update.tasks.get("flush").is_some_and(|task| !task.started_at.is_never())
-            })
-        };
-        eventually(is_flushing, || "it has not started".to_owned()).await;
+        eventually(|| has_started(&host, alloc, "flush"), || "it has not started".to_owned()).await;
         detach(first).await;
 
         let second = host.client().await;
@@ -337,19 +341,36 @@ fn with_finished_prestart() {
         group.tasks[0].lifecycle = Some(Lifecycle { hook: LifecycleHook::Prestart.into(), sidecar: false });
         host.servers.assign(&Arc::new(job), &[alloc]);
         host.reach(alloc, ClientStatus::Running).await;
-        detach(first).await;
-        tokio::time::sleep(Duration::from_secs(3)).await;
-
-        host.servers.hang();
-        let second = host.client().await;
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        detach(second).await;
-
-        lose(&host, alloc, Nanos::ZERO);
-        host.servers.set_down(false);
-        let _third = host.client().await;
+        let _last = return_after_wait(&host, first, alloc).await;
         host.reach(alloc, ClientStatus::Complete).await;
-        let tasks = host.servers.update_of(alloc).expect("it has reported").tasks;
-        assert!(tasks.get("db").is_some_and(|task| task.started_at.is_never()), "{tasks:?}");
+        assert!(!has_started(&host, alloc, "db"));
+    });
+}
+
+/// Removes the records of contact with the servers, which releases before 0.4 do not write.
+fn forget_contact(host: &Host) {
+    let database = redb::Database::open(host.config().state_dir.join("client.redb")).expect("the state");
+    let write = database.begin_write().expect("a transaction");
+    let mut table = write.open_table(redb::TableDefinition::<&str, &[u8]>::new("state")).expect("the table");
+    for key in ["contact", "missed_contact"] {
+        assert!(table.remove(key).expect("removed").is_some(), "{key}");
+    }
+    drop(table);
+    write.commit().expect("committed");
+}
+
+fn with_earlier_release() {
+    block_on(async {
+        let host = Host::new();
+        let first = host.client().await;
+        // Only a stop that is overdue leaves this delay out.
+        start_fenced(&host, Nanos::from_mins(10)).await;
+        host.servers.set_down(true);
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        detach(first).await;
+        forget_contact(&host);
+
+        let second = host.client().await;
+        eventually(|| !second.allocations()[0].running, || "it still runs".to_owned()).await;
     });
 }

@@ -17,8 +17,7 @@ const STALE: Nanos = Nanos::from_mins(1);
 const DELAY_OVER: &str = "Shutdown Delay Over";
 
 impl TaskMachine {
-    /// Ends it without its shutdown delay and its kill timeout, because a replacement may run.
-    pub(crate) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
+    pub(super) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
         let message =
             "stop_on_client_after and the time to stop have passed, so a replacement may be running";
         self.record(now, hook("Stop Overdue", message));
@@ -92,11 +91,9 @@ impl TaskMachine {
     pub(super) fn ended_before_signal(&self, now: Now, age: Nanos) -> bool {
         let precedes_this_agents = matches!(self.stage, Stage::Delaying { .. })
             || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
-        // An earlier agent has recorded its signal only with `stop_on_client_after`.
         let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
         let precedes_earlier_agents = stops.count() == 1
-            || (self.rules.has_own_stop
-                && end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date));
+            || end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
         self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
     }
 
@@ -108,7 +105,7 @@ impl TaskMachine {
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
         // The next agent must not take it for still in its delay, and its exit for a result.
         let ends_delay = self.stopping && matches!(self.stage, Stage::Delaying { .. });
-        if ends_delay && self.rules.runs_to_end && self.rules.has_own_stop {
+        if ends_delay && self.rules.runs_to_end {
             self.record(now, hook(DELAY_OVER, "Signalling the task"));
         }
 
@@ -178,6 +175,25 @@ pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
         end = Some(stop.time + delay);
     }
     end
+}
+
+/// Returns the date at which a stop of a task began, unless its events name a reason within the allocation.
+pub(crate) fn start_of_requested_stop(task: &TaskState) -> Option<Timestamp> {
+    use TaskEventKind::{Killing, LeaderDead, SiblingFailed, Terminated, WaitingShutdownDelay};
+
+    let is_reason = |kind: &TaskEventKind| {
+        matches!(kind, LeaderDead | SiblingFailed { .. })
+            || matches!(kind, Killing { reason, .. } if !reason.is_empty())
+    };
+    if task.awaits_restart() || task.last_run().any(is_reason) {
+        return None;
+    }
+
+    let mut events =
+        task.events_of_last_run().iter().take_while(|event| !matches!(event.kind, Terminated { .. }));
+    events
+        .find(|event| matches!(event.kind, WaitingShutdownDelay { .. } | Killing { .. }))
+        .map(|event| event.time)
 }
 
 /// Returns how much of a `whole` shutdown delay to wait, if one that an earlier agent began ends after so long.
