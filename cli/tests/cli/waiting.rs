@@ -92,7 +92,10 @@ fn work_that_its_client_interrupted_is_no_success() {
     };
     assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
     assert_eq!(code(&["Started", "Terminated", "Restarting", "Killing"]), 1);
+    assert_eq!(code(&["Killing", "Started", "Terminated", "Killed"]), 1, "it was still starting");
+    assert_eq!(code(&["Leader Task Dead", "Killing", "Started", "Killing", "Terminated", "Killed"]), 0);
     for cause in ["Main Tasks Dead", "Leader Task Dead", "Finished Before Signal"] {
+        assert_eq!(code(&[cause, "Restarting", "Started", "Killing"]), 1, "{cause} in an earlier run");
         assert_eq!(code(&["Started", cause, "Killing", "Terminated", "Killed"]), 0, "{cause}");
         assert_eq!(code(&["Started", "Killing", cause, "Terminated"]), 0, "{cause} during a restart");
     }
@@ -127,6 +130,7 @@ fn drained_work_is_a_success_only_if_it_finished_by_itself() {
     assert_eq!(code(&["Started", "Killing", "Finished Before Signal", "Terminated", "Killed"]), 0);
     assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
     assert_eq!(code(&["Started", "Failed Restoring Task"]), 1, "a reboot has ended it");
+    assert_eq!(code(&["Signaling", "Terminated"]), 0, "its start is not among the last events");
 }
 
 #[test]

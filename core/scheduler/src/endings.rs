@@ -14,9 +14,7 @@ fn tasks_where(alloc: &Alloc, is_wanted: fn(&Task) -> bool) -> impl Iterator<Ite
 
 /// Whether a task was killed or never started, other than because its leader was done.
 pub(crate) fn was_interrupted(task: &TaskState) -> bool {
-    let is_unfinished =
-        task.started_at.is_never() || matches!(task.ending(), Some(TaskEventKind::Killing { .. }));
-    is_unfinished && !has_outlived_leader(task)
+    (task.started_at.is_never() || task.was_killed()) && !has_outlived_leader(task)
 }
 
 /// Whether the events of every main and poststart task show that it has done its work. One that a reboot ended shows no ending at all.
@@ -25,6 +23,10 @@ pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
     alloc.ran_successfully() && work.all(|task| task.has_finished_by_itself() || has_outlived_leader(task))
 }
 
+/// Whether its leader's end stopped it, which may have come while it was still starting.
 fn has_outlived_leader(task: &TaskState) -> bool {
-    task.last_run().any(|event| *event == TaskEventKind::LeaderDead)
+    let newest_first = task.events.iter().rev().map(|event| &event.kind);
+    newest_first
+        .take_while(|kind| !matches!(kind, TaskEventKind::Restarting { .. }))
+        .any(|kind| *kind == TaskEventKind::LeaderDead)
 }

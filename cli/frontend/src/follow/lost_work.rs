@@ -8,7 +8,9 @@ use api::view::{DesiredTransition, TaskStateView};
 #[must_use]
 pub fn is_lost(wanted: &DesiredTransition, tasks: &BTreeMap<String, TaskStateView>) -> bool {
     let cut_off = tasks.values().any(|task| task.was_interrupted() || task.was_left_out());
-    let began = tasks.values().flat_map(|task| &task.events).any(|event| event.kind == "Started");
+    // Only the last few events are kept.
+    let mut events = tasks.values().flat_map(|task| &task.events);
+    let began = events.any(|event| matches!(&*event.kind, "Started" | "Terminated"));
     wanted.migrate_disable_placement == Some(true) && (cut_off || !began)
 }
 

@@ -143,7 +143,15 @@ fn evicted_work_runs_again_only_if_it_was_interrupted() {
 
 #[test]
 fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
-    for (events, released) in [(vec![clean_exit()], 1), (vec![kill(""), clean_exit()], 0)] {
+    use TaskEventKind::{Killed, LeaderDead, Started};
+
+    for (events, released) in [
+        (vec![clean_exit()], 1),
+        (vec![kill(""), clean_exit()], 0),
+        // These were still starting when they were told to stop.
+        (vec![kill(""), Started, clean_exit(), Killed { error: "".into() }], 0),
+        (vec![LeaderDead, kill(""), Started, kill(""), clean_exit()], 1),
+    ] {
         let mut job = fenced_batch(1);
         job.task_groups[0].disconnect = None;
         let (mut twins, original) = drain_before_report(job);

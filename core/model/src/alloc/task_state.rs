@@ -92,8 +92,7 @@ impl TaskState {
     }
 
     /// Returns the event that began the end of its last run. A stop that never came to its signal does not count.
-    #[must_use]
-    pub fn ending(&self) -> Option<&TaskEventKind> {
+    fn ending(&self) -> Option<&TaskEventKind> {
         use TaskEventKind::{Hook, Killing, Terminated};
 
         let is_unsignalled = self.last_run().any(
@@ -104,10 +103,21 @@ impl TaskState {
         })
     }
 
+    /// Whether a stop ended its last run. Clients before 0.4 show that only after the exit if it was still starting.
+    #[must_use]
+    pub fn was_killed(&self) -> bool {
+        use TaskEventKind::{Killed, Killing};
+
+        let has = |is_wanted: fn(&TaskEventKind) -> bool| self.last_run().any(is_wanted);
+        matches!(self.ending(), Some(Killing { .. }))
+            || (has(|event| matches!(event, Killed { .. })) && !has(|event| matches!(event, Killing { .. })))
+    }
+
     /// Whether it has succeeded without being signalled.
     #[must_use]
     pub fn has_finished_by_itself(&self) -> bool {
         self.successful()
+            && !self.was_killed()
             && matches!(self.ending(), Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }))
     }
 

@@ -35,13 +35,13 @@ impl TaskStateView {
     /// Whether it was told to stop, but finished its work before the signal.
     #[must_use]
     pub fn has_beaten_signal(&self) -> bool {
-        self.events.iter().any(|event| event.kind == "Finished Before Signal")
+        self.last_run().any(|kind| kind == "Finished Before Signal")
     }
 
     /// Whether its client killed it although its work was not done.
     #[must_use]
     pub fn was_interrupted(&self) -> bool {
-        self.ending() == Some("Killing") && !self.has_outlived_others() && !self.has_beaten_signal()
+        self.was_killed() && !self.has_outlived_others() && !self.has_beaten_signal()
     }
 
     /// Whether it is dead without an exit: it never started, or a reboot ended it.
@@ -50,18 +50,28 @@ impl TaskStateView {
         self.state == "dead" && self.ending().is_none() && !self.has_outlived_others()
     }
 
-    /// Whether it was stopped in order, as a sidecar or the follower of a leader.
+    /// Whether it was stopped in order, as a sidecar or the follower of a leader. That may have come while it was still starting.
     fn has_outlived_others(&self) -> bool {
-        self.last_run().any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"))
+        self.since(&["Restarting"]).any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"))
+    }
+
+    /// Whether it was told to stop before it exited. Clients before 0.4 show that only afterwards if it was still starting.
+    fn was_killed(&self) -> bool {
+        let has = |wanted| self.last_run().any(|kind| kind == wanted);
+        self.ending() == Some("Killing") || (has("Killed") && !has("Killing"))
     }
 
     fn ending(&self) -> Option<&str> {
         self.last_run().find(|kind| matches!(*kind, "Killing" | "Terminated"))
     }
 
-    /// Returns the kinds of its events since its last start or restart.
     fn last_run(&self) -> impl Iterator<Item = &str> {
-        let began = self.events.iter().rposition(|event| matches!(&*event.kind, "Started" | "Restarting"));
+        self.since(&["Started", "Restarting"])
+    }
+
+    /// Returns the kinds of its events from the last one of these kinds on.
+    fn since(&self, kinds: &[&str]) -> impl Iterator<Item = &str> {
+        let began = self.events.iter().rposition(|event| kinds.contains(&event.kind.as_str()));
         self.events.iter().skip(began.unwrap_or(0)).map(|event| event.kind.as_str())
     }
 
