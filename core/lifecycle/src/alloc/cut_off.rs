@@ -1,12 +1,12 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, TaskEventKind, Timestamp, Uptime};
+use model::{Name, Nanos, Now, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
 use super::stopping::rank_of;
 use crate::Phase;
-use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, end_of_delay, start_of_requested_stop};
+use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, end_of_delay, start_of_unexplained_stop};
 
 /// The time by which a stop may be behind its schedule. The servers wait some seconds longer.
 const LATENESS: Nanos = Nanos::from_secs(1);
@@ -17,17 +17,15 @@ impl AllocMachine {
         Some(self.disconnected_at? + self.rules.stop_on_client_after()?)
     }
 
-    /// Returns the date at which an earlier agent lost its servers, if it began to stop the allocation and they had not asked for that.
+    /// Returns the date at which an earlier agent lost its servers, if it began to stop the allocation without a reason within it.
+    /// The caller knows that they asked for no stop. One that began before they were `last_heard` was given up.
     #[must_use]
-    pub fn start_of_absence(&self) -> Option<Timestamp> {
+    pub fn start_of_absence(&self, last_heard: Timestamp) -> Option<Timestamp> {
         // The group's delay is recorded before the reason for a stop.
-        let shows_reason = |task: &&TaskMachine| {
-            self.stop_cause().is_none()
-                || matches!(task.state().ending(), Some(TaskEventKind::Killing { .. }))
-        };
+        let shows_reason = |task: &&TaskMachine| self.stop_cause().is_none() || task.state().was_killed();
         let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main);
-        let began =
-            main.filter(shows_reason).filter_map(|task| start_of_requested_stop(task.state())).min()?;
+        let stops = main.filter(shows_reason).filter_map(|task| start_of_unexplained_stop(task.state()));
+        let began = stops.filter(|began| last_heard < *began).min()?;
         Some(began - self.rules.stop_on_client_after().filter(|_| !self.is_over())?)
     }
 

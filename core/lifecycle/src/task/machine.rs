@@ -5,7 +5,7 @@ mod stopping;
 
 use model::{Name, Nanos, Now, RunState, TaskEvent, TaskEventKind, TaskState, Uptime};
 
-pub(crate) use self::stopping::{end_of_delay, left_of_delay, start_of_requested_stop};
+pub(crate) use self::stopping::{end_of_delay, left_of_delay, start_of_unexplained_stop};
 use super::stop::Stop;
 use super::{Action, Event, Exit, Step, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};

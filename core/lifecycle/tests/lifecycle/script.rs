@@ -134,9 +134,9 @@ pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -
     run.events("web")
 }
 
-/// Plays a script, then returns after how long another agent takes the servers to have been lost.
-pub(crate) fn absence_after_takeover(job: &Arc<Job>, script: &str) -> Option<Nanos> {
-    taken_over(job, script).machine.start_of_absence().map(|date| date.since(BEGIN.date))
+/// Plays a script, then returns after how long another agent takes the servers to have been lost, if they were `heard` after so long.
+pub(crate) fn absence_after_takeover(job: &Arc<Job>, script: &str, heard: Nanos) -> Option<Nanos> {
+    taken_over(job, script).machine.start_of_absence(BEGIN.date + heard).map(|date| date.since(BEGIN.date))
 }
 
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.

@@ -441,6 +441,14 @@ fn the_next_agent_waits_only_for_the_rest_of_the_shutdown_delays() {
 }
 
 #[test]
+fn the_next_agent_does_not_repeat_a_long_delay_that_is_over() {
+    let web = Task { shutdown_delay: Nanos::from_mins(5), ..task("web") };
+    let job = with_tasks(testkit::batch_job("web"), vec![web]);
+    let shown = play_after_takeover(&job, &format!("{STARTED}1s stop\n302s connected"), "303s stop");
+    assert!(shown.contains("web: stop by"), "{shown}");
+}
+
+#[test]
 fn a_stop_that_was_given_up_does_not_take_the_delays_of_a_later_one() {
     let mut job = fenced(testkit::job("web"), Nanos::from_secs(2));
     job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
@@ -467,6 +475,7 @@ fn only_a_stop_without_another_reason_shows_an_earlier_agents_absence() {
         ("3s lead exit 0\n14s connected", None),
     ] {
         let script = format!("{STARTED}0s lead prepared\n0s lead started\n{script}");
-        assert_eq!(absence_after_takeover(&job, &script), absence, "{script}");
+        assert_eq!(absence_after_takeover(&job, &script, Nanos::ZERO), absence, "{script}");
+        assert_eq!(absence_after_takeover(&job, &script, Nanos::from_mins(1)), None, "it was given up");
     }
 }

@@ -2,7 +2,7 @@
 
 use lifecycle::alloc::Event;
 use model::link::AllocPush;
-use model::{AllocId, Nanos, Now, Uptime};
+use model::{AllocId, Nanos, Now, Timestamp, Uptime};
 
 use super::run::Engine;
 use super::runner::Runner;
@@ -12,20 +12,24 @@ use crate::clock;
 const RECENT: Nanos = Nanos::from_mins(10);
 
 impl Engine {
-    /// Returns when an earlier agent last had servers. Releases before 0.4 do not record that, but a stop that one began by itself shows it.
-    /// A date is recorded anew by this boot's clock.
-    pub(super) fn last_contact(&self) -> Option<Uptime> {
+    /// Returns when an earlier agent last had servers. A date is recorded anew by this boot's clock.
+    pub(super) fn restore_contact(&self) -> Option<Uptime> {
         let date = match self.shared.db.contact() {
             Some(contact) if !self.shared.rebooted => return Some(contact.uptime),
             Some(contact) => contact.date,
-            None => {
-                let wanted = self.runners.values().filter(|runner| runner.stop_told.is_none());
-                wanted.filter_map(|runner| runner.machine.start_of_absence()).min()?
-            }
+            None => self.infer_contact()?,
         };
         let uptime = clock::both().uptime_at(date);
         self.shared.db.put_contact(Some(Now { date, uptime }));
         Some(uptime)
+    }
+
+    /// Releases before 0.4 do not record their last contact, but a stop that one began by itself shows it.
+    fn infer_contact(&self) -> Option<Timestamp> {
+        let own = || self.runners.values().filter(|runner| !runner.foreign);
+        let last_heard = own().map(|runner| runner.created).max()?;
+        let wanted = own().filter(|runner| runner.stop_told.is_none());
+        wanted.filter_map(|runner| runner.machine.start_of_absence(last_heard)).min()
     }
 
     /// Counts as disconnected from the start if the agent before has just failed to reach a leader too. Otherwise it may try the

@@ -136,7 +136,7 @@ impl Engine {
     pub(crate) fn restore(&mut self, restored: Vec<Restored>) {
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
-        self.cut_off_at = self.last_contact();
+        self.cut_off_at = self.restore_contact();
         self.restore_disks();
         let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {

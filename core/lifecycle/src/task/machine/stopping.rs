@@ -67,10 +67,10 @@ impl TaskMachine {
     fn rest_of_delay(&self, now: Now) -> Nanos {
         let whole = self.rules.shutdown_delay;
         let mut events = self.state.events_of_last_run().iter();
-        let Some(stop) = events.rfind(|event| matches!(event.kind, TaskEventKind::Killing { .. })) else {
-            return whole;
-        };
-        left_of_delay(whole, end_of_delay(&self.state).unwrap_or(stop.time).since(now.date))
+        let is_step =
+            |kind: &TaskEventKind| matches!(kind, TaskEventKind::Killing { .. }) || is_delay_over(kind);
+        let Some(step) = events.rfind(|event| is_step(&event.kind)) else { return whole };
+        left_of_delay(whole, end_of_delay(&self.state).unwrap_or(step.time).since(now.date))
     }
 
     fn record_cause(&mut self, now: Now, cause: StopCause) {
@@ -154,8 +154,7 @@ impl TaskMachine {
 /// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
 /// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
 pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
-    if task.last_run().any(|event| matches!(event, TaskEventKind::Hook { kind, .. } if **kind == *DELAY_OVER))
-    {
+    if task.last_run().any(is_delay_over) {
         return None;
     }
 
@@ -178,7 +177,7 @@ pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
 }
 
 /// Returns the date at which a stop of a task began, unless its events name a reason within the allocation.
-pub(crate) fn start_of_requested_stop(task: &TaskState) -> Option<Timestamp> {
+pub(crate) fn start_of_unexplained_stop(task: &TaskState) -> Option<Timestamp> {
     use TaskEventKind::{Killing, LeaderDead, SiblingFailed, Terminated, WaitingShutdownDelay};
 
     let is_reason = |kind: &TaskEventKind| {
@@ -199,6 +198,10 @@ pub(crate) fn start_of_requested_stop(task: &TaskState) -> Option<Timestamp> {
 /// Returns how much of a `whole` shutdown delay to wait, if one that an earlier agent began ends after so long.
 pub(crate) fn left_of_delay(whole: Nanos, until_end: Nanos) -> Nanos {
     if until_end.0 < -STALE.0 { whole } else { until_end.min(whole).max(Nanos::ZERO) }
+}
+
+fn is_delay_over(event: &TaskEventKind) -> bool {
+    matches!(event, TaskEventKind::Hook { kind, .. } if **kind == *DELAY_OVER)
 }
 
 fn hook(kind: &str, message: &str) -> TaskEventKind {
