@@ -91,34 +91,35 @@ impl TaskState {
         self.events_of_last_run().iter().map(|event| &event.kind)
     }
 
-    /// Returns the event that began the end of its last run. A stop that never came to its signal does not count.
+    /// Returns the event that began the end of its last run.
     fn ending(&self) -> Option<&TaskEventKind> {
-        use TaskEventKind::{Hook, Killing, Terminated};
+        use TaskEventKind::{Killing, Terminated};
 
-        let is_unsignalled = self.last_run().any(
-            |event| matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::FINISHED_BEFORE_SIGNAL),
-        );
-        self.last_run().find(|event| {
-            matches!(event, Terminated { .. }) || (matches!(event, Killing { .. }) && !is_unsignalled)
-        })
+        self.last_run().find(|event| matches!(event, Terminated { .. } | Killing { .. }))
     }
 
-    /// Whether a stop ended its last run. Clients before 0.4 show that only after the exit if it was still starting.
+    /// Whether a stop ended its last run; one that never came to its signal does not count. Clients before 0.4 show a stop only after
+    /// the exit if the task was still starting. The CLI applies the same rule to the API's view of a task.
     #[must_use]
     pub fn was_killed(&self) -> bool {
-        use TaskEventKind::{Killed, Killing};
+        use TaskEventKind::{Hook, Killed, Killing};
 
         let has = |is_wanted: fn(&TaskEventKind) -> bool| self.last_run().any(is_wanted);
-        matches!(self.ending(), Some(Killing { .. }))
-            || (has(|event| matches!(event, Killed { .. })) && !has(|event| matches!(event, Killing { .. })))
+        let was_told = matches!(self.ending(), Some(Killing { .. }))
+            || (has(|event| matches!(event, Killed { .. })) && !has(|event| matches!(event, Killing { .. })));
+        was_told
+            && !has(
+                |event| matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::FINISHED_BEFORE_SIGNAL),
+            )
     }
 
     /// Whether it has succeeded without being signalled.
     #[must_use]
     pub fn has_finished_by_itself(&self) -> bool {
+        let exit = self.last_run().find(|event| matches!(event, TaskEventKind::Terminated { .. }));
         self.successful()
             && !self.was_killed()
-            && matches!(self.ending(), Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }))
+            && matches!(exit, Some(TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }))
     }
 
     /// Whether it ended without failing.

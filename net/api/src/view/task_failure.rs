@@ -56,6 +56,7 @@ impl TaskStateView {
     }
 
     /// Whether it was told to stop before it exited. Clients before 0.4 show that only afterwards if it was still starting.
+    /// The servers apply the same rule in `TaskState::was_killed`.
     fn was_killed(&self) -> bool {
         let has = |wanted| self.last_run().any(|kind| kind == wanted);
         self.ending() == Some("Killing") || (has("Killed") && !has("Killing"))
