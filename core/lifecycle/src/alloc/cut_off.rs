@@ -10,6 +10,8 @@ use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, end_of_delay, start_of
 
 /// The time by which a stop may be behind its schedule. The servers wait some seconds longer.
 const LATENESS: Nanos = Nanos::from_secs(1);
+/// A stop that should have ended so long ago was given up by an agent that had its servers again.
+const GIVEN_UP: Nanos = Nanos::from_mins(10);
 
 impl AllocMachine {
     /// The end of what the job tolerates without servers.
@@ -17,16 +19,24 @@ impl AllocMachine {
         Some(self.disconnected_at? + self.rules.stop_on_client_after()?)
     }
 
-    /// Returns the date at which an earlier agent lost its servers, if it began to stop the allocation without a reason within it.
-    /// The caller knows that they asked for no stop. One that began before they were `last_heard` was given up.
+    /// Returns the date at which an earlier agent lost its servers, if its tasks show a stop that nothing else explains.
+    /// It holds only if the servers have asked for none.
     #[must_use]
-    pub fn start_of_absence(&self, last_heard: Timestamp) -> Option<Timestamp> {
+    pub fn start_of_absence(&self, now: Timestamp) -> Option<Timestamp> {
+        if self.is_over() {
+            return None;
+        }
+
+        let allowed = self.rules.stop_on_client_after()?;
+        let earliest = now - self.rules.task_group()?.time_to_stop() - GIVEN_UP;
         // The group's delay is recorded before the reason for a stop.
-        let shows_reason = |task: &&TaskMachine| self.stop_cause().is_none() || task.state().was_killed();
+        let has_unrecorded_reason =
+            |task: &TaskMachine| self.stop_cause().is_some() && !task.state().was_killed();
         let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main);
-        let stops = main.filter(shows_reason).filter_map(|task| start_of_unexplained_stop(task.state()));
-        let began = stops.filter(|began| last_heard < *began).min()?;
-        Some(began - self.rules.stop_on_client_after().filter(|_| !self.is_over())?)
+        let stops = main
+            .filter(|task| !has_unrecorded_reason(task))
+            .filter_map(|task| start_of_unexplained_stop(task.state(), earliest));
+        Some(stops.min()? - allowed)
     }
 
     /// Notes for how long the servers have been out of reach. A stop that is overdue by then, as after an agent's restart,

@@ -134,9 +134,9 @@ pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -
     run.events("web")
 }
 
-/// Plays a script, then returns after how long another agent takes the servers to have been lost, if they were `heard` after so long.
-pub(crate) fn absence_after_takeover(job: &Arc<Job>, script: &str, heard: Nanos) -> Option<Nanos> {
-    taken_over(job, script).machine.start_of_absence(BEGIN.date + heard).map(|date| date.since(BEGIN.date))
+/// Plays a script, then returns after how long another agent takes the servers to have been lost, if it starts so much `later`.
+pub(crate) fn absence_after_takeover(job: &Arc<Job>, script: &str, later: Nanos) -> Option<Nanos> {
+    taken_over(job, script).machine.start_of_absence(BEGIN.date + later).map(|date| date.since(BEGIN.date))
 }
 
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.
@@ -346,6 +346,7 @@ fn parse_event(words: &str) -> Event {
             message: Name::default(),
             details: BTreeMap::new(),
         }),
+        "note" => task::Event::Note(TaskEventKind::Driver { message: Name::from("news") }),
         "stop failed" => task::Event::StopFailed { message: Name::from("no daemon") },
         "kill failed" => task::Event::KillFailed { message: Name::from("no daemon") },
         "killed" => task::Event::Killed,

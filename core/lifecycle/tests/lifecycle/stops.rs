@@ -441,6 +441,15 @@ fn the_next_agent_waits_only_for_the_rest_of_the_shutdown_delays() {
 }
 
 #[test]
+fn work_that_ends_within_its_delay_counts_as_finished_after_many_events() {
+    let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
+    let job = with_tasks(testkit::batch_job("web"), vec![web]);
+    let later = format!("1s stop\n{}5s web exit 0", "2s web note\n".repeat(10));
+    let events = events_after_takeover(&job, STARTED, &later);
+    assert!(events.contains("Finished Before Signal"), "{events}");
+}
+
+#[test]
 fn the_next_agent_does_not_repeat_a_long_delay_that_is_over() {
     let web = Task { shutdown_delay: Nanos::from_mins(5), ..task("web") };
     let job = with_tasks(testkit::batch_job("web"), vec![web]);
@@ -475,7 +484,7 @@ fn only_a_stop_without_another_reason_shows_an_earlier_agents_absence() {
         ("3s lead exit 0\n14s connected", None),
     ] {
         let script = format!("{STARTED}0s lead prepared\n0s lead started\n{script}");
-        assert_eq!(absence_after_takeover(&job, &script, Nanos::ZERO), absence, "{script}");
-        assert_eq!(absence_after_takeover(&job, &script, Nanos::from_mins(1)), None, "it was given up");
+        assert_eq!(absence_after_takeover(&job, &script, Nanos::from_mins(1)), absence, "{script}");
+        assert_eq!(absence_after_takeover(&job, &script, Nanos::from_mins(20)), None, "it was given up");
     }
 }

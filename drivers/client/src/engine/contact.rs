@@ -26,10 +26,9 @@ impl Engine {
 
     /// Releases before 0.4 do not record their last contact, but a stop that one began by itself shows it.
     fn infer_contact(&self) -> Option<Timestamp> {
-        let own = || self.runners.values().filter(|runner| !runner.foreign);
-        let last_heard = own().map(|runner| runner.created).max()?;
-        let wanted = own().filter(|runner| runner.stop_told.is_none());
-        wanted.filter_map(|runner| runner.machine.start_of_absence(last_heard)).min()
+        let now = clock::both().date;
+        let wanted = self.runners.values().filter(|runner| !runner.foreign && runner.stop_told.is_none());
+        wanted.filter_map(|runner| runner.machine.start_of_absence(now)).min()
     }
 
     /// Counts as disconnected from the start if the agent before has just failed to reach a leader too. Otherwise it may try the

@@ -366,7 +366,8 @@ fn with_earlier_release() {
         // Only a stop that is overdue leaves this delay out.
         start_fenced(&host, Nanos::from_mins(10)).await;
         host.servers.set_down(true);
-        tokio::time::sleep(Duration::from_secs(5)).await;
+        // Nothing shows outside that the delay has begun, which it does after two seconds.
+        tokio::time::sleep(Duration::from_secs(8)).await;
         detach(first).await;
         forget_contact(&host);
 

@@ -92,7 +92,8 @@ impl TaskMachine {
         let precedes_this_agents = matches!(self.stage, Stage::Delaying { .. })
             || matches!(&self.stage, Stage::Stopping(stop) if now.uptime - age + EXIT_MARGIN < stop.began);
         let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
-        let precedes_earlier_agents = stops.count() == 1
+        // Later events may have pushed out even this agent's.
+        let precedes_earlier_agents = stops.count() <= 1
             || end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
         self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
     }
@@ -176,8 +177,8 @@ pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
     end
 }
 
-/// Returns the date at which a stop of a task began, unless its events name a reason within the allocation.
-pub(crate) fn start_of_unexplained_stop(task: &TaskState) -> Option<Timestamp> {
+/// Returns the date at which the first stop of a task since `earliest` began, unless its events name a reason.
+pub(crate) fn start_of_unexplained_stop(task: &TaskState, earliest: Timestamp) -> Option<Timestamp> {
     use TaskEventKind::{Killing, LeaderDead, SiblingFailed, Terminated, WaitingShutdownDelay};
 
     let is_reason = |kind: &TaskEventKind| {
@@ -188,9 +189,10 @@ pub(crate) fn start_of_unexplained_stop(task: &TaskState) -> Option<Timestamp> {
         return None;
     }
 
-    let mut events =
+    let events =
         task.events_of_last_run().iter().take_while(|event| !matches!(event.kind, Terminated { .. }));
     events
+        .filter(|event| earliest <= event.time)
         .find(|event| matches!(event.kind, WaitingShutdownDelay { .. } | Killing { .. }))
         .map(|event| event.time)
 }
