@@ -12,21 +12,23 @@ fn tasks_where(alloc: &Alloc, is_wanted: fn(&Task) -> bool) -> impl Iterator<Ite
     tasks.filter(move |task| is_wanted(task)).filter_map(|task| alloc.tasks.get(&task.name))
 }
 
-/// Whether a task was killed or never started, other than because its leader was done.
+/// Whether a task was killed or never started, other than because the work was done.
 pub(crate) fn was_interrupted(task: &TaskState) -> bool {
-    (task.started_at.is_never() || task.was_killed()) && !has_outlived_leader(task)
+    (task.started_at.is_never() || task.was_killed()) && !has_outlived_others(task)
 }
 
 /// Whether the events of every main and poststart task show that it has done its work. One that a reboot ended shows no ending at all.
 pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
     let mut work = tasks_where(alloc, |task| matches!(Phase::of(task), Phase::Main | Phase::Poststart));
-    alloc.ran_successfully() && work.all(|task| task.has_finished_by_itself() || has_outlived_leader(task))
+    alloc.ran_successfully() && work.all(|task| task.has_finished_by_itself() || has_outlived_others(task))
 }
 
-/// Whether its leader's end stopped it, which may have come while it was still starting.
-fn has_outlived_leader(task: &TaskState) -> bool {
+/// Whether the end of its leader or of the main tasks stopped it, which may have come while it was still starting.
+fn has_outlived_others(task: &TaskState) -> bool {
+    use TaskEventKind::{Hook, LeaderDead, Restarting};
+
     let newest_first = task.events.iter().rev().map(|event| &event.kind);
-    newest_first
-        .take_while(|kind| !matches!(kind, TaskEventKind::Restarting { .. }))
-        .any(|kind| *kind == TaskEventKind::LeaderDead)
+    newest_first.take_while(|kind| !matches!(kind, Restarting { .. })).any(|event| {
+        *event == LeaderDead || matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::MAIN_DEAD)
+    })
 }

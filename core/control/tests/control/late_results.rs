@@ -62,7 +62,11 @@ fn a_clients_return_does_not_give_its_room_to_the_work_that_it_has_finished() {
 fn work_that_finishes_within_its_shutdown_delay_counts_as_done() {
     let (mut twins, originals) = start(fenced_batch(1));
     lose(&mut twins, &originals[0]);
-    report_complete(&mut twins, &originals[0], &[kill(""), finished_before_signal(), clean_exit()]);
+    report_complete(
+        &mut twins,
+        &originals[0],
+        &[kill(""), hook(TaskEventKind::FINISHED_BEFORE_SIGNAL), clean_exit()],
+    );
     play(&mut twins, &BOTH, 400);
     assert_eq!(twins.homes(), []);
 }
@@ -146,7 +150,8 @@ fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
     for (events, released) in [
         (vec![clean_exit()], 1),
         (vec![kill(""), clean_exit()], 0),
-        (vec![finished_before_signal(), clean_exit(), Killed { error: "".into() }], 1),
+        (vec![hook(TaskEventKind::FINISHED_BEFORE_SIGNAL), clean_exit(), Killed { error: "".into() }], 1),
+        (vec![hook(TaskEventKind::MAIN_DEAD), kill(""), clean_exit()], 1),
         // These were still starting when they were told to stop.
         (vec![kill(""), Started, clean_exit(), Killed { error: "".into() }], 0),
         (vec![LeaderDead, kill(""), Started, kill(""), clean_exit()], 1),
@@ -185,9 +190,8 @@ fn drain_before_report(job: Job) -> (Twins, Arc<Alloc>) {
     (twins, originals.remove(0))
 }
 
-fn finished_before_signal() -> TaskEventKind {
-    let kind = TaskEventKind::FINISHED_BEFORE_SIGNAL.into();
-    TaskEventKind::Hook { kind, message: "".into(), details: BTreeMap::new() }
+fn hook(kind: &str) -> TaskEventKind {
+    TaskEventKind::Hook { kind: kind.into(), message: "".into(), details: BTreeMap::new() }
 }
 
 fn kill(reason: &str) -> TaskEventKind {

@@ -140,6 +140,8 @@ impl TaskEventKind {
     pub const EPHEMERAL_DISK: &str = "Ephemeral Disk";
     /// The type of the [`Self::Hook`] which says that a task did its work to the end despite a [`Self::Killing`].
     pub const FINISHED_BEFORE_SIGNAL: &str = "Finished Before Signal";
+    /// The type of the [`Self::Hook`] which says that a task is stopped because the main tasks have ended.
+    pub const MAIN_DEAD: &str = "Main Tasks Dead";
     /// The reason of a [`Self::Killing`] whose group has run for as long as it may. Every other reason fails the task.
     pub const EXPIRED: &str = "allocation exceeded max_run_duration";
 }

@@ -78,7 +78,7 @@ impl TaskMachine {
             StopCause::Requested | StopCause::TimeOver | StopCause::CutOff => return,
             StopCause::SiblingFailed(task) => TaskEventKind::SiblingFailed { task },
             StopCause::LeaderDead => TaskEventKind::LeaderDead,
-            StopCause::MainDead => hook("Main Tasks Dead", "Main tasks in the group died"),
+            StopCause::MainDead => hook(TaskEventKind::MAIN_DEAD, "Main tasks in the group died"),
         };
         self.record(now, kind);
     }
