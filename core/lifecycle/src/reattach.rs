@@ -46,6 +46,10 @@ pub struct Recorded {
     pub rebooted: bool,
     /// The time at which this version of it was found healthy.
     pub healthy_at: Option<model::Timestamp>,
+    /// Whether its own servers wanted it to run.
+    pub is_wanted: bool,
+    /// The last date at which that agent is known to have run.
+    pub last_write: model::Timestamp,
 }
 
 /// An earlier agent's record of a task.

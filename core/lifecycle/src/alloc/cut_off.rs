@@ -1,6 +1,6 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, Timestamp, Uptime};
+use model::{Name, Nanos, Now, TaskState, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
@@ -10,8 +10,8 @@ use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, end_of_delay, start_of
 
 /// The time by which a stop may be behind its schedule. The servers wait some seconds longer.
 const LATENESS: Nanos = Nanos::from_secs(1);
-/// A stop that should have ended so long ago was given up by an agent that had its servers again.
-const GIVEN_UP: Nanos = Nanos::from_mins(10);
+/// A stop that should have ended so long ago says nothing about now.
+const STALE_STOP: Nanos = Nanos::from_mins(10);
 
 impl AllocMachine {
     /// The end of what the job tolerates without servers.
@@ -19,23 +19,31 @@ impl AllocMachine {
         Some(self.disconnected_at? + self.rules.stop_on_client_after()?)
     }
 
-    /// Returns the date at which an earlier agent lost its servers, if its tasks show a stop that nothing else explains.
-    /// It holds only if the servers have asked for none.
+    /// Returns the date at which an earlier agent lost its servers, if it left a stop under way that nothing else explains.
     #[must_use]
-    pub fn start_of_absence(&self, now: Timestamp) -> Option<Timestamp> {
-        if self.is_over() {
+    pub const fn start_of_absence(&self) -> Option<Timestamp> {
+        self.start_of_absence
+    }
+
+    /// Finds that date in the events of an allocation that the servers want. Releases before 0.4 name no reason for their own stop,
+    /// and give it up if they restart. That has happened if a task still ran at their `last_write`, though it should have been gone.
+    pub(super) fn infer_absence(&self, now: Timestamp, last_write: Timestamp) -> Option<Timestamp> {
+        if self.tasks.iter().all(TaskMachine::is_dead) {
             return None;
         }
 
         let allowed = self.rules.stop_on_client_after()?;
-        let earliest = now - self.rules.task_group()?.time_to_stop() - GIVEN_UP;
+        let time_to_stop = self.rules.task_group()?.time_to_stop();
+        let earliest_end = |task: &TaskMachine| {
+            if task.is_dead() { now - STALE_STOP } else { last_write.max(now - STALE_STOP) }
+        };
         // The group's delay is recorded before the reason for a stop.
         let has_unrecorded_reason =
             |task: &TaskMachine| self.stop_cause().is_some() && !task.state().was_killed();
         let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main);
-        let stops = main
-            .filter(|task| !has_unrecorded_reason(task))
-            .filter_map(|task| start_of_unexplained_stop(task.state(), earliest));
+        let stops = main.filter(|task| !has_unrecorded_reason(task)).filter_map(|task| {
+            start_of_unexplained_stop(task.state(), earliest_end(task) - LATENESS - time_to_stop)
+        });
         Some(stops.min()? - allowed)
     }
 
@@ -55,8 +63,10 @@ impl AllocMachine {
     /// Goes on with an earlier agent's stop of batch work. Once it may have been signalled, it has to fail even if the servers are back
     /// and it exits with 0. Within its `shutdown_delay` it can still succeed.
     pub(super) fn resume_cut_off(&mut self, now: Now) {
-        let stopped =
-            || self.tasks.iter().map(TaskMachine::state).filter(|task| task.was_stopped_for(CUT_OFF));
+        let is_unnamed = self.start_of_absence.is_some() && self.rules.job.kind().is_batch();
+        let was_cut_off =
+            |task: &&TaskState| task.was_stopped_for(CUT_OFF) || (is_unnamed && task.was_killed());
+        let stopped = || self.tasks.iter().map(TaskMachine::state).filter(was_cut_off);
         if stopped().next().is_some() {
             let is_signalled = stopped().any(|task| {
                 !task.has_finished_by_itself() && end_of_delay(task).is_none_or(|date| date <= now.date)

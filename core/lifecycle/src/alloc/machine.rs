@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{
     AllocId, AllocUpdate, ClientStatus, Job, Name, Nanos, NetworkStatus, Now, RunState, TaskEventKind,
-    TaskState, TaskStates, Uptime,
+    TaskState, TaskStates, Timestamp, Uptime,
 };
 
 use super::rolling::Turn;
@@ -49,6 +49,8 @@ pub struct AllocMachine {
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
     pub(super) disconnected_at: Option<Uptime>,
+    /// The date at which an earlier agent lost its servers, as far as its tasks show.
+    pub(super) start_of_absence: Option<Timestamp>,
     /// The end of the servers' wait for it, once they have said that it is lost.
     pub(super) awaited_until: Option<Uptime>,
     /// The checks that run, and what they found.
@@ -104,6 +106,9 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
+        if recorded.is_wanted {
+            machine.start_of_absence = machine.infer_absence(now.date, recorded.last_write);
+        }
         machine.resume_hold(now);
         machine.resume_cut_off(now);
         machine.resume_restarts(now, &mut actions);
@@ -133,6 +138,7 @@ impl AllocMachine {
             withdrawn: false,
             forgotten: false,
             disconnected_at: None,
+            start_of_absence: None,
             awaited_until: None,
             checks: BTreeMap::new(),
             reported: None,

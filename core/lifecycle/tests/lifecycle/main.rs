@@ -16,3 +16,4 @@ mod restart_order;
 mod rolling_restart;
 mod script;
 mod stops;
+mod upgrades;

@@ -134,9 +134,18 @@ pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -
     run.events("web")
 }
 
-/// Plays a script, then returns after how long another agent takes the servers to have been lost, if it starts so much `later`.
-pub(crate) fn absence_after_takeover(job: &Arc<Job>, script: &str, later: Nanos) -> Option<Nanos> {
-    taken_over(job, script).machine.start_of_absence(BEGIN.date + later).map(|date| date.since(BEGIN.date))
+/// Plays a script, then has another agent take over what the servers still want. Earlier releases record their own stop
+/// like the script's `stop`. Returns after how long that agent takes the servers to have been lost, and what a `later` script
+/// leaves recorded of the task `web`.
+pub(crate) fn upgraded(
+    job: &Arc<Job>,
+    script: &str,
+    downtime: Nanos,
+    later: &str,
+) -> (Option<Nanos>, String) {
+    let mut run = restored(job, script, downtime, true);
+    run.advance(later);
+    (run.machine.start_of_absence().map(|date| date.since(BEGIN.date)), run.events("web"))
 }
 
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.
@@ -160,6 +169,10 @@ pub(crate) fn steps_after(job: &Arc<Job>, offers: Vec<Offer>, script: &str, late
 }
 
 fn taken_over(job: &Arc<Job>, script: &str) -> Run {
+    restored(job, script, Nanos::ZERO, false)
+}
+
+fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, is_wanted: bool) -> Run {
     let (machine, actions) = AllocMachine::new(BEGIN, rules(job));
     let mut run = Run::new(machine, &actions);
     run.advance(script);
@@ -167,10 +180,12 @@ fn taken_over(job: &Arc<Job>, script: &str) -> Run {
         |task: &Task| Some((Name::from(task.name.as_str()), run.machine.task(&task.name)?.state().clone()));
     let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).collect();
     let found = tasks.iter().map(|(name, _)| (name.clone(), TaskRecovery::Recovered)).collect();
-    let recorded = Recorded { tasks, restarts: run.machine.restart_windows(), ..Recorded::default() };
-    let (machine, actions) = AllocMachine::restore(run.now, rules(job), recorded, found);
+    let (restarts, last_write) = (run.machine.restart_windows(), run.now.date);
+    let recorded = Recorded { tasks, restarts, is_wanted, last_write, ..Recorded::default() };
+    let now = Now { date: run.now.date + downtime, uptime: run.now.uptime + downtime };
+    let (machine, actions) = AllocMachine::restore(now, rules(job), recorded, found);
     let mut second = Run::new(machine, &actions);
-    second.now = run.now;
+    second.now = now;
     second
 }
 

@@ -6,12 +6,12 @@ use expect_test::expect;
 use model::{Disconnect, Job, Nanos, Task};
 
 use crate::script::{
-    absence_after_takeover, check_alone, check_events, check_taken_over, events_after_takeover, hook,
-    play_after_takeover, play_alone, steps_after, task, with_tasks,
+    check_alone, check_events, check_taken_over, events_after_takeover, hook, play_after_takeover,
+    play_alone, steps_after, task, with_tasks,
 };
 
 /// Has a client stop the job's allocations after so long without servers.
-fn fenced(mut job: Job, after: Nanos) -> Job {
+pub(crate) fn fenced(mut job: Job, after: Nanos) -> Job {
     job.task_groups[0].disconnect =
         Some(Disconnect { stop_on_client_after: Some(after), ..Disconnect::default() });
     job
@@ -199,7 +199,7 @@ fn batch_work_that_finishes_in_an_earlier_agents_shutdown_delay_is_complete() {
     );
 }
 
-const STARTED: &str = "0s prepared\n0s web prepared\n0s web started\n";
+pub(crate) const STARTED: &str = "0s prepared\n0s web prepared\n0s web started\n";
 
 /// Adds a poststop task to a job that its client stops after ten seconds. The time to stop is another ten.
 fn with_poststop(job: Job) -> Arc<Job> {
@@ -468,23 +468,4 @@ fn a_stop_that_was_given_up_does_not_take_the_delays_of_a_later_one() {
         "9m stop\n10m web exit 0",
     );
     assert!(shown.contains("9m20s (tick)\n    web: stop"), "{shown}");
-}
-
-#[test]
-fn only_a_stop_without_another_reason_shows_an_earlier_agents_absence() {
-    let mut job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
-    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
-    let job = with_tasks(job, vec![Task { leader: true, ..task("lead") }, task("web")]);
-    // Earlier releases record their own stop like one that the servers have asked for.
-    for (script, absence) in [
-        ("3s stop", Some(Nanos::from_secs(1))),
-        ("3s stop\n14s lead exit 130", Some(Nanos::from_secs(1))),
-        ("3s restart", None),
-        ("3s lead exit 0", None),
-        ("3s lead exit 0\n14s connected", None),
-    ] {
-        let script = format!("{STARTED}0s lead prepared\n0s lead started\n{script}");
-        assert_eq!(absence_after_takeover(&job, &script, Nanos::from_mins(1)), absence, "{script}");
-        assert_eq!(absence_after_takeover(&job, &script, Nanos::from_mins(20)), None, "it was given up");
-    }
 }

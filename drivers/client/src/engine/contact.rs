@@ -2,13 +2,13 @@
 
 use lifecycle::alloc::Event;
 use model::link::AllocPush;
-use model::{AllocId, Nanos, Now, Timestamp, Uptime};
+use model::{AllocId, Nanos, Now, Uptime};
 
 use super::run::Engine;
 use super::runner::Runner;
 use crate::clock;
 
-/// An older record of a missed contact says nothing about now: an earlier release, which leaves it alone, may have run since.
+/// An older record of a missed contact says nothing about now.
 const RECENT: Nanos = Nanos::from_mins(10);
 
 impl Engine {
@@ -17,18 +17,12 @@ impl Engine {
         let date = match self.shared.db.contact() {
             Some(contact) if !self.shared.rebooted => return Some(contact.uptime),
             Some(contact) => contact.date,
-            None => self.infer_contact()?,
+            // Releases before 0.4 record none, but a stop that one began by itself shows it.
+            None => self.runners.values().filter_map(|runner| runner.machine.start_of_absence()).min()?,
         };
         let uptime = clock::both().uptime_at(date);
         self.shared.db.put_contact(Some(Now { date, uptime }));
         Some(uptime)
-    }
-
-    /// Releases before 0.4 do not record their last contact, but a stop that one began by itself shows it.
-    fn infer_contact(&self) -> Option<Timestamp> {
-        let now = clock::both().date;
-        let wanted = self.runners.values().filter(|runner| !runner.foreign && runner.stop_told.is_none());
-        wanted.filter_map(|runner| runner.machine.start_of_absence(now)).min()
     }
 
     /// Counts as disconnected from the start if the agent before has just failed to reach a leader too. Otherwise it may try the

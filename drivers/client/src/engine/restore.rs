@@ -253,7 +253,10 @@ impl Engine {
         let rebooted =
             self.shared.rebooted || (running.is_empty() && network::has_vanished(&self.shared, id));
         let healthy_at = self.shared.db.healthy_at(id, job.version);
-        let known = reattach::Recorded { tasks, restarts, rebooted, healthy_at };
+        let is_foreign = !cluster.is_empty() && cluster != self.cluster;
+        let is_wanted = !is_foreign && !assignment.desired.is_terminal();
+        let last_write = self.shared.db.last_write();
+        let known = reattach::Recorded { tasks, restarts, rebooted, healthy_at, is_wanted, last_write };
         let rules = prepared.rules.clone();
         let (machine, actions) = AllocMachine::restore(clock::both(), rules, known, found);
         let over = machine.is_over();
@@ -262,7 +265,7 @@ impl Engine {
             runner.ended_at = (over && has_dir).then(clock::uptime);
             // Its index is learnt again, so that nothing that changed meanwhile is missed.
             runner.modify_index = 0;
-            runner.foreign = !cluster.is_empty() && cluster != self.cluster;
+            runner.foreign = is_foreign;
             runner.cluster = cluster;
         }
         TakenOver { id, running, actions, has_dir, is_lost: !over && assignment.awaited_for.is_some() }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use files::AtomicFile;
+use model::Timestamp;
 use redb::Database;
 
 use super::open::{FILE, FORMAT, FORMAT_KEY, StateError, create_private, open, open_error};
@@ -38,6 +39,11 @@ impl StateFile {
         let mut found = entries(&database).map_err(|error| open_error(&dir.join(FILE), error))?;
         found.remove(FORMAT_KEY);
         Ok((Self { dir: dir.to_path_buf(), database }, found))
+    }
+
+    /// Returns when the one in `dir` was last written; never if that is not known.
+    pub(super) fn last_write(dir: &Path) -> Timestamp {
+        dir.join(FILE).metadata().and_then(|file| file.modified()).map_or(Timestamp::NEVER, Timestamp::from)
     }
 
     /// Writes and syncs.

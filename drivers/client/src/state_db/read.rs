@@ -21,6 +21,9 @@ pub(super) struct StoredAlloc {
     pub(super) assignment: Assignment,
     /// Key of its job in the table.
     pub(super) job: String,
+    /// Whether the agent that wrote it also records its contact with the servers. Releases before 0.4 drop this when they meet them.
+    #[serde(default)]
+    pub(super) records_contact: bool,
 }
 
 /// Restarts of one task: its name, how many, and the beginning of their window.
@@ -96,6 +99,13 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
         });
     }
     allocs
+}
+
+/// Returns the allocations that were last written by a release that does not record its contact with the servers.
+pub(super) fn allocs_without_contact(entries: &BTreeMap<String, Vec<u8>>) -> Vec<StoredAlloc> {
+    let all =
+        below(entries, "alloc/").filter_map(|(_, value)| msgpack::from_slice::<StoredAlloc>(value).ok());
+    all.filter(|stored| !stored.records_contact).collect()
 }
 
 /// Returns the cluster that an allocation was made for, or whose servers the client met last; empty if none is recorded.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use driver::TaskHandle;
 use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
-use model::{AllocId, Job, Name, TaskStates};
+use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -20,7 +20,8 @@ use super::file::{Entries, StateFile, Writes};
 use super::open::StateError;
 use super::pace::{Starting, Starts};
 use super::read::{
-    Recorded, StoredAlloc, StoredRestarts, cluster, cluster_key, csi_mounts, networks, recorded, volumes,
+    Recorded, StoredAlloc, StoredRestarts, allocs_without_contact, cluster, cluster_key, csi_mounts,
+    networks, recorded, volumes,
 };
 
 pub(super) type Waiting = oneshot::Sender<Result<(), NotRecorded>>;
@@ -37,6 +38,7 @@ pub(crate) struct StateDb(pub(super) Option<Arc<Inner>>);
 #[derive(Debug)]
 pub(super) struct Inner {
     content: Mutex<Content>,
+    last_write: Timestamp,
     pub(super) file: Arc<Mutex<StateFile>>,
     pub(super) urgent: Notify,
     pub(super) lazy: Notify,
@@ -63,16 +65,39 @@ impl StateDb {
 
     /// Opens the one in `state_dir`. Blocks.
     pub(crate) fn open(state_dir: &Path) -> Result<Self, StateError> {
+        // Opening writes to it.
+        let last_write = StateFile::last_write(state_dir);
         let (file, entries) = StateFile::open(state_dir)?;
         let content = Content { entries, changed: BTreeSet::new(), waiting: Vec::new() };
-        Ok(Self(Some(Arc::new(Inner {
+        let db = Self(Some(Arc::new(Inner {
+            last_write,
             content: Mutex::new(content),
             file: Arc::new(Mutex::new(file)),
             urgent: Notify::new(),
             lazy: Notify::new(),
             starts: Starts::new(),
             problem: watch::Sender::new(None),
-        }))))
+        })));
+        db.drop_outdated_contact();
+        Ok(db)
+    }
+
+    /// Forgets the last contact with the servers if a release that does not record it has met them since.
+    fn drop_outdated_contact(&self) {
+        let Some(inner) = &self.0 else { return };
+        let older = allocs_without_contact(&inner.content.lock().entries);
+        if !older.is_empty() {
+            self.put_contact(None);
+        }
+        for stored in older {
+            let key = format!("alloc/{}", stored.assignment.id);
+            self.put(key, encode(&StoredAlloc { records_contact: true, ..stored }));
+        }
+    }
+
+    /// Returns when an earlier agent last wrote to it, as one does when it ends in order.
+    pub(crate) fn last_write(&self) -> Timestamp {
+        self.0.as_ref().map_or(Timestamp::NEVER, |inner| inner.last_write)
     }
 
     /// Returns every allocation that is recorded. An entry that cannot be read is left out, and said.
@@ -144,7 +169,7 @@ impl StateDb {
         if !is_known {
             self.put(key.clone(), encode(job));
         }
-        let stored = StoredAlloc { assignment: assignment.clone(), job: key };
+        let stored = StoredAlloc { assignment: assignment.clone(), job: key, records_contact: true };
         self.put(format!("alloc/{}", assignment.id), encode(&stored));
     }
 

@@ -46,7 +46,11 @@ impl Record {
         };
         let task = self.job.task_groups.first().and_then(|group| group.tasks.first());
         let found = task.zip(found).map(|(task, found)| (Name::from(task.name.as_str()), found));
-        (Recorded { tasks, restarts, rebooted, healthy_at: None }, found.into_iter().collect())
+        let is_wanted = !self.assignment.desired.is_terminal();
+        (
+            Recorded { tasks, restarts, rebooted, is_wanted, ..Recorded::default() },
+            found.into_iter().collect(),
+        )
     }
 }
 

@@ -162,3 +162,23 @@ async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
         (2..=2_000).collect::<Vec<_>>()
     );
 }
+
+#[tokio::test]
+async fn a_contact_is_forgotten_once_if_an_earlier_release_has_met_the_servers_since() {
+    let dir = tempfile::tempdir().expect("directory");
+    let mut db = StateDb::open(dir.path()).expect("database");
+    let older = StoredAlloc { assignment: assignment(1), job: String::new(), records_contact: false };
+    db.put(format!("alloc/{}", AllocId(1)), encode(&older));
+
+    for is_kept in [false, true] {
+        let writer = tokio::spawn(db.clone().run());
+        db.put_contact(Some(crate::clock::both()));
+        db.synced().await.expect("recorded");
+        writer.abort();
+        let _ = writer.await;
+        drop(db);
+
+        db = StateDb::open(dir.path()).expect("database");
+        assert_eq!(db.contact().is_some(), is_kept);
+    }
+}

@@ -1,0 +1,44 @@
+//! Stops for `stop_on_client_after` that a release before 0.4 has begun.
+
+use model::{Nanos, Task};
+
+use crate::script::{task, upgraded, with_tasks};
+use crate::stops::{STARTED, fenced};
+
+#[test]
+fn only_a_recent_stop_without_another_reason_shows_an_absence() {
+    let mut job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    let job = with_tasks(job, vec![Task { leader: true, ..task("lead") }, task("web")]);
+    for (script, absence) in [
+        ("3s stop", Some(Nanos::from_secs(1))),
+        ("3s stop\n14s lead exit 130", Some(Nanos::from_secs(1))),
+        ("3s restart", None),
+        ("3s lead exit 0", None),
+        ("3s lead exit 0\n14s connected", None),
+    ] {
+        let script = format!("{STARTED}0s lead prepared\n0s lead started\n{script}");
+        assert_eq!(upgraded(&job, &script, Nanos::from_mins(1), "").0, absence, "{script}");
+        assert_eq!(upgraded(&job, &script, Nanos::from_mins(20), "").0, None, "{script}");
+    }
+}
+
+#[test]
+fn a_stop_that_the_agent_has_outlived_was_given_up() {
+    let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![task("web")]);
+    let absence =
+        |end: u32| upgraded(&job, &format!("{STARTED}3s stop\n{end}s connected"), Nanos::ZERO, "").0;
+    assert_eq!((absence(7), absence(10)), (Some(Nanos::from_secs(1)), None));
+}
+
+#[test]
+fn the_stop_of_batch_work_goes_on() {
+    let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
+    for (exit, is_finished) in [(8, true), (15, false)] {
+        let script = format!("{STARTED}3s stop\n5s connected");
+        let (_, events) = upgraded(&job, &script, Nanos::ZERO, &format!("{exit}s web exit 0"));
+        assert!(events.contains("without servers"), "{events}");
+        assert_eq!(events.contains("Finished Before Signal"), is_finished, "{events}");
+    }
+}
