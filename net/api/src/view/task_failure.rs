@@ -41,7 +41,7 @@ impl TaskStateView {
     /// Whether its client killed it although its work was not done.
     #[must_use]
     pub fn was_interrupted(&self) -> bool {
-        self.was_killed() && !self.has_outlived_others() && !self.has_beaten_signal()
+        self.was_killed() && !self.has_outlived_others()
     }
 
     /// Whether it is dead without an exit: it never started, or a reboot ended it.
@@ -55,11 +55,12 @@ impl TaskStateView {
         self.since(&["Restarting"]).any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"))
     }
 
-    /// Whether it was told to stop before it exited. Clients before 0.4 show that only afterwards if it was still starting.
+    /// Whether a stop ended its last run. Clients before 0.4 show that only after the exit if it was still starting.
     /// The servers apply the same rule in `TaskState::was_killed`.
     fn was_killed(&self) -> bool {
         let has = |wanted| self.last_run().any(|kind| kind == wanted);
-        self.ending() == Some("Killing") || (has("Killed") && !has("Killing"))
+        let was_told = self.ending() == Some("Killing") || (has("Killed") && !has("Killing"));
+        was_told && !self.has_beaten_signal()
     }
 
     fn ending(&self) -> Option<&str> {
