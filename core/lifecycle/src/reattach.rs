@@ -46,8 +46,8 @@ pub struct Recorded {
     pub rebooted: bool,
     /// The time at which this version of it was found healthy.
     pub healthy_at: Option<model::Timestamp>,
-    /// Whether its own servers wanted it to run.
-    pub is_wanted: bool,
+    /// Whether a stop without a reason may be that agent's own: the servers had asked for none, and no contact with them is recorded.
+    pub may_hide_cut_off: bool,
     /// The last date at which that agent is known to have run.
     pub last_write: model::Timestamp,
 }

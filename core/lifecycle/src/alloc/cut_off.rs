@@ -25,25 +25,23 @@ impl AllocMachine {
         self.start_of_absence
     }
 
-    /// Finds that date in the events of an allocation that the servers want. Releases before 0.4 name no reason for their own stop,
-    /// and give it up if they restart. That has happened if a task still ran at their `last_write`, though it should have been gone.
-    pub(super) fn infer_absence(&self, now: Timestamp, last_write: Timestamp) -> Option<Timestamp> {
+    /// Finds that date in its events. Releases before 0.4 name no reason for their own stop, and give it up if they restart.
+    /// That has happened if a main task still ran at their `last_write`, though it should have been gone.
+    pub(super) fn infer_absence(&self, now: Now, last_write: Timestamp) -> Option<Timestamp> {
         if self.tasks.iter().all(TaskMachine::is_dead) {
             return None;
         }
 
         let allowed = self.rules.stop_on_client_after()?;
-        let time_to_stop = self.rules.task_group()?.time_to_stop();
-        let earliest_end = |task: &TaskMachine| {
-            if task.is_dead() { now - STALE_STOP } else { last_write.max(now - STALE_STOP) }
-        };
-        // The group's delay is recorded before the reason for a stop.
-        let has_unrecorded_reason =
-            |task: &TaskMachine| self.stop_cause().is_some() && !task.state().was_killed();
-        let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main);
-        let stops = main.filter(|task| !has_unrecorded_reason(task)).filter_map(|task| {
-            start_of_unexplained_stop(task.state(), earliest_end(task) - LATENESS - time_to_stop)
-        });
+        let recently = now.date - STALE_STOP;
+        let earliest_end = if self.is_main_dead() { recently } else { recently.max(last_write) };
+        let earliest = earliest_end - LATENESS - self.rules.task_group()?.time_to_stop();
+        // The group's delay is recorded before the reason for a stop, so alone it may belong to another.
+        let has_other_cause = self.stop_cause().is_some() || self.is_time_over(now);
+        let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main).map(TaskMachine::state);
+        let stops = main
+            .filter(|task| !has_other_cause || task.was_killed())
+            .filter_map(|task| start_of_unexplained_stop(task, earliest));
         Some(stops.min()? - allowed)
     }
 
@@ -63,9 +61,9 @@ impl AllocMachine {
     /// Goes on with an earlier agent's stop of batch work. Once it may have been signalled, it has to fail even if the servers are back
     /// and it exits with 0. Within its `shutdown_delay` it can still succeed.
     pub(super) fn resume_cut_off(&mut self, now: Now) {
-        let is_unnamed = self.start_of_absence.is_some() && self.rules.job.kind().is_batch();
+        let has_inferred_cut_off = self.start_of_absence.is_some() && self.rules.job.kind().is_batch();
         let was_cut_off =
-            |task: &&TaskState| task.was_stopped_for(CUT_OFF) || (is_unnamed && task.was_killed());
+            |task: &&TaskState| task.was_stopped_for(CUT_OFF) || (has_inferred_cut_off && task.was_killed());
         let stopped = || self.tasks.iter().map(TaskMachine::state).filter(was_cut_off);
         if stopped().next().is_some() {
             let is_signalled = stopped().any(|task| {

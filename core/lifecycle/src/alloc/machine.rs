@@ -106,8 +106,8 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
-        if recorded.is_wanted {
-            machine.start_of_absence = machine.infer_absence(now.date, recorded.last_write);
+        if recorded.may_hide_cut_off {
+            machine.start_of_absence = machine.infer_absence(now, recorded.last_write);
         }
         machine.resume_hold(now);
         machine.resume_cut_off(now);
@@ -320,10 +320,14 @@ impl AllocMachine {
     /// Stops it once its group has run for as long as it may.
     fn expire(&mut self, now: Now) {
         let over = self.stop.is_some() || self.tasks.iter().all(TaskMachine::is_dead);
-        if !over && self.rules.runs_until().is_some_and(|until| until <= now.uptime) {
+        if !over && self.is_time_over(now) {
             self.cause = StopCause::TimeOver;
             self.stop = Some(false);
         }
+    }
+
+    pub(super) fn is_time_over(&self, now: Now) -> bool {
+        self.rules.runs_until().is_some_and(|until| until <= now.uptime)
     }
 
     /// Whether it was stopped because its group had run for as long as it may, by this agent or an earlier one.

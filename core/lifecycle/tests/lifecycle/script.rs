@@ -134,18 +134,17 @@ pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -
     run.events("web")
 }
 
-/// Plays a script, then has another agent take over what the servers still want. Earlier releases record their own stop
-/// like the script's `stop`. Returns after how long that agent takes the servers to have been lost, and what a `later` script
-/// leaves recorded of the task `web`.
-pub(crate) fn upgraded(
-    job: &Arc<Job>,
-    script: &str,
-    downtime: Nanos,
-    later: &str,
-) -> (Option<Nanos>, String) {
-    let mut run = restored(job, script, downtime, true);
+/// Plays a script under a release that records its own stop like the script's `stop`. Returns after how long the next agent
+/// takes the servers to have been lost.
+pub(crate) fn absence_after_upgrade(job: &Arc<Job>, script: &str, downtime: Nanos) -> Option<Nanos> {
+    upgraded(job, script, downtime).machine.start_of_absence().map(|date| date.since(BEGIN.date))
+}
+
+/// Plays a script under such a release, and a `later` one under this. Returns what is recorded of the task `web`.
+pub(crate) fn events_after_upgrade(job: &Arc<Job>, script: &str, later: &str) -> String {
+    let mut run = upgraded(job, script, Nanos::ZERO);
     run.advance(later);
-    (run.machine.start_of_absence().map(|date| date.since(BEGIN.date)), run.events("web"))
+    run.events("web")
 }
 
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.
@@ -169,10 +168,14 @@ pub(crate) fn steps_after(job: &Arc<Job>, offers: Vec<Offer>, script: &str, late
 }
 
 fn taken_over(job: &Arc<Job>, script: &str) -> Run {
-    restored(job, script, Nanos::ZERO, false)
+    restored(job, script, Nanos::ZERO, Recorded::default())
 }
 
-fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, is_wanted: bool) -> Run {
+fn upgraded(job: &Arc<Job>, script: &str, downtime: Nanos) -> Run {
+    restored(job, script, downtime, Recorded { may_hide_cut_off: true, ..Recorded::default() })
+}
+
+fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, base: Recorded) -> Run {
     let (machine, actions) = AllocMachine::new(BEGIN, rules(job));
     let mut run = Run::new(machine, &actions);
     run.advance(script);
@@ -181,7 +184,7 @@ fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, is_wanted: bool) -> R
     let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).collect();
     let found = tasks.iter().map(|(name, _)| (name.clone(), TaskRecovery::Recovered)).collect();
     let (restarts, last_write) = (run.machine.restart_windows(), run.now.date);
-    let recorded = Recorded { tasks, restarts, is_wanted, last_write, ..Recorded::default() };
+    let recorded = Recorded { tasks, restarts, last_write, ..base };
     let now = Now { date: run.now.date + downtime, uptime: run.now.uptime + downtime };
     let (machine, actions) = AllocMachine::restore(now, rules(job), recorded, found);
     let mut second = Run::new(machine, &actions);

@@ -2,7 +2,7 @@
 
 use model::{Nanos, Task};
 
-use crate::script::{task, upgraded, with_tasks};
+use crate::script::{absence_after_upgrade, events_after_upgrade, task, with_tasks};
 use crate::stops::{STARTED, fenced};
 
 #[test]
@@ -18,16 +18,25 @@ fn only_a_recent_stop_without_another_reason_shows_an_absence() {
         ("3s lead exit 0\n14s connected", None),
     ] {
         let script = format!("{STARTED}0s lead prepared\n0s lead started\n{script}");
-        assert_eq!(upgraded(&job, &script, Nanos::from_mins(1), "").0, absence, "{script}");
-        assert_eq!(upgraded(&job, &script, Nanos::from_mins(20), "").0, None, "{script}");
+        assert_eq!(absence_after_upgrade(&job, &script, Nanos::from_mins(1)), absence, "{script}");
+        assert_eq!(absence_after_upgrade(&job, &script, Nanos::from_mins(20)), None, "{script}");
     }
+}
+
+#[test]
+fn the_groups_delay_after_max_run_duration_shows_no_absence() {
+    let mut job = fenced(testkit::batch_job("web"), Nanos::from_secs(2));
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    job.task_groups[0].max_run_duration = Some(Nanos::from_secs(3));
+    let job = with_tasks(job, vec![task("web")]);
+    assert_eq!(absence_after_upgrade(&job, &format!("{STARTED}5s connected"), Nanos::ZERO), None);
 }
 
 #[test]
 fn a_stop_that_the_agent_has_outlived_was_given_up() {
     let job = with_tasks(fenced(testkit::job("web"), Nanos::from_secs(2)), vec![task("web")]);
     let absence =
-        |end: u32| upgraded(&job, &format!("{STARTED}3s stop\n{end}s connected"), Nanos::ZERO, "").0;
+        |end: u32| absence_after_upgrade(&job, &format!("{STARTED}3s stop\n{end}s connected"), Nanos::ZERO);
     assert_eq!((absence(7), absence(10)), (Some(Nanos::from_secs(1)), None));
 }
 
@@ -37,7 +46,7 @@ fn the_stop_of_batch_work_goes_on() {
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
     for (exit, is_finished) in [(8, true), (15, false)] {
         let script = format!("{STARTED}3s stop\n5s connected");
-        let (_, events) = upgraded(&job, &script, Nanos::ZERO, &format!("{exit}s web exit 0"));
+        let events = events_after_upgrade(&job, &script, &format!("{exit}s web exit 0"));
         assert!(events.contains("without servers"), "{events}");
         assert_eq!(events.contains("Finished Before Signal"), is_finished, "{events}");
     }

@@ -21,7 +21,8 @@ pub(super) struct StoredAlloc {
     pub(super) assignment: Assignment,
     /// Key of its job in the table.
     pub(super) job: String,
-    /// Whether the agent that wrote it also records its contact with the servers. Releases before 0.4 drop this when they meet them.
+    /// Whether the agent that wrote it also records its contact with the servers. Releases before 0.4 rewrite it without
+    /// this field after their first contact.
     #[serde(default)]
     pub(super) records_contact: bool,
 }
