@@ -87,6 +87,7 @@ fn only_what_differs_is_written() {
 }
 
 #[tokio::test]
+#[expect(clippy::await_holding_lock, reason = "it keeps the commit from ending")]
 async fn nobody_is_told_of_a_failure_because_the_client_ends() {
     let dir = tempfile::tempdir().expect("directory");
     let db = StateDb::open(dir.path()).expect("database");
@@ -95,6 +96,7 @@ async fn nobody_is_told_of_a_failure_because_the_client_ends() {
         async move { db.synced().await }
     });
     tokio::task::yield_now().await;
+    let _busy = db.0.as_ref().expect("a file").file.lock();
     let writer = tokio::spawn(db.clone().run());
     // The commit begins, with the one who waits for it, and is never answered.
     tokio::task::yield_now().await;
