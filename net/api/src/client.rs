@@ -5,7 +5,7 @@
 //! Limits: one exchange per call; a blocking query may take its `wait` and 30 s more.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use bytes::{Bytes, BytesMut};
@@ -250,14 +250,21 @@ impl Client {
     async fn raw_json(&self, request: Request) -> Result<RawReply, ApiError> {
         let Some(leaderless) = &self.config.leaderless else { return self.ask(request).await };
         let mut asked = request.clone();
-        asked.query.stale |= request.method == Method::GET && leaderless.oldest_ms().is_some();
+        asked.query.stale |= request.method == Method::GET && leaderless.skips_leader(Instant::now());
+        let needs_leader = asked.method == Method::GET && !asked.query.stale;
         let refused = match self.ask(asked).await {
-            Ok(reply) => return Ok(reply),
+            Ok(reply) => {
+                // An agent answers some reads by itself, and then names no leader.
+                if needs_leader && reply.meta.known_leader == Some(true) {
+                    leaderless.clear();
+                }
+                return Ok(reply);
+            }
             Err(error) => error,
         };
         let Some(again) = LeaderlessReads::instead(&request, &refused) else { return Err(refused) };
         let reply = self.ask(again).await.map_err(|_| refused)?;
-        leaderless.note(reply.meta.last_contact_ms);
+        leaderless.note(Instant::now(), reply.meta.last_contact_ms);
         Ok(reply)
     }
 
