@@ -93,6 +93,7 @@ fn work_that_its_client_interrupted_is_no_success() {
     assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
     assert_eq!(code(&["Started", "Terminated", "Restarting", "Killing"]), 1);
     assert_eq!(code(&["Killing", "Started", "Terminated", "Killed"]), 1, "it was still starting");
+    assert_eq!(code(&["Started", "Killing", "Stop Given Up", "Terminated"]), 0);
     assert_eq!(code(&["Leader Task Dead", "Killing", "Started", "Killing", "Terminated", "Killed"]), 0);
     for cause in ["Main Tasks Dead", "Leader Task Dead", "Finished Before Signal"] {
         assert_eq!(code(&[cause, "Restarting", "Started", "Killing"]), 1, "{cause} in an earlier run");

@@ -25,10 +25,10 @@ pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
 
 /// Whether the end of its leader or of the main tasks stopped it, which may have come while it was still starting.
 fn has_outlived_others(task: &TaskState) -> bool {
-    use TaskEventKind::{Hook, LeaderDead, Restarting};
+    use TaskEventKind::{LeaderDead, Restarting};
 
     let newest_first = task.events.iter().rev().map(|event| &event.kind);
-    newest_first.take_while(|kind| !matches!(kind, Restarting { .. })).any(|event| {
-        *event == LeaderDead || matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::MAIN_DEAD)
-    })
+    newest_first
+        .take_while(|kind| !matches!(kind, Restarting { .. }))
+        .any(|event| *event == LeaderDead || event.is_hook(TaskEventKind::MAIN_DEAD))
 }

@@ -152,6 +152,7 @@ fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
         (vec![kill(""), clean_exit()], 0),
         (vec![hook(TaskEventKind::FINISHED_BEFORE_SIGNAL), clean_exit(), Killed { error: "".into() }], 1),
         (vec![hook(TaskEventKind::MAIN_DEAD), kill(""), clean_exit()], 1),
+        (vec![kill(""), hook(TaskEventKind::STOP_GIVEN_UP), clean_exit()], 1),
         // These were still starting when they were told to stop.
         (vec![kill(""), Started, clean_exit(), Killed { error: "".into() }], 0),
         (vec![LeaderDead, kill(""), Started, kill(""), clean_exit()], 1),

@@ -107,7 +107,7 @@ impl AllocMachine {
             actions.push(Action::Prepare);
         }
         if recorded.may_hide_cut_off {
-            machine.start_of_absence = machine.infer_absence(now, recorded.last_write);
+            machine.judge_older_stop(now, recorded.last_write);
         }
         machine.resume_hold(now);
         machine.resume_cut_off(now);

@@ -141,8 +141,8 @@ pub(crate) fn absence_after_upgrade(job: &Arc<Job>, script: &str, downtime: Nano
 }
 
 /// Plays a script under such a release, and a `later` one under this. Returns what is recorded of the task `web`.
-pub(crate) fn events_after_upgrade(job: &Arc<Job>, script: &str, later: &str) -> String {
-    let mut run = upgraded(job, script, Nanos::ZERO);
+pub(crate) fn events_after_upgrade(job: &Arc<Job>, script: &str, downtime: Nanos, later: &str) -> String {
+    let mut run = upgraded(job, script, downtime);
     run.advance(later);
     run.events("web")
 }

@@ -46,8 +46,25 @@ fn the_stop_of_batch_work_goes_on() {
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
     for (exit, is_finished) in [(8, true), (15, false)] {
         let script = format!("{STARTED}3s stop\n5s connected");
-        let events = events_after_upgrade(&job, &script, &format!("{exit}s web exit 0"));
+        let events = events_after_upgrade(&job, &script, Nanos::ZERO, &format!("{exit}s web exit 0"));
         assert!(events.contains("without servers"), "{events}");
         assert_eq!(events.contains("Finished Before Signal"), is_finished, "{events}");
+    }
+}
+
+#[test]
+fn the_result_of_work_counts_if_its_stop_was_given_up_before_the_signal() {
+    let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
+    // The second stop names its reason, as one does that began before a downgrade.
+    for (script, counts) in [
+        ("3s stop\n5s connected", true),
+        ("1s disconnected\n5s disconnected", true),
+        ("3s stop\n14s connected", false),
+    ] {
+        let script = format!("{STARTED}{script}");
+        let events = events_after_upgrade(&job, &script, Nanos::from_mins(20), "21m web exit 0");
+        assert_eq!(events.contains("Stop Given Up"), counts, "{events}");
+        assert!(!events.contains("Killed"), "{events}");
     }
 }

@@ -113,6 +113,7 @@ impl TaskState {
             ) {
                 (is_requested, clean_exit) = (*kind != TaskEventKind::Started, None);
             }
+            is_requested &= !kind.is_hook(TaskEventKind::STOP_GIVEN_UP);
 
             if let TaskEventKind::RestartSignal { reason } = kind {
                 let is_by_check = reason.starts_with(TaskEventKind::FAILED_CHECK);

@@ -142,6 +142,14 @@ impl TaskEventKind {
     pub const FINISHED_BEFORE_SIGNAL: &str = "Finished Before Signal";
     /// The type of the [`Self::Hook`] which says that a task is stopped because the main tasks have ended.
     pub const MAIN_DEAD: &str = "Main Tasks Dead";
+    /// The type of the [`Self::Hook`] which says that a task runs on, since the stop before it was given up.
+    pub const STOP_GIVEN_UP: &str = "Stop Given Up";
     /// The reason of a [`Self::Killing`] whose group has run for as long as it may. Every other reason fails the task.
     pub const EXPIRED: &str = "allocation exceeded max_run_duration";
+
+    /// Whether it is a [`Self::Hook`] of this type.
+    #[must_use]
+    pub fn is_hook(&self, wanted: &str) -> bool {
+        matches!(self, Self::Hook { kind, .. } if **kind == *wanted)
+    }
 }

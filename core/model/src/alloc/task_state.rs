@@ -69,20 +69,24 @@ impl TaskState {
         self.was_stopped_for(TaskEventKind::EXPIRED)
     }
 
-    /// Whether it was told to stop for this reason.
+    /// Whether it was told to stop for this reason, and that was not given up.
     #[must_use]
     pub fn was_stopped_for(&self, cause: &str) -> bool {
-        self.events
-            .iter()
-            .any(|event| matches!(&event.kind, TaskEventKind::Killing { reason, .. } if **reason == *cause))
+        let newest_first = self.events.iter().rev().map(|event| &event.kind);
+        newest_first
+            .take_while(|kind| !kind.is_hook(TaskEventKind::STOP_GIVEN_UP))
+            .any(|kind| matches!(kind, TaskEventKind::Killing { reason, .. } if **reason == *cause))
     }
 
-    /// Returns the events since its last start or restart.
+    /// Returns the events since its last start or restart, or since a stop was given up.
     #[must_use]
     pub fn events_of_last_run(&self) -> &[TaskEvent] {
         use TaskEventKind::{Restarting, Started};
 
-        let start = self.events.iter().rposition(|event| matches!(event.kind, Started | Restarting { .. }));
+        let start = self.events.iter().rposition(|event| {
+            matches!(event.kind, Started | Restarting { .. })
+                || event.kind.is_hook(TaskEventKind::STOP_GIVEN_UP)
+        });
         &self.events[start.unwrap_or(0)..]
     }
 
@@ -102,15 +106,12 @@ impl TaskState {
     /// the exit if the task was still starting. The CLI applies the same rule to the API's view of a task.
     #[must_use]
     pub fn was_killed(&self) -> bool {
-        use TaskEventKind::{Hook, Killed, Killing};
+        use TaskEventKind::{Killed, Killing};
 
         let has = |is_wanted: fn(&TaskEventKind) -> bool| self.last_run().any(is_wanted);
         let was_told = matches!(self.ending(), Some(Killing { .. }))
             || (has(|event| matches!(event, Killed { .. })) && !has(|event| matches!(event, Killing { .. })));
-        was_told
-            && !has(
-                |event| matches!(event, Hook { kind, .. } if **kind == *TaskEventKind::FINISHED_BEFORE_SIGNAL),
-            )
+        was_told && !has(|event| event.is_hook(TaskEventKind::FINISHED_BEFORE_SIGNAL))
     }
 
     /// Whether it has succeeded without being signalled.

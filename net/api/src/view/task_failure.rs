@@ -68,7 +68,7 @@ impl TaskStateView {
     }
 
     fn last_run(&self) -> impl Iterator<Item = &str> {
-        self.since(&["Started", "Restarting"])
+        self.since(&["Started", "Restarting", "Stop Given Up"])
     }
 
     /// Returns the kinds of its events from the last one of these kinds on.

@@ -68,9 +68,23 @@ impl TaskMachine {
         let whole = self.rules.shutdown_delay;
         let mut events = self.state.events_of_last_run().iter();
         let is_step =
-            |kind: &TaskEventKind| matches!(kind, TaskEventKind::Killing { .. }) || is_delay_over(kind);
+            |kind: &TaskEventKind| matches!(kind, TaskEventKind::Killing { .. }) || kind.is_hook(DELAY_OVER);
         let Some(step) = events.rfind(|event| is_step(&event.kind)) else { return whole };
         left_of_delay(whole, end_of_delay(&self.state).unwrap_or(step.time).since(now.date))
+    }
+
+    /// Lets the result of running work count again, if its last stop began before `earliest` and no signal is known to have followed.
+    pub(crate) fn note_given_up_stop(&mut self, now: Now, earliest: Timestamp) {
+        let mut events = self.state.events_of_last_run().iter();
+        let stop = events.rfind(|event| matches!(event.kind, TaskEventKind::Killing { .. }));
+        let is_given_up = stop.is_some_and(|stop| {
+            stop.time < earliest && end_of_delay(&self.state).is_some_and(|end| stop.time < end)
+                && matches!(&stop.kind, TaskEventKind::Killing { reason, .. } if ["", CUT_OFF].contains(&&**reason))
+        });
+        if is_given_up && self.rules.runs_to_end && self.is_serving() {
+            let message = "An earlier agent restarted during the stop, and let the task run on";
+            self.record(now, hook(TaskEventKind::STOP_GIVEN_UP, message));
+        }
     }
 
     fn record_cause(&mut self, now: Now, cause: StopCause) {
@@ -155,7 +169,7 @@ impl TaskMachine {
 /// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
 /// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
 pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
-    if task.last_run().any(is_delay_over) {
+    if task.last_run().any(|event| event.is_hook(DELAY_OVER)) {
         return None;
     }
 
@@ -200,10 +214,6 @@ pub(crate) fn start_of_unexplained_stop(task: &TaskState, earliest: Timestamp) -
 /// Returns how much of a `whole` shutdown delay to wait, if one that an earlier agent began ends after so long.
 pub(crate) fn left_of_delay(whole: Nanos, until_end: Nanos) -> Nanos {
     if until_end.0 < -STALE.0 { whole } else { until_end.min(whole).max(Nanos::ZERO) }
-}
-
-fn is_delay_over(event: &TaskEventKind) -> bool {
-    matches!(event, TaskEventKind::Hook { kind, .. } if **kind == *DELAY_OVER)
 }
 
 fn hook(kind: &str, message: &str) -> TaskEventKind {
