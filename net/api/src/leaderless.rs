@@ -1,7 +1,7 @@
 //! Reads while the servers have no leader.
 //!
 //! Purpose: a read that is refused because nobody leads is asked once more, of the asked server's own state.
-//! Limits: reads only; a write is never sent twice.
+//! Limits: reads only; a write is never sent twice. A command that goes on until a leader answers again warns of none of its earlier answers.
 
 use std::time::{Duration, Instant};
 

@@ -25,8 +25,8 @@ impl AllocMachine {
         self.start_of_absence
     }
 
-    /// Tells a stop that a release before 0.4 left under way from one that it gave up, as it does if it restarts. That has happened
-    /// if a main task still ran at its `last_write`, though it should have been gone.
+    /// Judges a stop that a release before 0.4 began by itself, and gives up if it restarts. One that was under way at its `last_write`,
+    /// and not long ago, dates the absence. One that should have been over by then is recorded as given up.
     pub(super) fn judge_older_stop(&mut self, now: Now, last_write: Timestamp) {
         let (Some(allowed), Some(group)) = (self.rules.stop_on_client_after(), self.rules.task_group())
         else {
@@ -38,18 +38,20 @@ impl AllocMachine {
 
         let recently = now.date - STALE_STOP;
         let earliest_end = if self.is_main_dead() { recently } else { recently.max(last_write) };
-        let earliest = earliest_end - LATENESS - group.time_to_stop();
+        let time_to_stop = group.time_to_stop();
+        let start_of = |end: Timestamp| end - LATENESS - time_to_stop;
         let has_other_cause = self.stop_cause().is_some() || self.is_time_over(now);
-        if !has_other_cause {
-            self.tasks.iter_mut().for_each(|task| task.note_given_up_stop(now, earliest));
-        }
-
         // The group's delay is recorded before the reason for a stop, so alone it may belong to another.
         let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main).map(TaskMachine::state);
         let stops = main
             .filter(|task| !has_other_cause || task.was_killed())
-            .filter_map(|task| start_of_unexplained_stop(task, earliest));
+            .filter_map(|task| start_of_unexplained_stop(task, start_of(earliest_end)));
         self.start_of_absence = stops.min().map(|began| began - allowed);
+
+        // This comes last, since the event hides those before it.
+        if !has_other_cause {
+            self.tasks.iter_mut().for_each(|task| task.note_given_up_stop(now, start_of(last_write)));
+        }
     }
 
     /// Notes for how long the servers have been out of reach. A stop that is overdue by then, as after an agent's restart,

@@ -13,7 +13,8 @@ use lifecycle::offer::{CheckOutcome, Offer};
 use lifecycle::reattach::{Recorded, TaskRecovery};
 use lifecycle::task::{self, Exit};
 use model::{
-    AllocUpdate, Job, Lifecycle, Name, Nanos, Now, Task, TaskEventKind, TaskStates, Timestamp, Uptime,
+    AllocUpdate, Job, Lifecycle, Name, Nanos, Now, Task, TaskEventKind, TaskState, TaskStates, Timestamp,
+    Uptime,
 };
 
 pub(crate) const BEGIN: Now = Now::steady(Timestamp(1_000_000_000_000_000_000));
@@ -181,7 +182,12 @@ fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, base: Recorded) -> Ru
     run.advance(script);
     let state =
         |task: &Task| Some((Name::from(task.name.as_str()), run.machine.task(&task.name)?.state().clone()));
-    let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).collect();
+    let as_recorded = |(name, mut state): (Name, TaskState)| {
+        // Earlier releases do not record the signal.
+        state.events.retain(|event| !(base.may_hide_cut_off && event.kind.is_hook("Shutdown Delay Over")));
+        (name, state)
+    };
+    let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).map(as_recorded).collect();
     let found = tasks.iter().map(|(name, _)| (name.clone(), TaskRecovery::Recovered)).collect();
     let (restarts, last_write) = (run.machine.restart_windows(), run.now.date);
     let recorded = Recorded { tasks, restarts, last_write, ..base };

@@ -53,18 +53,17 @@ fn the_stop_of_batch_work_goes_on() {
 }
 
 #[test]
-fn the_result_of_work_counts_if_its_stop_was_given_up_before_the_signal() {
+fn the_result_of_work_counts_only_if_the_agent_has_outlived_its_stop() {
     let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
-    // The second stop names its reason, as one does that began before a downgrade.
     for (script, counts) in [
-        ("3s stop\n5s connected", true),
-        ("1s disconnected\n5s disconnected", true),
+        ("3s stop\n25s connected", true),
+        // This stop names its reason, as one does that began before a downgrade.
+        ("1s disconnected\n25s disconnected", true),
         ("3s stop\n14s connected", false),
     ] {
         let script = format!("{STARTED}{script}");
         let events = events_after_upgrade(&job, &script, Nanos::from_mins(20), "21m web exit 0");
         assert_eq!(events.contains("Stop Given Up"), counts, "{events}");
-        assert!(!events.contains("Killed"), "{events}");
     }
 }

@@ -105,15 +105,18 @@ impl TaskState {
     /// Returns its failures and restarts in order, each with the position of its event. An exit that was asked for is no failure.
     pub fn incidents(&self) -> impl Iterator<Item = (usize, Incident<'_>)> {
         let (mut is_requested, mut clean_exit) = (false, None);
+        let given_up = self.events.iter().rposition(|event| event.kind.is_hook(TaskEventKind::STOP_GIVEN_UP));
         self.events.iter().enumerate().filter_map(move |(position, event)| {
             let kind = &event.kind;
+            if matches!(kind, TaskEventKind::Killing { .. }) && Some(position) < given_up {
+                return None;
+            }
             if matches!(
                 kind,
                 TaskEventKind::Started | TaskEventKind::Killing { .. } | TaskEventKind::RestartSignal { .. }
             ) {
                 (is_requested, clean_exit) = (*kind != TaskEventKind::Started, None);
             }
-            is_requested &= !kind.is_hook(TaskEventKind::STOP_GIVEN_UP);
 
             if let TaskEventKind::RestartSignal { reason } = kind {
                 let is_by_check = reason.starts_with(TaskEventKind::FAILED_CHECK);

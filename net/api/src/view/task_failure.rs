@@ -112,7 +112,7 @@ impl TaskStateView {
         let (mut latest, mut was_told_to_stop) = (None, false);
         for (index, event) in self.events.iter().enumerate() {
             match event.kind.as_str() {
-                "Started" => was_told_to_stop = false,
+                "Started" | "Stop Given Up" => was_told_to_stop = false,
                 "Killing" | "Restart Signaled" => was_told_to_stop = true,
                 // What preceded the oldest event is not known.
                 "Terminated" if index > 0 && !was_told_to_stop => {

@@ -81,9 +81,8 @@ impl Agent {
             let tasks = old.machine.reported().map(|update| (*update.tasks).clone()).unwrap_or_default();
             let verdict = old.machine.reported().and_then(|update| update.healthy);
             let healthy_at = verdict.and_then(|(healthy, time)| healthy.then_some(time));
-            let (restarts, may_hide_cut_off) = (old.machine.restart_windows(), old.stop.is_none());
-            let recorded =
-                Recorded { tasks, restarts, rebooted, healthy_at, may_hide_cut_off, last_write: now.date };
+            let restarts = old.machine.restart_windows();
+            let recorded = Recorded { tasks, restarts, rebooted, healthy_at, ..Recorded::default() };
             let own = processes.keys().filter(|(alloc, _)| *alloc == id);
             let found = own.map(|(_, task)| (task.clone(), TaskRecovery::Recovered)).collect();
             let restored =

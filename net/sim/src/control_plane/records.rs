@@ -46,11 +46,7 @@ impl Record {
         };
         let task = self.job.task_groups.first().and_then(|group| group.tasks.first());
         let found = task.zip(found).map(|(task, found)| (Name::from(task.name.as_str()), found));
-        let may_hide_cut_off = !self.assignment.desired.is_terminal();
-        (
-            Recorded { tasks, restarts, rebooted, may_hide_cut_off, ..Recorded::default() },
-            found.into_iter().collect(),
-        )
+        (Recorded { tasks, restarts, rebooted, ..Recorded::default() }, found.into_iter().collect())
     }
 }
 

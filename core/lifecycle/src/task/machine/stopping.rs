@@ -73,16 +73,18 @@ impl TaskMachine {
         left_of_delay(whole, end_of_delay(&self.state).unwrap_or(step.time).since(now.date))
     }
 
-    /// Lets the result of running work count again, if its last stop began before `earliest` and no signal is known to have followed.
-    pub(crate) fn note_given_up_stop(&mut self, now: Now, earliest: Timestamp) {
-        let mut events = self.state.events_of_last_run().iter();
-        let stop = events.rfind(|event| matches!(event.kind, TaskEventKind::Killing { .. }));
-        let is_given_up = stop.is_some_and(|stop| {
-            stop.time < earliest && end_of_delay(&self.state).is_some_and(|end| stop.time < end)
-                && matches!(&stop.kind, TaskEventKind::Killing { reason, .. } if ["", CUT_OFF].contains(&&**reason))
+    /// Lets the result of running work count again if its last stop, which began before `latest`, was for lack of servers and had a delay.
+    pub(crate) fn note_given_up_stop(&mut self, now: Now, latest: Timestamp) {
+        let last_stop = self.state.events_of_last_run().iter().rev().find_map(|event| {
+            let TaskEventKind::Killing { reason, .. } = &event.kind else { return None };
+            Some((event.time, reason))
         });
-        if is_given_up && self.rules.runs_to_end && self.is_serving() {
-            let message = "An earlier agent restarted during the stop, and let the task run on";
+        let Some((began, reason)) = last_stop else { return };
+
+        let is_own = reason.is_empty() || **reason == *CUT_OFF;
+        let had_delay = end_of_delay(&self.state).is_some_and(|end| began < end);
+        if began < latest && is_own && had_delay && self.rules.runs_to_end && self.is_serving() {
+            let message = "An earlier agent let the task run on after the end of its stop";
             self.record(now, hook(TaskEventKind::STOP_GIVEN_UP, message));
         }
     }
