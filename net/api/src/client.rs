@@ -5,7 +5,7 @@
 //! Limits: one exchange per call; a blocking query may take its `wait` and 30 s more.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::Engine as _;
 use bytes::{Bytes, BytesMut};
@@ -250,13 +250,13 @@ impl Client {
     async fn raw_json(&self, request: Request) -> Result<RawReply, ApiError> {
         let Some(leaderless) = &self.config.leaderless else { return self.ask(request).await };
         let mut asked = request.clone();
-        asked.query.stale |= request.method == Method::GET && leaderless.skips_leader(Instant::now());
-        let needs_leader = asked.method == Method::GET && !asked.query.stale;
+        let is_read = request.method == Method::GET;
+        asked.query.stale |= is_read && leaderless.skips_leader();
+        let is_stale = asked.query.stale;
         let refused = match self.ask(asked).await {
             Ok(reply) => {
-                // An agent answers some reads by itself, and then names no leader.
-                if needs_leader && reply.meta.known_leader == Some(true) {
-                    leaderless.clear();
+                if is_read {
+                    leaderless.note_answer(is_stale, reply.meta.known_leader, reply.meta.last_contact_ms);
                 }
                 return Ok(reply);
             }
@@ -264,7 +264,7 @@ impl Client {
         };
         let Some(again) = LeaderlessReads::instead(&request, &refused) else { return Err(refused) };
         let reply = self.ask(again).await.map_err(|_| refused)?;
-        leaderless.note(Instant::now(), reply.meta.last_contact_ms);
+        leaderless.note_refusal(reply.meta.last_contact_ms);
         Ok(reply)
     }
 

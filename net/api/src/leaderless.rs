@@ -3,8 +3,6 @@
 //! Purpose: a read that is refused because nobody leads is asked once more, of the asked server's own state.
 //! Limits: reads only; a write is never sent twice. A command that goes on until a leader answers again warns of none of its earlier answers.
 
-use std::time::{Duration, Instant};
-
 use parking_lot::Mutex;
 
 use crate::{ApiError, ErrorKind, Method, Request};
@@ -12,36 +10,51 @@ use crate::{ApiError, ErrorKind, Method, Request};
 /// The last contact reported by a server that has heard from no leader since its start.
 pub const NEVER_MS: u64 = 9_223_372_036_854;
 
-/// For so long after a refusal, reads do not wait for a leader.
-const PAUSE: Duration = Duration::from_secs(10);
+/// A server that has heard from a leader within so many milliseconds has one again.
+const RECENT_MS: u64 = 1_000;
 
 /// Remembers that answers came from a server that knows no leader.
 #[derive(Debug, Default)]
 pub struct LeaderlessReads {
-    /// The time of the last refusal, and the oldest contact with a leader that an answer has named.
-    last: Mutex<Option<(Instant, u64)>>,
+    outage: Mutex<Option<Outage>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Outage {
+    oldest_ms: u64,
+    /// Whether the server has named a leader since, which has yet to answer.
+    may_be_over: bool,
 }
 
 impl LeaderlessReads {
     /// Returns how long ago the answering server had last heard from a leader, in milliseconds; `None` if a leader answers.
     #[must_use]
     pub fn oldest_ms(&self) -> Option<u64> {
-        self.last.lock().map(|(_, oldest)| oldest)
+        self.outage.lock().map(|outage| outage.oldest_ms)
     }
 
-    pub(crate) fn note(&self, now: Instant, last_contact_ms: u64) {
-        let mut last = self.last.lock();
-        *last = Some((now, last.map_or(0, |(_, oldest)| oldest).max(last_contact_ms)));
+    pub(crate) fn note_refusal(&self, last_contact_ms: u64) {
+        let mut outage = self.outage.lock();
+        let oldest_ms = outage.map_or(0, |outage| outage.oldest_ms).max(last_contact_ms);
+        *outage = Some(Outage { oldest_ms, may_be_over: false });
+    }
+
+    /// Notes the answer to a read. An agent answers some by itself, and then names no leader.
+    pub(crate) fn note_answer(&self, was_stale: bool, known_leader: Option<bool>, last_contact_ms: u64) {
+        let mut outage = self.outage.lock();
+        if known_leader != Some(true) {
+            return;
+        }
+        if !was_stale {
+            *outage = None;
+        } else if let Some(outage) = &mut *outage {
+            outage.may_be_over |= last_contact_ms < RECENT_MS;
+        }
     }
 
     /// Whether a read should ask for the server's own state at once.
-    pub(crate) fn skips_leader(&self, now: Instant) -> bool {
-        self.last.lock().is_some_and(|(refused, _)| now < refused + PAUSE)
-    }
-
-    /// Forgets the refusals, since a leader has answered a read.
-    pub(crate) fn clear(&self) {
-        *self.last.lock() = None;
+    pub(crate) fn skips_leader(&self) -> bool {
+        self.outage.lock().is_some_and(|outage| !outage.may_be_over)
     }
 
     /// Returns the same request for the server's own state, if `error` says that nobody leads and that would help.
@@ -69,14 +82,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_is_asked_again_after_a_pause_and_only_its_answer_ends_the_warning() {
-        let (reads, refused) = (LeaderlessReads::default(), Instant::now());
-        reads.note(refused, 3_000);
-        assert!(reads.skips_leader(refused + PAUSE / 2));
-        assert!(!reads.skips_leader(refused + PAUSE));
-        assert_eq!(reads.oldest_ms(), Some(3_000));
+    fn a_leader_is_asked_again_once_it_is_heard_and_only_its_answer_ends_the_warning() {
+        let reads = LeaderlessReads::default();
+        reads.note_refusal(3_000);
+        for (was_stale, known_leader, last_contact_ms) in
+            [(true, Some(false), 0), (true, Some(true), 4_000), (false, None, 0)]
+        {
+            reads.note_answer(was_stale, known_leader, last_contact_ms);
+            assert!(reads.skips_leader());
+        }
 
-        reads.clear();
+        reads.note_answer(true, Some(true), 20);
+        assert_eq!((reads.skips_leader(), reads.oldest_ms()), (false, Some(3_000)));
+        reads.note_answer(false, Some(true), 0);
         assert_eq!(reads.oldest_ms(), None);
     }
 }
