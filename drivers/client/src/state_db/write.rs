@@ -38,7 +38,6 @@ pub(crate) struct StateDb(pub(super) Option<Arc<Inner>>);
 #[derive(Debug)]
 pub(super) struct Inner {
     content: Mutex<Content>,
-    last_write: Timestamp,
     pub(super) file: Arc<Mutex<StateFile>>,
     pub(super) urgent: Notify,
     pub(super) lazy: Notify,
@@ -57,6 +56,14 @@ struct Content {
     waiting: Vec<Waiting>,
 }
 
+impl Content {
+    fn changes(&self) -> Writes {
+        Writes::Changes(
+            self.changed.iter().map(|key| (key.clone(), self.entries.get(key).cloned())).collect(),
+        )
+    }
+}
+
 impl StateDb {
     /// A database that forgets everything.
     pub(crate) fn none() -> Self {
@@ -70,7 +77,6 @@ impl StateDb {
         let (file, entries) = StateFile::open(state_dir)?;
         let content = Content { entries, changed: BTreeSet::new(), waiting: Vec::new() };
         let db = Self(Some(Arc::new(Inner {
-            last_write,
             content: Mutex::new(content),
             file: Arc::new(Mutex::new(file)),
             urgent: Notify::new(),
@@ -78,26 +84,34 @@ impl StateDb {
             starts: Starts::new(),
             problem: watch::Sender::new(None),
         })));
-        db.drop_outdated_contact();
+        db.adopt_older_records(last_write);
         Ok(db)
     }
 
-    /// Forgets the last contact with the servers if a release that does not record it has met them since.
-    fn drop_outdated_contact(&self) {
+    /// Takes over from a release that does not record its contact with the servers: a recorded one is out of date, and the date of
+    /// the file is all that tells when that agent ended.
+    fn adopt_older_records(&self, last_write: Timestamp) {
         let Some(inner) = &self.0 else { return };
         let older = allocs_without_contact(&inner.content.lock().entries);
-        if !older.is_empty() {
-            self.put_contact(None);
+        if older.is_empty() {
+            return;
         }
+
+        self.put_contact(None);
+        self.put("older_write".to_owned(), encode(&last_write));
         for stored in older {
             let key = format!("alloc/{}", stored.assignment.id);
             self.put(key, encode(&StoredAlloc { records_contact: true, ..stored }));
         }
+
+        // The start may fail before the writer runs. The writer repeats this, and reports a failure.
+        let changes = inner.content.lock().changes();
+        let _ = inner.file.lock().write(&changes);
     }
 
-    /// Returns when an earlier agent last wrote to it, as one does when it ends in order.
+    /// Returns when an agent of a release before 0.4 last wrote to it, as one does when it ends in order.
     pub(crate) fn last_write(&self) -> Timestamp {
-        self.0.as_ref().map_or(Timestamp::NEVER, |inner| inner.last_write)
+        self.get("older_write").unwrap_or(Timestamp::NEVER)
     }
 
     /// Returns every allocation that is recorded. An entry that cannot be read is left out, and said.
@@ -328,18 +342,9 @@ impl Inner {
     /// Takes what is to be written, or everything there is, and who waits for that.
     pub(super) fn take(&self, everything: bool) -> (Writes, Vec<Waiting>) {
         let mut content = self.content.lock();
-        let changed = std::mem::take(&mut content.changed);
-        let waiting = std::mem::take(&mut content.waiting);
-        let writes = if everything {
-            Writes::Everything(content.entries.clone())
-        } else {
-            let value = |key: String| {
-                let value = content.entries.get(&key).cloned();
-                (key, value)
-            };
-            Writes::Changes(changed.into_iter().map(value).collect())
-        };
-        (writes, waiting)
+        let writes = if everything { Writes::Everything(content.entries.clone()) } else { content.changes() };
+        content.changed.clear();
+        (writes, std::mem::take(&mut content.waiting))
     }
 
     /// Takes those who wait, to be told that nothing can be written.

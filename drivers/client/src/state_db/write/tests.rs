@@ -165,22 +165,45 @@ async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
     );
 }
 
+/// Opens a database and records an allocation as releases before 0.4 do.
+fn of_older_release(dir: &Path) -> StateDb {
+    let db = StateDb::open(dir).expect("database");
+    let older = StoredAlloc { assignment: assignment(1), job: String::new(), records_contact: false };
+    db.put(format!("alloc/{}", AllocId(1)), encode(&older));
+    db
+}
+
+async fn close(db: StateDb) {
+    let writer = tokio::spawn(db.clone().run());
+    db.synced().await.expect("recorded");
+    writer.abort();
+    let _ = writer.await;
+}
+
 #[tokio::test]
 async fn a_contact_is_forgotten_once_if_an_earlier_release_has_met_the_servers_since() {
     let dir = tempfile::tempdir().expect("directory");
-    let mut db = StateDb::open(dir.path()).expect("database");
-    let older = StoredAlloc { assignment: assignment(1), job: String::new(), records_contact: false };
-    db.put(format!("alloc/{}", AllocId(1)), encode(&older));
+    let mut db = of_older_release(dir.path());
 
     for is_kept in [false, true] {
-        let writer = tokio::spawn(db.clone().run());
         db.put_contact(Some(crate::clock::both()));
-        db.synced().await.expect("recorded");
-        writer.abort();
-        let _ = writer.await;
-        drop(db);
+        close(db).await;
 
         db = StateDb::open(dir.path()).expect("database");
         assert_eq!(db.contact().is_some(), is_kept);
+    }
+}
+
+#[tokio::test]
+async fn the_last_write_of_an_earlier_release_outlasts_an_inspection_and_a_failed_start() {
+    let dir = tempfile::tempdir().expect("directory");
+    close(of_older_release(dir.path())).await;
+    let ended = std::time::UNIX_EPOCH + Duration::from_hours(1);
+    let file = std::fs::File::open(dir.path().join(crate::state_db::open::FILE)).expect("file");
+    file.set_modified(ended).expect("dated");
+
+    crate::state_db::as_json(dir.path()).expect("shown");
+    for _ in 0..2 {
+        assert_eq!(StateDb::open(dir.path()).expect("database").last_write(), Timestamp::from(ended));
     }
 }
