@@ -1,7 +1,9 @@
 //! Reads while the servers have no leader.
 //!
 //! Purpose: a read that is refused because nobody leads is asked once more, of the asked server's own state.
-//! Limits: reads only; a write is never sent twice. A command that goes on until a leader answers again warns of none of its earlier answers.
+//! Limits: reads only; a write is never sent twice. A command that polls until the servers have a leader again warns of none of its earlier answers.
+
+use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
@@ -13,48 +15,65 @@ pub const NEVER_MS: u64 = 9_223_372_036_854;
 /// A server that has heard from a leader within so many milliseconds has one again.
 const RECENT_MS: u64 = 1_000;
 
+/// So many different reads are remembered, to tell a command that polls.
+const MAX_TARGETS: usize = 1_000;
+
 /// Remembers that answers came from a server that knows no leader.
 #[derive(Debug, Default)]
 pub struct LeaderlessReads {
     outage: Mutex<Option<Outage>>,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug, Default)]
 struct Outage {
     oldest_ms: u64,
-    /// Whether the server has named a leader since, which has yet to answer.
+    /// Whether the server has named a leader since.
     may_be_over: bool,
+    /// What was read during it, up to [`MAX_TARGETS`].
+    targets: BTreeSet<String>,
+    /// Whether something was read again, so that later answers replace earlier ones.
+    is_polled: bool,
+}
+
+impl Outage {
+    fn note_read(&mut self, target: &str) {
+        self.is_polled |= self.targets.contains(target);
+        if self.targets.len() < MAX_TARGETS {
+            self.targets.insert(target.to_owned());
+        }
+    }
 }
 
 impl LeaderlessReads {
-    /// Returns how long ago the answering server had last heard from a leader, in milliseconds; `None` if a leader answers.
+    /// Returns how long ago the answering server had last heard from a leader, in milliseconds; `None` if no such answer counts.
     #[must_use]
     pub fn oldest_ms(&self) -> Option<u64> {
-        self.outage.lock().map(|outage| outage.oldest_ms)
+        self.outage.lock().as_ref().map(|outage| outage.oldest_ms)
     }
 
-    pub(crate) fn note_refusal(&self, last_contact_ms: u64) {
+    /// Notes that the read of `target`, a path with its query, was refused and then answered from the server's own state.
+    pub(crate) fn note_refusal(&self, target: &str, last_contact_ms: u64) {
         let mut outage = self.outage.lock();
-        let oldest_ms = outage.map_or(0, |outage| outage.oldest_ms).max(last_contact_ms);
-        *outage = Some(Outage { oldest_ms, may_be_over: false });
+        let outage = outage.get_or_insert_default();
+        outage.note_read(target);
+        outage.oldest_ms = outage.oldest_ms.max(last_contact_ms);
+        outage.may_be_over = false;
     }
 
     /// Notes the answer to a read. An agent answers some by itself, and then names no leader.
-    pub(crate) fn note_answer(&self, was_stale: bool, known_leader: Option<bool>, last_contact_ms: u64) {
-        let mut outage = self.outage.lock();
-        if known_leader != Some(true) {
-            return;
-        }
-        if !was_stale {
-            *outage = None;
-        } else if let Some(outage) = &mut *outage {
-            outage.may_be_over |= last_contact_ms < RECENT_MS;
+    pub(crate) fn note_answer(&self, target: &str, known_leader: Option<bool>, last_contact_ms: u64) {
+        let mut current = self.outage.lock();
+        let Some(outage) = current.as_mut() else { return };
+        outage.note_read(target);
+        if known_leader == Some(true) && last_contact_ms < RECENT_MS {
+            outage.may_be_over = true;
+            current.take_if(|outage| outage.is_polled);
         }
     }
 
     /// Whether a read should ask for the server's own state at once.
     pub(crate) fn skips_leader(&self) -> bool {
-        self.outage.lock().is_some_and(|outage| !outage.may_be_over)
+        self.outage.lock().as_ref().is_some_and(|outage| !outage.may_be_over)
     }
 
     /// Returns the same request for the server's own state, if `error` says that nobody leads and that would help.
@@ -82,19 +101,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_is_asked_again_once_it_is_heard_and_only_its_answer_ends_the_warning() {
+    fn a_leader_is_asked_again_once_it_is_heard_and_the_warning_stays() {
         let reads = LeaderlessReads::default();
-        reads.note_refusal(3_000);
-        for (was_stale, known_leader, last_contact_ms) in
-            [(true, Some(false), 0), (true, Some(true), 4_000), (false, None, 0)]
-        {
-            reads.note_answer(was_stale, known_leader, last_contact_ms);
+        reads.note_refusal("/v1/jobs", 3_000);
+        for (target, known_leader, last_contact_ms) in [
+            ("/v1/nodes", Some(false), 0),
+            ("/v1/allocations", Some(true), 4_000),
+            ("/v1/agent/self", None, 0),
+        ] {
+            reads.note_answer(target, known_leader, last_contact_ms);
             assert!(reads.skips_leader());
         }
 
-        reads.note_answer(true, Some(true), 20);
+        reads.note_answer("/v1/evaluations", Some(true), 20);
         assert_eq!((reads.skips_leader(), reads.oldest_ms()), (false, Some(3_000)));
-        reads.note_answer(false, Some(true), 0);
-        assert_eq!(reads.oldest_ms(), None);
+    }
+
+    #[test]
+    fn the_warning_ends_for_a_command_that_polls_until_there_is_a_leader() {
+        let reads = LeaderlessReads::default();
+        reads.note_refusal("/v1/job/web", 3_000);
+        reads.note_answer("/v1/job/web", Some(false), 3_250);
+        assert_eq!(reads.oldest_ms(), Some(3_000));
+
+        reads.note_answer("/v1/job/web", Some(true), 20);
+        assert_eq!((reads.skips_leader(), reads.oldest_ms()), (false, None));
     }
 }
