@@ -122,6 +122,7 @@ fn drained_work_that_is_lost_is_awaited_as_long_as_its_job_is_pending() {
     let job = [(200, OVER), (200, pending.as_str()), (200, OVER)];
     assert_eq!(waited_through(&json!({}), &job, &[&lost, &finished]).code, 0);
     assert_eq!(waited(&json!({}), &job, &lost).code, 2);
+    assert_eq!(waited_through(&json!({}), &[(200, OVER)], &[&lost, &finished]).code, 0, "between two reads");
 }
 
 #[test]

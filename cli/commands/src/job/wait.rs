@@ -63,12 +63,14 @@ impl WaitArgs {
         if job.status != "dead" {
             report_dependencies(client, context, &job).await;
         }
+        let mut earlier = Vec::new();
         let (mut allocs, summary) = loop {
             job = await_end(client, context, job, (!json).then_some(&mut reporter)).await?;
             let (allocs, summary) = read_results(client, id).await?;
-            if context.ui.is_closed() || !may_beat_drain(client, id, &allocs).await? {
+            if context.ui.is_closed() || !may_beat_drain(&allocs, &earlier) {
                 break (allocs, summary);
             }
+            earlier = allocs;
             tokio::time::sleep(TaskReporter::POLL_INTERVAL).await;
             job = read(client, id).await?;
         };
@@ -131,11 +133,17 @@ async fn await_end(
 }
 
 /// Whether a drain has told an allocation to stop, which ends its job, and it can still finish within its shutdown delay. If it is lost,
-/// its job is pending again for as long as its client may report that.
-async fn may_beat_drain(client: &Client, id: &str, allocs: &[AllocStub]) -> Result<bool, CommandError> {
-    let is_drained = |alloc: &&AllocStub| alloc.desired_transition.migrate_disable_placement == Some(true);
-    let any = |status: &str| allocs.iter().filter(is_drained).any(|alloc| alloc.client_status == status);
-    Ok(any("pending") || any("running") || (any("lost") && read(client, id).await?.status != "dead"))
+/// its job is pending again for as long as its client may report that. So a loss is final if it was known `earlier`, before the job was found dead.
+fn may_beat_drain(allocs: &[AllocStub], earlier: &[AllocStub]) -> bool {
+    let was_lost =
+        |alloc: &AllocStub| earlier.iter().any(|old| old.id == alloc.id && old.client_status == "lost");
+    let mut drained =
+        allocs.iter().filter(|alloc| alloc.desired_transition.migrate_disable_placement == Some(true));
+    drained.any(|alloc| match alloc.client_status.as_str() {
+        "pending" | "running" => true,
+        "lost" => !was_lost(alloc),
+        _ => false,
+    })
 }
 
 /// Describes what keeps a job that is over from being a success.
