@@ -47,7 +47,7 @@ pub struct Recorded {
     /// The time at which this version of it was found healthy.
     pub healthy_at: Option<model::Timestamp>,
     /// Whether a stop without a reason may be that agent's own: the servers had asked for none, and no contact with them is recorded.
-    pub may_hide_cut_off: bool,
+    pub may_have_stopped_itself: bool,
     /// The last date at which that agent is known to have run.
     pub last_write: model::Timestamp,
 }

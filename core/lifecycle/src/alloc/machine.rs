@@ -106,7 +106,7 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
-        if recorded.may_hide_cut_off {
+        if recorded.may_have_stopped_itself {
             machine.judge_older_stop(now, recorded.last_write);
         }
         machine.resume_hold(now);

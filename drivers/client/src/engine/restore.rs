@@ -255,10 +255,10 @@ impl Engine {
         let healthy_at = self.shared.db.healthy_at(id, job.version);
         let is_foreign = !cluster.is_empty() && cluster != self.cluster;
         let is_wanted = !is_foreign && !assignment.desired.is_terminal();
-        let may_hide_cut_off = is_wanted && self.shared.db.contact().is_none();
+        let may_have_stopped_itself = is_wanted && self.shared.db.contact().is_none();
         let last_write = self.shared.db.last_write();
         let known =
-            reattach::Recorded { tasks, restarts, rebooted, healthy_at, may_hide_cut_off, last_write };
+            reattach::Recorded { tasks, restarts, rebooted, healthy_at, may_have_stopped_itself, last_write };
         let rules = prepared.rules.clone();
         let (machine, actions) = AllocMachine::restore(clock::both(), rules, known, found);
         let over = machine.is_over();

@@ -7,6 +7,8 @@ const START_FAILURES: [&str; 5] =
     ["Driver Failure", "Failed Validation", "Setup Failure", "Failed Artifact Download", "Task hook failed"];
 /// Events that follow a problem and do not name it.
 const AFTERMATH: [&str; 5] = ["Alloc Unhealthy", "Restarting", "Not Restarting", "Started", "Killed"];
+/// The event that cancels the stop before it.
+const STOP_GIVEN_UP: &str = "Stop Given Up";
 
 view! {
     /// The last thing that went wrong with a task.
@@ -68,7 +70,7 @@ impl TaskStateView {
     }
 
     fn last_run(&self) -> impl Iterator<Item = &str> {
-        self.since(&["Started", "Restarting", "Stop Given Up"])
+        self.since(&["Started", "Restarting", STOP_GIVEN_UP])
     }
 
     /// Returns the kinds of its events from the last one of these kinds on.
@@ -112,7 +114,7 @@ impl TaskStateView {
         let (mut latest, mut was_told_to_stop) = (None, false);
         for (index, event) in self.events.iter().enumerate() {
             match event.kind.as_str() {
-                "Started" | "Stop Given Up" => was_told_to_stop = false,
+                "Started" | STOP_GIVEN_UP => was_told_to_stop = false,
                 "Killing" | "Restart Signaled" => was_told_to_stop = true,
                 // What preceded the oldest event is not known.
                 "Terminated" if index > 0 && !was_told_to_stop => {

@@ -73,7 +73,7 @@ impl TaskMachine {
         left_of_delay(whole, end_of_delay(&self.state).unwrap_or(step.time).since(now.date))
     }
 
-    /// Lets the result of running work count again if its last stop, which began before `latest`, was for lack of servers and had a delay.
+    /// Lets the result of running work count again if its last stop had a delay, began before `latest` and names no reason but lack of servers.
     pub(crate) fn note_given_up_stop(&mut self, now: Now, latest: Timestamp) {
         let last_stop = self.state.events_of_last_run().iter().rev().find_map(|event| {
             let TaskEventKind::Killing { reason, .. } = &event.kind else { return None };
