@@ -252,11 +252,10 @@ impl Client {
         let mut asked = request.clone();
         let is_read = request.method == Method::GET;
         asked.query.stale |= is_read && leaderless.skips_leader();
-        let target = self.path_and_query(&request);
         let refused = match self.ask(asked).await {
             Ok(reply) => {
                 if is_read {
-                    leaderless.note_answer(&target, reply.meta.known_leader, reply.meta.last_contact_ms);
+                    leaderless.note_answer(&request, reply.meta.known_leader, reply.meta.last_contact_ms);
                 }
                 return Ok(reply);
             }
@@ -264,7 +263,7 @@ impl Client {
         };
         let Some(again) = LeaderlessReads::instead(&request, &refused) else { return Err(refused) };
         let reply = self.ask(again).await.map_err(|_| refused)?;
-        leaderless.note_refusal(&target, reply.meta.last_contact_ms);
+        leaderless.note_refusal(&request, reply.meta.last_contact_ms);
         Ok(reply)
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use crate::{ApiError, ErrorKind, Method, Request};
+use crate::{ApiError, ErrorKind, Method, Query, Request};
 
 /// The last contact reported by a server that has heard from no leader since its start.
 pub const NEVER_MS: u64 = 9_223_372_036_854;
@@ -15,7 +15,7 @@ pub const NEVER_MS: u64 = 9_223_372_036_854;
 /// A server that has heard from a leader within so many milliseconds has one again.
 const RECENT_MS: u64 = 1_000;
 
-/// So many different reads are remembered, to tell a command that polls.
+/// So many different reads are remembered, to recognise a command that polls.
 const MAX_TARGETS: usize = 1_000;
 
 /// Remembers that answers came from a server that knows no leader.
@@ -36,10 +36,13 @@ struct Outage {
 }
 
 impl Outage {
-    fn note_read(&mut self, target: &str) {
-        self.is_polled |= self.targets.contains(target);
+    fn note_read(&mut self, request: &Request) {
+        // A blocking query asks for the same at a later index.
+        let query = Query { index: 0, wait: None, ..request.query.clone() };
+        let target = format!("{}?{}", request.path, query.encode(None, None));
+        self.is_polled |= self.targets.contains(&target);
         if self.targets.len() < MAX_TARGETS {
-            self.targets.insert(target.to_owned());
+            self.targets.insert(target);
         }
     }
 }
@@ -51,20 +54,20 @@ impl LeaderlessReads {
         self.outage.lock().as_ref().map(|outage| outage.oldest_ms)
     }
 
-    /// Notes that the read of `target`, a path with its query, was refused and then answered from the server's own state.
-    pub(crate) fn note_refusal(&self, target: &str, last_contact_ms: u64) {
+    /// Notes that a read was refused and then answered from the server's own state.
+    pub(crate) fn note_refusal(&self, request: &Request, last_contact_ms: u64) {
         let mut outage = self.outage.lock();
         let outage = outage.get_or_insert_default();
-        outage.note_read(target);
+        outage.note_read(request);
         outage.oldest_ms = outage.oldest_ms.max(last_contact_ms);
         outage.may_be_over = false;
     }
 
     /// Notes the answer to a read. An agent answers some by itself, and then names no leader.
-    pub(crate) fn note_answer(&self, target: &str, known_leader: Option<bool>, last_contact_ms: u64) {
+    pub(crate) fn note_answer(&self, request: &Request, known_leader: Option<bool>, last_contact_ms: u64) {
         let mut current = self.outage.lock();
         let Some(outage) = current.as_mut() else { return };
-        outage.note_read(target);
+        outage.note_read(request);
         if known_leader == Some(true) && last_contact_ms < RECENT_MS {
             outage.may_be_over = true;
             current.take_if(|outage| outage.is_polled);
@@ -100,31 +103,37 @@ impl LeaderlessReads {
 mod tests {
     use super::*;
 
+    fn read(path: &str, index: u64) -> Request {
+        Request::get(path, Query { index, ..Query::default() })
+    }
+
     #[test]
     fn a_leader_is_asked_again_once_it_is_heard_and_the_warning_stays() {
         let reads = LeaderlessReads::default();
-        reads.note_refusal("/v1/jobs", 3_000);
-        for (target, known_leader, last_contact_ms) in [
+        reads.note_refusal(&read("/v1/jobs", 0), 3_000);
+        for (path, known_leader, last_contact_ms) in [
             ("/v1/nodes", Some(false), 0),
             ("/v1/allocations", Some(true), 4_000),
             ("/v1/agent/self", None, 0),
         ] {
-            reads.note_answer(target, known_leader, last_contact_ms);
+            reads.note_answer(&read(path, 0), known_leader, last_contact_ms);
             assert!(reads.skips_leader());
         }
 
-        reads.note_answer("/v1/evaluations", Some(true), 20);
+        reads.note_answer(&read("/v1/evaluations", 0), Some(true), 20);
         assert_eq!((reads.skips_leader(), reads.oldest_ms()), (false, Some(3_000)));
     }
 
     #[test]
-    fn the_warning_ends_for_a_command_that_polls_until_there_is_a_leader() {
-        let reads = LeaderlessReads::default();
-        reads.note_refusal("/v1/job/web", 3_000);
-        reads.note_answer("/v1/job/web", Some(false), 3_250);
-        assert_eq!(reads.oldest_ms(), Some(3_000));
+    fn the_warning_ends_for_a_command_that_polls_or_blocks_until_there_is_a_leader() {
+        for step in [0, 1] {
+            let reads = LeaderlessReads::default();
+            reads.note_refusal(&read("/v1/job/web", step), 3_000);
+            reads.note_answer(&read("/v1/job/web", 2 * step), Some(false), 3_250);
+            assert_eq!(reads.oldest_ms(), Some(3_000));
 
-        reads.note_answer("/v1/job/web", Some(true), 20);
-        assert_eq!((reads.skips_leader(), reads.oldest_ms()), (false, None));
+            reads.note_answer(&read("/v1/job/web", 3 * step), Some(true), 20);
+            assert_eq!((reads.skips_leader(), reads.oldest_ms()), (false, None));
+        }
     }
 }
