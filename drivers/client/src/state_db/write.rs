@@ -104,13 +104,14 @@ impl StateDb {
             self.put(key, encode(&StoredAlloc { records_contact: true, ..stored }));
         }
 
-        // The start may fail before the writer runs. The writer repeats this, and reports a failure.
+        // The start may fail before the writer runs. The writer repeats this, also after a failure.
         let changes = inner.content.lock().changes();
-        let _ = inner.file.lock().write(&changes);
+        let written = inner.file.lock().write(&changes);
+        inner.problem.send_replace(written.err().map(|error| WriteProblem::Failed(error.to_string().into())));
     }
 
     /// Returns when an agent of a release before 0.4 last wrote to it, as one does when it ends in order.
-    pub(crate) fn last_write(&self) -> Timestamp {
+    pub(crate) fn older_write(&self) -> Timestamp {
         self.get("older_write").unwrap_or(Timestamp::NEVER)
     }
 

@@ -204,6 +204,6 @@ async fn the_last_write_of_an_earlier_release_outlasts_an_inspection_and_a_faile
 
     crate::state_db::as_json(dir.path()).expect("shown");
     for _ in 0..2 {
-        assert_eq!(StateDb::open(dir.path()).expect("database").last_write(), Timestamp::from(ended));
+        assert_eq!(StateDb::open(dir.path()).expect("database").older_write(), Timestamp::from(ended));
     }
 }
