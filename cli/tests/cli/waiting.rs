@@ -120,7 +120,8 @@ fn drained_work_that_is_lost_is_awaited_as_long_as_its_job_is_pending() {
     let (lost, finished) = (drained("lost", &["Started"]), drained("complete", &["Started", "Terminated"]));
     let pending = OVER.replace("dead", "pending");
     let job = [(200, OVER), (200, pending.as_str()), (200, OVER)];
-    assert_eq!(waited_through(&json!({}), &job, &[&lost, &finished]).code, 0);
+    let purged = waited(&json!({}), &[job[0], job[1], job[1], (404, "job not found")], &lost);
+    assert!(purged.err.contains("was purged"), "the job is read until it ends: {}", purged.err);
     assert_eq!(waited(&json!({}), &job, &lost).code, 2);
     assert_eq!(waited_through(&json!({}), &[(200, OVER)], &[&lost, &finished]).code, 0, "between two reads");
 }

@@ -133,7 +133,7 @@ async fn await_end(
 }
 
 /// Whether a drain has told an allocation to stop, which ends its job, and it can still finish within its shutdown delay. If it is lost,
-/// its job is pending again for as long as its client may report that. So a loss is final if it was known `earlier`, before the job was found dead.
+/// its job is pending again for as long as its client may report that. So a loss is final if it was known `earlier`, before the job was last read as dead.
 fn may_beat_drain(allocs: &[AllocStub], earlier: &[AllocStub]) -> bool {
     let was_lost =
         |alloc: &AllocStub| earlier.iter().any(|old| old.id == alloc.id && old.client_status == "lost");
