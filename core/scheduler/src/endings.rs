@@ -24,6 +24,7 @@ pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
 }
 
 /// Whether the end of its leader or of the main tasks stopped it, which may have come while it was still starting.
+/// The CLI applies the same rule to the API's view of a task.
 fn has_outlived_others(task: &TaskState) -> bool {
     use TaskEventKind::{LeaderDead, Restarting};
 

@@ -184,9 +184,9 @@ fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, base: Recorded) -> Ru
         |task: &Task| Some((Name::from(task.name.as_str()), run.machine.task(&task.name)?.state().clone()));
     let as_recorded = |(name, mut state): (Name, TaskState)| {
         // Earlier releases do not record the signal.
-        state
-            .events
-            .retain(|event| !(base.may_have_stopped_itself && event.kind.is_hook("Shutdown Delay Over")));
+        state.events.retain(|event| {
+            !(base.may_have_stopped_itself && event.kind.is_hook(model::TaskEventKind::DELAY_OVER))
+        });
         (name, state)
     };
     let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).map(as_recorded).collect();

@@ -138,6 +138,8 @@ impl TaskEventKind {
     pub const DOWNLOAD_PROGRESS: &str = "Download Progress";
     /// The type of the [`Self::Hook`] which says that a sticky group starts without earlier data, and why.
     pub const EPHEMERAL_DISK: &str = "Ephemeral Disk";
+    /// The type of the [`Self::Hook`] which says that a task's shutdown delay has ended, so that it is signalled.
+    pub const DELAY_OVER: &str = "Shutdown Delay Over";
     /// The type of the [`Self::Hook`] which says that a task did its work to the end despite a [`Self::Killing`].
     pub const FINISHED_BEFORE_SIGNAL: &str = "Finished Before Signal";
     /// The type of the [`Self::Hook`] which says that a task is stopped because the main tasks have ended.

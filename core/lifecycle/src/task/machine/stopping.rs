@@ -14,7 +14,6 @@ const EXIT_MARGIN: Nanos = Nanos::from_secs(1);
 
 /// A delay that ended longer ago may belong to a stop that the next agent did not go on with.
 const STALE: Nanos = Nanos::from_mins(1);
-const DELAY_OVER: &str = "Shutdown Delay Over";
 
 impl TaskMachine {
     pub(super) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
@@ -67,8 +66,9 @@ impl TaskMachine {
     fn rest_of_delay(&self, now: Now) -> Nanos {
         let whole = self.rules.shutdown_delay;
         let mut events = self.state.events_of_last_run().iter();
-        let is_step =
-            |kind: &TaskEventKind| matches!(kind, TaskEventKind::Killing { .. }) || kind.is_hook(DELAY_OVER);
+        let is_step = |kind: &TaskEventKind| {
+            matches!(kind, TaskEventKind::Killing { .. }) || kind.is_hook(TaskEventKind::DELAY_OVER)
+        };
         let Some(step) = events.rfind(|event| is_step(&event.kind)) else { return whole };
         left_of_delay(whole, end_of_delay(&self.state).unwrap_or(step.time).since(now.date))
     }
@@ -123,7 +123,7 @@ impl TaskMachine {
         // The next agent must not take it for still in its delay, and its exit for a result.
         let ends_delay = self.stopping && matches!(self.stage, Stage::Delaying { .. });
         if ends_delay && self.rules.runs_to_end {
-            self.record(now, hook(DELAY_OVER, "Signalling the task"));
+            self.record(now, hook(TaskEventKind::DELAY_OVER, "Signalling the task"));
         }
 
         let (stop, action) = Stop::begin(now.uptime, &self.rules);
@@ -171,7 +171,7 @@ impl TaskMachine {
 /// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
 /// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
 pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
-    if task.last_run().any(|event| event.is_hook(DELAY_OVER)) {
+    if task.last_run().any(|event| event.is_hook(TaskEventKind::DELAY_OVER)) {
         return None;
     }
 
