@@ -82,6 +82,15 @@ impl AllocMachine {
         }
     }
 
+    /// Signals the tasks at once if the stop that an older agent began should be over, since a replacement may start at any moment.
+    pub(super) fn resume_overdue_stop(&mut self, now: Now, actions: &mut Vec<Action>) {
+        let end = self.start_of_absence.zip(self.longest_absence()).map(|(start, span)| start + span);
+        if end.is_some_and(|end| end <= now.date) && self.stop.is_none() && !self.is_main_dead() {
+            self.cut_off(now, actions);
+            self.stop = Some(true);
+        }
+    }
+
     /// Stops it for lack of servers, which fails batch work. Before its preparation has ended no task counts as failed, or the servers
     /// would take it for the holder of its instance's disk.
     pub(super) fn cut_off(&mut self, now: Now, actions: &mut Vec<Action>) {

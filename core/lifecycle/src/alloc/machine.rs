@@ -111,6 +111,7 @@ impl AllocMachine {
         }
         machine.resume_hold(now);
         machine.resume_cut_off(now);
+        machine.resume_overdue_stop(now, &mut actions);
         machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
         (machine, actions)

@@ -41,6 +41,17 @@ fn a_stop_that_the_agent_has_outlived_was_given_up() {
 }
 
 #[test]
+fn a_service_is_stopped_at_once_if_its_stop_should_be_over() {
+    let mut job = fenced(testkit::job("web"), Nanos::from_secs(2));
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    let job = with_tasks(job, vec![task("web")]);
+    for (downtime, is_stopped) in [(5, false), (30, true), (1_200, false)] {
+        let events = events_after_upgrade(&job, &format!("{STARTED}3s stop"), Nanos::from_secs(downtime), "");
+        assert_eq!(events.contains("Killing"), is_stopped, "after {downtime} s: {events}");
+    }
+}
+
+#[test]
 fn the_stop_of_batch_work_goes_on() {
     let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
