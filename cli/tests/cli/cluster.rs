@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use api::view::AllocView;
 use commands::show::DrainMonitor;
 use expect_test::expect;
 use serde_json::{Value, json};
@@ -345,23 +346,43 @@ fn ended_by_drain(id: &str, client: &str, events: &[&str]) -> Value {
     })
 }
 
+/// Returns what a drain says from the end of these allocations on.
+fn last_lines(ended: &[Value]) -> String {
+    let mut monitor = DrainMonitor::default();
+    let mut observe = |drain: bool, allocs: Vec<AllocView>| {
+        monitor.observe(&serde_json::from_value(json!({ "ID": "n", "Drain": drain })).unwrap(), &allocs)
+    };
+    let ended: Vec<AllocView> = serde_json::from_value(json!(ended)).unwrap();
+    let running = |alloc: &AllocView| AllocView { client_status: "running".to_owned(), ..alloc.clone() };
+    observe(true, ended.iter().map(running).collect());
+    let said = observe(false, ended).into_iter().skip_while(|line| !line.starts_with("All allocations"));
+    said.collect::<Vec<_>>().join("\n")
+}
+
 #[test]
 fn the_last_line_of_a_drain_says_what_work_was_lost() {
     let cut_off = ["Received", "Started", "Killing", "Terminated", "Killed"];
     let by_itself = ["Received", "Started", "Terminated"];
-    let mut monitor = DrainMonitor::default();
-    let mut said = Vec::new();
-    for (drain, client) in [(true, "running"), (false, "complete")] {
-        let allocs = [("a", &cut_off[..]), ("b", &["Received"]), ("c", &by_itself)];
-        let allocs = allocs.map(|(id, events)| ended_by_drain(id, client, events));
-        let allocs = allocs.map(|alloc| serde_json::from_value(alloc).unwrap());
-        let node = serde_json::from_value(json!({ "ID": "n", "Drain": drain })).unwrap();
-        said.extend(monitor.observe(&node, &allocs));
-    }
+    let allocs = [("a", &cut_off[..]), ("b", &["Received"]), ("c", &by_itself), ("d", &cut_off)];
+    let mut allocs = allocs.map(|(id, events)| ended_by_drain(id, "complete", events));
+    allocs[3]["NextAllocation"] = json!("e");
     expect![[r#"
         All allocations on node "n" have stopped
         Work was lost: 2 batch allocations ended unfinished and are not started elsewhere (2 of sums)"#]]
-    .assert_eq(&said[said.len() - 2..].join("\n"));
+    .assert_eq(&last_lines(&allocs));
+}
+
+#[test]
+fn drained_work_on_a_node_that_is_down_may_be_lost_whatever_its_client_last_said() {
+    let mut allocs =
+        [ended_by_drain("a", "lost", &["Started"]), ended_by_drain("b", "lost", &["Started", "Killing"])];
+    for alloc in &mut allocs {
+        alloc["TaskStates"]["sum"]["State"] = json!("running");
+    }
+    expect![[r#"
+        All allocations on node "n" have stopped
+        Work may be lost: 2 batch allocations had no result when the node went down and are not started elsewhere (2 of sums)"#]]
+    .assert_eq(&last_lines(&allocs));
 }
 
 #[test]

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocStub, EvalView, JobView, TaskStateView};
-use frontend::follow::is_lost;
+use frontend::follow::DrainedWork;
 
 /// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
 const EXPIRED: &str = "allocation exceeded max_run_duration";
@@ -134,9 +134,7 @@ impl Ended {
         let found = i64::try_from(last.len()).unwrap_or(i64::MAX);
         let mut ended = Self { wanted: count.max(found), ..Self::default() };
         for alloc in last {
-            let drain = &alloc.desired_transition;
-            let has_beaten_drain =
-                drain.migrate_disable_placement == Some(true) && !is_lost(drain, &alloc.task_states);
+            let has_beaten_drain = DrainedWork::from(alloc).has_beaten_drain();
             let was_cut_short = alloc.client_description == EXPIRED
                 || alloc.task_states.values().any(TaskStateView::was_interrupted);
             match (alloc.client_status.as_str(), alloc.desired_status == "run" || has_beaten_drain) {

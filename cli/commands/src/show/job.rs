@@ -3,7 +3,7 @@
 use api::view::{
     AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView, ServiceView, UnmetDependency,
 };
-use frontend::follow::{dependency_lines, deployment_block, empty_disks, is_lost};
+use frontend::follow::{DrainedWork, dependency_lines, deployment_block, empty_disks};
 use frontend::format::{Clock, KeyValue, Length, Table, metric_lines};
 
 use super::alloc_table;
@@ -132,7 +132,7 @@ fn evaluations(evals: &[EvalView], length: Length) -> String {
 /// Returns how much work of the present version drains have ended, which nobody repeats: the status does not show it.
 fn lost_work(page: &JobPage) -> Option<String> {
     let present = page.allocs.iter().filter(|alloc| alloc.job_version == page.job.version);
-    let lost = present.filter(|alloc| is_lost(&alloc.desired_transition, &alloc.task_states)).count();
+    let lost = present.filter(|alloc| DrainedWork::from(*alloc).is_lost()).count();
     let (what, has, are) =
         if lost == 1 { ("allocation", "it was", "is") } else { ("allocations", "they were", "are") };
     (lost > 0).then(|| {

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::view::{AllocView, NodeView};
 use serde_json::{Value, json};
 
-use super::lost_work::{is_lost, lost_of};
+use super::lost_work::{DrainedWork, lost_lines};
 
 /// The progress of a drain that has been printed so far.
 #[derive(Clone, Debug, Default)]
@@ -48,9 +48,7 @@ impl DrainMonitor {
         if self.complete && !self.stopped && allocs.iter().all(|alloc| over(&alloc)) {
             self.stopped = true;
             lines.push(format!("All allocations on node {:?} have stopped", node.id));
-            let seen = allocs.iter().filter(|alloc| self.allocs.contains_key(&alloc.id));
-            let lost = seen.filter(|alloc| is_lost(&alloc.desired_transition, &alloc.task_states));
-            lines.extend(lost_of(lost.map(|alloc| alloc.job_id.as_str())));
+            lines.extend(lost_lines(allocs.iter().filter(|alloc| self.allocs.contains_key(&alloc.id))));
         }
         lines
     }
@@ -61,7 +59,7 @@ impl DrainMonitor {
         let describe = |alloc: &AllocView| {
             json!({
                 "ID": alloc.id, "JobID": alloc.job_id, "ClientStatus": alloc.client_status,
-                "WorkLost": is_lost(&alloc.desired_transition, &alloc.task_states),
+                "WorkLost": DrainedWork::from(alloc).is_lost(),
             })
         };
         allocs

@@ -23,7 +23,7 @@ pub use deployment::deployment_block;
 pub use drain::DrainMonitor;
 pub use empty_disks::empty_disks;
 pub use eval::{EvalMonitor, Verdict};
-pub use lost_work::is_lost;
+pub use lost_work::DrainedWork;
 pub use monitor::{Monitor, monitor_deployment, say};
 pub use operation::next_step;
 pub use outcome::{follow_and_report, follow_into};

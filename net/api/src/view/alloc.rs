@@ -46,6 +46,8 @@ view! {
         client_description: String,
         /// Further changes that the servers want.
         desired_transition: DesiredTransition,
+        /// Replacement.
+        next_allocation: String,
         /// Its health in its deployment.
         deployment_status: Option<AllocDeployment>,
         /// States by task.
