@@ -12,6 +12,7 @@ mod commands;
 mod completion;
 mod connections;
 mod contexts;
+mod elections;
 mod explain;
 mod flags;
 mod fmt;

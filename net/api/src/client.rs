@@ -29,6 +29,8 @@ pub(crate) const MAX_BODY: usize = 256 << 20;
 const MAX_ERROR: usize = 64 << 10;
 /// The time limit for requests that wait for a storage plugin. They may make several calls of two minutes each.
 const STORAGE_TIMEOUT: Duration = Duration::from_mins(15);
+/// The pauses before an inquiry is repeated. A dead leader may be named until the others have elected its successor.
+const INQUIRY_PAUSES: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(2)];
 
 /// The settings for reaching an agent, and the caller's credentials.
 #[derive(Clone, Debug)]
@@ -172,6 +174,13 @@ impl Client {
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }
 
+    /// Returns the same client for reads that decide something: only a leader answers them.
+    #[must_use]
+    pub fn without_stale_reads(&self) -> Client {
+        let config = ClientConfig { leaderless: None, ..(*self.config).clone() };
+        Client { config: Arc::new(config), transport: self.transport.clone() }
+    }
+
     /// Returns the same client with enough time for a storage plugin to do its work.
     pub(crate) fn for_storage(&self) -> Client {
         self.with_timeout(STORAGE_TIMEOUT)
@@ -244,6 +253,17 @@ impl Client {
     /// nobody leads is answered from the asked server's own state, where the settings allow that.
     pub async fn json<T: DeserializeOwned>(&self, request: Request) -> Result<Reply<T>, ApiError> {
         self.raw_json(request).await?.decode()
+    }
+
+    /// Sends a request that has a body but changes nothing. Unlike a write, it is repeated if its leader has not answered.
+    pub(crate) async fn inquire<T: DeserializeOwned>(&self, request: Request) -> Result<Reply<T>, ApiError> {
+        for pause in INQUIRY_PAUSES {
+            match self.json(request.clone()).await {
+                Err(error) if error.is_unanswered() => tokio::time::sleep(pause).await,
+                answer => return answer,
+            }
+        }
+        self.json(request).await
     }
 
     /// The part of [`Client::json`] that is the same for every type of answer.

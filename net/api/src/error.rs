@@ -102,6 +102,22 @@ impl ApiError {
         self.body() == Some("No path to node")
     }
 
+    /// Tells whether a server has answered that it knows no leader. The API has no status of its own for that.
+    #[must_use]
+    pub fn is_leaderless(&self) -> bool {
+        self.body()
+            .is_some_and(|text| text.trim_start_matches("rpc error: ").starts_with("No cluster leader"))
+    }
+
+    /// Tells whether the agent got no answer from the one that it passed the request to.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        // The kind alone would also cover a busy storage plugin.
+        let ApiError::Status { status: 500, kind: None | Some(ErrorKind::Unavailable), text } = self else {
+            return false;
+        };
+        text.starts_with("rpc error: ") && !self.is_leaderless()
+    }
+
     /// Tells whether the agent has no such route. Any other 404 names what is missing.
     #[must_use]
     pub fn is_unknown_route(&self) -> bool {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use crate::{ApiError, ErrorKind, Method, Query, Request};
+use crate::{ApiError, Method, Query, Request};
 
 /// The last contact reported by a server that has heard from no leader since its start.
 pub const NEVER_MS: u64 = 9_223_372_036_854;
@@ -84,14 +84,7 @@ impl LeaderlessReads {
         if request.method != Method::GET || request.query.stale {
             return None;
         }
-        let leaderless = match error {
-            // The kind alone would also cover a busy storage plugin, where a stale read does not help.
-            ApiError::Status { status: 500, kind: None | Some(ErrorKind::Unavailable), text } => {
-                text == "No cluster leader" || text.starts_with("rpc error: ")
-            }
-            _ => false,
-        };
-        leaderless.then(|| {
+        (error.is_leaderless() || error.is_unanswered()).then(|| {
             let mut again = request.clone();
             again.query.stale = true;
             again

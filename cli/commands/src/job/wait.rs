@@ -51,6 +51,7 @@ impl WaitArgs {
         (id, eval_id): (&str, &str),
         json: bool,
     ) -> CommandResult {
+        let client = &client.without_stale_reads();
         let asked_at = await_evaluation(client, context, eval_id).await;
         let mut job = read(client, id).await?;
         // A new version of a batch job runs everything again, so what older versions did says nothing about it.

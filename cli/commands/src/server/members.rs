@@ -11,7 +11,7 @@ use crate::show;
 
 /// List servers
 ///
-/// If the leader of a region cannot be determined, the list is still printed and the exit code is 1.
+/// If the leader of a region cannot be determined, the table is still printed and the exit code is 1. JSON and templates show no leader.
 #[derive(clap::Args, Debug)]
 pub(crate) struct MembersArgs {
     #[command(flatten)]
@@ -42,10 +42,15 @@ impl MembersArgs {
         let mut leaders = BTreeMap::new();
         let mut failures = Vec::new();
         for region in regions {
-            match client.status().leader(Some(region)).await {
-                Ok(leader) => drop(leaders.insert(region.clone(), leader.value)),
-                Err(error) => failures.push(format!("Error determining leaders: region {region:?}: {error}")),
-            }
+            let why = match client.status().leader(Some(region)).await {
+                Ok(leader) if leader.value.is_empty() => "No cluster leader".to_owned(),
+                Ok(leader) => {
+                    leaders.insert(region.clone(), leader.value);
+                    continue;
+                }
+                Err(error) => error.to_string(),
+            };
+            failures.push(format!("Error determining leaders: region {region:?}: {why}"));
         }
         context.ui.print(&show::members(&reply.value, &leaders, self.verbose));
         context.web_hint(&client, "and manage Nomad servers", "servers");

@@ -1,6 +1,6 @@
 //! Retries for commands that follow something: it goes on through the restart of an agent, and so should they.
 //!
-//! Limits: an agent that is away or has no leader is asked again for [`PATIENCE`].
+//! Limits: an agent that is away is asked again for [`PATIENCE`]; a server without a leader for as long as it says so.
 
 use std::time::{Duration, Instant};
 
@@ -16,9 +16,10 @@ pub async fn patiently<T, F>(ask: impl Fn() -> F) -> Result<T, ApiError>
 where
     F: Future<Output = Result<T, ApiError>>,
 {
-    let started = Instant::now();
+    let mut started = Instant::now();
     loop {
         match ask().await {
+            Err(error) if error.is_leaderless() => started = Instant::now(),
             Err(error) if may_pass(&error) && started.elapsed() < PATIENCE => {}
             answer => return answer,
         }

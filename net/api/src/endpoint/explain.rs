@@ -48,6 +48,6 @@ impl ExplainApi<'_> {
 
     /// Asks what would happen.
     pub async fn what_if(&self, question: Value) -> Result<Reply<WhatIfView>, ApiError> {
-        self.client.json(Request::put("/v1/whatif", Query::default(), question)).await
+        self.client.inquire(Request::put("/v1/whatif", Query::default(), question)).await
     }
 }

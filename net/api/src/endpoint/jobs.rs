@@ -116,13 +116,13 @@ impl JobsApi<'_> {
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
         let PlanOptions { diff, policy_override, explain } = options;
         let body = JobPlanRequest { job: Some(job), diff, policy_override, explain, submission: None };
-        self.client.json(Request::put(path(id, "/plan"), Query::default(), body)).await
+        self.client.inquire(Request::put(path(id, "/plan"), Query::default(), body)).await
     }
 
     /// Asks whether a job is valid.
     pub async fn validate(&self, job: &Value) -> Result<Reply<ValidateResponse>, ApiError> {
         let body = JobValidateRequest { job: Some(job) };
-        self.client.json(Request::put("/v1/validate/job", Query::default(), body)).await
+        self.client.inquire(Request::put("/v1/validate/job", Query::default(), body)).await
     }
 
     /// Reads a job.

@@ -25,7 +25,7 @@ impl RebalanceApi<'_> {
     /// Plans one, and changes nothing.
     pub async fn plan(&self, request: &RebalanceRequest) -> Result<Reply<RebalanceView>, ApiError> {
         self.client
-            .json(Request::put("/v1/rebalance/plan", Query::default(), serde_json::json!(request)))
+            .inquire(Request::put("/v1/rebalance/plan", Query::default(), serde_json::json!(request)))
             .await
     }
 

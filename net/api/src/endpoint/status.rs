@@ -40,6 +40,6 @@ impl StatusApi<'_> {
     /// Finds what begins with a text; `context` is a noun such as `jobs`, or `all`.
     pub async fn search(&self, prefix: &str, context: &str) -> Result<Reply<SearchResponse>, ApiError> {
         let body = SearchRequest { prefix: prefix.to_owned(), context: context.to_owned() };
-        self.client.json(Request::put("/v1/search", Query::default(), body)).await
+        self.client.inquire(Request::put("/v1/search", Query::default(), body)).await
     }
 }
