@@ -62,9 +62,13 @@ impl AllocMachine {
         self.disconnected_at = since.map(|since| self.disconnected_at.unwrap_or(since));
 
         if is_news && self.stop_after().is_some_and(|at| at < now.uptime) {
-            self.cut_off(now, actions);
-            self.stop = Some(true);
+            self.cut_off_at_once(now, actions);
         }
+    }
+
+    fn cut_off_at_once(&mut self, now: Now, actions: &mut Vec<Action>) {
+        self.cut_off(now, actions);
+        self.stop = Some(true);
     }
 
     /// Goes on with an earlier agent's stop of batch work. Once it may have been signalled, it has to fail even if the servers are back
@@ -82,12 +86,16 @@ impl AllocMachine {
         }
     }
 
-    /// Signals the tasks at once if the stop that an older agent began should be over, since a replacement may start at any moment.
+    /// Signals the tasks at once if the delays of a stop that an older agent began have passed: there is no time to try the servers first.
     pub(super) fn resume_overdue_stop(&mut self, now: Now, actions: &mut Vec<Action>) {
         let end = self.start_of_absence.zip(self.longest_absence()).map(|(start, span)| start + span);
-        if end.is_some_and(|end| end <= now.date) && self.stop.is_none() && !self.is_main_dead() {
-            self.cut_off(now, actions);
-            self.stop = Some(true);
+        let kill_timeout =
+            self.tasks.iter().map(|task| task.rules().kill_timeout).max().unwrap_or(Nanos::ZERO);
+        if end.is_some_and(|end| end - kill_timeout <= now.date)
+            && self.stop.is_none()
+            && !self.is_main_dead()
+        {
+            self.cut_off_at_once(now, actions);
         }
     }
 
