@@ -83,5 +83,9 @@ async fn reply(
         Some(turns) => turns[0].clone(),
         None => (404, format!("the test has no answer to {question}")),
     };
-    Ok(Response::builder().status(status).header("x-nomad-index", "7").body(Full::new(text.into())).unwrap())
+    let mut response = Response::builder().status(status).header("x-nomad-index", "7");
+    if text.starts_with("rpc error: another server leads") {
+        response = response.header("x-nomad-error-kind", "failed");
+    }
+    Ok(response.body(Full::new(text.into())).unwrap())
 }

@@ -14,8 +14,9 @@ const FILE: &str = r#"job "once" {
 }
 "#;
 
-fn assert_no_stale_reads(agent: &Agent) {
-    assert!(agent.asked().iter().all(|line| !line.contains("stale")), "{:?}", agent.asked());
+fn assert_no_stale_reads(agent: &Agent, prefix: &str) {
+    let asked = agent.asked();
+    assert!(!asked.iter().any(|line| line.starts_with(prefix) && line.contains("stale")), "{asked:?}");
 }
 
 #[test]
@@ -23,14 +24,15 @@ fn only_a_leader_can_say_that_a_drain_is_over() {
     let id = "0d9bcedd-bc55-14ec-80b0-9877f7368a28";
     let (node, get) = (format!(r#"{{"ID":"{id}"}}"#), format!("GET /v1/node/{id}"));
     let agent = Agent::start(&[
+        ("GET /v1/nodes", 500, NO_LEADER),
         ("GET /v1/nodes", 200, &format!("[{node}]")),
         (&get, 500, NO_LEADER),
         (&get, 200, &node),
         (&format!("{get}/allocations"), 200, "[]"),
     ]);
     let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
-    assert_eq!((ran.code, ran.err.as_str()), (0, "No drain strategy set\n"));
-    assert_no_stale_reads(&agent);
+    assert!(ran.code == 0 && ran.err.starts_with("No drain strategy set"), "{}", ran.err);
+    assert_no_stale_reads(&agent, "GET /v1/node/");
 }
 
 #[test]
@@ -45,7 +47,7 @@ fn only_a_leader_can_say_that_a_job_is_over() {
     let ran =
         run_with(&["job", "run", "-wait", "-address", &agent.address, "-"], Environment::default(), FILE);
     assert_eq!(ran.code, 0, "{}", ran.err);
-    assert_no_stale_reads(&agent);
+    assert_no_stale_reads(&agent, "GET /v1/job/");
 }
 
 #[test]

@@ -111,11 +111,8 @@ impl ApiError {
 
     /// Tells whether the agent got no answer from the one that it passed the request to.
     pub(crate) fn is_unanswered(&self) -> bool {
-        // The kind alone would also cover a busy storage plugin.
-        let ApiError::Status { status: 500, kind: None | Some(ErrorKind::Unavailable), text } = self else {
-            return false;
-        };
-        text.starts_with("rpc error: ") && !self.is_leaderless()
+        matches!(self, ApiError::Status { status: 500, text, .. } if text.starts_with("rpc error: "))
+            && !self.is_leaderless()
     }
 
     /// Tells whether the agent has no such route. Any other 404 names what is missing.

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use crate::{ApiError, Method, Query, Request};
+use crate::{ApiError, ErrorKind, Method, Query, Request};
 
 /// The last contact reported by a server that has heard from no leader since its start.
 pub const NEVER_MS: u64 = 9_223_372_036_854;
@@ -84,7 +84,10 @@ impl LeaderlessReads {
         if request.method != Method::GET || request.query.stale {
             return None;
         }
-        (error.is_leaderless() || error.is_unanswered()).then(|| {
+        // The kind alone would also cover a busy storage plugin, where a stale read does not help.
+        let is_unavailable =
+            matches!(error, ApiError::Status { kind: None | Some(ErrorKind::Unavailable), .. });
+        (is_unavailable && (error.is_leaderless() || error.is_unanswered())).then(|| {
             let mut again = request.clone();
             again.query.stale = true;
             again

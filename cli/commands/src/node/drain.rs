@@ -93,9 +93,10 @@ impl DrainArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let spec = self.spec()?;
         let meta = self.meta()?;
-        let client = context.client(&self.global)?.without_stale_reads();
+        let client = context.client(&self.global)?;
         let named = named_node(&client, self.own, self.id.as_deref(), Length::Short).await?;
         let id = named.ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
+        let client = client.without_stale_reads();
         if !self.enable && !self.disable {
             let node = patiently(|| async { client.nodes().info(&id).await }).await.map_err(querying)?.value;
             if !node.drain && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits) {
