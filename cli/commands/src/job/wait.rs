@@ -5,7 +5,9 @@ use std::time::{Duration, Instant};
 use api::view::{AllocStub, JobView};
 use api::{ApiError, Client, JobQuery, Query};
 use frontend::Context;
-use frontend::follow::{EvalMonitor, TaskReporter, Verdict, dependency_lines, patiently, unmet_dependencies};
+use frontend::follow::{
+    DrainedWork, EvalMonitor, TaskReporter, Verdict, dependency_lines, patiently, unmet_dependencies,
+};
 use frontend::format::Length;
 use frontend::logs::{Log, ReadMode, Target};
 use frontend::{CommandError, CommandResult, Exit};
@@ -138,8 +140,7 @@ async fn await_end(
 fn may_beat_drain(allocs: &[AllocStub], earlier: &[AllocStub]) -> bool {
     let was_lost =
         |alloc: &AllocStub| earlier.iter().any(|old| old.id == alloc.id && old.client_status == "lost");
-    let mut drained =
-        allocs.iter().filter(|alloc| alloc.desired_transition.migrate_disable_placement == Some(true));
+    let mut drained = allocs.iter().filter(|alloc| DrainedWork::from(*alloc).is_drained());
     drained.any(|alloc| match alloc.client_status.as_str() {
         "pending" | "running" => true,
         "lost" => !was_lost(alloc),

@@ -132,13 +132,19 @@ fn evaluations(evals: &[EvalView], length: Length) -> String {
 /// Returns how much work of the present version drains have ended, which nobody repeats: the status does not show it.
 fn lost_work(page: &JobPage) -> Option<String> {
     let present = page.allocs.iter().filter(|alloc| alloc.job_version == page.job.version);
-    let lost = present.filter(|alloc| DrainedWork::from(*alloc).is_lost()).count();
+    let allocs: Vec<_> = present.filter(|alloc| DrainedWork::from(*alloc).is_lost()).collect();
+    let advice = if allocs.iter().any(|alloc| alloc.client_status == "lost") {
+        "A node that is down may still report a result. Otherwise stop"
+    } else {
+        "Stop"
+    };
+    let lost = allocs.len();
     let (what, has, are) =
         if lost == 1 { ("allocation", "it was", "is") } else { ("allocations", "they were", "are") };
     (lost > 0).then(|| {
         format!(
             "Lost Work\n{lost} {what} ended with the drain of a node before {has} done and {are} not started again.\n\
-             Stop the job and start it again to repeat its work."
+             {advice} the job and start it again to repeat its work."
         )
     })
 }

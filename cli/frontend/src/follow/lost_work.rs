@@ -31,7 +31,7 @@ impl DrainedWork<'_> {
     /// Whether a drain told it to stop, and it has finished by itself all the same.
     #[must_use]
     pub fn has_beaten_drain(self) -> bool {
-        self.is_drained() && self.client_status == "complete" && !self.was_cut_short()
+        self.is_drained() && self.client_status == "complete" && !self.has_unfinished_task()
     }
 
     /// Whether a drain ended it, it is not known to have finished, and it has no replacement.
@@ -39,17 +39,19 @@ impl DrainedWork<'_> {
     pub fn is_lost(self) -> bool {
         let is_unfinished = match self.client_status {
             "lost" => true,
-            "complete" | "failed" => self.was_cut_short(),
+            "complete" | "failed" => self.has_unfinished_task(),
             _ => false,
         };
         self.is_drained() && is_unfinished && self.next_allocation.is_empty()
     }
 
-    fn is_drained(self) -> bool {
+    /// Whether a drain has told it to stop and placed no replacement.
+    #[must_use]
+    pub fn is_drained(self) -> bool {
         self.wanted.migrate_disable_placement == Some(true)
     }
 
-    fn was_cut_short(self) -> bool {
+    fn has_unfinished_task(self) -> bool {
         let cut_off = self.tasks.values().any(|task| task.was_interrupted() || task.was_left_out());
         // Only the last few events are kept.
         let mut events = self.tasks.values().flat_map(|task| &task.events);
