@@ -11,7 +11,7 @@ use crate::show;
 
 /// List servers
 ///
-/// If the leader of a region cannot be determined, the table is still printed and the exit code is 1. JSON and templates show no leader.
+/// If the leader of a region cannot be determined, the table is still printed and the exit code is 1. With -json or -t, leaders are not looked up.
 #[derive(clap::Args, Debug)]
 pub(crate) struct MembersArgs {
     #[command(flatten)]

@@ -8,7 +8,7 @@ use api::ApiError;
 
 /// Time between two tries.
 const PAUSE: Duration = Duration::from_millis(250);
-/// The time for which a failing request is retried before the command gives up.
+/// The time for which a failing request is retried before the command gives up, unless it only lacks a leader.
 const PATIENCE: Duration = Duration::from_mins(2);
 
 /// Asks until there is an answer or a refusal.
