@@ -19,6 +19,7 @@ use super::{explain, job_region};
 use crate::authorize::{Capability, On};
 use crate::cluster::Cluster;
 use crate::lane::Lane;
+use crate::query::Consistency;
 use crate::views::{self, Annotations, Evaluation, Metric, Sent, non_empty};
 use crate::{ApiError, Call, Json, Meta, Reply};
 
@@ -71,6 +72,8 @@ pub(super) async fn plan_with<C: Cluster>(
         return Ok(reply);
     }
 
+    // Nothing is committed, so a leader that has been replaced would not notice.
+    call.backend.prepare_read(Consistency::Default).await?;
     let state = call.backend.snapshot();
     let job = with_defaults(&call, draft)?;
     call.authorized.require(On::Namespace(&job.namespace))?;

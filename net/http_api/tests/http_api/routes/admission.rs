@@ -303,6 +303,14 @@ async fn less_time_for_work_that_runs_draws_a_warning() {
 }
 
 #[tokio::test]
+async fn a_leader_that_has_lost_its_majority_plans_nothing() {
+    let world = World::one_node();
+    *world.fake.knows_leader.lock() = false;
+    let plan = world.put("/v1/job/app/plan", &job_with(json!({}))).await;
+    assert!(plan.text.contains("No cluster leader"), "{}", plan.text);
+}
+
+#[tokio::test]
 async fn a_namespace_limits_vault_and_consul_clusters() {
     let world = World::one_node();
     let service = json!({ "Services": [{ "Name": "web" }] });

@@ -178,8 +178,9 @@ impl Backend for Fake {
         Contact { known_leader: *self.knows_leader.lock(), last_contact_ms: 0 }
     }
 
-    fn prepare_read(&self, _: Consistency) -> BoxFuture<'_, Result<(), ApiError>> {
-        Box::pin(async { Ok(()) })
+    fn prepare_read(&self, consistency: Consistency) -> BoxFuture<'_, Result<(), ApiError>> {
+        let may_read = consistency == Consistency::Stale || *self.knows_leader.lock();
+        Box::pin(async move { may_read.then_some(()).ok_or_else(ApiError::no_leader) })
     }
 
     fn forward(&self, _: Destination, _: Request) -> BoxFuture<'_, Result<Response, ApiError>> {
