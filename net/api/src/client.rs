@@ -174,9 +174,12 @@ impl Client {
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }
 
-    /// Returns the same client for reads that decide something: only a leader answers them.
+    /// Returns the same client for reads that decide something: only a leader answers them, so earlier answers need no warning.
     #[must_use]
     pub fn without_stale_reads(&self) -> Client {
+        if let Some(reads) = &self.config.leaderless {
+            reads.forget();
+        }
         let config = ClientConfig { leaderless: None, ..(*self.config).clone() };
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }
