@@ -284,6 +284,22 @@ fn a_drain_that_is_over_is_monitored_until_its_allocations_have_ended() {
 }
 
 #[test]
+fn a_drain_is_monitored_until_allocations_have_ended_that_the_token_cannot_read() {
+    let get = format!("GET /v1/node/{NODE}");
+    let node = |migrating: u32| json!({ "ID": NODE, "MigratingAllocs": migrating }).to_string();
+    let agent = Agent::start(&[
+        ("GET /v1/nodes", 200, &format!("[{}]", node(1))),
+        (&get, 200, &node(1)),
+        (&get, 200, &node(1)),
+        (&get, 200, &node(0)),
+        (&format!("{get}/allocations"), 200, "[]"),
+    ]);
+    let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
+    assert!(ran.out.contains("Waiting for allocations that this token cannot read"), "{}", ran.out);
+    assert!(ran.code == 0 && ran.out.ends_with("have stopped\n"), "{}", ran.out);
+}
+
+#[test]
 fn allocations_are_stopped() {
     let alloc = json!([{ "ID": "017ec43b-0000-0000-0000-000000000000" }]).to_string();
     let put = "PUT /v1/allocation/017ec43b-0000-0000-0000-000000000000/stop";
@@ -363,12 +379,14 @@ fn last_lines(ended: &[Value]) -> String {
 fn the_last_line_of_a_drain_says_what_work_was_lost() {
     let cut_off = ["Received", "Started", "Killing", "Terminated", "Killed"];
     let by_itself = ["Received", "Started", "Terminated"];
-    let allocs = [("a", &cut_off[..]), ("b", &["Received"]), ("c", &by_itself), ("d", &cut_off)];
+    let allocs =
+        [("a", &cut_off[..]), ("b", &["Received"]), ("c", &by_itself), ("d", &cut_off), ("e", &by_itself)];
     let mut allocs = allocs.map(|(id, events)| ended_by_drain(id, "complete", events));
-    allocs[3]["NextAllocation"] = json!("e");
+    allocs[3]["NextAllocation"] = json!("f");
+    allocs[4]["ClientStatus"] = json!("failed");
     expect![[r#"
         All allocations on node "n" have stopped
-        Work was lost: 2 batch allocations ended unfinished and are not started elsewhere (2 of sums)"#]]
+        Work was lost: 3 batch allocations ended unfinished and are not started elsewhere (3 of sums)"#]]
     .assert_eq(&last_lines(&allocs));
 }
 

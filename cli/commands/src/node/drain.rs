@@ -99,7 +99,10 @@ impl DrainArgs {
         let client = client.without_stale_reads();
         if !self.enable && !self.disable {
             let node = patiently(|| async { client.nodes().info(&id).await }).await.map_err(querying)?.value;
-            if !node.drain && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits) {
+            if !node.drain
+                && node.migrating_allocs == 0
+                && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits)
+            {
                 context.ui.warn("No drain strategy set");
                 context.ui.document(&json!({ "NodeID": id, "Drain": false }));
                 return Ok(Exit::OK);

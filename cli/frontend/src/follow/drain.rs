@@ -45,7 +45,13 @@ impl DrainMonitor {
         let last = node.events.last().filter(|event| event.details.contains_key("drain_waits"));
         lines.extend(last.map(|event| event.message.clone()).filter(|wait| self.waits.insert(wait.clone())));
         let over = |alloc: &&AllocView| is_over(alloc) || !leaves(alloc);
-        if self.complete && !self.stopped && allocs.iter().all(|alloc| over(&alloc)) {
+        let seems_over = self.complete && !self.stopped && allocs.iter().all(|alloc| over(&alloc));
+        if seems_over && node.migrating_allocs > 0 {
+            // The node is read first, so its count may include some that have ended since.
+            let known = allocs.iter().filter(|alloc| alloc.desired_transition.migrate == Some(true)).count();
+            let wait = "Waiting for allocations that this token cannot read".to_owned();
+            lines.extend((node.migrating_allocs > known && self.waits.insert(wait.clone())).then_some(wait));
+        } else if seems_over {
             self.stopped = true;
             lines.push(format!("All allocations on node {:?} have stopped", node.id));
             lines.extend(lost_lines(allocs.iter().filter(|alloc| self.allocs.contains_key(&alloc.id))));

@@ -38,8 +38,8 @@ impl DrainedWork<'_> {
     #[must_use]
     pub fn is_lost(self) -> bool {
         let is_unfinished = match self.client_status {
-            "lost" => true,
-            "complete" | "failed" => self.has_unfinished_task(),
+            "lost" | "failed" => true,
+            "complete" => self.has_unfinished_task(),
             _ => false,
         };
         self.is_drained() && is_unfinished && self.next_allocation.is_empty()

@@ -63,6 +63,9 @@ pub(crate) struct NodeDetails<'a> {
     tls_enabled: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     last_alloc_update_index: Option<u64>,
+    /// The number of allocations that have to leave it and have not ended, in all namespaces. Nomad does not have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    migrating_allocs: Option<usize>,
 }
 
 /// A node in a list.
@@ -145,6 +148,7 @@ impl<'a> From<&'a Node> for NodeDetails<'a> {
             status_updated_at: second_after(node.status_updated_at),
             tls_enabled: node.tls_enabled,
             last_alloc_update_index: None,
+            migrating_allocs: None,
         }
     }
 }
@@ -154,6 +158,13 @@ impl<'a> NodeDetails<'a> {
     pub(crate) fn with_alloc_index(state: &State, node: &'a Node) -> Self {
         let newest = state.allocs_on_node(node.id).map(|alloc| alloc.modify_index).max();
         Self { last_alloc_update_index: Some(newest.unwrap_or(0)), ..node.into() }
+    }
+
+    /// Returns a node as its own route shows it, which is all that tells the end of a drain to a token that reads no allocations.
+    pub(crate) fn with_migrations(state: &State, node: &'a Node) -> Self {
+        let live = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
+        let count = live.filter(|alloc| alloc.transition().should_migrate()).count();
+        Self { migrating_allocs: (count > 0).then_some(count), ..Self::with_alloc_index(state, node) }
     }
 }
 

@@ -45,9 +45,8 @@ async fn pools_have_an_algorithm_and_a_score_of_their_own() {
     assert_eq!(refused.status, 400, "{}", refused.text);
 }
 
-#[tokio::test]
-async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
-    let world = World::one_node();
+/// Runs a service with a disk that migrates.
+async fn register_db(world: &World) {
     let task = json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "/bin/true" } });
     let group =
         json!({ "Name": "db", "EphemeralDisk": { "Sticky": true, "Migrate": true }, "Tasks": [task] });
@@ -55,6 +54,12 @@ async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
         world.put("/v1/jobs", &json!({ "Job": { "ID": "db", "Name": "db", "TaskGroups": [group] } })).await;
     assert_eq!(registered.status, 200, "{}", registered.text);
     world.settle();
+}
+
+#[tokio::test]
+async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
+    let world = World::one_node();
+    register_db(&world).await;
 
     let holder = world.fake.snapshot().allocs().next().unwrap().id;
     let stopped = world.ask("PUT", &format!("/v1/allocation/{holder}/stop"), None).await;
@@ -82,4 +87,18 @@ async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
     world.schedule();
     let answer = world.open_as_heir(heir).await;
     assert!(answer.headers().contains_key(DATA_UNREACHABLE), "a stopped heir waits until it hears of that");
+}
+
+#[tokio::test]
+async fn a_node_counts_the_allocations_that_are_yet_to_leave_it() {
+    let world = World::one_node();
+    register_db(&world).await;
+    let alloc = world.fake.snapshot().allocs().next().unwrap().clone();
+    let path = format!("/v1/node/{}", alloc.node);
+    let migrating = async || world.get(&path).await.json().get("MigratingAllocs").cloned();
+    assert_eq!(migrating().await, None);
+
+    let stopped = world.ask("PUT", &format!("/v1/allocation/{}/stop", alloc.id), None).await;
+    assert_eq!(stopped.status, 200, "{}", stopped.text);
+    assert_eq!(migrating().await, Some(json!(1)));
 }
