@@ -88,15 +88,16 @@ impl AllocMachine {
 
     /// Signals the tasks at once if the delays of a stop that an older agent began have passed: there is no time to try the servers first.
     pub(super) fn resume_overdue_stop(&mut self, now: Now, actions: &mut Vec<Action>) {
-        let end = self.start_of_absence.zip(self.longest_absence()).map(|(start, span)| start + span);
-        let kill_timeout =
-            self.tasks.iter().map(|task| task.rules().kill_timeout).max().unwrap_or(Nanos::ZERO);
-        if end.is_some_and(|end| end - kill_timeout <= now.date)
-            && self.stop.is_none()
-            && !self.is_main_dead()
-        {
+        let is_due = self.end_of_older_delays().is_some_and(|end| end <= now.date);
+        if is_due && self.stop.is_none() && !self.is_main_dead() {
             self.cut_off_at_once(now, actions);
         }
+    }
+
+    fn end_of_older_delays(&self) -> Option<Timestamp> {
+        let began = self.start_of_absence? + self.rules.stop_on_client_after()?;
+        let of_group = self.rules.task_group()?.shutdown_delay.unwrap_or(Nanos::ZERO);
+        Some(began + of_group + self.tasks.iter().map(|task| task.rules().shutdown_delay).max()?)
     }
 
     /// Stops it for lack of servers, which fails batch work. Before its preparation has ended no task counts as failed, or the servers

@@ -44,8 +44,9 @@ fn a_stop_that_the_agent_has_outlived_was_given_up() {
 fn a_service_is_stopped_at_once_if_its_delay_has_passed() {
     let mut job = fenced(testkit::job("web"), Nanos::from_secs(2));
     job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
-    let job = with_tasks(job, vec![task("web")]);
-    for (downtime, is_stopped) in [(5, false), (11, true), (30, true), (1_200, false)] {
+    let web = Task { shutdown_delay: Nanos::from_secs(20), ..task("web") };
+    let job = with_tasks(job, vec![Task { kill_timeout: Nanos::from_secs(25), ..task("db") }, web]);
+    for (downtime, is_stopped) in [(25, false), (31, true), (60, true), (1_200, false)] {
         let events = events_after_upgrade(&job, &format!("{STARTED}3s stop"), Nanos::from_secs(downtime), "");
         assert_eq!(events.contains("Killing"), is_stopped, "after {downtime} s: {events}");
     }
