@@ -286,9 +286,12 @@ fn a_drain_that_is_over_is_monitored_until_its_allocations_have_ended() {
 #[test]
 fn a_drain_is_monitored_until_allocations_have_ended_that_the_token_cannot_read() {
     let get = format!("GET /v1/node/{NODE}");
-    let node = |migrating: u32| json!({ "ID": NODE, "MigratingAllocs": migrating }).to_string();
+    let node = |stopping: u32| {
+        json!({ "ID": NODE, "LastDrain": { "Status": "complete" }, "StoppingAllocs": stopping }).to_string()
+    };
     let agent = Agent::start(&[
         ("GET /v1/nodes", 200, &format!("[{}]", node(1))),
+        (&get, 200, &node(1)),
         (&get, 200, &node(1)),
         (&get, 200, &node(1)),
         (&get, 200, &node(0)),

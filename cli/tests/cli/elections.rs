@@ -32,7 +32,7 @@ fn only_a_leader_can_say_that_a_drain_is_over() {
     ]);
     let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
     assert_eq!((ran.code, ran.err.as_str()), (0, "No drain strategy set\n"));
-    assert_no_stale_reads(&agent, "GET /v1/node/");
+    assert_no_stale_reads(&agent, "GET /v1/node");
 }
 
 #[test]

@@ -174,12 +174,9 @@ impl Client {
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }
 
-    /// Returns the same client for reads that decide something: only a leader answers them, so earlier answers need no warning.
+    /// Returns the same client for reads that decide something: only a leader answers them.
     #[must_use]
     pub fn without_stale_reads(&self) -> Client {
-        if let Some(reads) = &self.config.leaderless {
-            reads.forget();
-        }
         let config = ClientConfig { leaderless: None, ..(*self.config).clone() };
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }

@@ -74,10 +74,6 @@ impl LeaderlessReads {
         }
     }
 
-    pub(crate) fn forget(&self) {
-        *self.outage.lock() = None;
-    }
-
     /// Whether a read should ask for the server's own state at once.
     pub(crate) fn skips_leader(&self) -> bool {
         self.outage.lock().as_ref().is_some_and(|outage| !outage.may_be_over)

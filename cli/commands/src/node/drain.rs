@@ -93,15 +93,16 @@ impl DrainArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let spec = self.spec()?;
         let meta = self.meta()?;
-        let client = context.client(&self.global)?;
+        let client = context.client(&self.global)?.without_stale_reads();
+        if self.monitor {
+            await_leader(&client).await;
+        }
         let named = named_node(&client, self.own, self.id.as_deref(), Length::Short).await?;
         let id = named.ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
-        let client = client.without_stale_reads();
         if !self.enable && !self.disable {
             let node = patiently(|| async { client.nodes().info(&id).await }).await.map_err(querying)?.value;
-            if !node.drain
-                && node.migrating_allocs == 0
-                && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits)
+            let is_ending = node.last_drain.status == "complete" && node.stopping_allocs > 0;
+            if !node.drain && !is_ending && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits)
             {
                 context.ui.warn("No drain strategy set");
                 context.ui.document(&json!({ "NodeID": id, "Drain": false }));
@@ -175,6 +176,14 @@ impl DrainArgs {
     fn confirm(&self, context: &Context<'_>, id: &str) -> bool {
         let verb = if self.enable { "enable" } else { "disable" };
         context.ui.confirm(&format!("Are you sure you want to {verb} drain mode for node {id:?}?"))
+    }
+}
+
+/// Waits while the servers have no leader. Any other error is left to the next request.
+async fn await_leader(client: &Client) {
+    let one = || Query { per_page: 1, ..Query::default() };
+    while client.nodes().list(one()).await.is_err_and(|error| error.is_leaderless()) {
+        tokio::time::sleep(PAUSE).await;
     }
 }
 

@@ -18,6 +18,8 @@ use super::lost_work::{DrainedWork, lost_lines};
 #[derive(Clone, Debug, Default)]
 pub struct DrainMonitor {
     complete: bool,
+    /// Whether the allocations that the token can read have ended.
+    seems_over: bool,
     stopped: bool,
     allocs: BTreeMap<String, AllocProgress>,
     waits: BTreeSet<String>,
@@ -46,11 +48,11 @@ impl DrainMonitor {
         lines.extend(last.map(|event| event.message.clone()).filter(|wait| self.waits.insert(wait.clone())));
         let over = |alloc: &&AllocView| is_over(alloc) || !leaves(alloc);
         let seems_over = self.complete && !self.stopped && allocs.iter().all(|alloc| over(&alloc));
-        if seems_over && node.migrating_allocs > 0 {
-            // The node is read first, so its count may include some that have ended since.
-            let known = allocs.iter().filter(|alloc| alloc.desired_transition.migrate == Some(true)).count();
+        let seemed_over = std::mem::replace(&mut self.seems_over, seems_over);
+        if seems_over && node.stopping_allocs > 0 {
+            // The node is read first, so at the first look its count may include some that have ended since.
             let wait = "Waiting for allocations that this token cannot read".to_owned();
-            lines.extend((node.migrating_allocs > known && self.waits.insert(wait.clone())).then_some(wait));
+            lines.extend((seemed_over && self.waits.insert(wait.clone())).then_some(wait));
         } else if seems_over {
             self.stopped = true;
             lines.push(format!("All allocations on node {:?} have stopped", node.id));

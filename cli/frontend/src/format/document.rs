@@ -126,13 +126,7 @@ pub const NODE_POOL: Document = Document { never: &["Hash"], spans: &["NodeIdent
 /// A node.
 pub const NODE: Document = Document {
     always: r#"{"Reserved":null,"Resources":null}"#,
-    never: &[
-        "ComputedClass",
-        "LastAllocUpdateIndex",
-        "LastMissedHeartbeatIndex",
-        "MigratingAllocs",
-        "SecretID",
-    ],
+    never: &["ComputedClass", "LastAllocUpdateIndex", "LastMissedHeartbeatIndex", "SecretID"],
     within: &[
         (
             "NodeResources",

@@ -58,8 +58,8 @@ view! {
         node_class: String,
         /// Whether it is being drained.
         drain: bool,
-        /// The number of allocations that have to leave it and have not ended, also those that the token cannot read.
-        migrating_allocs: usize,
+        /// The number of allocations that have to stop or move and have not ended, also those that the token cannot read.
+        stopping_allocs: usize,
         /// Its current or last drain.
         last_drain: LastDrain,
         /// `eligible` or `ineligible`.

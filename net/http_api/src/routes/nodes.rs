@@ -60,7 +60,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Json<NodeDetails<'static>>, Ap
     let id: NodeId = reading::id(call.param("id"), "node")?;
     read::object(&call, &[Table::Nodes], |state| {
         let node = found(&call, state.node(id), state.indexes.of(Table::Nodes), "node not found")?;
-        at_index(node.modify_index, &NodeDetails::with_migrations(state, node))
+        at_index(node.modify_index, &NodeDetails::with_stopping_allocs(state, node))
     })
     .await
 }

@@ -63,9 +63,9 @@ pub(crate) struct NodeDetails<'a> {
     tls_enabled: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     last_alloc_update_index: Option<u64>,
-    /// The number of allocations that have to leave it and have not ended, in all namespaces. Nomad does not have it.
+    /// The number of allocations that have to stop or move and have not ended, in all namespaces. Its change wakes no blocking query. Nomad does not have it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    migrating_allocs: Option<usize>,
+    stopping_allocs: Option<usize>,
 }
 
 /// A node in a list.
@@ -148,7 +148,7 @@ impl<'a> From<&'a Node> for NodeDetails<'a> {
             status_updated_at: second_after(node.status_updated_at),
             tls_enabled: node.tls_enabled,
             last_alloc_update_index: None,
-            migrating_allocs: None,
+            stopping_allocs: None,
         }
     }
 }
@@ -161,10 +161,11 @@ impl<'a> NodeDetails<'a> {
     }
 
     /// Returns a node as its own route shows it, which is all that tells the end of a drain to a token that reads no allocations.
-    pub(crate) fn with_migrations(state: &State, node: &'a Node) -> Self {
+    pub(crate) fn with_stopping_allocs(state: &State, node: &'a Node) -> Self {
         let live = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
-        let count = live.filter(|alloc| alloc.transition().should_migrate()).count();
-        Self { migrating_allocs: (count > 0).then_some(count), ..Self::with_alloc_index(state, node) }
+        let count =
+            live.filter(|alloc| alloc.desired.is_terminal() || alloc.transition().should_migrate()).count();
+        Self { stopping_allocs: (count > 0).then_some(count), ..Self::with_alloc_index(state, node) }
     }
 }
 

@@ -90,15 +90,15 @@ async fn heirs_of_every_release_are_told_to_wait_for_an_unreachable_node() {
 }
 
 #[tokio::test]
-async fn a_node_counts_the_allocations_that_are_yet_to_leave_it() {
+async fn a_node_counts_the_allocations_that_are_yet_to_stop() {
     let world = World::one_node();
     register_db(&world).await;
-    let alloc = world.fake.snapshot().allocs().next().unwrap().clone();
-    let path = format!("/v1/node/{}", alloc.node);
-    let migrating = async || world.get(&path).await.json().get("MigratingAllocs").cloned();
-    assert_eq!(migrating().await, None);
+    let path = format!("/v1/node/{}", world.fake.snapshot().allocs().next().unwrap().node);
+    let stopping = async || world.get(&path).await.json().get("StoppingAllocs").cloned();
+    assert_eq!(stopping().await, None);
 
-    let stopped = world.ask("PUT", &format!("/v1/allocation/{}/stop", alloc.id), None).await;
+    let stopped = world.ask("DELETE", "/v1/job/db", None).await;
     assert_eq!(stopped.status, 200, "{}", stopped.text);
-    assert_eq!(migrating().await, Some(json!(1)));
+    world.schedule();
+    assert_eq!(stopping().await, Some(json!(1)));
 }
