@@ -283,23 +283,38 @@ fn a_drain_that_is_over_is_monitored_until_its_allocations_have_ended() {
     assert!(ran.out.contains("Alloc \"web\" status running -> complete"), "{}", ran.out);
 }
 
-#[test]
-fn a_drain_is_monitored_until_allocations_have_ended_that_the_token_cannot_read() {
+/// Monitors a complete drain whose node has an allocation that the token cannot read, until the node is as given.
+fn monitored_until(mut last: Value) -> Ran {
+    last["ID"] = json!(NODE);
     let get = format!("GET /v1/node/{NODE}");
-    let node = |stopping: u32| {
-        json!({ "ID": NODE, "LastDrain": { "Status": "complete" }, "StoppingAllocs": stopping }).to_string()
-    };
+    let node = json!({
+        "ID": NODE, "LastDrain": { "Status": "complete" }, "SchedulingEligibility": "ineligible", "StoppingAllocs": 1,
+    });
+    let node = node.to_string();
     let agent = Agent::start(&[
-        ("GET /v1/nodes", 200, &format!("[{}]", node(1))),
-        (&get, 200, &node(1)),
-        (&get, 200, &node(1)),
-        (&get, 200, &node(1)),
-        (&get, 200, &node(0)),
+        ("GET /v1/nodes", 200, &format!("[{node}]")),
+        (&get, 200, &node),
+        (&get, 200, &node),
+        (&get, 200, &node),
+        (&get, 200, &last.to_string()),
         (&format!("{get}/allocations"), 200, "[]"),
     ]);
-    let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
-    assert!(ran.out.contains("Waiting for allocations that this token cannot read"), "{}", ran.out);
-    assert!(ran.code == 0 && ran.out.ends_with("have stopped\n"), "{}", ran.out);
+    run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"])
+}
+
+#[test]
+fn a_drain_is_monitored_until_allocations_have_ended_that_the_token_cannot_read() {
+    for (status, end) in [("ready", "have stopped\n"), ("down", "may still run\n")] {
+        let ran = monitored_until(json!({ "SchedulingEligibility": "ineligible", "Status": status }));
+        assert!(ran.out.contains("Waiting for allocations that this token cannot read"), "{}", ran.out);
+        assert!(ran.code == 0 && ran.out.ends_with(end), "{}", ran.out);
+    }
+}
+
+#[test]
+fn a_drain_fails_if_its_node_takes_work_again_before_the_tasks_have_ended() {
+    let ran = monitored_until(json!({ "SchedulingEligibility": "eligible" }));
+    assert!(ran.code == 1 && ran.err.contains("was cancelled"), "{}", ran.err);
 }
 
 #[test]

@@ -201,12 +201,15 @@ async fn follow(client: &Client, context: &Context<'_>, id: &str, headline: &str
     say("Ctrl-C to stop monitoring: will not cancel the node drain");
     say(headline);
     let mut monitor = DrainMonitor::default();
-    let mut index = 0;
+    let (mut index, mut was_ineligible) = (0, false);
     while !monitor.is_done() && !context.ui.is_closed() {
         let query = || Query { index, wait: Some(WAIT), ..Query::default() };
         let node =
             patiently(|| async { client.nodes().follow(id, query()).await }).await.map_err(querying)?;
-        if !node.value.drain && node.value.last_drain.status == "canceled" {
+        // A drain that is complete before its tasks have ended is taken back by the node's eligibility alone.
+        let is_ineligible = node.value.scheduling_eligibility == "ineligible";
+        let takes_work_again = std::mem::replace(&mut was_ineligible, is_ineligible) && !is_ineligible;
+        if !node.value.drain && (node.value.last_drain.status == "canceled" || takes_work_again) {
             return Err(CommandError::failed(format!(
                 "The drain of node {id:?} was cancelled; allocations may still run there"
             )));

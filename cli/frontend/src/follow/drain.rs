@@ -56,6 +56,9 @@ impl DrainMonitor {
         } else if seems_over {
             self.stopped = true;
             lines.push(format!("All allocations on node {:?} have stopped", node.id));
+            lines.extend(
+                (node.status == "down").then(|| "The node is down, so their tasks may still run".to_owned()),
+            );
             lines.extend(lost_lines(allocs.iter().filter(|alloc| self.allocs.contains_key(&alloc.id))));
         }
         lines
