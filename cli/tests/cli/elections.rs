@@ -3,20 +3,14 @@
 use frontend::Environment;
 
 use crate::agent::Agent;
+use crate::waiting::FILE;
 use crate::{run, run_with};
 
 const NO_LEADER: &str = "rpc error: No cluster leader: an election is under way";
-const FILE: &str = r#"job "once" {
-  type = "batch"
-  group "g" {
-    task "t" { driver = "mock_driver" }
-  }
-}
-"#;
 
 fn assert_no_stale_reads(agent: &Agent, prefix: &str) {
-    let asked = agent.asked();
-    assert!(!asked.iter().any(|line| line.starts_with(prefix) && line.contains("stale")), "{asked:?}");
+    let requests = agent.asked();
+    assert!(!requests.iter().any(|line| line.starts_with(prefix) && line.contains("stale")), "{requests:?}");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::agent::Agent;
 use crate::{Ran, run_with};
 
-const FILE: &str = r#"job "once" {
+pub(crate) const FILE: &str = r#"job "once" {
   type = "batch"
   group "g" {
     task "t" {

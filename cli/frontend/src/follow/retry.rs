@@ -1,6 +1,6 @@
 //! Retries for commands that follow something: it goes on through the restart of an agent, and so should they.
 //!
-//! Limits: an agent that is away is asked again for [`PATIENCE`]; a server without a leader for as long as it says so.
+//! Limits: an agent that is away is asked again for [`RETRY_TIMEOUT`]; a server without a leader for as long as it says so.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ use api::ApiError;
 /// Time between two tries.
 const PAUSE: Duration = Duration::from_millis(250);
 /// The time for which a failing request is retried before the command gives up, unless it only lacks a leader.
-const PATIENCE: Duration = Duration::from_mins(2);
+const RETRY_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Asks until there is an answer or a refusal.
 pub async fn patiently<T, F>(ask: impl Fn() -> F) -> Result<T, ApiError>
@@ -20,7 +20,7 @@ where
     loop {
         match ask().await {
             Err(error) if error.is_leaderless() => started = Instant::now(),
-            Err(error) if may_pass(&error) && started.elapsed() < PATIENCE => {}
+            Err(error) if may_pass(&error) && started.elapsed() < RETRY_TIMEOUT => {}
             answer => return answer,
         }
         tokio::time::sleep(PAUSE).await;
