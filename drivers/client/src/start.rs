@@ -171,8 +171,8 @@ async fn resume(
     let restored = recover(&shared, recorded).await;
     let mut moved = Vec::new();
     if purpose == Purpose::Serve {
-        follow_moves(&shared).await?;
         moved.extend(restored.iter().filter_map(Restored::moved));
+        follow_moves(&shared, &moved).await?;
     }
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut tasks = JoinSet::new();

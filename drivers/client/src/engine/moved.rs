@@ -1,11 +1,12 @@
 //! Changes of the configured directories, as found at start. One by which an allocation or a volume would lose data is refused.
 //!
-//! Limits: it knows nothing about an allocation that only version 0.3.0 or an older one has seen.
+//! Limits: of an allocation that only version 0.3.0 or an older one has seen, it notices only a replaced `state_dir`, by its executors.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
-use driver::TaskHandle;
+use driver::{Driver, TaskHandle, TaskId};
 use model::AllocId;
 
 use super::push::context;
@@ -32,6 +33,18 @@ pub enum MoveError {
         alloc: AllocId,
         /// Its recorded directory.
         old: PathBuf,
+    },
+    /// A task would lose its latest writes at its next start, or its result.
+    #[error(
+        "allocation {alloc} still runs, but a copy has replaced its files in {}; put the original back, \
+         and end the node's tasks before you replace its directories (see 'nomadctl help troubleshooting')",
+        .dir.display()
+    )]
+    Replaced {
+        /// The allocation.
+        alloc: AllocId,
+        /// The directory that is or holds the copy.
+        dir: PathBuf,
     },
     /// A replacement would start empty.
     #[error(
@@ -99,7 +112,8 @@ pub(super) async fn recover_moved(shared: &Shared, handle: &TaskHandle) -> bool 
 }
 
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
-pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
+/// Those that are `moved` are about to restart.
+pub(crate) async fn follow_moves(shared: &Shared, moved: &[AllocId]) -> Result<(), MoveError> {
     // A dev cluster's directory may be moved or copied freely, and has its own store of sticky disks.
     if shared.config.disks.is_some() {
         return Ok(());
@@ -110,9 +124,16 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
         let context = context(shared, &recorded.assignment, &recorded.job);
         let Some(paths) = &context.paths else { continue };
         let current = Location::of(&paths.root).ok();
+        if !moved.contains(&context.id) && has_replaced_state(shared, &context).await {
+            return Err(MoveError::Replaced { alloc: context.id, dir: shared.config.state_dir.clone() });
+        }
         if let Some(old) = shared.db.location(context.id) {
+            let is_replaced = current.as_ref().is_some_and(|new| new.has_replaced(&old));
+            if is_replaced && has_running_task(shared, &context).await {
+                return Err(MoveError::Replaced { alloc: context.id, dir: old.path });
+            }
+
             let is_elsewhere = match &current {
-                // A remount or a restore changes the identity in place, and leaves nothing to undo.
                 Some(new) => new.path != old.path && new.boot == old.boot && new.identity != old.identity,
                 // One that was only deleted leaves nothing to protect.
                 None => shared.config.alloc_dir.canonicalize().ok().as_deref() != old.path.parent(),
@@ -179,13 +200,34 @@ async fn is_volume_in_use(shared: &Shared, name: &str) -> bool {
 }
 
 async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
-    let Some(group) = context.task_group() else { return false };
-    for task in &group.tasks {
-        let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
-        let id = context.task_id(&task.name);
+    for (driver, id) in tasks(shared, context) {
         if tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.is_err() {
             return true;
         }
     }
     false
+}
+
+async fn has_replaced_state(shared: &Shared, context: &AllocContext) -> bool {
+    for (driver, id) in tasks(shared, context) {
+        if driver.is_state_replaced(&id).await {
+            return true;
+        }
+    }
+    false
+}
+
+fn tasks(shared: &Shared, context: &AllocContext) -> Vec<(Arc<dyn Driver>, TaskId)> {
+    let tasks = context.task_group().into_iter().flat_map(|group| &group.tasks);
+    tasks
+        .filter_map(|task| Some((context.driver(&shared.drivers, &task.name)?, context.task_id(&task.name))))
+        .collect()
+}
+
+/// Records the directory that a task is about to get, which may have replaced the one in which its allocation began.
+pub(super) async fn record_location(shared: &Shared, context: &AllocContext) {
+    let Some(root) = context.paths.as_ref().map(|paths| paths.root.clone()) else { return };
+    if let Some(Ok(location)) = shared.block(move || Location::of(&root)).await {
+        shared.db.put_location(context.id, &location);
+    }
 }

@@ -13,6 +13,7 @@ use text::with_causes;
 use tokio::sync::oneshot;
 
 use super::handover::Handover;
+use super::moved::record_location;
 use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets};
 use crate::host::strays::runs_unmanaged;
 use crate::node_record::unless_hung;
@@ -228,6 +229,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
     if runs_unmanaged(shared, &*driver, &config.id) {
         return failed("the task already runs from another data_dir or state_dir".to_owned(), true);
     }
+    record_location(shared, context).await;
     let starting = shared.db.starting();
     match downloads::start_task(&*driver, config, notes).await {
         Ok(handle) => shared.db.put_handle(context.id, task, &handle),

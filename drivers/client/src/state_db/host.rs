@@ -26,6 +26,11 @@ impl Location {
         let identity = os::fs::identity(&path.metadata()?);
         Ok(Self { path: path.canonicalize()?, identity, boot: sandbox::pidfd::boot_id()? })
     }
+
+    /// Whether it is another directory than `old` under the same path. Only the inode tells, since a remount may change the device.
+    pub(crate) fn has_replaced(&self, old: &Self) -> bool {
+        self.path == old.path && self.boot == old.boot && self.identity.1 != old.identity.1
+    }
 }
 
 impl StateDb {

@@ -1,6 +1,7 @@
 //! A client whose directories were copied, moved or mistyped.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,9 +17,11 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("a_running_task_is_found_in_a_copy_of_the_whole_data_dir", all_copied),
     ("a_task_gets_its_signal_and_restarts_after_a_rename_of_its_directories", renamed),
-    ("a_task_restarts_after_its_state_dir_has_moved_to_another_disk", state_copied),
+    ("a_task_gets_its_signal_and_restarts_after_its_state_dir_has_moved_to_another_disk", state_copied),
     ("an_idle_sticky_disk_is_neither_left_behind_nor_in_two_places", idle),
-    ("a_directory_restored_in_place_does_not_prevent_a_start", restored),
+    ("no_copy_may_replace_the_directories_of_a_running_task", replaced),
+    ("a_copy_may_replace_the_directories_of_an_ended_task", restored),
+    ("a_task_that_has_restarted_in_a_copy_does_not_prevent_a_start", restarted_in_copy),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
     ("a_plugins_volume_may_not_be_in_two_places_either", copied_plugin_volume),
     ("a_volume_in_use_follows_a_rename_but_not_a_copy", volume_in_use),
@@ -124,12 +127,11 @@ fn renamed() {
 fn state_copied() {
     block_on(async {
         let host = Host::new();
-        let script = "mkdir ran || exit 0; echo $$; exec sleep 900";
-        let alloc = leave(&host, script, ClientStatus::Running).await;
+        let alloc = leave(&host, UNTIL_SIGNALLED, ClientStatus::Running).await;
         let pid = host.pid(alloc).await;
         let (old, mut config) = (host.config().state_dir, host.config());
         config.state_dir.set_extension("new");
-        assert!(Command::new("cp").arg("-a").args([&old, &config.state_dir]).status().expect("cp").success());
+        copy_tree(&old, &config.state_dir);
         fs::remove_dir_all(old).expect("removed");
 
         let _client = host.client_with(config).await;
@@ -138,17 +140,58 @@ fn state_copied() {
     });
 }
 
+fn copy_tree(from: &Path, to: &Path) {
+    assert!(Command::new("cp").arg("-a").args([from, to]).status().expect("cp").success());
+}
+
+/// Puts a copy in the place of a directory, and returns where the original is now.
+fn replace(dir: &Path) -> PathBuf {
+    let original = dir.with_extension("original");
+    fs::rename(dir, &original).expect("renamed");
+    copy_tree(&original, dir);
+    original
+}
+
+fn replaced() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "echo $$; exec sleep 900", ClientStatus::Running).await;
+        let (pid, config) = (host.pid(alloc).await, host.config());
+        for dir in [&config.alloc_dir, &config.state_dir] {
+            let original = replace(dir);
+            let refused = refusal(&host, &config).await;
+            fs::remove_dir_all(dir).expect("removed");
+            fs::rename(original, dir).expect("undone");
+            assert!(matches!(refused, MoveError::Replaced { .. }), "{refused}");
+        }
+        assert!(host.client().await.knows(alloc) && alive(pid));
+    });
+}
+
 fn restored() {
     block_on(async {
         let host = Host::new();
-        let alloc = leave(&host, "exec sleep 900", ClientStatus::Running).await;
-        let root = host.config().alloc_dir.join(alloc.to_string());
-        let before = host.dir.path().join("before");
-        fs::rename(&root, &before).expect("renamed");
-        fs::create_dir_all(&root).expect("directory");
-        for name in ["alloc", "web"] {
-            fs::rename(before.join(name), root.join(name)).expect("restored");
-        }
+        let alloc = leave(&host, "true", ClientStatus::Complete).await;
+        replace(&host.config().alloc_dir);
+        replace(&host.config().state_dir);
+        assert!(host.client().await.knows(alloc));
+    });
+}
+
+fn restarted_in_copy() {
+    block_on(async {
+        let host = Host::new();
+        let (client, alloc) = (host.client().await, id());
+        let script = "if [ -e again ]; then touch second; exec sleep 900; fi; echo $$; until [ -e $PWD/again ]; do sleep 0.1; done; false";
+        host.servers.assign(&Arc::new(shell("batch", 1, script)), &[alloc]);
+        host.pid(alloc).await;
+
+        replace(&host.config().alloc_dir);
+        let task_dir = host.config().alloc_dir.join(format!("{alloc}/web"));
+        fs::write(task_dir.join("again"), "").expect("written");
+        eventually(|| task_dir.join("second").exists(), || host.events(alloc)).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(60) }).await;
+        drop(client);
         assert!(host.client().await.knows(alloc));
     });
 }
