@@ -48,7 +48,16 @@ pub struct Recorded {
     pub healthy_at: Option<model::Timestamp>,
     /// Whether a stop without a reason may be that agent's own: the servers had asked for none, and no contact with them is recorded.
     pub may_have_stopped_itself: bool,
-    /// The last date at which an agent of a release before 0.4 is known to have run.
+    /// The last agent of a release before 0.4.
+    pub older_agent: OlderAgent,
+}
+
+/// What the dates of its files tell about an agent of a release before 0.4.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct OlderAgent {
+    /// When it started.
+    pub start: model::Timestamp,
+    /// The last date at which it is known to have run.
     pub last_write: model::Timestamp,
 }
 

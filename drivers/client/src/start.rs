@@ -8,7 +8,7 @@ use std::sync::Arc;
 use driver::BoxFuture;
 use files::{DirLock, LockError};
 use futures::FutureExt as _;
-use model::{Name, Node};
+use model::{Name, Node, Timestamp};
 use sandbox::cgroup::{GroupName, Hierarchies};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -31,6 +31,9 @@ use crate::{
     Config, ServerLink, ShutdownMode, credentials, csi, dns, external, gc, host, network, node, permissions,
     plugin_versions, remains, session, usage, volumes,
 };
+
+/// The file by which an agent locks its state directory.
+const LOCK: &str = "lock";
 
 /// An error from starting a client.
 #[derive(Debug, thiserror::Error)]
@@ -264,14 +267,15 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     make_private_dir(&config.state_dir)?;
     os::fs::create_passable_dir(&config.alloc_dir)
         .map_err(|source| StartError::Directory { path: config.alloc_dir.clone(), source })?;
-    let lock = DirLock::acquire(&config.state_dir, "lock")?;
+    let last_start = DirLock::last_taken(&config.state_dir, LOCK).map_or(Timestamp::NEVER, Timestamp::from);
+    let lock = DirLock::acquire(&config.state_dir, LOCK)?;
     if config.sweep_on_start {
         for left in sweep_leftovers(&Roots::of(config)) {
             tracing::warn!(left, "cannot remove what an earlier agent left");
         }
     }
     let identity = Identity::load(&config.state_dir)?;
-    let db = StateDb::open(&config.state_dir)?;
+    let db = StateDb::open(&config.state_dir, last_start)?;
     let rebooted =
         sandbox::pidfd::boot_id().is_ok_and(|boot| db.swap_boot(&boot).is_some_and(|before| before != boot));
     Ok(Opened { lock: Some(lock), identity, db, rebooted })

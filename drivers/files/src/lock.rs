@@ -5,6 +5,7 @@
 use std::fs::{File, TryLockError};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use os::fs::OpenOptionsExt as _;
 
@@ -52,6 +53,12 @@ impl DirLock {
         // On a full disk the lock holds without its holder's name.
         let _ = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
         Ok(Self(file))
+    }
+
+    /// Returns when that lock was last acquired, if its file tells.
+    #[must_use]
+    pub fn last_taken(dir: &Path, name: &str) -> Option<SystemTime> {
+        dir.join(name).metadata().ok()?.modified().ok()
     }
 }
 

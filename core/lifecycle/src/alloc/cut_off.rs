@@ -6,7 +6,8 @@ use super::Action;
 use super::machine::{AllocMachine, Stage};
 use super::stopping::rank_of;
 use crate::Phase;
-use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, end_of_delay, start_of_unexplained_stop};
+use crate::reattach::OlderAgent;
+use crate::task::{CUT_OFF, Event, StopCause, TaskMachine, start_of_unexplained_stop};
 
 /// The time by which a stop may be behind its schedule. The servers wait some seconds longer.
 const LATENESS: Nanos = Nanos::from_secs(1);
@@ -25,9 +26,9 @@ impl AllocMachine {
         self.start_of_absence
     }
 
-    /// Judges a stop that a release before 0.4 began by itself, and gives up if it restarts. One that was under way at its `last_write`,
-    /// and not long ago, dates the absence. One that should have been over by then is recorded as given up.
-    pub(super) fn judge_older_stop(&mut self, now: Now, last_write: Timestamp) {
+    /// Judges a stop that a release before 0.4 began by itself, and gives up if it restarts. One that was not over at its last write,
+    /// and not long ago, dates the absence. One that the tasks have outlived under such an agent is recorded as given up.
+    pub(super) fn judge_older_stop(&mut self, now: Now, agent: OlderAgent) {
         let (Some(allowed), Some(group)) = (self.rules.stop_on_client_after(), self.rules.task_group())
         else {
             return;
@@ -37,7 +38,7 @@ impl AllocMachine {
         }
 
         let recently = now.date - STALE_STOP;
-        let earliest_end = if self.is_main_dead() { recently } else { recently.max(last_write) };
+        let earliest_end = if self.is_main_dead() { recently } else { recently.max(agent.last_write) };
         let time_to_stop = group.time_to_stop();
         let start_of = |end: Timestamp| end - LATENESS - time_to_stop;
         let has_other_cause = self.stop_cause().is_some() || self.is_time_over(now);
@@ -50,7 +51,8 @@ impl AllocMachine {
 
         // This comes last, since the event hides those before it.
         if !has_other_cause {
-            self.tasks.iter_mut().for_each(|task| task.note_given_up_stop(now, start_of(last_write)));
+            let latest = start_of(agent.last_write).max(start_of(now.date).min(agent.start));
+            self.tasks.iter_mut().for_each(|task| task.note_given_up_stop(now, latest, agent.start));
         }
     }
 
@@ -80,24 +82,30 @@ impl AllocMachine {
         let stopped = || self.tasks.iter().map(TaskMachine::state).filter(was_cut_off);
         if stopped().next().is_some() {
             let is_signalled = stopped().any(|task| {
-                !task.has_finished_by_itself() && end_of_delay(task).is_none_or(|date| date <= now.date)
+                !task.has_finished_by_itself() && task.end_of_delay().is_none_or(|date| date <= now.date)
             });
             (self.cause, self.stop) = (StopCause::CutOff, Some(is_signalled));
         }
     }
 
-    /// Signals the tasks at once if the delays of a stop that an older agent began have passed: there is no time to try the servers first.
-    pub(super) fn resume_overdue_stop(&mut self, now: Now, actions: &mut Vec<Action>) {
-        let is_due = self.end_of_older_delays().is_some_and(|end| end <= now.date);
+    /// Signals the tasks at once if an older agent ended during its stop, whose delays have passed: there is no time to try the servers.
+    /// One that started after the stop had begun gave it up, and may have had servers since.
+    pub(super) fn resume_overdue_stop(&mut self, now: Now, agent: OlderAgent, actions: &mut Vec<Action>) {
+        let (Some(absence), Some(allowed)) = (self.start_of_absence, self.rules.stop_on_client_after())
+        else {
+            return;
+        };
+        let began = absence + allowed;
+        let is_due = agent.start <= began && began + self.longest_delay() <= now.date;
         if is_due && self.stop.is_none() && !self.is_main_dead() {
             self.cut_off_at_once(now, actions);
         }
     }
 
-    fn end_of_older_delays(&self) -> Option<Timestamp> {
-        let began = self.start_of_absence? + self.rules.stop_on_client_after()?;
-        let of_group = self.rules.task_group()?.shutdown_delay.unwrap_or(Nanos::ZERO);
-        Some(began + of_group + self.tasks.iter().map(|task| task.rules().shutdown_delay).max()?)
+    fn longest_delay(&self) -> Nanos {
+        let of_group = self.rules.task_group().and_then(|group| group.shutdown_delay);
+        let of_tasks = self.tasks.iter().map(|task| task.rules().shutdown_delay).max();
+        Nanos(of_group.into_iter().chain(of_tasks).map(|delay| delay.0).fold(0, i64::saturating_add))
     }
 
     /// Stops it for lack of servers, which fails batch work. Before its preparation has ended no task counts as failed, or the servers

@@ -107,11 +107,11 @@ impl AllocMachine {
             actions.push(Action::Prepare);
         }
         if recorded.may_have_stopped_itself {
-            machine.judge_older_stop(now, recorded.last_write);
+            machine.judge_older_stop(now, recorded.older_agent);
         }
         machine.resume_hold(now);
         machine.resume_cut_off(now);
-        machine.resume_overdue_stop(now, &mut actions);
+        machine.resume_overdue_stop(now, recorded.older_agent, &mut actions);
         machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
         (machine, actions)
@@ -407,7 +407,7 @@ impl AllocMachine {
         }
         let any = |state: RunState| self.tasks.iter().any(|task| task.state().state == state);
         let (status, text) = if all_dead && self.tasks.iter().any(|task| task.state().failed) {
-            (ClientStatus::Failed, "Failed tasks")
+            (ClientStatus::Failed, ClientStatus::FAILED_TASKS)
         } else if all_dead && self.was_expired() {
             (ClientStatus::Complete, EXPIRED)
         } else if all_dead {

@@ -5,14 +5,14 @@ mod stopping;
 
 use model::{Name, Nanos, Now, RunState, TaskEvent, TaskEventKind, TaskState, Uptime};
 
-pub(crate) use self::stopping::{end_of_delay, left_of_delay, start_of_unexplained_stop};
+pub(crate) use self::stopping::{left_of_delay, start_of_unexplained_stop};
 use super::stop::Stop;
 use super::{Action, Event, Exit, Step, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
 /// The reason for stopping a task whose group has reached its maximum run time, as the API words it.
 pub const EXPIRED: &str = TaskEventKind::EXPIRED;
-pub(crate) const CUT_OFF: &str = "the client was without servers for longer than stop_on_client_after";
+pub(crate) const CUT_OFF: &str = TaskEventKind::CUT_OFF;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Stage {

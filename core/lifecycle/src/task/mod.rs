@@ -24,7 +24,7 @@ mod step;
 mod stop;
 
 pub use event::{Action, Event, Exit, StopCause};
-pub(crate) use machine::{CUT_OFF, end_of_delay, left_of_delay, start_of_unexplained_stop};
+pub(crate) use machine::{CUT_OFF, left_of_delay, start_of_unexplained_stop};
 pub use machine::{EXPIRED, TaskMachine};
 pub use rules::{DEFAULT_KILL_SIGNAL, TaskRules};
 pub use stagger::restart_stagger;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use expect_test::Expect;
 use lifecycle::alloc::{Action, AllocMachine, AllocRules, Event, Pause};
 use lifecycle::offer::{CheckOutcome, Offer};
-use lifecycle::reattach::{Recorded, TaskRecovery};
+use lifecycle::reattach::{OlderAgent, Recorded, TaskRecovery};
 use lifecycle::task::{self, Exit};
 use model::{
     AllocUpdate, Job, Lifecycle, Name, Nanos, Now, Task, TaskEventKind, TaskState, TaskStates, Timestamp,
@@ -138,14 +138,21 @@ pub(crate) fn events_after_takeover(job: &Arc<Job>, script: &str, later: &str) -
 /// Plays a script under a release that records its own stop like the script's `stop`. Returns after how long the next agent
 /// takes the servers to have been lost.
 pub(crate) fn absence_after_upgrade(job: &Arc<Job>, script: &str, downtime: Nanos) -> Option<Nanos> {
-    upgraded(job, script, downtime).machine.start_of_absence().map(|date| date.since(BEGIN.date))
+    upgraded(job, script, Nanos::ZERO, downtime).machine.start_of_absence().map(|date| date.since(BEGIN.date))
 }
 
 /// Plays a script under such a release, and a `later` one under this. Returns what is recorded of the task `web`.
 pub(crate) fn events_after_upgrade(job: &Arc<Job>, script: &str, downtime: Nanos, later: &str) -> String {
-    let mut run = upgraded(job, script, downtime);
+    let mut run = upgraded(job, script, Nanos::ZERO, downtime);
     run.advance(later);
     run.events("web")
+}
+
+/// Plays a script under such a release, whose agent restarts at `restart` and writes nothing after that. Returns what is recorded of the
+/// task `web` once this release has taken over at `upgrade`.
+pub(crate) fn events_after_restart(job: &Arc<Job>, script: &str, restart: Nanos, upgrade: Nanos) -> String {
+    let script = format!("{script}\n{restart} connected");
+    upgraded(job, &script, restart, Nanos(upgrade.0 - restart.0)).events("web")
 }
 
 /// Plays a script, then returns when a `later` one has tasks signalled and prepared.
@@ -172,8 +179,10 @@ fn taken_over(job: &Arc<Job>, script: &str) -> Run {
     restored(job, script, Nanos::ZERO, Recorded::default())
 }
 
-fn upgraded(job: &Arc<Job>, script: &str, downtime: Nanos) -> Run {
-    restored(job, script, downtime, Recorded { may_have_stopped_itself: true, ..Recorded::default() })
+fn upgraded(job: &Arc<Job>, script: &str, start: Nanos, downtime: Nanos) -> Run {
+    let older_agent = OlderAgent { start: BEGIN.date + start, ..OlderAgent::default() };
+    let base = Recorded { may_have_stopped_itself: true, older_agent, ..Recorded::default() };
+    restored(job, script, downtime, base)
 }
 
 fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, base: Recorded) -> Run {
@@ -191,8 +200,8 @@ fn restored(job: &Arc<Job>, script: &str, downtime: Nanos, base: Recorded) -> Ru
     };
     let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).map(as_recorded).collect();
     let found = tasks.iter().map(|(name, _)| (name.clone(), TaskRecovery::Recovered)).collect();
-    let (restarts, last_write) = (run.machine.restart_windows(), run.now.date);
-    let recorded = Recorded { tasks, restarts, last_write, ..base };
+    let older_agent = OlderAgent { last_write: run.now.date, ..base.older_agent };
+    let recorded = Recorded { tasks, restarts: run.machine.restart_windows(), older_agent, ..base };
     let now = Now { date: run.now.date + downtime, uptime: run.now.uptime + downtime };
     let (machine, actions) = AllocMachine::restore(now, rules(job), recorded, found);
     let mut second = Run::new(machine, &actions);

@@ -2,7 +2,7 @@
 
 use model::{Nanos, Task};
 
-use crate::script::{absence_after_upgrade, events_after_upgrade, task, with_tasks};
+use crate::script::{absence_after_upgrade, events_after_restart, events_after_upgrade, task, with_tasks};
 use crate::stops::{STARTED, fenced};
 
 #[test]
@@ -49,6 +49,27 @@ fn a_service_is_stopped_at_once_if_its_delay_has_passed() {
     for (downtime, is_stopped) in [(25, false), (31, true), (60, true), (1_200, false)] {
         let events = events_after_upgrade(&job, &format!("{STARTED}3s stop"), Nanos::from_secs(downtime), "");
         assert_eq!(events.contains("Killing"), is_stopped, "after {downtime} s: {events}");
+    }
+}
+
+#[test]
+fn a_service_whose_stop_was_given_up_waits_for_the_servers() {
+    let mut job = fenced(testkit::job("web"), Nanos::from_secs(2));
+    job.task_groups[0].shutdown_delay = Some(Nanos::from_secs(10));
+    let (job, script) = (with_tasks(job, vec![task("web")]), format!("{STARTED}3s stop"));
+    let events = events_after_restart(&job, &script, Nanos::from_secs(5), Nanos::from_mins(1));
+    assert!(!events.contains("Killing"), "{events}");
+}
+
+#[test]
+fn work_goes_on_after_a_restart_unless_it_may_be_handling_its_signal() {
+    let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
+    let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
+    for (restart, upgrade, goes_on) in [(5, 8, true), (5, 60, true), (14, 60, true), (14, 16, false)] {
+        let (restart, upgrade) = (Nanos::from_secs(restart), Nanos::from_secs(upgrade));
+        let events = events_after_restart(&job, &format!("{STARTED}3s stop"), restart, upgrade);
+        assert_eq!(events.contains("Stop Given Up"), goes_on, "{restart}, {upgrade}: {events}");
+        assert_eq!(events.contains("without servers"), !goes_on, "{restart}, {upgrade}: {events}");
     }
 }
 

@@ -35,6 +35,9 @@ words! {
 }
 
 impl ClientStatus {
+    /// The description of an allocation that has ended with a failed task.
+    pub const FAILED_TASKS: &str = "Failed tasks";
+
     /// Whether the client will do nothing more for it.
     #[must_use]
     pub const fn is_terminal(self) -> bool {

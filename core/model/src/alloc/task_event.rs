@@ -148,6 +148,26 @@ impl TaskEventKind {
     pub const STOP_GIVEN_UP: &str = "Stop Given Up";
     /// The reason of a [`Self::Killing`] whose group has run for as long as it may. Every other reason fails the task.
     pub const EXPIRED: &str = "allocation exceeded max_run_duration";
+    /// The reason of a [`Self::Killing`] by which a client stops batch work for lack of servers.
+    pub const CUT_OFF: &str = "the client was without servers for longer than stop_on_client_after";
+
+    /// Returns a [`Self::Hook`] without details.
+    #[must_use]
+    pub fn hook(kind: &str, message: &str) -> Self {
+        Self::Hook { kind: Name::from(kind), message: Name::from(message), details: BTreeMap::new() }
+    }
+
+    /// Returns the event of type [`Self::FINISHED_BEFORE_SIGNAL`].
+    #[must_use]
+    pub fn finished_before_signal() -> Self {
+        Self::hook(Self::FINISHED_BEFORE_SIGNAL, "Task finished by itself before it was signalled")
+    }
+
+    /// Returns the event of type [`Self::STOP_GIVEN_UP`].
+    #[must_use]
+    pub fn stop_given_up() -> Self {
+        Self::hook(Self::STOP_GIVEN_UP, "An earlier agent began to stop the task, and let it run on")
+    }
 
     /// Whether it is a [`Self::Hook`] of this type.
     #[must_use]

@@ -114,6 +114,32 @@ impl TaskState {
         was_told && !has(|event| event.is_hook(TaskEventKind::FINISHED_BEFORE_SIGNAL))
     }
 
+    /// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
+    /// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
+    #[must_use]
+    pub fn end_of_delay(&self) -> Option<Timestamp> {
+        use TaskEventKind::{Killing, WaitingShutdownDelay};
+
+        if self.last_run().any(|event| event.is_hook(TaskEventKind::DELAY_OVER)) {
+            return None;
+        }
+
+        let events = self.events_of_last_run();
+        let stops = events.iter().enumerate().filter(|(_, event)| matches!(event.kind, Killing { .. }));
+        let mut end = None;
+        for (position, stop) in stops {
+            if end.is_some_and(|end| end < stop.time) {
+                break;
+            }
+            let Some(&WaitingShutdownDelay { delay }) = events.get(position + 1).map(|next| &next.kind)
+            else {
+                return end.map(|_| stop.time);
+            };
+            end = Some(stop.time + delay);
+        }
+        end
+    }
+
     /// Whether it has succeeded without being signalled.
     #[must_use]
     pub fn has_finished_by_itself(&self) -> bool {

@@ -256,9 +256,15 @@ impl Engine {
         let is_foreign = !cluster.is_empty() && cluster != self.cluster;
         let is_wanted = !is_foreign && !assignment.desired.is_terminal();
         let may_have_stopped_itself = is_wanted && self.shared.db.contact().is_none();
-        let last_write = self.shared.db.older_write();
-        let known =
-            reattach::Recorded { tasks, restarts, rebooted, healthy_at, may_have_stopped_itself, last_write };
+        let older_agent = self.shared.db.older_agent();
+        let known = reattach::Recorded {
+            tasks,
+            restarts,
+            rebooted,
+            healthy_at,
+            may_have_stopped_itself,
+            older_agent,
+        };
         let rules = prepared.rules.clone();
         let (machine, actions) = AllocMachine::restore(clock::both(), rules, known, found);
         let over = machine.is_over();

@@ -126,7 +126,7 @@ mod tests {
     #[tokio::test]
     async fn the_wait_for_victims_is_remembered_when_they_are_no_longer_named() {
         let dir = tempfile::tempdir().expect("directory");
-        let (db, id) = (StateDb::open(dir.path()).expect("database"), AllocId(1));
+        let (db, id) = (StateDb::open(dir.path(), model::Timestamp::NEVER).expect("database"), AllocId(1));
         assert_eq!((db.run_delay(id, &[]), db.run_delay(id, &[AllocId(2)])), (Some(Nanos::ZERO), None));
 
         db.put_run_delay(id, Nanos(7));

@@ -255,7 +255,7 @@ mod tests {
     /// Whether an agent that starts on this record takes the namespace of a live process for the allocation's, and so does the next.
     fn is_adopted(network: Network, rebooted: bool) -> bool {
         let (dir, alloc) = (tempfile::tempdir().expect("directory"), AllocId(1));
-        let db = StateDb::open(dir.path()).expect("database");
+        let db = StateDb::open(dir.path(), model::Timestamp::NEVER).expect("database");
         // A namespace of another kind stands in for a second network, which would need root.
         db.put_network(alloc, Some(&Network { namespace: Some("/proc/self/ns/uts".into()), ..network }));
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use driver::TaskHandle;
+use lifecycle::reattach::OlderAgent;
 use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates, Timestamp};
@@ -70,10 +71,10 @@ impl StateDb {
         Self(None)
     }
 
-    /// Opens the one in `state_dir`. Blocks.
-    pub(crate) fn open(state_dir: &Path) -> Result<Self, StateError> {
+    /// Opens the one in `state_dir`, which an agent that started at `last_start` has left. Blocks.
+    pub(crate) fn open(state_dir: &Path, last_start: Timestamp) -> Result<Self, StateError> {
         // Opening writes to it.
-        let last_write = StateFile::last_write(state_dir);
+        let last_agent = OlderAgent { start: last_start, last_write: StateFile::last_write(state_dir) };
         let (file, entries) = StateFile::open(state_dir)?;
         let content = Content { entries, changed: BTreeSet::new(), waiting: Vec::new() };
         let db = Self(Some(Arc::new(Inner {
@@ -84,13 +85,13 @@ impl StateDb {
             starts: Starts::new(),
             problem: watch::Sender::new(None),
         })));
-        db.adopt_older_records(last_write);
+        db.adopt_older_records(last_agent);
         Ok(db)
     }
 
-    /// Takes over from a release that does not record its contact with the servers: a recorded one is out of date, and the date of
-    /// the file is all that tells when that agent ended.
-    fn adopt_older_records(&self, last_write: Timestamp) {
+    /// Takes over from a release that does not record its contact with the servers: a recorded one is out of date, and the dates
+    /// of its files are all that tells when that agent ran.
+    fn adopt_older_records(&self, agent: OlderAgent) {
         let Some(inner) = &self.0 else { return };
         let older = allocs_without_contact(&inner.content.lock().entries);
         if older.is_empty() {
@@ -98,7 +99,7 @@ impl StateDb {
         }
 
         self.put_contact(None);
-        self.put("older_write".to_owned(), encode(&last_write));
+        self.put("older_agent".to_owned(), encode(&(agent.start, agent.last_write)));
         for stored in older {
             let key = format!("alloc/{}", stored.assignment.id);
             self.put(key, encode(&StoredAlloc { records_contact: true, ..stored }));
@@ -110,9 +111,11 @@ impl StateDb {
         inner.problem.send_replace(written.err().map(|error| WriteProblem::Failed(error.to_string().into())));
     }
 
-    /// Returns when an agent of a release before 0.4 last wrote to it, as one does when it ends in order.
-    pub(crate) fn older_write(&self) -> Timestamp {
-        self.get("older_write").unwrap_or(Timestamp::NEVER)
+    /// Returns when the last agent of a release before 0.4 started, and when it last wrote, as one does when it ends in order.
+    pub(crate) fn older_agent(&self) -> OlderAgent {
+        self.get("older_agent")
+            .map(|(start, last_write)| OlderAgent { start, last_write })
+            .unwrap_or_default()
     }
 
     /// Returns every allocation that is recorded. An entry that cannot be read is left out, and said.

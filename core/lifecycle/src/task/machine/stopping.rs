@@ -1,7 +1,5 @@
 //! Stops of a task: their reasons, the shutdown delay, and the signal.
 
-use std::collections::BTreeMap;
-
 use model::{Name, Nanos, Now, TaskEventKind, TaskState, Timestamp, Uptime};
 
 use super::{CUT_OFF, EXPIRED, Stage, TaskMachine};
@@ -19,7 +17,7 @@ impl TaskMachine {
     pub(super) fn end_overdue(&mut self, now: Now, cause: StopCause) -> Vec<Action> {
         let message =
             "stop_on_client_after and the time to stop have passed, so a replacement may be running";
-        self.record(now, hook("Stop Overdue", message));
+        self.record(now, TaskEventKind::hook("Stop Overdue", message));
         self.rules.kill_timeout = Nanos::ZERO;
         self.stop(now, cause, true)
     }
@@ -70,11 +68,12 @@ impl TaskMachine {
             matches!(kind, TaskEventKind::Killing { .. }) || kind.is_hook(TaskEventKind::DELAY_OVER)
         };
         let Some(step) = events.rfind(|event| is_step(&event.kind)) else { return whole };
-        left_of_delay(whole, end_of_delay(&self.state).unwrap_or(step.time).since(now.date))
+        left_of_delay(whole, self.state.end_of_delay().unwrap_or(step.time).since(now.date))
     }
 
-    /// Lets the result of running work count again if its last stop had a delay, began before `latest` and names no reason but lack of servers.
-    pub(crate) fn note_given_up_stop(&mut self, now: Now, latest: Timestamp) {
+    /// Lets the result of running work count again if its last stop had a delay and names no reason but lack of servers. That stop must
+    /// have begun before `latest`, or the agent's `restart` must have come within the delay.
+    pub(crate) fn note_given_up_stop(&mut self, now: Now, latest: Timestamp, restart: Timestamp) {
         let last_stop = self.state.events_of_last_run().iter().rev().find_map(|event| {
             let TaskEventKind::Killing { reason, .. } = &event.kind else { return None };
             Some((event.time, reason))
@@ -82,10 +81,10 @@ impl TaskMachine {
         let Some((began, reason)) = last_stop else { return };
 
         let is_own = reason.is_empty() || **reason == *CUT_OFF;
-        let had_delay = end_of_delay(&self.state).is_some_and(|end| began < end);
-        if began < latest && is_own && had_delay && self.rules.runs_to_end && self.is_serving() {
-            let message = "An earlier agent let the task run on after the end of its stop";
-            self.record(now, hook(TaskEventKind::STOP_GIVEN_UP, message));
+        let Some(end) = self.state.end_of_delay().filter(|end| began < *end) else { return };
+        let is_given_up = began < latest || (began < restart && restart < end);
+        if is_given_up && is_own && self.rules.runs_to_end && self.is_serving() {
+            self.record(now, TaskEventKind::stop_given_up());
         }
     }
 
@@ -94,7 +93,9 @@ impl TaskMachine {
             StopCause::Requested | StopCause::TimeOver | StopCause::CutOff => return,
             StopCause::SiblingFailed(task) => TaskEventKind::SiblingFailed { task },
             StopCause::LeaderDead => TaskEventKind::LeaderDead,
-            StopCause::MainDead => hook(TaskEventKind::MAIN_DEAD, "Main tasks in the group died"),
+            StopCause::MainDead => {
+                TaskEventKind::hook(TaskEventKind::MAIN_DEAD, "Main tasks in the group died")
+            }
         };
         self.record(now, kind);
     }
@@ -110,20 +111,19 @@ impl TaskMachine {
         let stops = self.state.last_run().filter(|kind| matches!(kind, TaskEventKind::Killing { .. }));
         // Later events may have pushed out even this agent's.
         let precedes_earlier_agents = stops.count() <= 1
-            || end_of_delay(&self.state).is_some_and(|date| now.date - age + EXIT_MARGIN < date);
+            || self.state.end_of_delay().is_some_and(|date| now.date - age + EXIT_MARGIN < date);
         self.stopping && !self.withdrawn && precedes_this_agents && precedes_earlier_agents
     }
 
     pub(super) fn record_finish_before_signal(&mut self, now: Now) {
-        let message = "Task finished by itself before it was signalled";
-        self.record(now, hook(TaskEventKind::FINISHED_BEFORE_SIGNAL, message));
+        self.record(now, TaskEventKind::finished_before_signal());
     }
 
     pub(super) fn send_stop(&mut self, now: Now) -> Vec<Action> {
         // The next agent must not take it for still in its delay, and its exit for a result.
         let ends_delay = self.stopping && matches!(self.stage, Stage::Delaying { .. });
         if ends_delay && self.rules.runs_to_end {
-            self.record(now, hook(TaskEventKind::DELAY_OVER, "Signalling the task"));
+            self.record(now, TaskEventKind::hook(TaskEventKind::DELAY_OVER, "Signalling the task"));
         }
 
         let (stop, action) = Stop::begin(now.uptime, &self.rules);
@@ -168,31 +168,6 @@ impl TaskMachine {
     }
 }
 
-/// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
-/// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
-pub(crate) fn end_of_delay(task: &TaskState) -> Option<Timestamp> {
-    if task.last_run().any(|event| event.is_hook(TaskEventKind::DELAY_OVER)) {
-        return None;
-    }
-
-    let events = task.events_of_last_run();
-    let stops =
-        events.iter().enumerate().filter(|(_, event)| matches!(event.kind, TaskEventKind::Killing { .. }));
-    let mut end = None;
-    for (position, stop) in stops {
-        if end.is_some_and(|end| end < stop.time) {
-            break;
-        }
-        let Some(&TaskEventKind::WaitingShutdownDelay { delay }) =
-            events.get(position + 1).map(|next| &next.kind)
-        else {
-            return end.map(|_| stop.time);
-        };
-        end = Some(stop.time + delay);
-    }
-    end
-}
-
 /// Returns the date at which the first stop of a task since `earliest` began, unless its events name a reason.
 pub(crate) fn start_of_unexplained_stop(task: &TaskState, earliest: Timestamp) -> Option<Timestamp> {
     use TaskEventKind::{Killing, LeaderDead, SiblingFailed, Terminated, WaitingShutdownDelay};
@@ -216,8 +191,4 @@ pub(crate) fn start_of_unexplained_stop(task: &TaskState, earliest: Timestamp) -
 /// Returns how much of a `whole` shutdown delay to wait, if one that an earlier agent began ends after so long.
 pub(crate) fn left_of_delay(whole: Nanos, until_end: Nanos) -> Nanos {
     if until_end.0 < -STALE.0 { whole } else { until_end.min(whole).max(Nanos::ZERO) }
-}
-
-fn hook(kind: &str, message: &str) -> TaskEventKind {
-    TaskEventKind::Hook { kind: Name::from(kind), message: Name::from(message), details: BTreeMap::new() }
 }

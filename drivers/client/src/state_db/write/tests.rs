@@ -31,7 +31,7 @@ fn assignment(id: u128) -> Assignment {
 #[tokio::test]
 async fn what_is_synced_is_read_and_what_is_removed_is_not() {
     let dir = tempfile::tempdir().expect("directory");
-    let db = StateDb::open(dir.path()).expect("database");
+    let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
     let writer = tokio::spawn(db.clone().run());
     let job = testkit::job("j");
     for id in [1, 2] {
@@ -71,7 +71,7 @@ async fn what_is_synced_is_read_and_what_is_removed_is_not() {
 #[test]
 fn only_what_differs_is_written() {
     let dir = tempfile::tempdir().expect("directory");
-    let db = StateDb::open(dir.path()).expect("database");
+    let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
     let changes = || match db.0.as_ref().expect("a file").take(false).0 {
         Writes::Changes(changes) => changes.len(),
         Writes::Everything(_) => panic!("only changes were asked for"),
@@ -90,7 +90,7 @@ fn only_what_differs_is_written() {
 #[expect(clippy::await_holding_lock, reason = "it keeps the commit from ending")]
 async fn nobody_is_told_of_a_failure_because_the_client_ends() {
     let dir = tempfile::tempdir().expect("directory");
-    let db = StateDb::open(dir.path()).expect("database");
+    let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
     let waiting = tokio::spawn({
         let db = db.clone();
         async move { db.synced().await }
@@ -131,7 +131,7 @@ async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
     let disk = SmallDisk::mount(8);
     let state = disk.0.path().join("state");
     std::fs::create_dir(&state).expect("directory");
-    let db = StateDb::open(&state).expect("database");
+    let db = StateDb::open(&state, Timestamp::NEVER).expect("database");
     let writer = tokio::spawn(db.clone().run());
     let job = testkit::job("j");
     db.put_alloc(&assignment(1), &job);
@@ -158,7 +158,7 @@ async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
     writer.abort();
     assert!(writer.await.expect_err("aborted").is_cancelled());
     drop(db);
-    let read = StateDb::open(&state).expect("the same format").read();
+    let read = StateDb::open(&state, Timestamp::NEVER).expect("the same format").read();
     assert_eq!(
         read.iter().map(|alloc| alloc.assignment.id.0).collect::<Vec<_>>(),
         (2..=2_000).collect::<Vec<_>>()
@@ -167,7 +167,7 @@ async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
 
 /// Opens a database and records an allocation as releases before 0.4 do.
 fn of_older_release(dir: &Path) -> StateDb {
-    let db = StateDb::open(dir).expect("database");
+    let db = StateDb::open(dir, Timestamp::NEVER).expect("database");
     let older = StoredAlloc { assignment: assignment(1), job: String::new(), records_contact: false };
     db.put(format!("alloc/{}", AllocId(1)), encode(&older));
     db
@@ -189,13 +189,13 @@ async fn a_contact_is_forgotten_once_if_an_earlier_release_has_met_the_servers_s
         db.put_contact(Some(crate::clock::both()));
         close(db).await;
 
-        db = StateDb::open(dir.path()).expect("database");
+        db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
         assert_eq!(db.contact().is_some(), is_kept);
     }
 }
 
 #[tokio::test]
-async fn the_last_write_of_an_earlier_release_outlasts_an_inspection_and_a_failed_start() {
+async fn the_dates_of_an_earlier_release_outlast_an_inspection_and_a_failed_start() {
     let dir = tempfile::tempdir().expect("directory");
     close(of_older_release(dir.path())).await;
     let ended = std::time::UNIX_EPOCH + Duration::from_hours(1);
@@ -203,7 +203,8 @@ async fn the_last_write_of_an_earlier_release_outlasts_an_inspection_and_a_faile
     file.set_modified(ended).expect("dated");
 
     crate::state_db::as_json(dir.path()).expect("shown");
-    for _ in 0..2 {
-        assert_eq!(StateDb::open(dir.path()).expect("database").older_write(), Timestamp::from(ended));
+    let older = OlderAgent { start: Timestamp(1), last_write: Timestamp::from(ended) };
+    for last_start in [older.start, crate::clock::now()] {
+        assert_eq!(StateDb::open(dir.path(), last_start).expect("database").older_agent(), older);
     }
 }
