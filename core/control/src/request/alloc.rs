@@ -206,8 +206,8 @@ fn may_have_beaten_eviction(alloc: &Alloc, update: &AllocUpdate) -> bool {
 fn holds_back_replacement(state: &State, alloc: &Alloc) -> bool {
     let is_stopping = alloc.desired.is_terminal() && alloc.next.is_none() && state.may_be_cut_off(alloc);
     // Even after the wait, a replacement that has not been placed waits for this report.
-    let is_unreported = alloc.client == ClientStatus::Lost;
-    (is_stopping || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending() || is_unreported))
+    let is_unreported = alloc.client == ClientStatus::Lost && state.heeds_late_report(alloc);
+    (is_stopping || is_unreported || state.own_stop_wait(alloc).is_some_and(|wait| wait.is_pending()))
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped())
 }
 

@@ -1,6 +1,5 @@
-//! Batch work with `stop_on_client_after` whose client reports its end after it was lost.
+//! Batch work whose client reports its end after it was lost, evicted or drained.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
@@ -49,13 +48,32 @@ fn a_result_after_the_wait_counts_if_no_replacement_has_found_room() {
 
 #[test]
 fn a_clients_return_does_not_give_its_room_to_the_work_that_it_has_finished() {
-    let (mut twins, originals) = start(fenced_batch(1));
+    for job in [fenced_batch(1), plain_batch()] {
+        let (mut twins, original) = lose_without_room(job);
+        report_complete(&mut twins, &original, &[clean_exit()]);
+        play(&mut twins, &BOTH, 30);
+        assert_eq!(twins.cluster.state.alloc_count(), 1, "{}", twins.cluster.show("db"));
+        assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead");
+    }
+}
+
+#[test]
+fn unfinished_work_runs_again_once_its_returned_client_has_reported_or_had_time_to() {
+    let (mut twins, original) = lose_without_room(plain_batch());
+    report_complete(&mut twins, &original, &[kill(""), clean_exit()]);
+    assert_eq!(twins.homes(), [(0, node_id(1))]);
+
+    let (mut twins, _) = lose_without_room(plain_batch());
+    play(&mut twins, &BOTH, 25);
+    assert_eq!(twins.homes(), [(0, node_id(1))]);
+}
+
+/// Starts a job, and keeps its client away for long while no other node takes work.
+fn lose_without_room(job: Job) -> (Twins, Arc<Alloc>) {
+    let (mut twins, mut originals) = start(job);
     twins.drain(node_id(2), true);
     play(&mut twins, &SECOND, 400);
-    report_complete(&mut twins, &originals[0], &[clean_exit()]);
-    play(&mut twins, &BOTH, 5);
-    assert_eq!(twins.cluster.state.alloc_count(), 1, "{}", twins.cluster.show("db"));
-    assert_eq!(twins.cluster.state.job(&twins.key()).unwrap().status, "dead");
+    (twins, originals.remove(0))
 }
 
 #[test]
@@ -157,9 +175,7 @@ fn drained_work_releases_its_dependents_only_if_it_finished_by_itself() {
         (vec![kill(""), Started, clean_exit(), Killed { error: "".into() }], 0),
         (vec![LeaderDead, kill(""), Started, kill(""), clean_exit()], 1),
     ] {
-        let mut job = fenced_batch(1);
-        job.task_groups[0].disconnect = None;
-        let (mut twins, original) = drain_before_report(job);
+        let (mut twins, original) = drain_before_report(plain_batch());
         // It is pending between its main task and a poststop task.
         twins.report(&original, testkit::update(original.id, ClientStatus::Pending));
         report_at_once(&mut twins, &original, |_| events.clone());
@@ -192,21 +208,27 @@ fn drain_before_report(job: Job) -> (Twins, Arc<Alloc>) {
 }
 
 fn hook(kind: &str) -> TaskEventKind {
-    TaskEventKind::Hook { kind: kind.into(), message: "".into(), details: BTreeMap::new() }
+    TaskEventKind::hook(kind, "")
 }
 
-fn kill(reason: &str) -> TaskEventKind {
+pub(crate) fn kill(reason: &str) -> TaskEventKind {
     TaskEventKind::Killing { reason: reason.into(), kill_timeout: Nanos::ZERO }
 }
 
-fn fenced_batch(count: i64) -> Job {
+pub(crate) fn fenced_batch(count: i64) -> Job {
     let mut job = testkit::batch_job("db");
     job.task_groups[0].count = count;
     job.task_groups[0].disconnect.clone_from(&fenced(1).task_groups[0].disconnect);
     job
 }
 
-fn clean_exit() -> TaskEventKind {
+pub(crate) fn plain_batch() -> Job {
+    let mut job = fenced_batch(1);
+    job.task_groups[0].disconnect = None;
+    job
+}
+
+pub(crate) fn clean_exit() -> TaskEventKind {
     TaskEventKind::Terminated { exit_code: 0, signal: 0, oom_killed: false, message: "".into() }
 }
 

@@ -173,7 +173,7 @@ pub(crate) fn accept_late_results(state: &State, job: &Job, allocs: &mut [Arc<Al
     let has_finished = |alloc: &Alloc| {
         let has_result = || match alloc.desired {
             DesiredStatus::Stop => {
-                state.own_stop_wait(alloc).is_some()
+                state.heeds_late_report(alloc)
                     && (has_proof_of_success(alloc) || alloc.tasks.values().any(TaskState::has_expired))
             }
             DesiredStatus::Evict => {

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use model::link::CALL_LIMIT;
-use model::{Alloc, ClientStatus, Eval, EvalStatus, Job, Nanos, StopReason, TaskGroup, Timestamp};
+use model::{Alloc, ClientStatus, Eval, EvalStatus, Job, JobKind, Nanos, StopReason, TaskGroup, Timestamp};
 
 use super::absence::is_silent;
 use crate::State;
@@ -92,12 +92,22 @@ impl State {
 
     /// Returns until when the client of an allocation that was lost may report: for the length of the wait from its return.
     /// After a return that follows the wait only batch work gets that time, for its result, since another job may take the room meanwhile.
+    /// Without a wait, such work gets the time of one call.
     #[must_use]
     pub fn end_of_time_to_report(&self, alloc: &Alloc) -> Option<Timestamp> {
-        let wait = self.own_stop_wait(alloc)?;
-        let returned = self.node(alloc.node).filter(|node| !is_silent(node))?.status_updated_at;
+        let returned = || Some(self.node(alloc.node).filter(|node| !is_silent(node))?.status_updated_at);
+        let Some(wait) = self.own_stop_wait(alloc) else {
+            return is_lost_work(alloc).then(returned)?.map(|returned| returned + CALL_LIMIT);
+        };
+        let returned = returned()?;
         let is_in_time = wait.is_pending() || returned <= wait.followup.modify_time;
         (is_in_time || alloc.job.kind().is_batch()).then(|| returned + wait.length)
+    }
+
+    /// Whether an allocation was lost, and what its client reports later still matters to its replacement.
+    #[must_use]
+    pub fn heeds_late_report(&self, alloc: &Alloc) -> bool {
+        is_lost_work(alloc) || self.own_stop_wait(alloc).is_some()
     }
 
     /// Returns how long a client may go on running an allocation after its last ping; none without `stop_on_client_after`.
@@ -138,6 +148,14 @@ impl State {
         };
         (!self.job_versions(&record.job).any(was_deployed)).then(|| record.delay())
     }
+}
+
+/// Whether it is batch work that was lost, and that nothing succeeds. A gang starts again as a whole.
+fn is_lost_work(alloc: &Alloc) -> bool {
+    alloc.reason == StopReason::Lost
+        && alloc.job.kind() == JobKind::Batch
+        && alloc.next.is_none()
+        && alloc.gang().is_none()
 }
 
 /// Whether the rules of an earlier version may count for an allocation. They do not once `lost_after` decides about it.

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Alloc, AllocId, ClientStatus, DesiredStatus, EvalStatus, Job, JobKey, JobKind, StopReason};
+use model::{
+    Alloc, AllocId, ClientStatus, DesiredStatus, EvalStatus, Job, JobKey, JobKind, StopReason, TaskState,
+};
 use state::{Change, State};
 
 use super::{Scene, Verdict, plain_search};
@@ -49,7 +51,9 @@ impl FinishedWork {
         for run in &outcome.plan.placements {
             for placement in &run.placements {
                 let reported = self.0.get(&(job.create_index, run.job_version, placement.index));
-                if reported.is_some_and(|index| *index > state.restored) {
+                if reported.is_some_and(|index| *index > state.restored)
+                    || has_late_result(state, job, placement.index)
+                {
                     return Err(format!(
                         "finished work runs again: instance {} of {}",
                         placement.index, job.id
@@ -175,6 +179,20 @@ fn awaits_dependency(state: &State, job: &Job) -> bool {
         started > 0 && i64::try_from(started) == Ok(target.task_groups[0].count)
     });
     state.held_groups(&job.key()).is_some_and(|held| held.waiting.is_empty() || !has_started)
+}
+
+/// Whether the last allocation of an instance was lost, and its client has since reported that the work was done.
+fn has_late_result(state: &State, job: &Job, index: u32) -> bool {
+    let allocs = state.allocs_of_job(&job.key()).filter(|alloc| alloc.index == index);
+    let Some(last) = allocs.max_by_key(|alloc| alloc.create_index) else { return false };
+    let is_own_result = last.job.job_modify_index == job.job_modify_index
+        && last.gang().is_none()
+        && last.next.is_none()
+        && !last.transition().should_reschedule();
+    job.kind() == JobKind::Batch
+        && is_own_result
+        && (last.reason, last.client) == (StopReason::Lost, ClientStatus::Complete)
+        && last.tasks.values().all(TaskState::has_finished_by_itself)
 }
 
 fn has_succeeded(alloc: &Alloc) -> bool {
