@@ -7,7 +7,7 @@ use api::view::AllocView;
 use api::{Client, DrainSpec, Query};
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::follow::{DrainMonitor, patiently};
+use frontend::follow::{DrainMonitor, patiently, with_leader};
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
 use primitives::Nanos;
@@ -95,7 +95,11 @@ impl DrainArgs {
         let meta = self.meta()?;
         let client = context.client(&self.global)?.without_stale_reads();
         if self.monitor {
-            await_leader(&client).await;
+            // An error is left to the requests below, which have better words for it.
+            let _ = with_leader(|| async {
+                client.nodes().list(Query { per_page: 1, ..Query::default() }).await
+            })
+            .await;
         }
         let named = named_node(&client, self.own, self.id.as_deref(), Length::Short).await?;
         let id = named.ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
@@ -176,14 +180,6 @@ impl DrainArgs {
     fn confirm(&self, context: &Context<'_>, id: &str) -> bool {
         let verb = if self.enable { "enable" } else { "disable" };
         context.ui.confirm(&format!("Are you sure you want to {verb} drain mode for node {id:?}?"))
-    }
-}
-
-/// Waits while the servers have no leader. Any other error is left to the next request.
-async fn await_leader(client: &Client) {
-    let one = || Query { per_page: 1, ..Query::default() };
-    while client.nodes().list(one()).await.is_err_and(|error| error.is_leaderless()) {
-        tokio::time::sleep(PAUSE).await;
     }
 }
 

@@ -28,6 +28,6 @@ pub use monitor::{Monitor, monitor_deployment, say};
 pub use operation::next_step;
 pub use outcome::{follow_and_report, follow_into};
 pub(crate) use retry::may_pass;
-pub use retry::patiently;
+pub use retry::{patiently, with_leader};
 pub use task_news::TaskNews;
 pub use task_reporter::TaskReporter;
