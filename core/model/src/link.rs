@@ -27,6 +27,8 @@ pub const OLDEST_LINK_VERSION: u16 = 1;
 pub const PIECES_SINCE: u16 = 2;
 /// The version since which clients ping less often when they are told to.
 pub const SLOW_PING_SINCE: u16 = 2;
+/// The version since which clients report whether stopped batch work had finished.
+pub const OUTCOMES_SINCE: u16 = 4;
 
 /// The time limit for one call. A client may take this long to notice that it has lost its server.
 pub const CALL_LIMIT: Nanos = Nanos::from_secs(10);

@@ -13,7 +13,8 @@ fn tasks_where(alloc: &Alloc, is_wanted: fn(&Task) -> bool) -> impl Iterator<Ite
 }
 
 /// Whether a task was killed or never started, other than because the work was done.
-pub(crate) fn was_interrupted(task: &TaskState) -> bool {
+#[must_use]
+pub fn was_interrupted(task: &TaskState) -> bool {
     (task.started_at.is_never() || task.was_killed()) && !has_outlived_others(task)
 }
 

@@ -7,9 +7,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use control::alloc_watch::{AllocWatch, Dirty};
+use control::older_reports::{self, REPORT_LAG};
 use futures::future::BoxFuture;
-use model::link::{ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, ServerMessage};
-use model::{AllocId, IdentityName, NodeId};
+use model::link::{
+    ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, OUTCOMES_SINCE, ServerMessage,
+};
+use model::{AllocId, AllocUpdate, IdentityName, Nanos, NodeId};
 use parking_lot::Mutex;
 use telemetry::metrics;
 use wire::frame::{Handler, Refusal, ResponseSender};
@@ -35,7 +38,7 @@ pub(crate) struct ClientContext {
     pub(crate) store: Arc<Store>,
     pub(crate) acl_enabled: bool,
     pub(crate) calls: Calls,
-    pub(crate) grace: model::Nanos,
+    pub(crate) grace: Nanos,
     pub(crate) watchers: Arc<Watchers>,
     pub(crate) pushes: PushWindow,
     pub(crate) catalogs: CatalogStreams,
@@ -49,6 +52,7 @@ pub(crate) async fn serve(connection: Connection<wire::Client>, context: Arc<Cli
         context,
         registered: Mutex::new(None),
         duplicate_of: Mutex::new(None),
+        prompt_since: Mutex::new(Instant::now()),
     });
     tokio::select! {
         biased;
@@ -82,6 +86,8 @@ struct Session {
     registered: Mutex<Option<Registered>>,
     /// The node whose secret the client has shown, if it was refused because another host uses that ID.
     duplicate_of: Mutex<Option<NodeId>>,
+    /// Since when nothing has held the client's reports back.
+    prompt_since: Mutex<Instant>,
 }
 
 impl Handler<ToServer> for Session {
@@ -138,17 +144,7 @@ impl Session {
             }
             // Signs of life are read from the connection; whoever asks learns whether it is registered.
             ClientMessage::Ping => self.node().map(|_| ServerMessage::Pong),
-            ClientMessage::Update(updates) => {
-                if updates.len() > MAX_UPDATES {
-                    return Err(Refusal::new(400, format!("more than {MAX_UPDATES} reports in one message")));
-                }
-                let indexes = self.context.store.snapshot().indexes;
-                let seen = indexes.of(state::Table::Allocs).max(indexes.of(state::Table::Services));
-                let start = Instant::now();
-                let answer = self.ask(PeerRequest::UpdateAllocs { node: self.node()?, seen, updates }).await;
-                metrics::time("nomad.nomad.client.update_alloc", start);
-                answer
-            }
+            ClientMessage::Update(updates) => self.report(updates).await,
             ClientMessage::Events(events) => {
                 self.ask(PeerRequest::NodeEvents { node: self.node()?, events }).await
             }
@@ -171,6 +167,26 @@ impl Session {
                 mesh_certificates::sign(&self.context.calls.local, self.node()?, alloc, &service, &public_key)
             }
         }
+    }
+
+    async fn report(&self, mut updates: Vec<AllocUpdate>) -> Result<ServerMessage, Refusal> {
+        if updates.len() > MAX_UPDATES {
+            return Err(Refusal::new(400, format!("more than {MAX_UPDATES} reports in one message")));
+        }
+        if self.registered().is_some_and(|client| client.version < OUTCOMES_SINCE) {
+            let (state, observed) = (self.context.store.snapshot(), self.prompt_since.lock().elapsed());
+            updates.iter_mut().for_each(|update| older_reports::amend(&state, observed.into(), update));
+        }
+
+        let indexes = self.context.store.snapshot().indexes;
+        let seen = indexes.of(state::Table::Allocs).max(indexes.of(state::Table::Services));
+        let start = Instant::now();
+        let answer = self.ask(PeerRequest::UpdateAllocs { node: self.node()?, seen, updates }).await;
+        metrics::time("nomad.nomad.client.update_alloc", start);
+        if answer.is_err() || start.elapsed() > REPORT_LAG.to_duration() / 2 {
+            *self.prompt_since.lock() = Instant::now();
+        }
+        answer
     }
 
     async fn identities(&self, alloc: AllocId, wanted: Vec<IdentityName>) -> Result<ServerMessage, Refusal> {
@@ -235,6 +251,7 @@ impl Session {
             self.registered().or_else(add).ok_or_else(|| Refusal::new(503, "too many clients"))?;
         self.context.clients.update_host(&registered, host);
         *self.registered.lock() = Some(registered);
+        *self.prompt_since.lock() = Instant::now();
         let replaced = || Refusal::new(503, DISPLACED);
         let ping_every = self.context.clients.ping_every(id).ok_or_else(replaced)?;
         // One snapshot: a restore changes both the cluster's id and that index.
