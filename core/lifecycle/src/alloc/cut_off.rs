@@ -27,7 +27,7 @@ impl AllocMachine {
     }
 
     /// Judges a stop that a release before 0.4 began by itself, and gives up if it restarts. One that was not over at its last write,
-    /// and not long ago, dates the absence. One that the tasks have outlived under such an agent is recorded as given up.
+    /// and not long ago, dates the absence. One that cannot have signalled a task is recorded as given up.
     pub(super) fn judge_older_stop(&mut self, now: Now, agent: OlderAgent) {
         let (Some(allowed), Some(group)) = (self.rules.stop_on_client_after(), self.rules.task_group())
         else {
@@ -39,20 +39,18 @@ impl AllocMachine {
 
         let recently = now.date - STALE_STOP;
         let earliest_end = if self.is_main_dead() { recently } else { recently.max(agent.last_write) };
-        let time_to_stop = group.time_to_stop();
-        let start_of = |end: Timestamp| end - LATENESS - time_to_stop;
+        let longest_stop = Nanos(group.time_to_stop().0.saturating_add(LATENESS.0));
         let has_other_cause = self.stop_cause().is_some() || self.is_time_over(now);
         // The group's delay is recorded before the reason for a stop, so alone it may belong to another.
         let main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main).map(TaskMachine::state);
         let stops = main
             .filter(|task| !has_other_cause || task.was_killed())
-            .filter_map(|task| start_of_unexplained_stop(task, start_of(earliest_end)));
+            .filter_map(|task| start_of_unexplained_stop(task, earliest_end - longest_stop));
         self.start_of_absence = stops.min().map(|began| began - allowed);
 
         // This comes last, since the event hides those before it.
         if !has_other_cause {
-            let latest = start_of(agent.last_write).max(start_of(now.date).min(agent.start));
-            self.tasks.iter_mut().for_each(|task| task.note_given_up_stop(now, latest, agent.start));
+            self.tasks.iter_mut().for_each(|task| task.note_given_up_stop(now, agent, longest_stop));
         }
     }
 

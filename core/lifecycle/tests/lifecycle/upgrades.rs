@@ -62,10 +62,10 @@ fn a_service_whose_stop_was_given_up_waits_for_the_servers() {
 }
 
 #[test]
-fn work_goes_on_after_a_restart_unless_it_may_be_handling_its_signal() {
+fn work_goes_on_after_a_restart_unless_it_may_have_been_signalled() {
     let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);
-    for (restart, upgrade, goes_on) in [(5, 8, true), (5, 60, true), (14, 60, true), (14, 16, false)] {
+    for (restart, upgrade, goes_on) in [(5, 8, true), (5, 60, true), (14, 60, false), (25, 60, true)] {
         let (restart, upgrade) = (Nanos::from_secs(restart), Nanos::from_secs(upgrade));
         let events = events_after_restart(&job, &format!("{STARTED}3s stop"), restart, upgrade);
         assert_eq!(events.contains("Stop Given Up"), goes_on, "{restart}, {upgrade}: {events}");

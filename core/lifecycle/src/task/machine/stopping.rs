@@ -3,6 +3,7 @@
 use model::{Name, Nanos, Now, TaskEventKind, TaskState, Timestamp, Uptime};
 
 use super::{CUT_OFF, EXPIRED, Stage, TaskMachine};
+use crate::reattach::OlderAgent;
 use crate::restart::Ended;
 use crate::task::stop::Stop;
 use crate::task::{Action, StopCause};
@@ -71,9 +72,9 @@ impl TaskMachine {
         left_of_delay(whole, self.state.end_of_delay().unwrap_or(step.time).since(now.date))
     }
 
-    /// Lets the result of running work count again if its last stop had a delay and names no reason but lack of servers. That stop must
-    /// have begun before `latest`, or the agent's `restart` must have come within the delay.
-    pub(crate) fn note_given_up_stop(&mut self, now: Now, latest: Timestamp, restart: Timestamp) {
+    /// Lets the result of running work count again if its last stop had a delay and names no reason but lack of servers. The older agent must
+    /// have started within that delay, or have outlived the stop.
+    pub(crate) fn note_given_up_stop(&mut self, now: Now, agent: OlderAgent, longest_stop: Nanos) {
         let last_stop = self.state.events_of_last_run().iter().rev().find_map(|event| {
             let TaskEventKind::Killing { reason, .. } = &event.kind else { return None };
             Some((event.time, reason))
@@ -82,7 +83,8 @@ impl TaskMachine {
 
         let is_own = reason.is_empty() || **reason == *CUT_OFF;
         let Some(end) = self.state.end_of_delay().filter(|end| began < *end) else { return };
-        let is_given_up = began < latest || (began < restart && restart < end);
+        let is_given_up =
+            (began < agent.start && agent.start < end) || began + longest_stop < agent.last_write;
         if is_given_up && is_own && self.rules.runs_to_end && self.is_serving() {
             self.record(now, TaskEventKind::stop_given_up());
         }
