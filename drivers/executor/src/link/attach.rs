@@ -16,7 +16,7 @@ use crate::usage::{ProcessUsage, Usage};
 /// Time between two looks at an executor that is waited for without a descriptor.
 const POLL: Duration = Duration::from_millis(20);
 /// The time from an executor's release of its lock to the end of its process.
-const EXIT: Duration = Duration::from_secs(1);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The result of attaching to a state directory.
 #[derive(Debug)]
@@ -159,10 +159,11 @@ impl Executor {
     }
 
     /// Whether it lives while its state directory is only a copy of its own, where it neither listens nor records its task's end.
+    /// Only Linux can tell. Blocks for a second if so.
     #[must_use]
     pub fn is_state_replaced(&self) -> bool {
         let is_unlocked = File::open(&self.state_dir).is_ok_and(|dir| dir.try_lock_shared().is_ok());
-        is_unlocked && self.wait_ended(EXIT).is_ok_and(|has_ended| !has_ended)
+        is_unlocked && self.wait_ended(EXIT_TIMEOUT).is_ok_and(|has_ended| !has_ended)
     }
 
     /// Returns how the task ended. To be asked once the descriptor is readable.
