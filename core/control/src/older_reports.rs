@@ -1,87 +1,126 @@
-//! Reports about batch work from clients before 0.4, which call it `complete` whether it has finished or was cut short.
+//! Batch work that a client before 0.4 has stopped, and calls `complete` whether it had finished or was cut short.
 //!
-//! The server that receives such a report amends it to what a newer client would have said: work that provably had no signal gets the
-//! event that says so, and any other that its client stopped for `stop_on_client_after` fails, so that it is rescheduled.
+//! Servers amend such reports to what a newer client would have said: work that provably had no signal gets the event that says so, and
+//! any other that its client stopped for `stop_on_client_after` fails. The leader does so whatever the client's version, since an
+//! upgraded client repeats what the older one recorded. Stops that are still open at an upgrade are judged by `lifecycle`.
 //!
 //! Limits: such a client dates an exit when it notices it, which for a restarted agent may be long after.
 
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, Name, Nanos, Phase, RunState, TaskEvent, TaskEventKind,
-    TaskState,
+    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, RunState, TaskEvent,
+    TaskEventKind, TaskState, Timestamp,
 };
-use scheduler::was_interrupted;
 use state::State;
 
 /// The time that a client may take to notice an exit and report it.
 pub const REPORT_LAG: Nanos = Nanos::from_secs(2);
 
-/// Amends the report of a client whose agent has been reporting without delay for the time `observed`.
-pub fn amend(state: &State, observed: Nanos, update: &mut AllocUpdate) {
-    let Some(alloc) = state.alloc(update.id).filter(|alloc| alloc.job.kind().is_batch()) else { return };
-    let Some(group) = alloc.task_group() else { return };
-    let was_self_stopped = alloc.desired == DesiredStatus::Run
+/// Lets a success count that came after the end of a stop, and that another agent than the stopping one has recorded.
+/// The report must come from an agent that has already told the exits that it found at its start.
+pub fn note_given_up_stops(state: &State, update: &mut AllocUpdate) {
+    let Some(alloc) = state.alloc(update.id) else { return };
+    amend_interrupted(alloc, update, |_, task| {
+        let Some((exit, last_stop)) = success(task).zip(stops(task).next_back()) else { return };
+        let is_recorded_by_stopper = task.last_run().any(|kind| matches!(kind, TaskEventKind::Killed { .. }));
+        if !is_recorded_by_stopper && task.end_of_delay().is_some() && end_of_stop(alloc, last_stop) < exit {
+            insert_before_exit(task, TaskEventKind::stop_given_up());
+        }
+    });
+}
+
+/// Settles the outcome of the interrupted work in a report. One that has been settled stays.
+pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
+    let may_have_stopped_itself = alloc.desired == DesiredStatus::Run
         && update.status == ClientStatus::Complete
+        && alloc.job.kind() == JobKind::Batch
         && state.time_to_own_stop(alloc).is_some()
         && !update.tasks.values().any(TaskState::has_expired);
 
-    for task in group.tasks.iter().filter(|task| !Phase::of(task).is_sidecar()) {
-        let name = task.name.as_str();
-        let is_cut_short = |task: &&TaskState| task.successful() && was_interrupted(task);
-        let Some(reported) = update.tasks.get(name).filter(is_cut_short) else { continue };
-
-        // A repeated report comes without the evidence that the first had.
-        let is_same_run =
-            |known: &&TaskState| known.state == RunState::Dead && known.started_at == reported.started_at;
-        let known = alloc.tasks.get(name).filter(is_same_run);
-        let mut amended = known.cloned().unwrap_or_else(|| with_proof(alloc, reported, observed));
-        if was_self_stopped && is_cut_short(&&amended) {
-            fail(&mut amended);
+    let mut has_failed = false;
+    amend_interrupted(alloc, update, |name, task| {
+        if let Some(known) = alloc.tasks.get(name).filter(|known| has_settled(known, task)) {
+            task.clone_from(known);
+        } else if has_succeeded_within_delay(alloc, task) {
+            insert_before_exit(task, TaskEventKind::finished_before_signal());
+        } else if may_have_stopped_itself {
+            fail(task);
         }
-        if let Some(task) = Arc::make_mut(&mut update.tasks).get_mut(name) {
-            *task = amended;
-        }
-    }
-
-    if update.status == ClientStatus::Complete && update.tasks.values().any(|task| task.failed) {
+        has_failed |= task.failed;
+    });
+    if has_failed && update.status == ClientStatus::Complete {
         (update.status, update.description) = (ClientStatus::Failed, Name::from(ClientStatus::FAILED_TASKS));
     }
 }
 
-/// Returns the state of a task with the event that makes its success count, if it cannot have been signalled.
-fn with_proof(alloc: &Alloc, task: &TaskState, observed: Nanos) -> TaskState {
-    let is_exit = |event: &TaskEvent| matches!(event.kind, TaskEventKind::Terminated { .. });
-    let Some(position) = task.events.iter().rposition(is_exit) else { return task.clone() };
-    let (before, rest) = task.events.split_at(position);
+/// Calls `amend` for each task of batch work that has been interrupted without failing.
+fn amend_interrupted(alloc: &Alloc, update: &mut AllocUpdate, mut amend: impl FnMut(&str, &mut TaskState)) {
+    let is_interrupted = |task: &TaskState| task.successful() && task.was_interrupted();
+    if !alloc.job.kind().is_batch() || !update.tasks.values().any(is_interrupted) {
+        return;
+    }
 
-    let mut amended = TaskState { events: before.to_vec(), ..task.clone() };
-    let proof = proof(alloc, task, &rest[0], observed).map(|kind| TaskEvent { time: rest[0].time, kind });
-    proof.into_iter().chain(rest.iter().cloned()).for_each(|event| amended.push_event(event));
-    amended
+    let states = Arc::make_mut(&mut update.tasks);
+    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+    for task in tasks.filter(|task| !Phase::of(task).is_sidecar()) {
+        if let Some(state) = states.get_mut(task.name.as_str()).filter(|state| is_interrupted(state)) {
+            amend(&task.name, state);
+        }
+    }
 }
 
-fn proof(alloc: &Alloc, task: &TaskState, exit: &TaskEvent, observed: Nanos) -> Option<TaskEventKind> {
-    use TaskEventKind::{Killed, Killing, Terminated};
+fn has_settled(known: &TaskState, reported: &TaskState) -> bool {
+    known.state == RunState::Dead
+        && known.started_at == reported.started_at
+        && (known.failed || !known.was_interrupted())
+}
 
+fn has_succeeded_within_delay(alloc: &Alloc, task: &TaskState) -> bool {
     // Skipping a delay that has begun leaves no event.
     let was_hurried = alloc.transition().no_shutdown_delay == Some(true);
-    if was_hurried || !matches!(exit.kind, Terminated { exit_code: 0, signal: 0, .. }) {
-        return None;
-    }
-    let end_of_delay = task.end_of_delay()?;
-    if exit.time < end_of_delay {
-        return Some(TaskEventKind::finished_before_signal());
-    }
+    let Some(exit) = success(task).filter(|_| !was_hurried) else { return false };
 
-    // Only the agent that stops a task records `Killed`. This one came later, and has seen the task run.
-    if observed < REPORT_LAG || task.last_run().any(|kind| matches!(kind, Killed { .. })) {
-        return None;
+    // An earlier stop does not matter if the task was seen to run after its end.
+    let mut relevant = task.clone();
+    let mut newest_first = stops(task).rev();
+    if let Some((last, earlier)) = newest_first.next().zip(newest_first.next())
+        && end_of_stop(alloc, earlier) < last
+        && last + REPORT_LAG < exit
+    {
+        relevant.events.retain(|event| last <= event.time);
     }
-    let last_stop = task.events.iter().rfind(|event| matches!(event.kind, Killing { .. }))?;
-    let came_within_delay = exit.time - observed + REPORT_LAG < end_of_delay;
-    let has_outlived_stop = last_stop.time + alloc.task_group()?.time_to_stop() + REPORT_LAG < exit.time;
-    (came_within_delay || has_outlived_stop).then(TaskEventKind::stop_given_up)
+    relevant.end_of_delay().is_some_and(|end| exit < end)
+}
+
+/// Returns when the exit of a task was recorded, if its code was 0.
+fn success(task: &TaskState) -> Option<Timestamp> {
+    let exit = task.events_of_last_run().iter().rfind(|event| is_exit(event))?;
+    matches!(exit.kind, TaskEventKind::Terminated { exit_code: 0, signal: 0, .. }).then_some(exit.time)
+}
+
+const fn is_exit(event: &TaskEvent) -> bool {
+    matches!(event.kind, TaskEventKind::Terminated { .. })
+}
+
+/// Returns when the stops of a task's last run began.
+fn stops(task: &TaskState) -> impl DoubleEndedIterator<Item = Timestamp> {
+    let events = task.events_of_last_run().iter();
+    events.filter(|event| matches!(event.kind, TaskEventKind::Killing { .. })).map(|event| event.time)
+}
+
+/// Returns the date by which a stop has ended its task, unless it was given up.
+fn end_of_stop(alloc: &Alloc, start: Timestamp) -> Timestamp {
+    start + alloc.task_group().map_or(Nanos::ZERO, model::TaskGroup::time_to_stop) + REPORT_LAG
+}
+
+fn insert_before_exit(task: &mut TaskState, kind: TaskEventKind) {
+    let Some(position) = task.events.iter().rposition(is_exit) else { return };
+    let rest = task.events.split_off(position);
+    task.push_event(TaskEvent { time: rest[0].time, kind });
+    for event in rest {
+        task.push_event(event);
+    }
 }
 
 /// Fails a task, and names the reason that its client has left out.

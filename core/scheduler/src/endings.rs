@@ -1,6 +1,6 @@
 //! The endings of tasks, read from their events: clients report `complete` for finished work and for work that was cut short.
 
-use model::{Alloc, Phase, Task, TaskEventKind, TaskState};
+use model::{Alloc, Phase, Task, TaskState};
 
 /// Returns the states of the tasks without a `lifecycle`.
 pub(crate) fn main_tasks(alloc: &Alloc) -> impl Iterator<Item = &TaskState> {
@@ -12,25 +12,8 @@ fn tasks_where(alloc: &Alloc, is_wanted: fn(&Task) -> bool) -> impl Iterator<Ite
     tasks.filter(move |task| is_wanted(task)).filter_map(|task| alloc.tasks.get(&task.name))
 }
 
-/// Whether a task was killed or never started, other than because the work was done.
-#[must_use]
-pub fn was_interrupted(task: &TaskState) -> bool {
-    (task.started_at.is_never() || task.was_killed()) && !has_outlived_others(task)
-}
-
 /// Whether the events of every main and poststart task show that it has done its work. One that a reboot ended shows no ending at all.
 pub(crate) fn has_proof_of_success(alloc: &Alloc) -> bool {
     let mut work = tasks_where(alloc, |task| matches!(Phase::of(task), Phase::Main | Phase::Poststart));
-    alloc.ran_successfully() && work.all(|task| task.has_finished_by_itself() || has_outlived_others(task))
-}
-
-/// Whether the end of its leader or of the main tasks stopped it, which may have come while it was still starting.
-/// The CLI applies the same rule to the API's view of a task.
-fn has_outlived_others(task: &TaskState) -> bool {
-    use TaskEventKind::{LeaderDead, Restarting};
-
-    let newest_first = task.events.iter().rev().map(|event| &event.kind);
-    newest_first
-        .take_while(|kind| !matches!(kind, Restarting { .. }))
-        .any(|event| *event == LeaderDead || event.is_hook(TaskEventKind::MAIN_DEAD))
+    alloc.ran_successfully() && work.all(|task| task.has_finished_by_itself() || task.has_outlived_others())
 }

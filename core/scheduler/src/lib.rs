@@ -63,7 +63,6 @@ pub use backfill::{longest_stay, would_outlast_hold};
 pub use dependency::{DependencyChecker, UnmetDependency};
 pub use device_survey::{DeviceSurvey, DeviceUse};
 pub use dispatch_limit::DispatchLimit;
-pub use endings::was_interrupted;
 pub use explain::{
     Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,
 };

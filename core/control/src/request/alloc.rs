@@ -12,6 +12,7 @@ use state::{Command, State};
 
 use super::RequestError;
 use super::job::eval_of;
+use crate::older_reports;
 use crate::token::EvalIds;
 
 /// The time that a report may take. A date that is further off comes from a wrong clock, or from a client that was away.
@@ -82,6 +83,7 @@ pub(crate) fn merge_updates(
         // A restarted agent judges anew, but older servers would take that for a repair of the failed deployment.
         update.healthy = update.healthy.filter(|_| !state.would_forget_failure(alloc));
         update.healthy = update.healthy.filter(|_| !has_passed_for_good(state, alloc));
+        older_reports::settle(state, alloc, &mut update);
         if update.status == ClientStatus::Failed {
             date_failure(alloc, now, &mut update);
         }

@@ -114,6 +114,24 @@ impl TaskState {
         was_told && !has(|event| event.is_hook(TaskEventKind::FINISHED_BEFORE_SIGNAL))
     }
 
+    /// Whether it was killed or never started, other than because the work was done.
+    #[must_use]
+    pub fn was_interrupted(&self) -> bool {
+        (self.started_at.is_never() || self.was_killed()) && !self.has_outlived_others()
+    }
+
+    /// Whether the end of its leader or of the main tasks stopped it, which may have come while it was still starting.
+    /// The CLI applies the same rule to the API's view of a task.
+    #[must_use]
+    pub fn has_outlived_others(&self) -> bool {
+        use TaskEventKind::{LeaderDead, Restarting};
+
+        let newest_first = self.events.iter().rev().map(|event| &event.kind);
+        newest_first
+            .take_while(|kind| !matches!(kind, Restarting { .. }))
+            .any(|event| *event == LeaderDead || event.is_hook(TaskEventKind::MAIN_DEAD))
+    }
+
     /// Returns the date until which a task that is being stopped was or is safe from signals; none if it is known to have had one.
     /// The record of a signal may be lost with its agent, so a delay that has run out counts as one too.
     #[must_use]

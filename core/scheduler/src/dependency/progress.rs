@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 
 use model::{
     Alloc, AllocId, ClientStatus, DependencyCondition, DesiredStatus, GangGroups, Job, JobKind, Name,
-    RunState, TaskEventKind,
+    RunState, TaskEventKind, TaskState,
 };
 use state::State;
 
-use crate::endings::{has_proof_of_success, main_tasks, was_interrupted};
+use crate::endings::{has_proof_of_success, main_tasks};
 use crate::reconcile::{GangRun, is_superseded, will_be_rescheduled};
 
 /// The allocations of a group by the conditions that they meet.
@@ -147,7 +147,7 @@ impl GroupProgress {
     fn add_complete(&mut self, alloc: &Alloc) {
         if *alloc.client_description == *TaskEventKind::EXPIRED {
             self.failure = Some(AllocFailure::TimedOut(alloc.id));
-        } else if main_tasks(alloc).any(was_interrupted) {
+        } else if main_tasks(alloc).any(TaskState::was_interrupted) {
             self.failure = Some(AllocFailure::Interrupted(alloc.id));
         } else {
             self.viable += 1;

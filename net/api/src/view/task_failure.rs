@@ -53,7 +53,7 @@ impl TaskStateView {
     }
 
     /// Whether it was stopped in order, as a sidecar or the follower of a leader. That may have come while it was still starting.
-    /// The scheduler applies the same rule in `endings.rs`.
+    /// The servers apply the same rule in `TaskState::has_outlived_others`.
     fn has_outlived_others(&self) -> bool {
         self.since(&["Restarting"]).any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"))
     }

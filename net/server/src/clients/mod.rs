@@ -2,6 +2,7 @@
 //!
 //! Limits: at most [`MAX_CLIENTS`] connections.
 
+mod backlog;
 mod catalog;
 mod duplicates;
 mod push_window;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use control::alloc_watch::{AllocWatch, Dirty};
-use control::older_reports::{self, REPORT_LAG};
+use control::older_reports::note_given_up_stops;
 use futures::future::BoxFuture;
 use model::link::{
     ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, OUTCOMES_SINCE, ServerMessage,
@@ -18,6 +18,7 @@ use telemetry::metrics;
 use wire::frame::{Handler, Refusal, ResponseSender};
 use wire::{Connection, with_causes};
 
+use super::backlog::Backlog;
 use super::duplicates::{self, Host};
 use super::pusher::Pusher;
 use super::{CatalogStreams, Clients, DISPLACED, PushWindow, Registered, catalog};
@@ -52,7 +53,7 @@ pub(crate) async fn serve(connection: Connection<wire::Client>, context: Arc<Cli
         context,
         registered: Mutex::new(None),
         duplicate_of: Mutex::new(None),
-        prompt_since: Mutex::new(Instant::now()),
+        backlog: Mutex::default(),
     });
     tokio::select! {
         biased;
@@ -86,8 +87,7 @@ struct Session {
     registered: Mutex<Option<Registered>>,
     /// The node whose secret the client has shown, if it was refused because another host uses that ID.
     duplicate_of: Mutex<Option<NodeId>>,
-    /// Since when nothing has held the client's reports back.
-    prompt_since: Mutex<Instant>,
+    backlog: Mutex<Backlog>,
 }
 
 impl Handler<ToServer> for Session {
@@ -173,19 +173,20 @@ impl Session {
         if updates.len() > MAX_UPDATES {
             return Err(Refusal::new(400, format!("more than {MAX_UPDATES} reports in one message")));
         }
-        if self.registered().is_some_and(|client| client.version < OUTCOMES_SINCE) {
-            let (state, observed) = (self.context.store.snapshot(), self.prompt_since.lock().elapsed());
-            updates.iter_mut().for_each(|update| older_reports::amend(&state, observed.into(), update));
+        let start = Instant::now();
+        let is_new = self.backlog.lock().note_report(start);
+        if is_new && self.registered().is_some_and(|client| client.version < OUTCOMES_SINCE) {
+            let state = self.context.store.snapshot();
+            for update in &mut updates {
+                note_given_up_stops(&state, update);
+            }
         }
 
         let indexes = self.context.store.snapshot().indexes;
         let seen = indexes.of(state::Table::Allocs).max(indexes.of(state::Table::Services));
-        let start = Instant::now();
         let answer = self.ask(PeerRequest::UpdateAllocs { node: self.node()?, seen, updates }).await;
         metrics::time("nomad.nomad.client.update_alloc", start);
-        if answer.is_err() || start.elapsed() > REPORT_LAG.to_duration() / 2 {
-            *self.prompt_since.lock() = Instant::now();
-        }
+        self.backlog.lock().note_answer(Instant::now(), answer.is_ok().then(|| start.elapsed()));
         answer
     }
 
@@ -251,7 +252,6 @@ impl Session {
             self.registered().or_else(add).ok_or_else(|| Refusal::new(503, "too many clients"))?;
         self.context.clients.update_host(&registered, host);
         *self.registered.lock() = Some(registered);
-        *self.prompt_since.lock() = Instant::now();
         let replaced = || Refusal::new(503, DISPLACED);
         let ping_every = self.context.clients.ping_every(id).ok_or_else(replaced)?;
         // One snapshot: a restore changes both the cluster's id and that index.
@@ -282,6 +282,7 @@ impl Session {
         let Some(registered) = self.registered() else {
             return Box::pin(self.watch_as_duplicate(answer)).await;
         };
+        self.backlog.lock().note_watch(Instant::now());
         // The client ends what the first push does not name. A server that is behind, as after its start, does not know yet
         // of everything that was placed.
         let barrier = Box::pin(self.context.calls.consensus.barrier(raft::Barrier::Lease)).await;
