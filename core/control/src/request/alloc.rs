@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::link::MAX_UPDATES;
 use model::{
     Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalTrigger, Job,
-    JobKind, Nanos, NodeId, StopReason, TaskStates, Timestamp,
+    JobKind, Name, Nanos, NodeId, StopReason, TaskStates, Timestamp,
 };
 use state::{Command, State};
 
@@ -78,6 +78,9 @@ pub(crate) fn merge_updates(
     let mut reported = BTreeSet::new();
     for (node, mut update) in updates {
         let Some(alloc) = state.alloc(update.id).filter(|alloc| alloc.node == node) else { continue };
+        if would_undo_outcome(alloc, &update) {
+            continue;
+        }
         // A client repeats its verdict in every report; one that an operator gave since then stands.
         update.healthy = update.healthy.filter(|(_, time)| !is_judged_after(alloc, *time, now));
         // A restarted agent judges anew, but older servers would take that for a repair of the failed deployment.
@@ -101,6 +104,20 @@ pub(crate) fn merge_updates(
     let evals =
         triggers.into_values().map(|(job, trigger)| eval_of(now, ids.next_id(), &job, trigger)).collect();
     Command::UpdateAllocs { updates: kept, evals }
+}
+
+/// Whether a report contradicts how an allocation has ended. A client that has forgotten one, as after a restore, takes it for new.
+fn would_undo_outcome(alloc: &Alloc, update: &AllocUpdate) -> bool {
+    let has_started =
+        |tasks: &TaskStates, name: &str| tasks.get(name).is_some_and(|task| !task.started_at.is_never());
+    let is_forgotten = |name: &Name| has_started(&alloc.tasks, name) && !has_started(&update.tasks, name);
+    match alloc.client {
+        ClientStatus::Failed if update.status == ClientStatus::Complete => true,
+        ClientStatus::Failed | ClientStatus::Complete => {
+            alloc.tasks.iter().any(|(name, _)| is_forgotten(name))
+        }
+        ClientStatus::Pending | ClientStatus::Running | ClientStatus::Lost | ClientStatus::Unknown => false,
+    }
 }
 
 /// Whether the health of an allocation was decided later than `time`. A client whose clock is ahead gains nothing by that.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocUpdate, ClientStatus, Job, LifecycleHook, Nanos, TaskEvent, TaskEventKind, TaskState,
+    Timestamp,
 };
 use testkit::node_id;
 
@@ -97,6 +98,21 @@ fn lost_work_that_has_failed_keeps_the_date_of_its_end() {
     let tasks = Arc::clone(&ended.tasks);
     twins.report(&ended, AllocUpdate { tasks, ..testkit::update(ended.id, ClientStatus::Failed) });
     assert_eq!(twins.cluster.state.alloc(ended.id).unwrap().tasks, ended.tasks);
+}
+
+#[test]
+fn a_client_that_has_forgotten_work_does_not_change_its_outcome() {
+    for (failed, status) in [(true, ClientStatus::Failed), (false, ClientStatus::Complete)] {
+        let (mut twins, originals) = start(fenced_batch(1));
+        let ended = testkit::finished(Alloc::clone(&originals[0]), failed, twins.cluster.now);
+        let never_started = testkit::finished(ended.clone(), false, Timestamp::NEVER);
+        for report in [&ended, &never_started] {
+            let tasks = Arc::clone(&report.tasks);
+            twins.report(report, AllocUpdate { tasks, ..testkit::update(report.id, report.client) });
+        }
+        let stored = twins.cluster.state.alloc(ended.id).unwrap();
+        assert_eq!((stored.client, &stored.tasks), (status, &ended.tasks));
+    }
 }
 
 #[test]
