@@ -9,28 +9,30 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, RunState, TaskEvent,
-    TaskEventKind, TaskState, Timestamp,
+    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, TaskEvent, TaskEventKind,
+    TaskState, Timestamp,
 };
 use state::State;
 
 /// The time that a client may take to notice an exit and report it.
 pub const REPORT_LAG: Nanos = Nanos::from_secs(2);
 
-/// Lets a success count that came after the end of a stop, and that another agent than the stopping one has recorded.
-/// The report must come from an agent that has already told the exits that it found at its start.
-pub fn note_given_up_stops(state: &State, update: &mut AllocUpdate) {
+/// Lets a success count that another agent than the stopping one has recorded, if that agent came within the delay or the exit came
+/// after the end of the stop. It must have told the exits that it found at its start, and have been reporting for the time `observed`.
+pub fn note_given_up_stops(state: &State, observed: Nanos, update: &mut AllocUpdate) {
     let Some(alloc) = state.alloc(update.id) else { return };
     amend_interrupted(alloc, update, |_, task| {
         let Some((exit, last_stop)) = success(task).zip(stops(task).next_back()) else { return };
         let is_recorded_by_stopper = task.last_run().any(|kind| matches!(kind, TaskEventKind::Killed { .. }));
-        if !is_recorded_by_stopper && task.end_of_delay().is_some() && end_of_stop(alloc, last_stop) < exit {
+        let Some(end_of_delay) = task.end_of_delay().filter(|end| *end <= exit) else { return };
+        let came_within_delay = exit - observed + REPORT_LAG < end_of_delay;
+        if !is_recorded_by_stopper && (came_within_delay || end_of_stop(alloc, last_stop) < exit) {
             insert_before_exit(task, TaskEventKind::stop_given_up());
         }
     });
 }
 
-/// Settles the outcome of the interrupted work in a report. One that has been settled stays.
+/// Settles the outcome of the interrupted work in a report. A success that has been proved stays.
 pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
     let may_have_stopped_itself = alloc.desired == DesiredStatus::Run
         && update.status == ClientStatus::Complete
@@ -40,7 +42,7 @@ pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
 
     let mut has_failed = false;
     amend_interrupted(alloc, update, |name, task| {
-        if let Some(known) = alloc.tasks.get(name).filter(|known| has_settled(known, task)) {
+        if let Some(known) = alloc.tasks.get(name).filter(|known| is_proved(known, task)) {
             task.clone_from(known);
         } else if has_succeeded_within_delay(alloc, task) {
             insert_before_exit(task, TaskEventKind::finished_before_signal());
@@ -70,10 +72,8 @@ fn amend_interrupted(alloc: &Alloc, update: &mut AllocUpdate, mut amend: impl Fn
     }
 }
 
-fn has_settled(known: &TaskState, reported: &TaskState) -> bool {
-    known.state == RunState::Dead
-        && known.started_at == reported.started_at
-        && (known.failed || !known.was_interrupted())
+fn is_proved(known: &TaskState, reported: &TaskState) -> bool {
+    known.started_at == reported.started_at && known.has_finished_by_itself()
 }
 
 fn has_succeeded_within_delay(alloc: &Alloc, task: &TaskState) -> bool {

@@ -20,8 +20,8 @@ enum Exit {
     StoppingAgain { after: i64, at: i64 },
     /// A restarted agent has found it at its start.
     Found(i64),
-    /// A restarted agent has seen it happen.
-    Seen(i64),
+    /// An agent that has been connected since its restart has seen it happen.
+    Seen { since: i64, at: i64 },
 }
 
 #[test]
@@ -35,8 +35,9 @@ fn work_counts_if_it_cannot_have_been_signalled_and_otherwise_runs_again() {
         (Exit::StoppingAgain { after: 21, at: 24 }, false),
         (Exit::Found(10), true),
         (Exit::Found(60), false),
-        (Exit::Seen(24), false),
-        (Exit::Seen(60), true),
+        (Exit::Seen { since: 5, at: 24 }, true),
+        (Exit::Seen { since: 21, at: 24 }, false),
+        (Exit::Seen { since: 21, at: 60 }, true),
     ] {
         let (mut twins, original) = start_with_delay(fenced_batch(1));
         let sent = report(&mut twins, &original, exit);
@@ -87,7 +88,7 @@ fn report(twins: &mut Twins, alloc: &Alloc, exit: Exit) -> AllocUpdate {
     let (rest, end) = match exit {
         Exit::Stopping(at) => (killed(at).to_vec(), at),
         Exit::StoppingAgain { after, at } => ([stop(after), killed(at)].concat(), at),
-        Exit::Found(at) | Exit::Seen(at) => (vec![(at, clean_exit())], at),
+        Exit::Found(at) | Exit::Seen { at, .. } => (vec![(at, clean_exit())], at),
     };
 
     let now = twins.cluster.now;
@@ -98,8 +99,13 @@ fn report(twins: &mut Twins, alloc: &Alloc, exit: Exit) -> AllocUpdate {
 
     let sent = AllocUpdate { tasks, ..testkit::update(alloc.id, ClientStatus::Complete) };
     let mut received = sent.clone();
-    if !matches!(exit, Exit::Found(_)) {
-        note_given_up_stops(&twins.cluster.state, &mut received);
+    let observed = match exit {
+        Exit::Stopping(at) | Exit::StoppingAgain { at, .. } => Some(at),
+        Exit::Seen { since, at } => Some(at - since),
+        Exit::Found(_) => None,
+    };
+    if let Some(observed) = observed {
+        note_given_up_stops(&twins.cluster.state, Nanos::from_secs(observed), &mut received);
     }
     twins.report(alloc, received);
     sent

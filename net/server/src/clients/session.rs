@@ -174,11 +174,13 @@ impl Session {
             return Err(Refusal::new(400, format!("more than {MAX_UPDATES} reports in one message")));
         }
         let start = Instant::now();
-        let is_new = self.backlog.lock().note_report(start);
-        if is_new && self.registered().is_some_and(|client| client.version < OUTCOMES_SINCE) {
+        let observed = self.backlog.lock().note_report(start);
+        if let Some(observed) = observed
+            && self.registered().is_some_and(|client| client.version < OUTCOMES_SINCE)
+        {
             let state = self.context.store.snapshot();
             for update in &mut updates {
-                note_given_up_stops(&state, update);
+                note_given_up_stops(&state, observed.into(), update);
             }
         }
 
