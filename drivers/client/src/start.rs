@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use crate::client::{Client, Loops};
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::engine::{Engine, INBOX, MoveError, Restored, follow_moves, recover};
+use crate::engine::{Engine, INBOX, MoveError, Restored, check_state_dir, follow_moves, recover};
 use crate::identity::{Identity, IdentityError};
 use crate::message::Message;
 use crate::node_record::NodeRecord;
@@ -83,7 +83,15 @@ impl Client {
     /// # Errors
     /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
     pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(start(config, link, Purpose::Serve))
+        Box::pin(async move {
+            let new_alloc_dir = (!config.alloc_dir.exists()).then(|| config.alloc_dir.clone());
+            let started = start(config, link, Purpose::Serve).await;
+            // If it stayed, a move of the original to that path would end up inside it.
+            if let (Err(StartError::Moved(_)), Some(dir)) = (&started, new_alloc_dir) {
+                let _ = std::fs::remove_dir(dir);
+            }
+            started
+        })
     }
 
     /// Does what [`Client::halt`] does, for the tasks of an agent that is not running.
@@ -171,11 +179,14 @@ async fn resume(
     lock: Option<DirLock>,
     purpose: Purpose,
 ) -> Result<Client, StartError> {
+    if purpose == Purpose::Serve {
+        check_state_dir(&shared)?;
+    }
     let restored = recover(&shared, recorded).await;
     let mut moved = Vec::new();
     if purpose == Purpose::Serve {
+        follow_moves(&shared).await?;
         moved.extend(restored.iter().filter_map(Restored::moved));
-        follow_moves(&shared, &moved).await?;
     }
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut tasks = JoinSet::new();

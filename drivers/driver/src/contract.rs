@@ -242,11 +242,6 @@ pub trait Driver: Send + Sync {
         Box::pin(async { None })
     }
 
-    /// Whether a copy has replaced the state directory of a running task, so that the driver cannot learn its result.
-    fn is_state_replaced<'a>(&'a self, _id: &'a TaskId) -> BoxFuture<'a, bool> {
-        Box::pin(async { false })
-    }
-
     /// Returns where a TCP port on the host's loopback leads, if the driver forwards it to a running task.
     fn port_target<'a>(&'a self, _id: &'a TaskId, _port: u16) -> BoxFuture<'a, Option<PortTarget>> {
         Box::pin(async { None })

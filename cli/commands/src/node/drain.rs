@@ -1,10 +1,11 @@
 //! `node drain`.
 
 use std::collections::BTreeMap;
+use std::sync::Once;
 use std::time::Duration;
 
 use api::view::AllocView;
-use api::{Client, DrainSpec, Query};
+use api::{ApiError, Client, DrainSpec, Query};
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::follow::{DrainMonitor, patiently, with_leader};
@@ -95,11 +96,7 @@ impl DrainArgs {
         let meta = self.meta()?;
         let client = context.client(&self.global)?.without_stale_reads();
         if self.monitor {
-            // An error is left to the requests below, which have better words for it.
-            let _ = with_leader(|| async {
-                client.nodes().list(Query { per_page: 1, ..Query::default() }).await
-            })
-            .await;
+            await_leader(&client, context).await;
         }
         let named = named_node(&client, self.own, self.id.as_deref(), Length::Short).await?;
         let id = named.ok_or_else(|| CommandError::usage(NO_NODE).hint(HELP))?;
@@ -181,6 +178,19 @@ impl DrainArgs {
         let verb = if self.enable { "enable" } else { "disable" };
         context.ui.confirm(&format!("Are you sure you want to {verb} drain mode for node {id:?}?"))
     }
+}
+
+/// Waits while the servers have no leader, and says so. Any other error is left to the next request.
+async fn await_leader(client: &Client, context: &Context<'_>) {
+    let notice = Once::new();
+    let ask = || async {
+        let answer = client.nodes().list(Query { per_page: 1, ..Query::default() }).await;
+        if answer.as_ref().is_err_and(ApiError::is_leaderless) {
+            notice.call_once(|| context.ui.warn("Waiting for the servers to elect a leader"));
+        }
+        answer
+    };
+    let _ = with_leader(ask).await;
 }
 
 async fn allocations(client: &Client, id: &str) -> Result<Vec<AllocView>, CommandError> {

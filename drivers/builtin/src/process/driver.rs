@@ -147,10 +147,6 @@ impl<K: ProcessKind> Driver for ProcessDriver<K> {
         Box::pin(async { Some(self.tasks.ask(id, |executor| executor.task()).await.ok()??.pid) })
     }
 
-    fn is_state_replaced<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, bool> {
-        Box::pin(async { self.tasks.ask(id, |executor| executor.is_state_replaced()).await.unwrap_or(false) })
-    }
-
     fn keep_limits<'a>(
         &'a self,
         id: &'a TaskId,

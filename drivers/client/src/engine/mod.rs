@@ -23,6 +23,6 @@ mod runner;
 mod watchdog;
 
 pub use moved::MoveError;
-pub(crate) use moved::follow_moves;
+pub(crate) use moved::{check_state_dir, follow_moves};
 pub(crate) use restore::{Restored, recover};
 pub(crate) use run::{Engine, INBOX};

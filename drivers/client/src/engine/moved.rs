@@ -1,16 +1,17 @@
 //! Changes of the configured directories, as found at start. One by which an allocation or a volume would lose data is refused.
 //!
-//! Limits: of an allocation that only version 0.3.0 or an older one has seen, it notices only a replaced `state_dir`, by its executors.
+//! Limits: of an allocation that only version 0.3.0 or an older one has seen, it notices only a copy of `state_dir`.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
-use driver::{Driver, TaskHandle, TaskId};
-use model::AllocId;
+use driver::TaskHandle;
+use executor::link::CopyError;
+use model::{AllocId, RunState};
 
 use super::push::context;
 use crate::alloc_dir::{AllocPaths, has_disk};
+use crate::config::driver_table::executors_dir;
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::AllocContext;
@@ -34,17 +35,31 @@ pub enum MoveError {
         /// Its recorded directory.
         old: PathBuf,
     },
-    /// A task would lose its latest writes at its next start, or its result.
+    /// A task would lose its latest writes at its next start.
     #[error(
-        "allocation {alloc} still runs, but a copy has replaced its files in {}; put the original back, \
+        "allocation {alloc} still runs, but its directory {} has been replaced or removed; put the original back, \
          and end the node's tasks before you replace its directories (see 'nomadctl help troubleshooting')",
         .dir.display()
     )]
     Replaced {
         /// The allocation.
         alloc: AllocId,
-        /// The directory that is or holds the copy.
+        /// Its recorded directory.
         dir: PathBuf,
+    },
+    /// Tasks would be out of reach, or lose their results.
+    #[error("{0} (see 'nomadctl help troubleshooting')")]
+    StateCopied(CopyError),
+    /// A task has ended in the original while no agent ran.
+    #[error(
+        "a task ran on in {} after the agent had stopped, and {} is a copy; undo the change, or rename the original if the copy is current",
+        .old.display(), .new.display()
+    )]
+    Outdated {
+        /// The allocation's recorded directory.
+        old: PathBuf,
+        /// The copy.
+        new: PathBuf,
     },
     /// A replacement would start empty.
     #[error(
@@ -111,58 +126,98 @@ pub(super) async fn recover_moved(shared: &Shared, handle: &TaskHandle) -> bool 
     }
 }
 
+/// Refuses a copy or a backup in the place of the running tasks' state, before the drivers take those tasks for lost.
+pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
+    // A new node has no tasks, and reports those that it finds.
+    if shared.is_simulated() || shared.config.disks.is_some() || !shared.may_remove_leftovers {
+        return Ok(());
+    }
+    executor::link::check_originals(&executors_dir(&shared.config.state_dir)).map_err(MoveError::StateCopied)
+}
+
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
-/// Those that are `moved` are about to restart.
-pub(crate) async fn follow_moves(shared: &Shared, moved: &[AllocId]) -> Result<(), MoveError> {
+pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
     // A dev cluster's directory may be moved or copied freely, and has its own store of sticky disks.
     if shared.config.disks.is_some() {
         return Ok(());
     }
 
+    let alloc_dir = Location::of(&shared.config.alloc_dir).ok();
+    let is_root_replaced =
+        alloc_dir.as_ref().zip(shared.db.alloc_dir()).is_some_and(|(new, old)| new.has_replaced(&old));
     let mut found = Vec::new();
     for recorded in shared.db.read() {
         let context = context(shared, &recorded.assignment, &recorded.job);
         let Some(paths) = &context.paths else { continue };
         let current = Location::of(&paths.root).ok();
-        if !moved.contains(&context.id) && has_replaced_state(shared, &context).await {
-            return Err(MoveError::Replaced { alloc: context.id, dir: shared.config.state_dir.clone() });
-        }
         if let Some(old) = shared.db.location(context.id) {
-            let is_replaced = current.as_ref().is_some_and(|new| new.has_replaced(&old));
-            if is_replaced && has_running_task(shared, &context).await {
-                return Err(MoveError::Replaced { alloc: context.id, dir: old.path });
-            }
-
-            let is_elsewhere = match &current {
-                Some(new) => new.path != old.path && new.boot == old.boot && new.identity != old.identity,
-                // One that was only deleted leaves nothing to protect.
-                None => shared.config.alloc_dir.canonicalize().ok().as_deref() != old.path.parent(),
-            };
-            if is_elsewhere && !shared.rebooted && has_running_task(shared, &context).await {
-                return Err(MoveError::InUse { alloc: context.id, old: old.path });
-            }
-
-            let old = AllocPaths { root: old.path };
-            let is_sticky = context.task_group().is_some_and(|group| group.sticky_disk().is_some());
-            // An unreadable old disk may be the reason for the change.
-            let has_stayed = || is_sticky && has_disk(&old).unwrap_or(false);
-            match &current {
-                None if is_elsewhere && has_stayed() => {
-                    return Err(MoveError::LeftBehind { old: old.root, new: paths.root.clone() });
-                }
-                Some(new) if new.path != old.root && has_stayed() && is_other(&old.root, new) => {
-                    return Err(MoveError::DiskCopied { old: old.root, new: paths.root.clone() });
-                }
-                None | Some(_) => {}
-            }
+            let was_running = recorded.tasks.values().any(|task| task.state == RunState::Running);
+            let change =
+                Change { old, root: &paths.root, current: current.as_ref(), is_root_replaced, was_running };
+            change.check(shared, &context).await?;
         }
         found.extend(current.map(|location| (context.id, location)));
     }
     follow_volumes_dir(shared).await?;
+    if let Some(location) = alloc_dir {
+        shared.db.put_alloc_dir(&location);
+    }
     for (id, location) in found {
         shared.db.put_location(id, &location);
     }
     Ok(())
+}
+
+/// What may have become of an allocation's directory.
+struct Change<'a> {
+    old: Location,
+    /// Its path according to the configuration.
+    root: &'a Path,
+    /// The directory at that path.
+    current: Option<&'a Location>,
+    /// Whether another directory has taken the place of `alloc_dir`.
+    is_root_replaced: bool,
+    /// Whether the last agent left a task of it running.
+    was_running: bool,
+}
+
+impl Change<'_> {
+    async fn check(&self, shared: &Shared, context: &AllocContext) -> Result<(), MoveError> {
+        let (alloc, old, new) = (context.id, self.old.path.clone(), self.root.to_path_buf());
+        let is_sticky = context.task_group().is_some_and(|group| group.sticky_disk().is_some());
+        // One that was only deleted leaves nothing to protect.
+        if self.current.map_or(self.is_root_replaced, |current| current.has_replaced(&self.old)) {
+            if has_running_task(shared, context).await {
+                return Err(MoveError::Replaced { alloc, dir: old });
+            }
+            if self.was_running || (is_sticky && self.current.is_none()) {
+                tracing::warn!(%alloc, path = %old.display(), "an allocation's directory was replaced, and may lack its data");
+            }
+        }
+
+        let is_elsewhere = match self.current {
+            Some(current) => {
+                current.path != old && current.boot == self.old.boot && current.identity != self.old.identity
+            }
+            None => shared.config.alloc_dir.canonicalize().ok().as_deref() != old.parent(),
+        };
+        if is_elsewhere && !shared.rebooted && has_running_task(shared, context).await {
+            return Err(MoveError::InUse { alloc, old });
+        }
+
+        // An unreadable old disk may be the reason for the change.
+        let has_stayed = is_sticky && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
+        let is_copy = self.current.is_some_and(|current| current.path != old && is_other(&old, current));
+        if self.current.is_none() && is_elsewhere && has_stayed {
+            Err(MoveError::LeftBehind { old, new })
+        } else if is_copy && has_stayed {
+            Err(MoveError::DiskCopied { old, new })
+        } else if is_copy && self.was_running && !shared.rebooted {
+            Err(MoveError::Outdated { old, new })
+        } else {
+            Ok(())
+        }
+    }
 }
 
 /// Whether a path leads to another directory than `location`. Unlike a recorded identity, this holds after a reboot.
@@ -200,28 +255,15 @@ async fn is_volume_in_use(shared: &Shared, name: &str) -> bool {
 }
 
 async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
-    for (driver, id) in tasks(shared, context) {
+    let Some(group) = context.task_group() else { return false };
+    for task in &group.tasks {
+        let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
+        let id = context.task_id(&task.name);
         if tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.is_err() {
             return true;
         }
     }
     false
-}
-
-async fn has_replaced_state(shared: &Shared, context: &AllocContext) -> bool {
-    for (driver, id) in tasks(shared, context) {
-        if driver.is_state_replaced(&id).await {
-            return true;
-        }
-    }
-    false
-}
-
-fn tasks(shared: &Shared, context: &AllocContext) -> Vec<(Arc<dyn Driver>, TaskId)> {
-    let tasks = context.task_group().into_iter().flat_map(|group| &group.tasks);
-    tasks
-        .filter_map(|task| Some((context.driver(&shared.drivers, &task.name)?, context.task_id(&task.name))))
-        .collect()
 }
 
 /// Records the directory that a task is about to get, which may have replaced the one in which its allocation began.

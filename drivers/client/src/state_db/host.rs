@@ -42,6 +42,14 @@ impl StateDb {
         self.get(&format!("location/{alloc}"))
     }
 
+    pub(crate) fn put_alloc_dir(&self, location: &Location) {
+        self.put("alloc_dir".to_owned(), encode(location));
+    }
+
+    pub(crate) fn alloc_dir(&self) -> Option<Location> {
+        self.get("alloc_dir")
+    }
+
     pub(crate) fn put_volume_location(&self, id: &str, location: Option<&Location>) {
         self.put(format!("volume_location/{id}"), location.and_then(encode));
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use client::{Client, Config, MoveError, ShutdownMode, StartError};
+use executor::link::CopyError;
 use model::{AllocId, ClientStatus, EphemeralDisk};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, within};
@@ -17,9 +18,11 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("a_running_task_is_found_in_a_copy_of_the_whole_data_dir", all_copied),
     ("a_task_gets_its_signal_and_restarts_after_a_rename_of_its_directories", renamed),
-    ("a_task_gets_its_signal_and_restarts_after_its_state_dir_has_moved_to_another_disk", state_copied),
+    ("a_copied_state_dir_is_refused_until_its_tasks_are_ended_and_given_up", state_copied),
+    ("a_backup_from_before_a_running_task_is_refused", old_backup),
+    ("a_copy_is_refused_if_a_task_has_ended_in_the_original", finished_in_original),
     ("an_idle_sticky_disk_is_neither_left_behind_nor_in_two_places", idle),
-    ("no_copy_may_replace_the_directories_of_a_running_task", replaced),
+    ("nothing_may_replace_the_directories_of_a_running_task", replaced),
     ("a_copy_may_replace_the_directories_of_an_ended_task", restored),
     ("a_task_that_has_restarted_in_a_copy_does_not_prevent_a_start", restarted_in_copy),
     ("a_copied_volume_is_used_once_its_original_is_renamed", copied_volume),
@@ -131,25 +134,75 @@ fn state_copied() {
         let pid = host.pid(alloc).await;
         let (old, mut config) = (host.config().state_dir, host.config());
         config.state_dir.set_extension("new");
+        // The file system dates the copy by a coarse clock.
+        tokio::time::sleep(Duration::from_millis(50)).await;
         copy_tree(&old, &config.state_dir);
-        fs::remove_dir_all(old).expect("removed");
+        let refused = refusal(&host, &config).await;
+        let MoveError::StateCopied(CopyError::InUse { pid: executor, .. }) = refused else {
+            panic!("{refused}")
+        };
 
-        let _client = host.client_with(config).await;
-        host.reach(alloc, ClientStatus::Complete).await;
-        assert!(!alive(pid));
+        assert!(Command::new("kill").arg(pid.to_string()).status().expect("kill").success());
+        eventually(|| !alive(executor), String::new).await;
+        let refused = refusal(&host, &config).await;
+        let MoveError::StateCopied(CopyError::Outdated { root }) = refused else { panic!("{refused}") };
+
+        fs::remove_dir_all(root).expect("given up");
+        assert!(host.client_with(config).await.knows(alloc));
     });
+}
+
+fn old_backup() {
+    block_on(async {
+        let host = Host::new();
+        host.client().await.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        let (config, backup) = (host.config(), host.dir.path().join("backup"));
+        copy_tree(&config.state_dir, &backup);
+        leave(&host, "exec sleep 900", ClientStatus::Running).await;
+
+        let refused =
+            refusal_with(&host, &config.state_dir, |dir| fs::rename(&backup, dir).expect("restored")).await;
+        assert!(matches!(refused, MoveError::StateCopied(CopyError::InUse { .. })), "{refused}");
+    });
+}
+
+fn finished_in_original() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, UNTIL_SIGNALLED, ClientStatus::Running).await;
+        let pid = host.pid(alloc).await;
+        copy(&host, alloc);
+        fs::remove_dir_all(host.config().alloc_dir.join(format!("{alloc}/alloc"))).expect("no sticky disk");
+        assert!(Command::new("kill").arg(pid.to_string()).status().expect("kill").success());
+        eventually(|| !alive(pid), String::new).await;
+        assert!(matches!(refusal(&host, &with_dirs(&host, "copy")).await, MoveError::Outdated { .. }));
+    });
+}
+
+/// Moves a directory aside, has `fill` put something in its place, and returns the refusal after undoing that.
+async fn refusal_with(host: &Host, dir: &Path, fill: impl FnOnce(&Path)) -> MoveError {
+    fs::rename(dir, original_of(dir)).expect("renamed");
+    fill(dir);
+    let refused = refusal(host, &host.config()).await;
+    if dir.exists() {
+        fs::remove_dir_all(dir).expect("removed");
+    }
+    fs::rename(original_of(dir), dir).expect("undone");
+    refused
+}
+
+fn original_of(dir: &Path) -> PathBuf {
+    dir.with_extension("original")
 }
 
 fn copy_tree(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-a").args([from, to]).status().expect("cp").success());
 }
 
-/// Puts a copy in the place of a directory, and returns where the original is now.
-fn replace(dir: &Path) -> PathBuf {
-    let original = dir.with_extension("original");
-    fs::rename(dir, &original).expect("renamed");
-    copy_tree(&original, dir);
-    original
+/// Puts a copy in the place of a directory.
+fn replace(dir: &Path) {
+    fs::rename(dir, original_of(dir)).expect("renamed");
+    copy_tree(&original_of(dir), dir);
 }
 
 fn replaced() {
@@ -157,13 +210,10 @@ fn replaced() {
         let host = Host::new();
         let alloc = leave(&host, "echo $$; exec sleep 900", ClientStatus::Running).await;
         let (pid, config) = (host.pid(alloc).await, host.config());
-        for dir in [&config.alloc_dir, &config.state_dir] {
-            let original = replace(dir);
-            let refused = refusal(&host, &config).await;
-            fs::remove_dir_all(dir).expect("removed");
-            fs::rename(original, dir).expect("undone");
-            assert!(matches!(refused, MoveError::Replaced { .. }), "{refused}");
-        }
+        let copy = |dir: &Path| copy_tree(&original_of(dir), dir);
+        assert!(matches!(refusal_with(&host, &config.alloc_dir, copy).await, MoveError::Replaced { .. }));
+        assert!(matches!(refusal_with(&host, &config.alloc_dir, |_| ()).await, MoveError::Replaced { .. }));
+        assert!(matches!(refusal_with(&host, &config.state_dir, copy).await, MoveError::StateCopied(_)));
         assert!(host.client().await.knows(alloc) && alive(pid));
     });
 }
@@ -201,6 +251,7 @@ fn idle() {
         let host = Host::new();
         let alloc = leave(&host, "touch $NOMAD_ALLOC_DIR/data/file", ClientStatus::Complete).await;
         assert!(matches!(refusal(&host, &with_dirs(&host, "typo")).await, MoveError::LeftBehind { .. }));
+        assert!(!host.dir.path().join("typo").exists());
 
         copy(&host, alloc);
         assert!(matches!(refusal(&host, &with_dirs(&host, "copy")).await, MoveError::DiskCopied { .. }));

@@ -1,6 +1,5 @@
 //! Finding an executor again, and learning how its task ended.
 
-use std::fs::File;
 use std::os::fd::{AsRawFd as _, BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -15,8 +14,6 @@ use crate::usage::{ProcessUsage, Usage};
 
 /// Time between two looks at an executor that is waited for without a descriptor.
 const POLL: Duration = Duration::from_millis(20);
-/// The time from an executor's release of its lock to the end of its process.
-const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The result of attaching to a state directory.
 #[derive(Debug)]
@@ -158,14 +155,6 @@ impl Executor {
         Ok(true)
     }
 
-    /// Whether it lives while its state directory is only a copy of its own, where it neither listens nor records its task's end.
-    /// Only Linux can tell. Blocks for a second if so.
-    #[must_use]
-    pub fn is_state_replaced(&self) -> bool {
-        let is_unlocked = File::open(&self.state_dir).is_ok_and(|dir| dir.try_lock_shared().is_ok());
-        is_unlocked && self.wait_ended(EXIT_TIMEOUT).is_ok_and(|has_ended| !has_ended)
-    }
-
     /// Returns how the task ended. To be asked once the descriptor is readable.
     ///
     /// # Errors
@@ -239,19 +228,13 @@ impl Executor {
         self.command(&Request::Signal(number))
     }
 
-    /// Sends `signal`, and has everything killed after `timeout`, even if this agent is gone by then. If the state directory was
-    /// replaced, only the signal is sent.
+    /// Sends `signal`, and has everything killed after `timeout`, even if this agent is gone by then.
     ///
     /// # Errors
     /// [`LinkError::Ended`] once the task is over.
     pub fn stop(&self, signal: i32, timeout: Duration) -> Result<(), LinkError> {
         let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
-        match (self.command(&Request::Stop { signal, timeout_ms }), self.task) {
-            (Err(_), Some(task)) if self.is_state_replaced() => PidFd::open_exact(task.pid, task.start_ticks)
-                .and_then(|process| process.signal(signal))
-                .map_err(LinkError::Process),
-            (result, _) => result,
-        }
+        self.command(&Request::Stop { signal, timeout_ms })
     }
 
     /// Starts a command in the task; its standard streams go to the executor.

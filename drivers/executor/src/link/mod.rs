@@ -5,6 +5,7 @@
 
 mod attach;
 mod command;
+mod copies;
 mod error;
 mod launch;
 mod leftovers;
@@ -12,6 +13,7 @@ mod request;
 
 pub use attach::{Attached, Executor, Outcome, attach};
 pub use command::RunningCommand;
+pub use copies::{CopyError, check_originals};
 pub use error::{LaunchError, LinkError};
 pub use launch::{Program, launch};
 pub use leftovers::{SweepReport, destroy, sweep};
