@@ -1,6 +1,6 @@
 //! The stop of an allocation whose client has lost its servers (`stop_on_client_after`).
 
-use model::{Name, Nanos, Now, TaskState, Timestamp, Uptime};
+use model::{Name, Nanos, Now, RunState, TaskState, Timestamp, Uptime};
 
 use super::Action;
 use super::machine::{AllocMachine, Stage};
@@ -63,6 +63,17 @@ impl AllocMachine {
 
         if is_news && self.stop_after().is_some_and(|at| at < now.uptime) {
             self.cut_off_at_once(now, actions);
+        }
+    }
+
+    /// Notes an absence that may be over. Poststop tasks that have not started are not given up for it, since their client holds their
+    /// start back until it has tried the servers.
+    pub(super) fn presume_absence(&mut self, now: Now, absence: Nanos, actions: &mut Vec<Action>) {
+        self.note_absence(now, Some(absence), actions);
+        let is_running =
+            |task: &TaskMachine| is_open_poststop(task) && task.state().state == RunState::Running;
+        if self.poststop_deadline().is_some_and(|at| at <= now.uptime) && !self.tasks.iter().any(is_running) {
+            self.disconnected_at = None;
         }
     }
 

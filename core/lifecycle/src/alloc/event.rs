@@ -66,6 +66,8 @@ pub enum Event {
     Reconnected,
     /// The client has been without its servers for so long, or has found them again (`None`).
     Disconnected(Option<Nanos>),
+    /// Earlier agents have been without servers for so long, and this one has yet to try them.
+    PresumedAbsence(Nanos),
     /// The servers have given it up as lost, and its instance may start elsewhere after so long.
     AwaitedFor(Nanos),
     /// The servers have forgotten it: it is to be stopped and removed.

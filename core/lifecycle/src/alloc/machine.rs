@@ -230,6 +230,7 @@ impl AllocMachine {
                 }
             }
             Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
+            Event::PresumedAbsence(absence) => self.presume_absence(now, absence, &mut actions),
             Event::AwaitedFor(wait) => self.note_end_of_wait(now, wait),
             Event::Forget => {
                 self.forgotten = true;

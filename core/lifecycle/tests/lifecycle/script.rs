@@ -354,6 +354,8 @@ fn parse_event(words: &str) -> Event {
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(Some(Nanos::ZERO)),
         "disconnected for 3s" => return Event::Disconnected(Some(Nanos::from_secs(3))),
+        "disconnected for 1m" => return Event::Disconnected(Some(Nanos::from_mins(1))),
+        "presumed absent for 1m" => return Event::PresumedAbsence(Nanos::from_mins(1)),
         "lost for good" => return Event::AwaitedFor(Nanos::ZERO),
         "lost in 8s" => return Event::AwaitedFor(Nanos::from_secs(8)),
         "connected" => return Event::Disconnected(None),

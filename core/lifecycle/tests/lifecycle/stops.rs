@@ -225,6 +225,20 @@ fn a_poststop_task_runs_to_its_end_if_the_servers_are_back_and_wait_for_it() {
 }
 
 #[test]
+fn a_restarted_agent_leaves_a_poststop_task_out_only_once_it_has_tried_the_servers() {
+    for (outcome, is_left_out) in [("connected", false), ("disconnected for 1m", true)] {
+        let script = format!("{STARTED}2m presumed absent for 1m\n2m web exit 0\n2m {outcome}");
+        let shown = play_alone(&with_poststop(testkit::job("web")), &script);
+        assert!(shown.contains("web: stop"), "{shown}");
+        assert_eq!(
+            shown.contains("flush: prepare\n") && !shown.contains("flush: interrupt"),
+            !is_left_out,
+            "{shown}"
+        );
+    }
+}
+
+#[test]
 fn the_poststop_task_of_a_lost_allocation_ends_with_the_servers_wait() {
     let later = "1s lost in 8s\n1s stop\n2s web exit 0\n2s flush prepared\n2s flush started\n5s lost in 8s\n20s flush exit 137";
     let steps = steps_after(&with_poststop(testkit::job("web")), Vec::new(), STARTED, later);

@@ -31,7 +31,7 @@ impl Engine {
         let now = clock::both();
         if self.shared.db.missed_contact().is_some_and(|date| date.distance(now.date) < RECENT) {
             self.connected = false;
-            self.tell_connection();
+            self.tell_absence(&Event::PresumedAbsence(self.absence()));
         }
         self.shared.db.put_missed_contact(now);
     }
@@ -53,7 +53,8 @@ impl Engine {
             self.shared.db.put_contact(Some(Now { date: now.date_at(uptime), uptime }));
             self.shared.db.put_missed_contact(now);
         }
-        if self.connected != connected {
+        // A failure also confirms an absence that was only presumed.
+        if !self.connected || !connected {
             self.connected = connected;
             self.tell_connection();
         }
@@ -67,8 +68,14 @@ impl Engine {
         self.cut_off_at.map_or(Nanos::ZERO, |at| clock::uptime().since(at))
     }
 
-    /// Tells every allocation whether its servers can be reached. Without them, a wait of unknown length counts as over.
+    /// Tells every allocation whether its servers can be reached.
     pub(super) fn tell_connection(&mut self) {
+        self.tell_absence(&Event::Disconnected(Some(self.absence())));
+    }
+
+    /// Sends `event` to the allocations without servers, and tells the others that they have some. Without them, a wait of unknown
+    /// length counts as over.
+    fn tell_absence(&mut self, event: &Event) {
         let lost = |runner: &Runner| !self.connected || runner.foreign;
         let all: Vec<(AllocId, bool)> = self.runners.iter().map(|(id, runner)| (*id, lost(runner))).collect();
         if !self.connected {
@@ -76,9 +83,8 @@ impl Engine {
                 self.tell(id, Event::AwaitedFor(Nanos::ZERO));
             }
         }
-        let absence = self.absence();
         for (id, lost) in all {
-            self.tell(id, Event::Disconnected(lost.then_some(absence)));
+            self.tell(id, if lost { event.clone() } else { Event::Disconnected(None) });
         }
     }
 }
