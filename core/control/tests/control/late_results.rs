@@ -69,6 +69,20 @@ fn unfinished_work_runs_again_once_its_returned_client_has_reported_or_had_time_
     assert_eq!(twins.homes(), [(0, node_id(1))]);
 }
 
+#[test]
+fn lost_work_may_finish_within_the_shutdown_delay_that_follows_its_clients_return() {
+    let mut job = plain_batch();
+    job.task_groups[0].tasks[0].shutdown_delay = Nanos::from_mins(1);
+    let (mut twins, original) = lose_without_room(job);
+    play(&mut twins, &BOTH, 50);
+    report_complete(
+        &mut twins,
+        &original,
+        &[kill(""), hook(TaskEventKind::FINISHED_BEFORE_SIGNAL), clean_exit()],
+    );
+    assert_eq!(twins.cluster.state.alloc_count(), 1, "{}", twins.cluster.show("db"));
+}
+
 /// Starts a job, and keeps its client away for long while no other node takes work.
 fn lose_without_room(job: Job) -> (Twins, Arc<Alloc>) {
     let (mut twins, mut originals) = start(job);

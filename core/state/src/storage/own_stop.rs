@@ -92,12 +92,13 @@ impl State {
 
     /// Returns until when the client of an allocation that was lost may report: for the length of the wait from its return.
     /// After a return that follows the wait only batch work gets that time, for its result, since another job may take the room meanwhile.
-    /// Without a wait, such work gets the time of one call.
+    /// Without a wait, such work gets the time of one call and of its stop, within whose delay it may finish.
     #[must_use]
     pub fn end_of_time_to_report(&self, alloc: &Alloc) -> Option<Timestamp> {
         let returned = || Some(self.node(alloc.node).filter(|node| !is_silent(node))?.status_updated_at);
         let Some(wait) = self.own_stop_wait(alloc) else {
-            return is_lost_work(alloc).then(returned)?.map(|returned| returned + CALL_LIMIT);
+            let group = is_lost_work(alloc).then(|| alloc.task_group())??;
+            return Some(returned()? + CALL_LIMIT + group.time_to_stop());
         };
         let returned = returned()?;
         let is_in_time = wait.is_pending() || returned <= wait.followup.modify_time;
