@@ -39,6 +39,11 @@ pub enum IdentityError {
 }
 
 impl Identity {
+    /// Returns when the node of a state directory got its ID. Blocks.
+    pub(crate) fn created(state_dir: &Path) -> Option<std::time::SystemTime> {
+        state_dir.join(FILE).metadata().ok()?.modified().ok()
+    }
+
     fn random() -> Self {
         let draw = || uuid::Uuid::new_v4().as_u128();
         Self { id: NodeId(draw()), secret: SecretId(draw()), fresh: true }

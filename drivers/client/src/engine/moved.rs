@@ -3,7 +3,7 @@
 //! Limits: of an allocation that only version 0.3.0 or an older one has seen, it notices only a copy of `state_dir`.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use driver::TaskHandle;
 use executor::link::CopyError;
@@ -12,6 +12,7 @@ use model::{AllocId, RunState};
 use super::push::context;
 use crate::alloc_dir::{AllocPaths, has_disk};
 use crate::config::driver_table::executors_dir;
+use crate::identity::Identity;
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::AllocContext;
@@ -35,7 +36,7 @@ pub enum MoveError {
         /// Its recorded directory.
         old: PathBuf,
     },
-    /// A task would lose its latest writes at its next start.
+    /// The same, with another directory or none under the recorded path.
     #[error(
         "allocation {alloc} still runs, but its directory {} has been replaced or removed; put the original back, \
          and end the node's tasks before you replace its directories (see 'nomadctl help troubleshooting')",
@@ -55,7 +56,7 @@ pub enum MoveError {
         "a task ran on in {} after the agent had stopped, and {} is a copy; undo the change, or rename the original if the copy is current",
         .old.display(), .new.display()
     )]
-    Outdated {
+    EndedInOriginal {
         /// The allocation's recorded directory.
         old: PathBuf,
         /// The copy.
@@ -128,11 +129,12 @@ pub(super) async fn recover_moved(shared: &Shared, handle: &TaskHandle) -> bool 
 
 /// Refuses a copy or a backup in the place of the running tasks' state, before the drivers take those tasks for lost.
 pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
-    // A new node has no tasks, and reports those that it finds.
-    if shared.is_simulated() || shared.config.disks.is_some() || !shared.may_remove_leftovers {
+    if shared.is_simulated() || shared.config.disks.is_some() {
         return Ok(());
     }
-    executor::link::check_originals(&executors_dir(&shared.config.state_dir)).map_err(MoveError::StateCopied)
+    let state_dir = &shared.config.state_dir;
+    let since = Identity::created(state_dir).unwrap_or_else(SystemTime::now);
+    executor::link::check_originals(&executors_dir(state_dir), since).map_err(MoveError::StateCopied)
 }
 
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
@@ -213,7 +215,7 @@ impl Change<'_> {
         } else if is_copy && has_stayed {
             Err(MoveError::DiskCopied { old, new })
         } else if is_copy && self.was_running && !shared.rebooted {
-            Err(MoveError::Outdated { old, new })
+            Err(MoveError::EndedInOriginal { old, new })
         } else {
             Ok(())
         }

@@ -20,6 +20,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_gets_its_signal_and_restarts_after_a_rename_of_its_directories", renamed),
     ("a_copied_state_dir_is_refused_until_its_tasks_are_ended_and_given_up", state_copied),
     ("a_backup_from_before_a_running_task_is_refused", old_backup),
+    ("a_task_of_the_node_before_a_wipe_prevents_no_start", wiped),
     ("a_copy_is_refused_if_a_task_has_ended_in_the_original", finished_in_original),
     ("an_idle_sticky_disk_is_neither_left_behind_nor_in_two_places", idle),
     ("nothing_may_replace_the_directories_of_a_running_task", replaced),
@@ -32,6 +33,9 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 
 pub(crate) const WITH_CGROUPS: &[(&str, fn())] =
     &[("a_task_of_another_state_dir_is_reported_and_not_started_twice", stray)];
+
+/// More than the step of the clock by which a file system dates its files.
+const CLOCK_TICK: Duration = Duration::from_millis(50);
 
 /// Has a client bring an allocation with a sticky disk to a status, and detach.
 async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
@@ -134,15 +138,14 @@ fn state_copied() {
         let pid = host.pid(alloc).await;
         let (old, mut config) = (host.config().state_dir, host.config());
         config.state_dir.set_extension("new");
-        // The file system dates the copy by a coarse clock.
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        tokio::time::sleep(CLOCK_TICK).await;
         copy_tree(&old, &config.state_dir);
         let refused = refusal(&host, &config).await;
         let MoveError::StateCopied(CopyError::InUse { pid: executor, .. }) = refused else {
             panic!("{refused}")
         };
 
-        assert!(Command::new("kill").arg(pid.to_string()).status().expect("kill").success());
+        terminate(pid);
         eventually(|| !alive(executor), String::new).await;
         let refused = refusal(&host, &config).await;
         let MoveError::StateCopied(CopyError::Outdated { root }) = refused else { panic!("{refused}") };
@@ -158,11 +161,25 @@ fn old_backup() {
         host.client().await.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
         let (config, backup) = (host.config(), host.dir.path().join("backup"));
         copy_tree(&config.state_dir, &backup);
+        tokio::time::sleep(CLOCK_TICK).await;
         leave(&host, "exec sleep 900", ClientStatus::Running).await;
 
         let refused =
             refusal_with(&host, &config.state_dir, |dir| fs::rename(&backup, dir).expect("restored")).await;
         assert!(matches!(refused, MoveError::StateCopied(CopyError::InUse { .. })), "{refused}");
+    });
+}
+
+fn wiped() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "echo $$; exec sleep 900", ClientStatus::Running).await;
+        let (pid, state_dir) = (host.pid(alloc).await, host.config().state_dir);
+        fs::rename(&state_dir, original_of(&state_dir)).expect("renamed");
+        for _ in 0..2 {
+            host.client().await.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        }
+        terminate(pid);
     });
 }
 
@@ -173,9 +190,9 @@ fn finished_in_original() {
         let pid = host.pid(alloc).await;
         copy(&host, alloc);
         fs::remove_dir_all(host.config().alloc_dir.join(format!("{alloc}/alloc"))).expect("no sticky disk");
-        assert!(Command::new("kill").arg(pid.to_string()).status().expect("kill").success());
+        terminate(pid);
         eventually(|| !alive(pid), String::new).await;
-        assert!(matches!(refusal(&host, &with_dirs(&host, "copy")).await, MoveError::Outdated { .. }));
+        assert!(matches!(refusal(&host, &with_dirs(&host, "copy")).await, MoveError::EndedInOriginal { .. }));
     });
 }
 
@@ -193,6 +210,10 @@ async fn refusal_with(host: &Host, dir: &Path, fill: impl FnOnce(&Path)) -> Move
 
 fn original_of(dir: &Path) -> PathBuf {
     dir.with_extension("original")
+}
+
+fn terminate(pid: i32) {
+    assert!(Command::new("kill").arg(pid.to_string()).status().expect("kill").success());
 }
 
 fn copy_tree(from: &Path, to: &Path) {

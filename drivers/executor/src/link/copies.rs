@@ -1,12 +1,13 @@
 //! State directories that are copies: an executor listens and records its task's end only in the original.
 //!
-//! Limits: living executors are found through `/proc`, and ended ones only where the file system dates the creation of a directory.
+//! Limits: living executors are found through `/proc`, and those that have ended or are not recorded only where the file system dates the
+//! creation of a directory.
 
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use sandbox::pidfd;
 
@@ -42,12 +43,14 @@ pub enum CopyError {
 }
 
 /// Checks that `state_root` holds the original state of every task that was started from it since the host's boot.
+/// Tasks from before `since` that it does not know are those of an earlier owner of its path.
 ///
 /// # Errors
 /// It is a copy or a backup, or the state of a running task was deleted.
-pub fn check_originals(state_root: &Path) -> Result<(), CopyError> {
+pub fn check_originals(state_root: &Path, since: SystemTime) -> Result<(), CopyError> {
     let root = state_root.to_path_buf();
-    if let Some((pid, original)) = processes().find_map(|pid| Some((pid, other_state_dir(pid, state_root)?)))
+    if let Some((pid, original)) =
+        processes().find_map(|pid| Some((pid, other_state_dir(pid, state_root, since)?)))
     {
         return Err(CopyError::InUse { pid, original, root });
     }
@@ -66,10 +69,11 @@ fn processes() -> impl Iterator<Item = i32> {
 }
 
 /// Returns the working directory of a process if that is an executor of `state_root` whose state is elsewhere.
-fn other_state_dir(pid: i32, state_root: &Path) -> Option<PathBuf> {
+fn other_state_dir(pid: i32, state_root: &Path, since: SystemTime) -> Option<PathBuf> {
     let process = PathBuf::from(format!("/proc/{pid}"));
+    let cwd = process.join("cwd");
     // This comes first, since the arguments of a process that hangs cannot be read.
-    let current = fs::read_link(process.join("cwd")).ok()?;
+    let current = fs::read_link(&cwd).ok()?;
     if current.parent()?.file_name() != state_root.file_name() {
         return None;
     }
@@ -78,11 +82,11 @@ fn other_state_dir(pid: i32, state_root: &Path) -> Option<PathBuf> {
     let expected = state_root.join(first.file_name()?);
     // The path may mean another directory in its mount namespace.
     let first_parent = process.join("root").join(first.parent()?.parent()?.strip_prefix("/").ok()?);
-    let belongs_here = is_same(&first_parent, state_root.parent()?)
+    let belongs_here = (is_same(&first_parent, state_root.parent()?) && is_created_after(&cwd, since))
         || state_of_this_boot(&expected).is_some_and(|state| state.executor.pid == pid);
-    let is_elsewhere = !is_same(&process.join("cwd"), &expected);
+    let is_elsewhere = !is_same(&cwd, &expected);
     // It may have ended meanwhile.
-    (belongs_here && is_elsewhere && fs::read_link(process.join("cwd")).is_ok()).then_some(current)
+    (belongs_here && is_elsewhere && fs::read_link(&cwd).is_ok()).then_some(current)
 }
 
 /// Returns the state directory that a process was started with; none unless it is an executor.
@@ -104,6 +108,9 @@ fn state_of_this_boot(dir: &Path) -> Option<State> {
 /// Whether a directory shows its task as running, and was made after the task's start.
 fn is_newer_than_task(dir: &Path, state: &State) -> bool {
     let Phase::Running { started_ns, .. } = state.phase else { return false };
-    let created = dir.metadata().and_then(|found| found.created());
-    created.is_ok_and(|created| UNIX_EPOCH + Duration::from_nanos(started_ns) < created)
+    is_created_after(dir, UNIX_EPOCH + Duration::from_nanos(started_ns))
+}
+
+fn is_created_after(dir: &Path, time: SystemTime) -> bool {
+    dir.metadata().and_then(|found| found.created()).is_ok_and(|created| time < created)
 }
