@@ -9,8 +9,8 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, TaskEvent, TaskEventKind,
-    TaskState, Timestamp,
+    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, RunState, TaskEvent,
+    TaskEventKind, TaskState, Timestamp,
 };
 use state::State;
 
@@ -21,7 +21,11 @@ pub const REPORT_LAG: Nanos = Nanos::from_secs(2);
 /// after the end of the stop. It must have told the exits that it found at its start, and have been reporting for the time `observed`.
 pub fn note_given_up_stops(state: &State, observed: Nanos, update: &mut AllocUpdate) {
     let Some(alloc) = state.alloc(update.id) else { return };
-    amend_interrupted(alloc, update, |_, task| {
+    amend_interrupted(alloc, update, |name, task| {
+        // A report about another task repeats this one's exit, which may be one of those.
+        if alloc.tasks.get(name).is_some_and(|known| known.state == RunState::Dead) {
+            return;
+        }
         let Some((exit, last_stop)) = success(task).zip(stops(task).next_back()) else { return };
         let is_recorded_by_stopper = task.last_run().any(|kind| matches!(kind, TaskEventKind::Killed { .. }));
         let Some(end_of_delay) = task.end_of_delay().filter(|end| *end <= exit) else { return };
@@ -36,6 +40,7 @@ pub fn note_given_up_stops(state: &State, observed: Nanos, update: &mut AllocUpd
 pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
     let may_have_stopped_itself = alloc.desired == DesiredStatus::Run
         && update.status == ClientStatus::Complete
+        && alloc.client != ClientStatus::Complete
         && alloc.job.kind() == JobKind::Batch
         && state.time_to_own_stop(alloc).is_some()
         && !update.tasks.values().any(TaskState::has_expired);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::link::MAX_UPDATES;
 use model::{
     Alloc, AllocId, AllocTransition, AllocUpdate, ClientStatus, DesiredStatus, EvalId, EvalTrigger, Job,
-    JobKind, Name, Nanos, NodeId, StopReason, TaskStates, Timestamp,
+    JobKind, Name, Nanos, NodeId, StopReason, TaskState, TaskStates, Timestamp,
 };
 use state::{Command, State};
 
@@ -106,16 +106,16 @@ pub(crate) fn merge_updates(
     Command::UpdateAllocs { updates: kept, evals }
 }
 
-/// Whether a report contradicts how an allocation has ended. A client that has forgotten one, as after a restore, takes it for new.
+/// Whether a report contradicts how an allocation has ended. After a restore, a client may take one for new or for still running.
 fn would_undo_outcome(alloc: &Alloc, update: &AllocUpdate) -> bool {
-    let has_started =
-        |tasks: &TaskStates, name: &str| tasks.get(name).is_some_and(|task| !task.started_at.is_never());
-    let is_forgotten = |name: &Name| has_started(&alloc.tasks, name) && !has_started(&update.tasks, name);
+    let is_contradicted = |(name, known): (&Name, &TaskState)| {
+        let reported = update.tasks.get(name).filter(|task| !task.started_at.is_never());
+        reported
+            .map_or(!known.started_at.is_never(), |task| known.has_finished_by_itself() && !task.successful())
+    };
     match alloc.client {
         ClientStatus::Failed if update.status == ClientStatus::Complete => true,
-        ClientStatus::Failed | ClientStatus::Complete => {
-            alloc.tasks.iter().any(|(name, _)| is_forgotten(name))
-        }
+        ClientStatus::Failed | ClientStatus::Complete => alloc.tasks.iter().any(is_contradicted),
         ClientStatus::Pending | ClientStatus::Running | ClientStatus::Lost | ClientStatus::Unknown => false,
     }
 }

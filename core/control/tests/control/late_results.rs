@@ -130,6 +130,18 @@ fn a_client_that_has_forgotten_work_does_not_change_its_outcome() {
 }
 
 #[test]
+fn a_client_that_has_lost_the_result_of_finished_work_does_not_fail_it() {
+    let (mut twins, originals) = start(plain_batch());
+    report_complete(&mut twins, &originals[0], &[clean_exit()]);
+    let lost = testkit::finished(Alloc::clone(&originals[0]), true, twins.cluster.now);
+    twins.report(
+        &lost,
+        AllocUpdate { tasks: Arc::clone(&lost.tasks), ..testkit::update(lost.id, lost.client) },
+    );
+    assert_eq!(twins.cluster.state.alloc(lost.id).unwrap().client, ClientStatus::Complete);
+}
+
+#[test]
 fn a_killed_poststart_task_leaves_lost_work_unfinished() {
     let mut job = fenced_batch(1);
     add_hook(&mut job, "upload", LifecycleHook::Poststart);

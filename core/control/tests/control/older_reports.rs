@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use control::older_reports::note_given_up_stops;
 use model::{Alloc, AllocUpdate, ClientStatus, Job, Nanos, TaskEvent, TaskEventKind, TaskState};
+use state::Command;
 
 use crate::late_results::{clean_exit, fenced_batch, kill, plain_batch};
 use crate::returns::{BOTH, play, start};
@@ -50,6 +51,26 @@ fn work_counts_if_it_cannot_have_been_signalled_and_otherwise_runs_again() {
 }
 
 #[test]
+fn an_exit_that_an_agent_has_found_gains_no_proof_from_a_later_report() {
+    let (mut twins, original) = start_with_delay(fenced_batch(1));
+    let last = update(&twins, &original, Exit::Found(60));
+    twins.report(&original, AllocUpdate { status: ClientStatus::Running, ..last.clone() });
+
+    let mut received = last.clone();
+    note_given_up_stops(&twins.cluster.state, Nanos::from_mins(1), &mut received);
+    assert_eq!(received, last);
+}
+
+#[test]
+fn work_that_older_servers_have_stored_as_complete_stays_so() {
+    let (mut twins, original) = start_with_delay(fenced_batch(1));
+    let sent = update(&twins, &original, Exit::Stopping(21));
+    twins.cluster.commit(Command::UpdateAllocs { updates: vec![sent.clone()], evals: Vec::new() });
+    twins.report(&original, sent);
+    assert_eq!(stored(&twins, &original).client, ClientStatus::Complete);
+}
+
+#[test]
 fn work_that_has_been_replaced_stays_failed() {
     let (mut twins, original) = start_with_delay(fenced_batch(1));
     let sent = report(&mut twins, &original, Exit::Stopping(21));
@@ -81,8 +102,8 @@ fn stored<'a>(twins: &'a Twins, alloc: &Alloc) -> &'a Alloc {
     twins.cluster.state.alloc(alloc.id).expect("a known allocation")
 }
 
-/// Has a server take the report of such an exit, and returns it as the client has sent it.
-fn report(twins: &mut Twins, alloc: &Alloc, exit: Exit) -> AllocUpdate {
+/// Returns a client's report of such an exit.
+fn update(twins: &Twins, alloc: &Alloc, exit: Exit) -> AllocUpdate {
     let stop = |at| [(at, kill("")), (at, TaskEventKind::WaitingShutdownDelay { delay: DELAY })];
     let killed = |at| [(at, clean_exit()), (at, TaskEventKind::Killed { error: "".into() })];
     let (rest, end) = match exit {
@@ -97,7 +118,12 @@ fn report(twins: &mut Twins, alloc: &Alloc, exit: Exit) -> AllocUpdate {
     let mut tasks = testkit::finished(alloc.clone(), false, now).tasks;
     Arc::make_mut(&mut tasks).values_mut().for_each(|task| task.events.clone_from(&events));
 
-    let sent = AllocUpdate { tasks, ..testkit::update(alloc.id, ClientStatus::Complete) };
+    AllocUpdate { tasks, ..testkit::update(alloc.id, ClientStatus::Complete) }
+}
+
+/// Has a server take that report, and returns it as the client has sent it.
+fn report(twins: &mut Twins, alloc: &Alloc, exit: Exit) -> AllocUpdate {
+    let sent = update(twins, alloc, exit);
     let mut received = sent.clone();
     let observed = match exit {
         Exit::Stopping(at) | Exit::StoppingAgain { at, .. } => Some(at),
