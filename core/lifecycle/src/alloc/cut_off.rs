@@ -67,7 +67,7 @@ impl AllocMachine {
     }
 
     /// Notes an absence that may be over. Poststop tasks that have not started are not given up for it, since their client holds their
-    /// start back until it has tried the servers.
+    /// start back until it has tried the servers. If their limit has passed, the absence is therefore forgotten until it is confirmed.
     pub(super) fn presume_absence(&mut self, now: Now, absence: Nanos, actions: &mut Vec<Action>) {
         self.note_absence(now, Some(absence), actions);
         let is_running =
