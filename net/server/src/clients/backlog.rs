@@ -1,4 +1,4 @@
-//! Whether a client has sent the reports that had piled up before it connected. Among those are the exits that its agent found at its start.
+//! The reports that had piled up before a client connected. Among those are the exits that its agent found at its start.
 
 use std::time::{Duration, Instant};
 
