@@ -18,7 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_running_task_follows_a_link_but_not_a_copy", in_use),
     ("a_running_task_is_found_in_a_copy_of_the_whole_data_dir", all_copied),
     ("a_task_gets_its_signal_and_restarts_after_a_rename_of_its_directories", renamed),
-    ("a_copied_state_dir_is_refused_until_its_tasks_are_ended_and_given_up", state_copied),
+    ("a_copied_state_dir_is_refused_until_its_tasks_are_ended_and_it_is_accepted", state_copied),
     ("a_backup_from_before_a_running_task_is_refused", old_backup),
     ("a_task_of_the_node_before_a_wipe_prevents_no_start", wiped),
     ("a_copy_is_refused_if_a_task_has_ended_in_the_original", finished_in_original),
@@ -148,9 +148,9 @@ fn state_copied() {
         terminate(pid);
         eventually(|| !alive(executor), String::new).await;
         let refused = refusal(&host, &config).await;
-        let MoveError::StateCopied(CopyError::Outdated { root }) = refused else { panic!("{refused}") };
+        let MoveError::StateCopied(CopyError::Outdated { consent }) = refused else { panic!("{refused}") };
 
-        fs::remove_dir_all(root).expect("given up");
+        fs::write(consent, "").expect("accepted");
         assert!(host.client_with(config).await.knows(alloc));
     });
 }

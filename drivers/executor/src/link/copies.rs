@@ -14,6 +14,9 @@ use sandbox::pidfd;
 use super::Executor;
 use crate::state_file::{self, Phase, State};
 
+/// The file that accepts the copies in a root that are older than its last modification.
+const CONSENT: &str = "accept-copy";
+
 /// The sign that a root of state directories is not the one that tasks were started in.
 #[derive(Debug, thiserror::Error)]
 pub enum CopyError {
@@ -30,15 +33,15 @@ pub enum CopyError {
         /// The root that lacks it.
         root: PathBuf,
     },
-    /// Tasks have ended since the copy was made.
+    /// Tasks may have ended since the copy was made.
     #[error(
-        "{} was copied while tasks ran, so their results and last writes are only in the original; \
-         put the original back, or delete that directory to give them up",
-        .root.display()
+        "this state_dir is a copy that shows tasks as running, so their results and last writes may be only in the original; \
+         put the original back, or have those tasks start again with 'touch {}'",
+        .consent.display()
     )]
     Outdated {
-        /// The copy.
-        root: PathBuf,
+        /// The file by which an operator accepts the copy.
+        consent: PathBuf,
     },
 }
 
@@ -48,19 +51,21 @@ pub enum CopyError {
 /// # Errors
 /// It is a copy or a backup, or the state of a running task was deleted.
 pub fn check_originals(state_root: &Path, since: SystemTime) -> Result<(), CopyError> {
-    let root = state_root.to_path_buf();
     if let Some((pid, original)) =
         processes().find_map(|pid| Some((pid, other_state_dir(pid, state_root, since)?)))
     {
-        return Err(CopyError::InUse { pid, original, root });
+        return Err(CopyError::InUse { pid, original, root: state_root.to_path_buf() });
     }
 
     let dirs = fs::read_dir(state_root).into_iter().flatten().flatten().map(|entry| entry.path());
     let states: Vec<(PathBuf, State)> =
         dirs.filter_map(|dir| state_of_this_boot(&dir).map(|state| (dir, state))).collect();
-    let is_outdated = states.iter().any(|(dir, state)| is_newer_than_task(dir, state))
-        && states.iter().all(|(dir, state)| Executor::open(dir, state).is_err());
-    if is_outdated { Err(CopyError::Outdated { root }) } else { Ok(()) }
+    let consent = state_root.join(CONSENT);
+    let accepted = consent.metadata().and_then(|file| file.modified()).unwrap_or(UNIX_EPOCH);
+    let is_outdated =
+        states.iter().any(|(dir, state)| is_newer_than_task(dir, state) && is_created_after(dir, accepted))
+            && states.iter().all(|(dir, state)| Executor::open(dir, state).is_err());
+    if is_outdated { Err(CopyError::Outdated { consent }) } else { Ok(()) }
 }
 
 fn processes() -> impl Iterator<Item = i32> {
