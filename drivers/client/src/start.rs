@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use crate::client::{Client, Loops};
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::engine::{Engine, INBOX, MoveError, Restored, check_state_dir, follow_moves, recover};
+use crate::engine::{Engine, INBOX, MoveError, check_state_dir, follow_moves, recover};
 use crate::identity::{Identity, IdentityError};
 use crate::message::Message;
 use crate::node_record::NodeRecord;
@@ -183,10 +183,8 @@ async fn resume(
         check_state_dir(&shared)?;
     }
     let restored = recover(&shared, recorded).await;
-    let mut moved = Vec::new();
     if purpose == Purpose::Serve {
         follow_moves(&shared).await?;
-        moved.extend(restored.iter().filter_map(Restored::moved));
     }
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut tasks = JoinSet::new();
@@ -196,7 +194,6 @@ async fn resume(
     if purpose == Purpose::Serve {
         engine.resume_absence();
     }
-    moved.into_iter().for_each(|id| engine.restart_moved(id));
     tasks.spawn(engine.run(messages).boxed());
     if purpose == Purpose::Serve {
         if !shared.is_simulated() {

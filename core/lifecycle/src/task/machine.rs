@@ -12,6 +12,8 @@ use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
 /// The reason for stopping a task whose group has reached its maximum run time, as the API words it.
 pub const EXPIRED: &str = TaskEventKind::EXPIRED;
+/// The reason for restarting a task whose paths no longer exist.
+pub const MOVED: &str = "The client's directories have moved";
 pub(crate) const CUT_OFF: &str = TaskEventKind::CUT_OFF;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -314,6 +316,7 @@ impl TaskMachine {
             // One that was withdrawn for a failure of its own has still failed.
             self.doomed &= self.withdrawn;
         }
+        self.restarting &= !self.awaits_restart_for_move();
         self.record(
             now,
             TaskEventKind::Terminated {

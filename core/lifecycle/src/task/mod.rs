@@ -25,7 +25,7 @@ mod stop;
 
 pub use event::{Action, Event, Exit, StopCause};
 pub(crate) use machine::{CUT_OFF, left_of_delay, start_of_unexplained_stop};
-pub use machine::{EXPIRED, TaskMachine};
+pub use machine::{EXPIRED, MOVED, TaskMachine};
 pub use rules::{DEFAULT_KILL_SIGNAL, TaskRules};
 pub use stagger::restart_stagger;
 pub use step::Step;

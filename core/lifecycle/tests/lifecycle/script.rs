@@ -350,6 +350,9 @@ fn parse_event(words: &str) -> Event {
         "forget" => return Event::Forget,
         "restart" => return Event::Restart { task: None, revive: false, reason: Name::from("asked for") },
         "restart all" => return Event::Restart { task: None, revive: true, reason: Name::from("all") },
+        "moved" => {
+            return Event::Restart { task: None, revive: false, reason: Name::from(lifecycle::task::MOVED) };
+        }
         "turn" => return Event::RollingRestart { request: 1 },
         "reconnected" => return Event::Reconnected,
         "disconnected" => return Event::Disconnected(Some(Nanos::ZERO)),

@@ -300,6 +300,16 @@ fn a_leader_that_finishes_within_its_shutdown_delay_ends_its_group_in_order() {
 }
 
 #[test]
+fn work_that_ends_within_the_delay_of_a_restart_for_a_move_is_not_repeated() {
+    let web = Task { shutdown_delay: Nanos::from_secs(10), ..task("web") };
+    let job = with_tasks(testkit::batch_job("web"), vec![web]);
+    for (steps, is_done) in [("1s moved\n5s", true), ("1s moved\n12s", false), ("1s restart\n5s", false)] {
+        let shown = play_alone(&job, &format!("{STARTED}{steps} web exit 0"));
+        assert_eq!(shown.contains("report complete"), is_done, "{shown}");
+    }
+}
+
+#[test]
 fn work_whose_delay_was_cut_short_fails_under_the_next_agent_too() {
     let web = Task { shutdown_delay: Nanos::from_secs(50), ..task("web") };
     let job = with_tasks(fenced(testkit::batch_job("web"), Nanos::from_secs(2)), vec![web]);

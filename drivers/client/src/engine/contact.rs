@@ -60,6 +60,7 @@ impl Engine {
         }
         if !connected {
             self.resume_restarts();
+            self.restart_moved();
         }
     }
 

@@ -24,5 +24,5 @@ mod watchdog;
 
 pub use moved::MoveError;
 pub(crate) use moved::{check_state_dir, follow_moves};
-pub(crate) use restore::{Restored, recover};
+pub(crate) use restore::recover;
 pub(crate) use run::{Engine, INBOX};

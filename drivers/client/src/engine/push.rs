@@ -71,6 +71,7 @@ impl Engine {
         adopted.into_iter().for_each(|id| self.report_again(id));
         if push.complete {
             self.resume_unconfirmed();
+            self.restart_moved();
         }
         if push.complete
             && !std::mem::replace(&mut self.had_complete_push, true)

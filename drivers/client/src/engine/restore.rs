@@ -8,6 +8,7 @@ use futures::FutureExt as _;
 use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
+use lifecycle::task::MOVED;
 use model::link::Assignment;
 use model::{AllocId, Name, Nanos, Now, Task, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
@@ -30,7 +31,7 @@ pub(crate) struct Restored {
 
 impl Restored {
     /// Returns its id if tasks still run with paths that no longer exist.
-    pub(crate) fn moved(&self) -> Option<AllocId> {
+    fn moved(&self) -> Option<AllocId> {
         (self.has_moved && !recovered(&self.found).is_empty()).then_some(self.recorded.assignment.id)
     }
 }
@@ -134,6 +135,7 @@ fn is_in_restart_delay(task: &TaskState) -> bool {
 impl Engine {
     /// Goes on with what an earlier agent ran.
     pub(crate) fn restore(&mut self, restored: Vec<Restored>) {
+        self.moved = restored.iter().filter_map(Restored::moved).collect();
         // All are known before anything is done: some wait for others.
         let known: Vec<TakenOver> = restored.into_iter().map(|one| self.take_over(one)).collect();
         self.cut_off_at = self.restore_contact();
@@ -175,11 +177,12 @@ impl Engine {
         }
     }
 
-    /// Restarts the tasks of an allocation with the paths that it has now.
-    pub(crate) fn restart_moved(&mut self, id: AllocId) {
-        if self.runners.get(&id).is_some_and(|runner| runner.stop_told.is_none()) {
-            let reason = Name::from("The client's directories have moved");
-            self.tell(id, Event::Restart { revive: false, task: None, reason });
+    /// Restarts the tasks whose directories have moved, now that the servers have said which they still want or do not answer.
+    pub(super) fn restart_moved(&mut self) {
+        for id in std::mem::take(&mut self.moved) {
+            if self.runners.get(&id).is_some_and(|runner| runner.stop_told.is_none()) {
+                self.tell(id, Event::Restart { revive: false, task: None, reason: Name::from(MOVED) });
+            }
         }
     }
 

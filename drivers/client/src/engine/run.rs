@@ -29,6 +29,8 @@ pub(crate) struct Engine {
     pub(super) unconfirmed: BTreeMap<AllocId, Vec<Action>>,
     /// Allocations that an earlier agent knew to be lost, until the servers say how much of their wait is left.
     pub(super) lost_before: BTreeSet<AllocId>,
+    /// Allocations whose tasks still have paths that no longer exist, until the servers have been tried.
+    pub(super) moved: Vec<AllocId>,
     /// The operations that run beside the loop; all of them end with the engine.
     pub(super) operations: JoinSet<()>,
     pub(super) sender: mpsc::Sender<Message>,
@@ -56,6 +58,7 @@ impl Engine {
             waiting: BTreeMap::new(),
             unconfirmed: BTreeMap::new(),
             lost_before: BTreeSet::new(),
+            moved: Vec::new(),
             operations: JoinSet::new(),
             sender,
             wakes: BTreeSet::new(),

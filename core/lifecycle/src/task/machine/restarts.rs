@@ -2,7 +2,7 @@
 
 use model::{Name, Nanos, Now, TaskEventKind};
 
-use super::{Stage, TaskMachine};
+use super::{MOVED, Stage, TaskMachine};
 use crate::restart::Ended;
 use crate::task::Action;
 
@@ -40,6 +40,14 @@ impl TaskMachine {
             | Stage::Preparing(_)
             | Stage::Dead => Vec::new(),
         }
+    }
+
+    /// Whether it is work that waits for the signal of a restart for [`MOVED`]. Nobody has asked for that, so an exit now is its result.
+    pub(super) fn awaits_restart_for_move(&self) -> bool {
+        let is_move = |kind: &TaskEventKind| matches!(kind, TaskEventKind::RestartSignal { reason } if **reason == *MOVED);
+        self.rules.runs_to_end
+            && matches!(self.stage, Stage::Delaying { .. } | Stage::Queued)
+            && self.state.last_run().any(is_move)
     }
 
     pub(super) fn restart_unhealthy(&mut self, now: Now, reason: Name) -> Vec<Action> {
