@@ -25,7 +25,8 @@ fn only_a_leader_can_say_that_a_drain_is_over() {
         (&format!("{get}/allocations"), 200, "[]"),
     ]);
     let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
-    assert_eq!((ran.code, ran.err.as_str()), (0, "No drain strategy set\n"));
+    let expected = "Waiting for the servers to elect a leader\nNo drain strategy set\n";
+    assert_eq!((ran.code, ran.err.as_str()), (0, expected));
     assert_no_stale_reads(&agent, "GET /v1/node");
 }
 
