@@ -196,7 +196,16 @@ const DRILL_GROUPS: &[Group] = &[
         &[Program("strace")],
         &[("no_acknowledged_write_is_lost_at_a_killed_system_call", crash::killed_at_system_calls)],
     ),
-    (&[RELEASE], &[("a_released_cluster_is_upgraded_and_taken_back", upgrade::released_cluster_and_back)]),
+    (
+        &[RELEASE],
+        &[
+            ("a_released_cluster_is_upgraded_and_taken_back", upgrade::released_cluster_and_back),
+            (
+                "work_that_a_released_client_signals_as_it_dies_runs_again",
+                upgrade::released_client_dies_at_its_signal,
+            ),
+        ],
+    ),
 ];
 
 const TESTS: &[Test] = &[

@@ -1,7 +1,7 @@
 //! Rolling upgrades under load: one agent after another ends as systemd ends it, and the next program takes over.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -26,6 +26,63 @@ pub(crate) fn every_agent_is_replaced() {
 pub(crate) fn released_cluster_and_back() {
     let released = released_binary().unwrap();
     every_agent_runs_each_of(released.clone(), &[binary(), released], 2);
+}
+
+/// Batch work on a released client kills that agent at its signal, and exits with 0. It has not finished, whichever agent comes next.
+pub(crate) fn released_client_dies_at_its_signal() {
+    let released = released_binary().unwrap();
+    for successor in [released.clone(), binary()] {
+        let mut hosts = Hosts::of_program(released.clone(), "signal", 1, 1);
+        let (address, agent) = (hosts.http(0), hosts.client_pid("client-0"));
+        let submit = |dir: &Path, id: &str, job: String| {
+            let file = dir.join(format!("{id}.nomad.hcl"));
+            std::fs::write(&file, job).unwrap();
+            nomadctl(&address, &["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
+            eventually(SETTLE, || running(&address, id).pop())
+        };
+        let signalled = hosts.dir().join("signalled");
+        let work = submit(hosts.dir(), "work", work_that_kills(agent, &signalled));
+
+        hosts.install(binary());
+        hosts.replace_server(0);
+        hosts.await_leader();
+        // Once this runs, the client has heard from the new server.
+        submit(hosts.dir(), "sleep", sleep_job(1));
+        hosts.kill_server(0);
+        eventually(SETTLE, || signalled.exists().then_some(()));
+
+        hosts.start_server(0);
+        hosts.await_leader();
+        hosts.install(successor);
+        hosts.start_client("client-0");
+        eventually(SETTLE, || {
+            let allocs = get(&address, "/v1/job/work/allocations");
+            allocs.as_array()?.iter().any(|alloc| alloc["ID"] != work["ID"]).then_some(())
+        });
+        nomadctl(&address, &["job", "stop", "-purge", "sleep"]).expect(0);
+        hosts.stop();
+    }
+}
+
+/// Returns a job that tolerates a restart of the servers, but not a long outage. Its second run ends at once.
+fn work_that_kills(agent: u32, signalled: &Path) -> String {
+    let signalled = signalled.display();
+    format!(
+        r#"job "work" {{
+  type = "batch"
+  group "g" {{
+    disconnect {{ stop_on_client_after = "15s" }}
+    task "t" {{
+      driver = "raw_exec"
+      config {{
+        command = "/bin/sh"
+        args    = ["-c", "[ -e {signalled} ] && exit; trap 'kill -9 {agent}; touch {signalled}; exit 0' INT TERM; sleep 900 & wait"]
+      }}
+    }}
+  }}
+}}
+"#
+    )
 }
 
 /// Replaces every agent of a cluster by each program, servers first: no acknowledged write is lost, no task is started

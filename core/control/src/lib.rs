@@ -37,6 +37,7 @@ pub mod login_claims;
 pub mod mesh_identity;
 pub mod namespace_purge;
 pub mod notice;
+pub mod older_pushes;
 pub mod older_reports;
 pub mod plan_apply;
 pub mod plan_queue;

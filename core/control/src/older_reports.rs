@@ -6,6 +6,7 @@
 //!
 //! Limits: such a client dates an exit when it notices it, which for a restarted agent may be long after.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use model::{
@@ -14,13 +15,17 @@ use model::{
 };
 use state::State;
 
+use crate::older_pushes::SIGNAL_DELAY;
+
 /// The time that a client may take to notice an exit and report it.
 pub const REPORT_LAG: Nanos = Nanos::from_secs(2);
 
 /// Lets a success count that another agent than the stopping one has recorded, if that agent came within the delay or the exit came
 /// after the end of the stop. It must have told the exits that it found at its start, and have been reporting for the time `observed`.
 pub fn note_given_up_stops(state: &State, observed: Nanos, update: &mut AllocUpdate) {
-    let Some(alloc) = state.alloc(update.id) else { return };
+    let Some(alloc) = state.alloc(update.id).filter(|alloc| has_interrupted_work(alloc, update)) else {
+        return;
+    };
     amend_interrupted(alloc, update, |name, task| {
         // A report about another task repeats this one's exit, which may be one of those.
         if alloc.tasks.get(name).is_some_and(|known| known.state == RunState::Dead) {
@@ -38,6 +43,9 @@ pub fn note_given_up_stops(state: &State, observed: Nanos, update: &mut AllocUpd
 
 /// Settles the outcome of the interrupted work in a report. A success that has been proved stays.
 pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
+    if !has_interrupted_work(alloc, update) {
+        return;
+    }
     let may_have_stopped_itself = alloc.desired == DesiredStatus::Run
         && update.status == ClientStatus::Complete
         && alloc.client != ClientStatus::Complete
@@ -61,13 +69,16 @@ pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
     }
 }
 
-/// Calls `amend` for each task of batch work that has been interrupted without failing.
-fn amend_interrupted(alloc: &Alloc, update: &mut AllocUpdate, mut amend: impl FnMut(&str, &mut TaskState)) {
-    let is_interrupted = |task: &TaskState| task.successful() && task.was_interrupted();
-    if !alloc.job.kind().is_batch() || !update.tasks.values().any(is_interrupted) {
-        return;
-    }
+fn has_interrupted_work(alloc: &Alloc, update: &AllocUpdate) -> bool {
+    alloc.job.kind().is_batch() && update.tasks.values().any(is_interrupted)
+}
 
+fn is_interrupted(task: &TaskState) -> bool {
+    task.successful() && task.was_interrupted()
+}
+
+/// Calls `amend` for each task that has been interrupted without failing, except sidecars.
+fn amend_interrupted(alloc: &Alloc, update: &mut AllocUpdate, mut amend: impl FnMut(&str, &mut TaskState)) {
     let states = Arc::make_mut(&mut update.tasks);
     let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
     for task in tasks.filter(|task| !Phase::of(task).is_sidecar()) {
@@ -87,13 +98,13 @@ fn has_succeeded_within_delay(alloc: &Alloc, task: &TaskState) -> bool {
     let Some(exit) = success(task).filter(|_| !was_hurried) else { return false };
 
     // An earlier stop does not matter if the task was seen to run after its end.
-    let mut relevant = task.clone();
+    let mut relevant = Cow::Borrowed(task);
     let mut newest_first = stops(task).rev();
     if let Some((last, earlier)) = newest_first.next().zip(newest_first.next())
         && end_of_stop(alloc, earlier) < last
         && last + REPORT_LAG < exit
     {
-        relevant.events.retain(|event| last <= event.time);
+        relevant.to_mut().events.retain(|event| last <= event.time);
     }
     relevant.end_of_delay().is_some_and(|end| exit < end)
 }
@@ -116,7 +127,7 @@ fn stops(task: &TaskState) -> impl DoubleEndedIterator<Item = Timestamp> {
 
 /// Returns the date by which a stop has ended its task, unless it was given up.
 fn end_of_stop(alloc: &Alloc, start: Timestamp) -> Timestamp {
-    start + alloc.task_group().map_or(Nanos::ZERO, model::TaskGroup::time_to_stop) + REPORT_LAG
+    start + alloc.task_group().map_or(Nanos::ZERO, model::TaskGroup::time_to_stop) + SIGNAL_DELAY + REPORT_LAG
 }
 
 fn insert_before_exit(task: &mut TaskState, kind: TaskEventKind) {

@@ -39,6 +39,7 @@ mod losses;
 mod mesh;
 mod missed_updates;
 mod notices;
+mod older_pushes;
 mod older_reports;
 mod outages;
 mod plans;

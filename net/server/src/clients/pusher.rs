@@ -5,8 +5,9 @@
 use std::pin::pin;
 
 use control::alloc_watch::AllocWatch;
+use control::older_pushes::delay_signals;
 use model::MAX_JOB_BYTES;
-use model::link::{AllocPush, PIECES_SINCE, ServerMessage};
+use model::link::{AllocPush, OUTCOMES_SINCE, PIECES_SINCE, ServerMessage};
 use state::codec;
 use wire::frame::{FrameError, ResponseSender};
 
@@ -49,7 +50,11 @@ impl Pusher<'_> {
     fn next_push(&mut self) -> Option<AllocPush> {
         // In this order: the snapshot holds what was noted.
         let dirty = self.client.wake.dirty.lock().take();
-        self.watch.next(&self.store.snapshot(), self.client.node, &dirty)
+        let mut push = self.watch.next(&self.store.snapshot(), self.client.node, &dirty)?;
+        if self.client.version < OUTCOMES_SINCE {
+            delay_signals(&mut push);
+        }
+        Some(push)
     }
 
     /// Takes a place in the window, and returns whether it had to wait for one. Notices do not wait: one may tell the client to
