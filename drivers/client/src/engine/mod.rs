@@ -20,9 +20,11 @@ mod redact;
 mod restore;
 mod run;
 mod runner;
+mod stale_copies;
 mod watchdog;
 
 pub use moved::MoveError;
-pub(crate) use moved::{check_state_dir, follow_moves};
+pub(crate) use moved::follow_moves;
 pub(crate) use restore::recover;
 pub(crate) use run::{Engine, INBOX};
+pub(crate) use stale_copies::check_state_dir;

@@ -1,25 +1,24 @@
 //! Changes of the configured directories, as found at start. One by which an allocation or a volume would lose data is refused.
 //!
-//! Limits: of an allocation that only version 0.3.0 or an older one has seen, it notices only a copy of `state_dir`.
+//! It compares them with their recorded locations. Where those cannot tell, [`super::stale_copies`] goes by dates.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use driver::TaskHandle;
-use executor::link::CopyError;
+use executor::link::OriginalInUse;
 use model::{AllocId, RunState};
 
 use super::push::context;
+use super::stale_copies::{check_copy, check_missing};
 use crate::alloc_dir::{AllocPaths, has_disk};
-use crate::config::driver_table::executors_dir;
-use crate::identity::Identity;
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::AllocContext;
 use crate::volumes::{VolumeCopy, copies};
 
 /// The time that a driver gets to say that a task has ended.
-const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A change of directories that would lose data.
 #[derive(Debug, thiserror::Error)]
@@ -36,21 +35,33 @@ pub enum MoveError {
         /// Its recorded directory.
         old: PathBuf,
     },
-    /// The same, with another directory or none under the recorded path.
+    /// The same, with another directory or none under its path.
     #[error(
-        "allocation {alloc} still runs, but its directory {} has been replaced or removed; put the original back, \
-         and end the node's tasks before you replace its directories (see 'nomadctl help troubleshooting')",
+        "allocation {alloc} still runs, but {} is not the directory that it started in; put the original back or undo the change of alloc_dir, \
+         and end the node's tasks before you move its directories (see 'nomadctl help troubleshooting')",
         .dir.display()
     )]
     Replaced {
         /// The allocation.
         alloc: AllocId,
-        /// Its recorded directory.
+        /// The path of its directory.
         dir: PathBuf,
     },
-    /// Tasks would be out of reach, or lose their results.
+    /// Tasks would be out of reach.
     #[error("{0} (see 'nomadctl help troubleshooting')")]
-    StateCopied(CopyError),
+    StateCopied(OriginalInUse),
+    /// Tasks may have gone on since a copy was made.
+    #[error(
+        "{} is a copy that may have been made while tasks ran, so it may lack their results and last writes; \
+         put the original back, or accept the copy with 'touch {}' (see 'nomadctl help troubleshooting')",
+        .copy.display(), .consent.display()
+    )]
+    Outdated {
+        /// The copied directory.
+        copy: PathBuf,
+        /// The file by which an operator accepts it.
+        consent: PathBuf,
+    },
     /// A task has ended in the original while no agent ran.
     #[error(
         "a task ran on in {} after the agent had stopped, and {} is a copy; undo the change, or rename the original if the copy is current",
@@ -72,6 +83,20 @@ pub enum MoveError {
         old: PathBuf,
         /// Its directory according to the configuration.
         new: PathBuf,
+    },
+    /// The same, for a disk whose place an earlier release has not recorded.
+    #[error(
+        "the sticky disk of allocation {alloc} is missing from alloc_dir, which has changed since it ran; \
+         undo the change, move the disk to {}, or do without it with 'touch {}'",
+        .new.display(), .consent.display()
+    )]
+    DiskMissing {
+        /// The allocation.
+        alloc: AllocId,
+        /// Its directory according to the configuration.
+        new: PathBuf,
+        /// The file by which an operator accepts that.
+        consent: PathBuf,
     },
     /// A replacement would start on a copy that may be outdated.
     #[error(
@@ -127,16 +152,6 @@ pub(super) async fn recover_moved(shared: &Shared, handle: &TaskHandle) -> bool 
     }
 }
 
-/// Refuses a copy or a backup in the place of the running tasks' state, before the drivers take those tasks for lost.
-pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
-    if shared.is_simulated() || shared.config.disks.is_some() {
-        return Ok(());
-    }
-    let state_dir = &shared.config.state_dir;
-    let since = Identity::created(state_dir).unwrap_or_else(SystemTime::now);
-    executor::link::check_originals(&executors_dir(state_dir), since).map_err(MoveError::StateCopied)
-}
-
 /// Records where the allocations are now, unless one would lose data. The drivers must have recovered their tasks.
 pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
     // A dev cluster's directory may be moved or copied freely, and has its own store of sticky disks.
@@ -152,13 +167,21 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
         let context = context(shared, &recorded.assignment, &recorded.job);
         let Some(paths) = &context.paths else { continue };
         let current = Location::of(&paths.root).ok();
-        if let Some(old) = shared.db.location(context.id) {
+        let old = shared.db.location(context.id);
+        if let Some(old) = &old {
             let was_running = recorded.tasks.values().any(|task| task.state == RunState::Running);
             let change =
                 Change { old, root: &paths.root, current: current.as_ref(), is_root_replaced, was_running };
             change.check(shared, &context).await?;
         }
-        found.extend(current.map(|location| (context.id, location)));
+        if let Some(current) = current {
+            if !current.is_as_old_as(old.as_ref()) {
+                check_copy(shared, &context, &recorded.tasks, &current).await?;
+            }
+            found.push((context.id, current));
+        } else if old.is_none() {
+            check_missing(shared, &context, &recorded.tasks, &paths.root).await?;
+        }
     }
     follow_volumes_dir(shared).await?;
     if let Some(location) = alloc_dir {
@@ -172,7 +195,7 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
 
 /// What may have become of an allocation's directory.
 struct Change<'a> {
-    old: Location,
+    old: &'a Location,
     /// Its path according to the configuration.
     root: &'a Path,
     /// The directory at that path.
@@ -186,9 +209,9 @@ struct Change<'a> {
 impl Change<'_> {
     async fn check(&self, shared: &Shared, context: &AllocContext) -> Result<(), MoveError> {
         let (alloc, old, new) = (context.id, self.old.path.clone(), self.root.to_path_buf());
-        let is_sticky = context.task_group().is_some_and(|group| group.sticky_disk().is_some());
+        let is_sticky = is_sticky(context);
         // One that was only deleted leaves nothing to protect.
-        if self.current.map_or(self.is_root_replaced, |current| current.has_replaced(&self.old)) {
+        if self.current.map_or(self.is_root_replaced, |current| current.has_replaced(self.old)) {
             if has_running_task(shared, context).await {
                 return Err(MoveError::Replaced { alloc, dir: old });
             }
@@ -208,11 +231,11 @@ impl Change<'_> {
         }
 
         // An unreadable old disk may be the reason for the change.
-        let has_stayed = is_sticky && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
+        let has_stayed = || is_sticky && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
         let is_copy = self.current.is_some_and(|current| current.path != old && is_other(&old, current));
-        if self.current.is_none() && is_elsewhere && has_stayed {
+        if self.current.is_none() && is_elsewhere && has_stayed() {
             Err(MoveError::LeftBehind { old, new })
-        } else if is_copy && has_stayed {
+        } else if is_copy && has_stayed() {
             Err(MoveError::DiskCopied { old, new })
         } else if is_copy && self.was_running && !shared.rebooted {
             Err(MoveError::EndedInOriginal { old, new })
@@ -220,6 +243,10 @@ impl Change<'_> {
             Ok(())
         }
     }
+}
+
+pub(super) fn is_sticky(context: &AllocContext) -> bool {
+    context.task_group().is_some_and(|group| group.sticky_disk().is_some())
 }
 
 /// Whether a path leads to another directory than `location`. Unlike a recorded identity, this holds after a reboot.
@@ -256,7 +283,7 @@ async fn is_volume_in_use(shared: &Shared, name: &str) -> bool {
     false
 }
 
-async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
+pub(super) async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
     let Some(group) = context.task_group() else { return false };
     for task in &group.tasks {
         let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
@@ -268,7 +295,7 @@ async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
     false
 }
 
-/// Records the directory that a task is about to get, which may have replaced the one in which its allocation began.
+/// Records where an allocation's directory is. That is repeated for each task, since it may be replaced while the agent runs.
 pub(super) async fn record_location(shared: &Shared, context: &AllocContext) {
     let Some(root) = context.paths.as_ref().map(|paths| paths.root.clone()) else { return };
     if let Some(Ok(location)) = shared.block(move || Location::of(&root)).await {

@@ -21,7 +21,6 @@ use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::remains::{self, forget};
 use crate::shared::Shared;
-use crate::state_db::Location;
 use crate::task::{AllocContext, record_service_environment, resolve, unsupported_in_group};
 use crate::{clock, csi, devices, dns, downloads, network, permissions, proxies, services, setup};
 
@@ -64,18 +63,14 @@ pub(super) async fn prepare_alloc(
             Some(pending) => pending.begin(shared).await?,
             None => false,
         };
-        let make = move || create_alloc(&paths).map(|()| Location::of(&paths.root));
-        std::io::Result::Ok((needs_disk, shared.block(make).await))
+        let made = shared.block(move || create_alloc(&paths)).await;
+        record_location(shared, &context).await;
+        std::io::Result::Ok((needs_disk, made))
     };
     let created =
         if must_stay { create.map(Ok).boxed() } else { unless_hung(&shared.node.shortage, create).boxed() };
     let needs_disk = match created.await {
-        Ok(Ok((needs_disk, Some(Ok(location))))) => {
-            if let Ok(location) = location {
-                shared.db.put_location(context.id, &location);
-            }
-            needs_disk
-        }
+        Ok(Ok((needs_disk, Some(Ok(()))))) => needs_disk,
         Ok(Ok((_, Some(Err(error))))) => return failed(with_causes(&error)),
         Ok(Ok((_, None))) => return failed("the client is shutting down".to_owned()),
         Ok(Err(error)) => return failed(format!("cannot make the allocation's directory: {error}")),

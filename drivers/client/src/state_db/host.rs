@@ -3,6 +3,7 @@
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use model::{AllocId, Nanos, Now, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -18,13 +19,25 @@ pub(crate) struct Location {
     pub(crate) identity: (u64, u64),
     /// Device numbers hold for one boot.
     pub(crate) boot: String,
+    /// The date of its creation, if the file system keeps one. That tells it from a copy after a reboot too.
+    pub(crate) created: Option<SystemTime>,
 }
 
 impl Location {
     /// Blocks.
     pub(crate) fn of(path: &Path) -> std::io::Result<Self> {
-        let identity = os::fs::identity(&path.metadata()?);
-        Ok(Self { path: path.canonicalize()?, identity, boot: sandbox::pidfd::boot_id()? })
+        let found = path.metadata()?;
+        Ok(Self {
+            path: path.canonicalize()?,
+            identity: os::fs::identity(&found),
+            boot: sandbox::pidfd::boot_id()?,
+            created: found.created().ok(),
+        })
+    }
+
+    /// Whether it was created with the `recorded` one, and so is no copy of it.
+    pub(crate) fn is_as_old_as(&self, recorded: Option<&Self>) -> bool {
+        recorded.is_some_and(|recorded| recorded.created == self.created)
     }
 
     /// Whether it is another directory than `old` under the same path. Only the inode tells, since a remount may change the device.
@@ -48,6 +61,14 @@ impl StateDb {
 
     pub(crate) fn alloc_dir(&self) -> Option<Location> {
         self.get("alloc_dir")
+    }
+
+    pub(crate) fn put_state_dir(&self, location: &Location) {
+        self.put("state_dir".to_owned(), encode(location));
+    }
+
+    pub(crate) fn state_dir(&self) -> Option<Location> {
+        self.get("state_dir")
     }
 
     pub(crate) fn put_volume_location(&self, id: &str, location: Option<&Location>) {

@@ -24,6 +24,7 @@ mod servers;
 mod services;
 mod setup;
 mod sim;
+mod stale_copies;
 mod states;
 mod survivors;
 mod templates;
@@ -60,6 +61,7 @@ const GROUPS: &[Group] = &[
     (&[], migrate::TESTS),
     (&[], moved::TESTS),
     (&[Isolation], moved::WITH_CGROUPS),
+    (&[], stale_copies::TESTS),
     (&[BRIDGES], network::TESTS),
     (&[BRIDGES, IPV6], network::WITH_IPV6),
     (&[BRIDGES, Isolation], network::ISOLATED),

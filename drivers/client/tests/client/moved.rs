@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use client::{Client, Config, MoveError, ShutdownMode, StartError};
-use executor::link::CopyError;
 use model::{AllocId, ClientStatus, EphemeralDisk};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, within};
@@ -35,10 +34,10 @@ pub(crate) const WITH_CGROUPS: &[(&str, fn())] =
     &[("a_task_of_another_state_dir_is_reported_and_not_started_twice", stray)];
 
 /// More than the step of the clock by which a file system dates its files.
-const CLOCK_TICK: Duration = Duration::from_millis(50);
+pub(crate) const CLOCK_TICK: Duration = Duration::from_millis(50);
 
 /// Has a client bring an allocation with a sticky disk to a status, and detach.
-async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
+pub(crate) async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
     let (client, alloc) = (host.client().await, id());
     let mut job = shell("batch", 0, script);
     job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky: true, ..EphemeralDisk::default() });
@@ -48,14 +47,14 @@ async fn leave(host: &Host, script: &str, status: ClientStatus) -> AllocId {
     alloc
 }
 
-fn with_dirs(host: &Host, name: &str) -> Config {
+pub(crate) fn with_dirs(host: &Host, name: &str) -> Config {
     let mut config = host.config();
     config.alloc_dir = host.dir.path().join(name);
     config.volumes.dir = host.dir.path().join(format!("{name}-volumes"));
     config
 }
 
-async fn refusal(host: &Host, config: &Config) -> MoveError {
+pub(crate) async fn refusal(host: &Host, config: &Config) -> MoveError {
     let began = Instant::now();
     loop {
         match Client::start(config.clone(), host.servers.clone()).await {
@@ -107,7 +106,7 @@ fn all_copied() {
 }
 
 /// Runs until it gets its signal, and succeeds at the next start.
-const UNTIL_SIGNALLED: &str =
+pub(crate) const UNTIL_SIGNALLED: &str =
     "[ -e signalled ] && exit; trap 'touch signalled; exit' INT TERM; echo $$; while sleep 0.1; do :; done";
 
 fn renamed() {
@@ -141,18 +140,21 @@ fn state_copied() {
         tokio::time::sleep(CLOCK_TICK).await;
         copy_tree(&old, &config.state_dir);
         let refused = refusal(&host, &config).await;
-        let MoveError::StateCopied(CopyError::InUse { pid: executor, .. }) = refused else {
-            panic!("{refused}")
-        };
+        let MoveError::StateCopied(original) = refused else { panic!("{refused}") };
 
         terminate(pid);
-        eventually(|| !alive(executor), String::new).await;
-        let refused = refusal(&host, &config).await;
-        let MoveError::StateCopied(CopyError::Outdated { consent }) = refused else { panic!("{refused}") };
-
-        fs::write(consent, "").expect("accepted");
+        eventually(|| !alive(original.pid), String::new).await;
+        accept(refusal(&host, &config).await);
         assert!(host.client_with(config).await.knows(alloc));
     });
+}
+
+/// Gives the consent that a refusal asks for.
+pub(crate) fn accept(refused: MoveError) {
+    let (MoveError::Outdated { consent, .. } | MoveError::DiskMissing { consent, .. }) = refused else {
+        panic!("{refused}")
+    };
+    fs::write(consent, "").expect("accepted");
 }
 
 fn old_backup() {
@@ -166,7 +168,7 @@ fn old_backup() {
 
         let refused =
             refusal_with(&host, &config.state_dir, |dir| fs::rename(&backup, dir).expect("restored")).await;
-        assert!(matches!(refused, MoveError::StateCopied(CopyError::InUse { .. })), "{refused}");
+        assert!(matches!(refused, MoveError::StateCopied(_)), "{refused}");
     });
 }
 
@@ -197,7 +199,7 @@ fn finished_in_original() {
 }
 
 /// Moves a directory aside, has `fill` put something in its place, and returns the refusal after undoing that.
-async fn refusal_with(host: &Host, dir: &Path, fill: impl FnOnce(&Path)) -> MoveError {
+pub(crate) async fn refusal_with(host: &Host, dir: &Path, fill: impl FnOnce(&Path)) -> MoveError {
     fs::rename(dir, original_of(dir)).expect("renamed");
     fill(dir);
     let refused = refusal(host, &host.config()).await;
@@ -208,20 +210,20 @@ async fn refusal_with(host: &Host, dir: &Path, fill: impl FnOnce(&Path)) -> Move
     refused
 }
 
-fn original_of(dir: &Path) -> PathBuf {
+pub(crate) fn original_of(dir: &Path) -> PathBuf {
     dir.with_extension("original")
 }
 
-fn terminate(pid: i32) {
+pub(crate) fn terminate(pid: i32) {
     assert!(Command::new("kill").arg(pid.to_string()).status().expect("kill").success());
 }
 
-fn copy_tree(from: &Path, to: &Path) {
+pub(crate) fn copy_tree(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-a").args([from, to]).status().expect("cp").success());
 }
 
 /// Puts a copy in the place of a directory.
-fn replace(dir: &Path) {
+pub(crate) fn replace(dir: &Path) {
     fs::rename(dir, original_of(dir)).expect("renamed");
     copy_tree(&original_of(dir), dir);
 }

@@ -9,68 +9,57 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use sandbox::pidfd;
+use sandbox::{pidfd, proc_stat};
 
 use super::Executor;
 use crate::state_file::{self, Phase, State};
 
-/// The file that accepts the copies in a root that are older than its last modification.
-const CONSENT: &str = "accept-copy";
-
-/// The sign that a root of state directories is not the one that tasks were started in.
+/// A task that still runs, out of the reach of an agent whose root of state directories is not the one that it was started in.
 #[derive(Debug, thiserror::Error)]
-pub enum CopyError {
-    /// A task still runs, out of the agent's reach.
-    #[error(
-        "a task still runs under process {pid} with its state in {}, which {} has replaced; put the original back, or end the task",
-        .original.display(), .root.display()
-    )]
-    InUse {
-        /// Its executor.
-        pid: i32,
-        /// The executor's directory, as the kernel names it now.
-        original: PathBuf,
-        /// The root that lacks it.
-        root: PathBuf,
-    },
-    /// Tasks may have ended since the copy was made.
-    #[error(
-        "this state_dir is a copy that shows tasks as running, so their results and last writes may be only in the original; \
-         put the original back, or have those tasks start again with 'touch {}'",
-        .consent.display()
-    )]
-    Outdated {
-        /// The file by which an operator accepts the copy.
-        consent: PathBuf,
-    },
+#[error(
+    "a task still runs under process {pid} with its state in {}, which {} has replaced; put the original back, or end the task",
+    .original.display(), .root.display()
+)]
+pub struct OriginalInUse {
+    /// Its executor.
+    pub pid: i32,
+    /// The executor's directory, as the kernel names it now.
+    pub original: PathBuf,
+    /// The root that lacks it.
+    pub root: PathBuf,
 }
 
-/// Checks that `state_root` holds the original state of every task that was started from it since the host's boot.
+/// The boots of the host whose tasks a check covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Boots {
+    /// Only this one.
+    Current,
+    /// Earlier ones too.
+    All,
+}
+
+/// Checks that `state_root` holds the original state of every running task that was started from it.
 /// Tasks from before `since` that it does not know are those of an earlier owner of its path.
 ///
 /// # Errors
 /// It is a copy or a backup, or the state of a running task was deleted.
-pub fn check_originals(state_root: &Path, since: SystemTime) -> Result<(), CopyError> {
-    if let Some((pid, original)) =
-        processes().find_map(|pid| Some((pid, other_state_dir(pid, state_root, since)?)))
-    {
-        return Err(CopyError::InUse { pid, original, root: state_root.to_path_buf() });
+pub fn check_originals(state_root: &Path, since: SystemTime) -> Result<(), OriginalInUse> {
+    match proc_stat::pids().find_map(|pid| Some((pid, other_state_dir(pid, state_root, since)?))) {
+        Some((pid, original)) => Err(OriginalInUse { pid, original, root: state_root.to_path_buf() }),
+        None => Ok(()),
     }
-
-    let dirs = fs::read_dir(state_root).into_iter().flatten().flatten().map(|entry| entry.path());
-    let states: Vec<(PathBuf, State)> =
-        dirs.filter_map(|dir| state_of_this_boot(&dir).map(|state| (dir, state))).collect();
-    let consent = state_root.join(CONSENT);
-    let accepted = consent.metadata().and_then(|file| file.modified()).unwrap_or(UNIX_EPOCH);
-    let is_outdated =
-        states.iter().any(|(dir, state)| is_newer_than_task(dir, state) && is_created_after(dir, accepted))
-            && states.iter().all(|(dir, state)| Executor::open(dir, state).is_err());
-    if is_outdated { Err(CopyError::Outdated { consent }) } else { Ok(()) }
 }
 
-fn processes() -> impl Iterator<Item = i32> {
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+/// Whether `state_root` is a copy, made after `accepted`, that shows tasks as running. They may have ended in the original since.
+#[must_use]
+pub fn may_be_outdated(state_root: &Path, accepted: SystemTime, boots: Boots) -> bool {
+    let dirs = fs::read_dir(state_root).into_iter().flatten().flatten().map(|entry| entry.path());
+    let states: Vec<(PathBuf, State)> = dirs
+        .filter_map(|dir| state_file::read(&dir).ok().map(|state| (dir, state)))
+        .filter(|(_, state)| boots == Boots::All || is_of_this_boot(state))
+        .collect();
+    states.iter().any(|(dir, state)| is_newer_than_task(dir, state) && is_created_after(dir, accepted))
+        && states.iter().all(|(dir, state)| !is_of_this_boot(state) || Executor::open(dir, state).is_err())
 }
 
 /// Returns the working directory of a process if that is an executor of `state_root` whose state is elsewhere.
@@ -88,7 +77,8 @@ fn other_state_dir(pid: i32, state_root: &Path, since: SystemTime) -> Option<Pat
     // The path may mean another directory in its mount namespace.
     let first_parent = process.join("root").join(first.parent()?.parent()?.strip_prefix("/").ok()?);
     let belongs_here = (is_same(&first_parent, state_root.parent()?) && is_created_after(&cwd, since))
-        || state_of_this_boot(&expected).is_some_and(|state| state.executor.pid == pid);
+        || state_file::read(&expected)
+            .is_ok_and(|state| is_of_this_boot(&state) && state.executor.pid == pid);
     let is_elsewhere = !is_same(&cwd, &expected);
     // It may have ended meanwhile.
     (belongs_here && is_elsewhere && fs::read_link(&cwd).is_ok()).then_some(current)
@@ -106,8 +96,8 @@ fn is_same(first: &Path, second: &Path) -> bool {
     identity(first).is_some_and(|first| Some(first) == identity(second))
 }
 
-fn state_of_this_boot(dir: &Path) -> Option<State> {
-    state_file::read(dir).ok().filter(|state| pidfd::boot_id().is_ok_and(|boot| boot == state.boot_id))
+fn is_of_this_boot(state: &State) -> bool {
+    pidfd::boot_id().is_ok_and(|boot| boot == state.boot_id)
 }
 
 /// Whether a directory shows its task as running, and was made after the task's start.

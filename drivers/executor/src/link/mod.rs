@@ -13,7 +13,7 @@ mod request;
 
 pub use attach::{Attached, Executor, Outcome, attach};
 pub use command::RunningCommand;
-pub use copies::{CopyError, check_originals};
+pub use copies::{Boots, OriginalInUse, check_originals, may_be_outdated};
 pub use error::{LaunchError, LinkError};
 pub use launch::{Program, launch};
 pub use leftovers::{SweepReport, destroy, sweep};

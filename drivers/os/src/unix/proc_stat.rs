@@ -61,12 +61,13 @@ pub fn rss_pages(pid: i32) -> io::Result<u64> {
 /// Returns every process of the host, as far as it can be read.
 #[must_use]
 pub fn read_all() -> Vec<ProcStat> {
-    let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
-    entries
-        .flatten()
-        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-        .filter_map(|pid| read(pid).ok())
-        .collect()
+    pids().filter_map(|pid| read(pid).ok()).collect()
+}
+
+/// Returns the pid of every process of the host.
+pub fn pids() -> impl Iterator<Item = i32> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
 }
 
 fn parse(text: &[u8]) -> Option<ProcStat> {

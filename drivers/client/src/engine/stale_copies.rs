@@ -1,0 +1,122 @@
+//! Directories that are younger than their tasks, and so may lack results, last writes or whole disks.
+//!
+//! Dates tell that after a reboot too, and for allocations of releases before 0.4, which record no locations.
+//! Nobody knows when a task ended if its host has rebooted since, so any copy from after its start needs an operator's consent then.
+//!
+//! Limits: it needs a file system that dates the creation of a directory.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use executor::link::{Boots, check_originals, may_be_outdated};
+use model::{RunState, TaskStates, Timestamp};
+
+use super::moved::{EXIT_TIMEOUT, MoveError, has_running_task, is_sticky};
+use crate::config::driver_table::executors_dir;
+use crate::identity::Identity;
+use crate::shared::Shared;
+use crate::state_db::Location;
+use crate::task::AllocContext;
+
+/// The file in `state_dir` that accepts the copies that are older than its last modification.
+const CONSENT: &str = "accept-copy";
+
+/// Refuses a copy or a backup in the place of the running tasks' state, before the drivers take those tasks for lost.
+pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
+    if shared.is_simulated() || shared.config.disks.is_some() {
+        return Ok(());
+    }
+    let state_dir = &shared.config.state_dir;
+    let executors = executors_dir(state_dir);
+    let since = Identity::created(state_dir).unwrap_or_else(SystemTime::now);
+    check_originals(&executors, since).map_err(MoveError::StateCopied)?;
+
+    // A file server's clock may date an original after its tasks' start, which must not fail every reboot.
+    let current = Location::of(state_dir).ok();
+    let is_known =
+        current.as_ref().is_some_and(|current| current.is_as_old_as(shared.db.state_dir().as_ref()));
+    let boots = if shared.rebooted && !is_known { Boots::All } else { Boots::Current };
+    if may_be_outdated(&executors, accepted(shared), boots) {
+        return Err(MoveError::Outdated { copy: state_dir.clone(), consent: consent(shared) });
+    }
+
+    if let Some(location) = current {
+        shared.db.put_state_dir(&location);
+    }
+    Ok(())
+}
+
+/// Refuses an allocation's directory that was made during the run of a task that the last agent left running.
+pub(super) async fn check_copy(
+    shared: &Shared,
+    context: &AllocContext,
+    tasks: &TaskStates,
+    dir: &Location,
+) -> Result<(), MoveError> {
+    let Some(created) = dir.created.filter(|date| accepted(shared) < *date).map(Timestamp::from) else {
+        return Ok(());
+    };
+    let earlier =
+        tasks.iter().filter(|(_, task)| task.state == RunState::Running && task.started_at < created);
+    for (name, _) in earlier {
+        if has_running_task(shared, context).await {
+            return Err(MoveError::Replaced { alloc: context.id, dir: dir.path.clone() });
+        }
+        if end_of(shared, context, name).await.is_none_or(|end| created < end) {
+            return Err(MoveError::Outdated { copy: dir.path.clone(), consent: consent(shared) });
+        }
+    }
+    Ok(())
+}
+
+/// Refuses the lack of a directory whose location is not recorded, if a task runs or `alloc_dir` cannot have held its sticky disk.
+pub(super) async fn check_missing(
+    shared: &Shared,
+    context: &AllocContext,
+    tasks: &TaskStates,
+    dir: &Path,
+) -> Result<(), MoveError> {
+    let Some(start) = tasks.values().map(|task| task.started_at).max().filter(|date| !date.is_never()) else {
+        return Ok(());
+    };
+    if has_running_task(shared, context).await {
+        return Err(MoveError::Replaced { alloc: context.id, dir: dir.to_path_buf() });
+    }
+
+    let is_upgrade = shared.db.alloc_dir().is_none();
+    if is_upgrade
+        && is_sticky(context)
+        && Timestamp::from(accepted(shared)) < start
+        && !may_have_deleted(&shared.config.alloc_dir, start)
+    {
+        return Err(MoveError::DiskMissing {
+            alloc: context.id,
+            new: dir.to_path_buf(),
+            consent: consent(shared),
+        });
+    }
+    Ok(())
+}
+
+/// Whether a directory existed at a date and has changed since, as it does if garbage collection deletes an entry.
+fn may_have_deleted(dir: &Path, date: Timestamp) -> bool {
+    let is_later = |time: io::Result<SystemTime>| time.is_ok_and(|time| date < Timestamp::from(time));
+    dir.metadata().is_ok_and(|found| !is_later(found.created()) && is_later(found.modified()))
+}
+
+/// Returns when a task ended, if its driver knows that.
+async fn end_of(shared: &Shared, context: &AllocContext, task: &str) -> Option<Timestamp> {
+    let (driver, id) = (context.driver(&shared.drivers, task)?, context.task_id(task));
+    let exit = tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.ok()?.ok()?;
+    i64::try_from(exit.finished_ns).ok().filter(|_| exit.err.is_none()).map(Timestamp)
+}
+
+fn consent(shared: &Shared) -> PathBuf {
+    shared.config.state_dir.join(CONSENT)
+}
+
+/// Returns the date up to which an operator has accepted copies.
+fn accepted(shared: &Shared) -> SystemTime {
+    consent(shared).metadata().and_then(|file| file.modified()).unwrap_or(UNIX_EPOCH)
+}

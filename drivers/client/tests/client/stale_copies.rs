@@ -1,0 +1,193 @@
+//! Copies that were made while a task ran, also with a reboot or an upgrade before the next start.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use client::{Config, MoveError};
+use model::{AllocId, ClientStatus};
+use redb::{Database, ReadableTable as _, TableDefinition};
+
+use crate::fixture::{Host, alive, block_on, eventually};
+use crate::moved::{
+    CLOCK_TICK, UNTIL_SIGNALLED, accept, copy_tree, leave, original_of, refusal, refusal_with, replace,
+    terminate, with_dirs,
+};
+
+pub(crate) const TESTS: &[(&str, fn())] = &[
+    ("a_copy_from_before_a_reboot_needs_consent", rebooted),
+    ("a_reboot_without_a_copy_needs_no_consent", only_rebooted),
+    ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
+    ("the_running_task_of_an_earlier_release_keeps_its_directory", upgraded),
+    ("the_sticky_disk_of_an_earlier_release_is_not_left_behind", upgraded_idle),
+    ("a_sticky_disk_that_an_earlier_release_has_deleted_prevents_no_start", upgraded_after_collection),
+];
+
+/// Leaves a task running, and returns its allocation and its process.
+async fn leave_running(host: &Host) -> (AllocId, i32) {
+    let alloc = leave(host, UNTIL_SIGNALLED, ClientStatus::Running).await;
+    tokio::time::sleep(CLOCK_TICK).await;
+    (alloc, host.pid(alloc).await)
+}
+
+/// Ends a task, and waits until its executor has recorded that.
+async fn end(pid: i32) {
+    let executor = sandbox::proc_stat::read(pid).expect("a process").parent;
+    terminate(pid);
+    eventually(|| !alive(executor), String::new).await;
+    tokio::time::sleep(CLOCK_TICK).await;
+}
+
+/// Changes the values in a client's database, or removes those for which `edit` returns none.
+async fn edit_records(state_dir: &Path, edit: impl Fn(&str, &[u8]) -> Option<Vec<u8>>) {
+    let file = state_dir.join("client.redb");
+    eventually(|| Database::open(&file).is_ok(), || "the client still holds its database".to_owned()).await;
+    let database = Database::open(&file).expect("opened");
+    let transaction = database.begin_write().expect("transaction");
+    let mut table = transaction.open_table(TableDefinition::<&str, &[u8]>::new("state")).expect("table");
+    let entries = table.iter().expect("entries").flatten();
+    let edited: Vec<_> =
+        entries.map(|(key, value)| (key.value().to_owned(), edit(key.value(), value.value()))).collect();
+    for (key, value) in edited {
+        match value {
+            Some(value) => table.insert(key.as_str(), value.as_slice()),
+            None => table.remove(key.as_str()),
+        }
+        .expect("changed");
+    }
+    drop(table);
+    transaction.commit().expect("committed");
+}
+
+/// Makes a client's records those of a release that records no locations.
+async fn forget_locations(host: &Host) {
+    let is_location = |key: &str| key.starts_with("location/") || key.ends_with("_dir");
+    edit_records(&host.config().state_dir, |key, value| (!is_location(key)).then(|| value.to_vec())).await;
+}
+
+/// Makes all records in a `state_dir` those of an earlier boot.
+async fn reboot(state_dir: &Path) {
+    let boot = sandbox::pidfd::boot_id().expect("a boot id");
+    let of_earlier_boot = |bytes: &[u8]| {
+        let mut bytes = bytes.to_vec();
+        if let Some(start) = bytes.windows(boot.len()).position(|part| part == boot.as_bytes()) {
+            bytes[start] = b'-';
+        }
+        bytes
+    };
+    edit_records(state_dir, |_, value| Some(of_earlier_boot(value))).await;
+    for dir in fs::read_dir(state_dir.join("executors")).expect("executors").flatten() {
+        let file = dir.path().join("state");
+        if let Ok(state) = fs::read(&file) {
+            fs::write(file, of_earlier_boot(&state)).expect("written");
+        }
+    }
+}
+
+/// Ends a task without a record, as a shutdown does.
+async fn shut_down(pid: i32) {
+    let executor = sandbox::proc_stat::read(pid).expect("a process").parent;
+    terminate(executor);
+    eventually(|| !alive(executor), String::new).await;
+}
+
+fn rebooted() {
+    let dirs: [fn(Config) -> PathBuf; 2] = [|config| config.state_dir, |config| config.alloc_dir];
+    for dir in dirs {
+        block_on(async {
+            let host = Host::new();
+            let (alloc, pid) = leave_running(&host).await;
+            replace(&dir(host.config()));
+            shut_down(pid).await;
+            reboot(&host.config().state_dir).await;
+
+            // A refused start must not make the next one forget the reboot.
+            refusal(&host, &host.config()).await;
+            accept(refusal(&host, &host.config()).await);
+            assert!(host.client().await.knows(alloc));
+        });
+    }
+}
+
+fn only_rebooted() {
+    block_on(async {
+        let host = Host::new();
+        let (alloc, pid) = leave_running(&host).await;
+        shut_down(pid).await;
+        forget_locations(&host).await;
+        reboot(&host.config().state_dir).await;
+        assert!(host.client().await.knows(alloc));
+    });
+}
+
+fn ran_on() {
+    for has_run_on in [true, false] {
+        block_on(async {
+            let host = Host::new();
+            let (alloc, pid) = leave_running(&host).await;
+            if has_run_on {
+                replace(&host.config().alloc_dir);
+                tokio::time::sleep(CLOCK_TICK).await;
+                end(pid).await;
+                accept(refusal(&host, &host.config()).await);
+            } else {
+                end(pid).await;
+                replace(&host.config().alloc_dir);
+            }
+            assert!(host.client().await.knows(alloc));
+        });
+    }
+}
+
+fn upgraded() {
+    block_on(async {
+        let host = Host::new();
+        let (alloc, pid) = leave_running(&host).await;
+        forget_locations(&host).await;
+
+        let (dir, copied) = (host.config().alloc_dir, with_dirs(&host, "copy"));
+        copy_tree(&dir, &copied.alloc_dir);
+        let refusals = [
+            refusal(&host, &copied).await,
+            refusal(&host, &with_dirs(&host, "typo")).await,
+            refusal_with(&host, &dir, |dir| copy_tree(&original_of(dir), dir)).await,
+        ];
+        assert!(refusals.iter().all(|refused| matches!(refused, MoveError::Replaced { .. })), "{refusals:?}");
+        assert!(host.client().await.knows(alloc) && alive(pid));
+    });
+}
+
+/// Leaves the sticky disk of an ended allocation, as an earlier release does.
+async fn leave_idle_disk(host: &Host) -> AllocId {
+    let alloc = leave(host, "touch $NOMAD_ALLOC_DIR/data/file", ClientStatus::Complete).await;
+    forget_locations(host).await;
+    tokio::time::sleep(CLOCK_TICK).await;
+    alloc
+}
+
+fn upgraded_idle() {
+    block_on(async {
+        let host = Host::new();
+        fs::create_dir(host.dir.path().join("older")).expect("created");
+        let alloc = leave_idle_disk(&host).await;
+        fs::create_dir(host.dir.path().join("newer")).expect("created");
+
+        for name in ["typo", "older"] {
+            assert!(matches!(refusal(&host, &with_dirs(&host, name)).await, MoveError::DiskMissing { .. }));
+        }
+        accept(refusal(&host, &with_dirs(&host, "newer")).await);
+        assert!(
+            !host.client_with(with_dirs(&host, "newer")).await.knows(alloc),
+            "it starts without the disk"
+        );
+    });
+}
+
+fn upgraded_after_collection() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave_idle_disk(&host).await;
+        sandbox::secrets::remove(&host.path(alloc, "web/secrets")).expect("unmounted");
+        fs::remove_dir_all(host.path(alloc, "")).expect("collected");
+        assert!(!host.client().await.knows(alloc), "it starts without the disk");
+    });
+}
