@@ -1,6 +1,6 @@
 //! Reading the records of an earlier agent.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use driver::TaskHandle;
@@ -104,9 +104,19 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
 
 /// Returns the allocations that were last written by a release that does not record its contact with the servers.
 pub(super) fn allocs_without_contact(entries: &BTreeMap<String, Vec<u8>>) -> Vec<StoredAlloc> {
-    let all =
-        below(entries, "alloc/").filter_map(|(_, value)| msgpack::from_slice::<StoredAlloc>(value).ok());
-    all.filter(|stored| !stored.records_contact).collect()
+    stored_allocs(entries).flatten().filter(|stored| !stored.records_contact).collect()
+}
+
+/// Returns the keys of the jobs that no allocation refers to, as an update in place leaves them.
+pub(super) fn unused_jobs(entries: &BTreeMap<String, Vec<u8>>) -> Vec<String> {
+    // An unreadable allocation may refer to any.
+    let used: Option<BTreeSet<String>> = stored_allocs(entries).map(|stored| Some(stored?.job)).collect();
+    let Some(used) = used else { return Vec::new() };
+    below(entries, "job/").map(|(rest, _)| format!("job/{rest}")).filter(|key| !used.contains(key)).collect()
+}
+
+fn stored_allocs(entries: &BTreeMap<String, Vec<u8>>) -> impl Iterator<Item = Option<StoredAlloc>> {
+    below(entries, "alloc/").map(|(_, value)| msgpack::from_slice(value).ok())
 }
 
 /// Returns the cluster that an allocation was made for, or whose servers the client met last; empty if none is recorded.

@@ -22,7 +22,7 @@ use super::open::StateError;
 use super::pace::{Starting, Starts};
 use super::read::{
     Recorded, StoredAlloc, StoredRestarts, allocs_without_contact, cluster, cluster_key, csi_mounts,
-    networks, recorded, volumes,
+    networks, recorded, unused_jobs, volumes,
 };
 
 pub(super) type Waiting = oneshot::Sender<Result<(), NotRecorded>>;
@@ -76,6 +76,7 @@ impl StateDb {
         // Opening writes to it.
         let last_agent = OlderAgent { start: last_start, last_write: StateFile::last_write(state_dir) };
         let (file, entries) = StateFile::open(state_dir)?;
+        let unused = unused_jobs(&entries);
         let content = Content { entries, changed: BTreeSet::new(), waiting: Vec::new() };
         let db = Self(Some(Arc::new(Inner {
             content: Mutex::new(content),
@@ -86,6 +87,7 @@ impl StateDb {
             problem: watch::Sender::new(None),
         })));
         db.adopt_older_records(last_agent);
+        unused.into_iter().for_each(|key| db.put(key, None));
         Ok(db)
     }
 

@@ -29,6 +29,24 @@ fn assignment(id: u128) -> Assignment {
 }
 
 #[tokio::test]
+async fn a_job_that_an_update_has_superseded_is_removed_at_the_next_start() {
+    let dir = tempfile::tempdir().expect("directory");
+    let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
+    let writer = tokio::spawn(db.clone().run());
+    let jobs = [0, 1].map(|version| Job { version, ..testkit::job("j") });
+    for job in &jobs {
+        db.put_alloc(&assignment(1), job);
+    }
+    db.synced().await.expect("recorded");
+    writer.abort();
+    assert!(writer.await.is_err());
+    drop(db);
+
+    let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
+    assert_eq!(jobs.map(|job| db.get::<Job>(&job_key(&job)).is_some()), [false, true]);
+}
+
+#[tokio::test]
 async fn what_is_synced_is_read_and_what_is_removed_is_not() {
     let dir = tempfile::tempdir().expect("directory");
     let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
