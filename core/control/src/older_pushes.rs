@@ -3,7 +3,8 @@
 //! If such an agent is killed in between, the next one finds an exit and no stop, and takes an exit code of 0 for success. A shutdown
 //! delay puts the record first, so every task whose result counts gets one. [`older_reports`](crate::older_reports) judges the rest.
 //!
-//! Limits: `-no-shutdown-delay` skips it, but work that is stopped that way does not count anyway.
+//! Limits: `-no-shutdown-delay` skips it, but work that is stopped that way does not count anyway. Like any delay, it makes
+//! instances with services take turns at a restart for a template or a token.
 
 use std::sync::Arc;
 
