@@ -20,6 +20,12 @@ impl Neighbour {
         Self(PathBuf::from("/proc/self"))
     }
 
+    /// Returns the process with this pid.
+    #[must_use]
+    pub fn with_pid(pid: i32) -> Self {
+        Self(PathBuf::from(format!("/proc/{pid}")))
+    }
+
     /// Finds the processes of programs with one of these names. Those in other PID namespaces, as tasks have, are left out.
     #[must_use]
     pub fn named(names: &[&str]) -> Vec<Self> {

@@ -58,7 +58,10 @@ pub fn remove(dir: &Path) -> io::Result<()> {
 }
 
 /// Returns whether `dir` is a mount point: another device than its parent.
-fn is_mounted(dir: &Path) -> io::Result<bool> {
+///
+/// # Errors
+/// When it or its parent cannot be read.
+pub fn is_mounted(dir: &Path) -> io::Result<bool> {
     let parent = dir.parent().ok_or(io::ErrorKind::InvalidInput)?;
     Ok(fs::symlink_metadata(dir)?.dev() != fs::metadata(parent)?.dev())
 }

@@ -5,12 +5,13 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use driver::TaskHandle;
+use driver::{FsIsolation, TaskHandle};
 use executor::link::OriginalInUse;
 use model::{AllocId, RunState};
+use sandbox::neighbours::Neighbour;
 
 use super::push::context;
-use super::stale_copies::{check_copy, check_missing};
+use super::stale_copies::{check_copy, check_missing, spend_consent};
 use crate::alloc_dir::{AllocPaths, has_disk};
 use crate::shared::Shared;
 use crate::state_db::Location;
@@ -86,7 +87,7 @@ pub enum MoveError {
     },
     /// The same, for a disk whose place an earlier release has not recorded.
     #[error(
-        "the sticky disk of allocation {alloc} is missing from alloc_dir, which has changed since it ran; \
+        "the sticky disk of allocation {alloc} is missing from alloc_dir, which has been changed or emptied since it ran; \
          undo the change, move the disk to {}, or do without it with 'touch {}'",
         .new.display(), .consent.display()
     )]
@@ -136,11 +137,34 @@ pub enum MoveError {
 }
 
 /// Whether the path at which an allocation had its directory is gone, and the directory is at another.
-pub(super) fn was_renamed(shared: &Shared, context: &AllocContext) -> bool {
+/// The drivers must have recovered its tasks.
+pub(super) async fn was_renamed(shared: &Shared, context: &AllocContext) -> bool {
     // A dev cluster does not keep its locations current.
-    let old = shared.db.location(context.id).filter(|_| shared.config.disks.is_none());
-    let new = context.paths.as_ref().and_then(|paths| Location::of(&paths.root).ok());
-    old.zip(new).is_some_and(|(old, new)| old.path != new.path && matches!(old.path.try_exists(), Ok(false)))
+    let paths = context.paths.as_ref().filter(|_| shared.config.disks.is_none());
+    let Some(new) = paths.and_then(|paths| Location::of(&paths.root).ok()) else { return false };
+    let old = match shared.db.location(context.id) {
+        Some(recorded) => Some(recorded.path),
+        None => path_in_environment(shared, context).await,
+    };
+    old.is_some_and(|old| old != new.path && matches!(old.try_exists(), Ok(false)))
+}
+
+/// Returns the host's path of an allocation's directory that a running task has been given, for lack of a record by an earlier release.
+async fn path_in_environment(shared: &Shared, context: &AllocContext) -> Option<PathBuf> {
+    for task in &context.task_group()?.tasks {
+        let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
+        if driver.capabilities().fs_isolation != FsIsolation::None {
+            continue;
+        }
+        let Some(pid) = driver.pid(&context.task_id(&task.name)).await else { continue };
+        let read = shared.block(move || Neighbour::with_pid(pid).environment().remove("NOMAD_ALLOC_DIR"));
+        // The environment of a process that hangs cannot be read.
+        let Ok(Some(Some(given))) = tokio::time::timeout(EXIT_TIMEOUT, read).await else { continue };
+        if let Some(root) = Path::new(&given).parent().filter(|root| root.ends_with(context.id.to_string())) {
+            return Some(root.to_path_buf());
+        }
+    }
+    None
 }
 
 /// Takes over a task whose handle names an earlier `state_dir`, and returns whether it was found.
@@ -181,6 +205,8 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
             found.push((context.id, current));
         } else if old.is_none() {
             check_missing(shared, &context, &recorded.tasks, &paths.root).await?;
+            // It is judged only once, since its consent is spent.
+            found.push((context.id, Location { path: paths.root.clone(), ..Location::default() }));
         }
     }
     follow_volumes_dir(shared).await?;
@@ -190,6 +216,7 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
     for (id, location) in found {
         shared.db.put_location(id, &location);
     }
+    spend_consent(shared);
     Ok(())
 }
 
@@ -226,7 +253,7 @@ impl Change<'_> {
             }
             None => shared.config.alloc_dir.canonicalize().ok().as_deref() != old.parent(),
         };
-        if is_elsewhere && !shared.rebooted && has_running_task(shared, context).await {
+        if is_elsewhere && has_running_task(shared, context).await {
             return Err(MoveError::InUse { alloc, old });
         }
 
@@ -284,7 +311,8 @@ async fn is_volume_in_use(shared: &Shared, name: &str) -> bool {
 }
 
 pub(super) async fn has_running_task(shared: &Shared, context: &AllocContext) -> bool {
-    let Some(group) = context.task_group() else { return false };
+    // After a reboot, a driver that does not answer is still starting.
+    let Some(group) = context.task_group().filter(|_| !shared.rebooted) else { return false };
     for task in &group.tasks {
         let Some(driver) = context.driver(&shared.drivers, &task.name) else { continue };
         let id = context.task_id(&task.name);

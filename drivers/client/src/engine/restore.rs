@@ -53,7 +53,7 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
     for recorded in recorded {
         let mut found = BTreeMap::new();
         let context = context(shared, &recorded.assignment, &recorded.job);
-        let mut has_moved = was_renamed(shared, &context);
+        let mut has_moved = false;
         for task in context.task_group().into_iter().flat_map(|group| &group.tasks) {
             let name = Name::from(task.name.as_str());
             // A start whose agent was killed before it could record the handle.
@@ -71,6 +71,7 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
                 found.insert(name, recovered);
             }
         }
+        has_moved |= was_renamed(shared, &context).await;
         restored.push(Restored { recorded, found, has_moved });
     }
     restored

@@ -3,16 +3,17 @@
 //! Dates tell that after a reboot too, and for allocations of releases before 0.4, which record no locations.
 //! Nobody knows when a task ended if its host has rebooted since, so any copy from after its start needs an operator's consent then.
 //!
-//! Limits: it needs a file system that dates the creation of a directory.
+//! Limits: it needs a file system that dates the creation of a directory, and does not notice a snapshot of one.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use executor::link::{Boots, check_originals, may_be_outdated};
-use model::{RunState, TaskStates, Timestamp};
+use model::{Name, RunState, TaskState, TaskStates, Timestamp};
 
 use super::moved::{EXIT_TIMEOUT, MoveError, has_running_task, is_sticky};
+use crate::alloc_dir::AllocPaths;
 use crate::config::driver_table::executors_dir;
 use crate::identity::Identity;
 use crate::shared::Shared;
@@ -33,16 +34,16 @@ pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
     check_originals(&executors, since).map_err(MoveError::StateCopied)?;
 
     // A file server's clock may date an original after its tasks' start, which must not fail every reboot.
-    let current = Location::of(state_dir).ok();
+    let current = Location::of(&executors).ok();
     let is_known =
-        current.as_ref().is_some_and(|current| current.is_as_old_as(shared.db.state_dir().as_ref()));
+        current.as_ref().is_some_and(|current| current.is_as_old_as(shared.db.executors_dir().as_ref()));
     let boots = if shared.rebooted && !is_known { Boots::All } else { Boots::Current };
     if may_be_outdated(&executors, accepted(shared), boots) {
         return Err(MoveError::Outdated { copy: state_dir.clone(), consent: consent(shared) });
     }
 
     if let Some(location) = current {
-        shared.db.put_state_dir(&location);
+        shared.db.put_executors_dir(&location);
     }
     Ok(())
 }
@@ -54,17 +55,25 @@ pub(super) async fn check_copy(
     tasks: &TaskStates,
     dir: &Location,
 ) -> Result<(), MoveError> {
-    let Some(created) = dir.created.filter(|date| accepted(shared) < *date).map(Timestamp::from) else {
+    let Some(created) = dir.created.map(Timestamp::from) else { return Ok(()) };
+    let is_earlier = |task: &TaskState| task.state == RunState::Running && task.started_at < created;
+    let earlier: Vec<_> = tasks.iter().filter(|(_, task)| is_earlier(task)).map(|(name, _)| name).collect();
+    // A copy does not get the mounts. So these prove the original, whose date may come from a wrong clock.
+    let paths = AllocPaths { root: dir.path.clone() };
+    let has_mount = |task: &&Name| sandbox::secrets::is_mounted(&paths.task(task).secrets).unwrap_or(false);
+    if earlier.is_empty() || earlier.iter().any(has_mount) {
         return Ok(());
-    };
-    let earlier =
-        tasks.iter().filter(|(_, task)| task.state == RunState::Running && task.started_at < created);
-    for (name, _) in earlier {
-        if has_running_task(shared, context).await {
-            return Err(MoveError::Replaced { alloc: context.id, dir: dir.path.clone() });
-        }
-        if end_of(shared, context, name).await.is_none_or(|end| created < end) {
-            return Err(MoveError::Outdated { copy: dir.path.clone(), consent: consent(shared) });
+    }
+
+    if has_running_task(shared, context).await {
+        return Err(MoveError::Replaced { alloc: context.id, dir: paths.root });
+    }
+    if created <= Timestamp::from(accepted(shared)) {
+        return Ok(());
+    }
+    for task in earlier {
+        if end_of(shared, context, task).await.is_none_or(|end| created < end) {
+            return Err(MoveError::Outdated { copy: paths.root, consent: consent(shared) });
         }
     }
     Ok(())
@@ -84,9 +93,7 @@ pub(super) async fn check_missing(
         return Err(MoveError::Replaced { alloc: context.id, dir: dir.to_path_buf() });
     }
 
-    let is_upgrade = shared.db.alloc_dir().is_none();
-    if is_upgrade
-        && is_sticky(context)
+    if is_sticky(context)
         && Timestamp::from(accepted(shared)) < start
         && !may_have_deleted(&shared.config.alloc_dir, start)
     {
@@ -110,6 +117,16 @@ async fn end_of(shared: &Shared, context: &AllocContext, task: &str) -> Option<T
     let (driver, id) = (context.driver(&shared.drivers, task)?, context.task_id(task));
     let exit = tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&id)).await.ok()?.ok()?;
     i64::try_from(exit.finished_ns).ok().filter(|_| exit.err.is_none()).map(Timestamp)
+}
+
+/// Removes an operator's consent once it has been used: copied with a new date, it would accept a later copy.
+pub(super) fn spend_consent(shared: &Shared) {
+    match std::fs::remove_file(consent(shared)) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            tracing::warn!(%error, "cannot remove {CONSENT}")
+        }
+        _ => {}
+    }
 }
 
 fn consent(shared: &Shared) -> PathBuf {

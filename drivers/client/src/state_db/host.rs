@@ -63,12 +63,12 @@ impl StateDb {
         self.get("alloc_dir")
     }
 
-    pub(crate) fn put_state_dir(&self, location: &Location) {
-        self.put("state_dir".to_owned(), encode(location));
+    pub(crate) fn put_executors_dir(&self, location: &Location) {
+        self.put("executors_dir".to_owned(), encode(location));
     }
 
-    pub(crate) fn state_dir(&self) -> Option<Location> {
-        self.get("state_dir")
+    pub(crate) fn executors_dir(&self) -> Option<Location> {
+        self.get("executors_dir")
     }
 
     pub(crate) fn put_volume_location(&self, id: &str, location: Option<&Location>) {

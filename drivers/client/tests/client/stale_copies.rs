@@ -2,8 +2,9 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use client::{Config, MoveError};
+use client::{Config, MoveError, ShutdownMode};
 use model::{AllocId, ClientStatus};
 use redb::{Database, ReadableTable as _, TableDefinition};
 
@@ -18,6 +19,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_reboot_without_a_copy_needs_no_consent", only_rebooted),
     ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
     ("the_running_task_of_an_earlier_release_keeps_its_directory", upgraded),
+    ("a_task_of_an_earlier_release_restarts_after_a_rename_of_alloc_dir", upgraded_and_renamed),
     ("the_sticky_disk_of_an_earlier_release_is_not_left_behind", upgraded_idle),
     ("a_sticky_disk_that_an_earlier_release_has_deleted_prevents_no_start", upgraded_after_collection),
 ];
@@ -91,7 +93,8 @@ async fn shut_down(pid: i32) {
 }
 
 fn rebooted() {
-    let dirs: [fn(Config) -> PathBuf; 2] = [|config| config.state_dir, |config| config.alloc_dir];
+    let dirs: [fn(Config) -> PathBuf; 3] =
+        [|config| config.state_dir, |config| config.state_dir.join("executors"), |config| config.alloc_dir];
     for dir in dirs {
         block_on(async {
             let host = Host::new();
@@ -146,6 +149,7 @@ fn upgraded() {
 
         let (dir, copied) = (host.config().alloc_dir, with_dirs(&host, "copy"));
         copy_tree(&dir, &copied.alloc_dir);
+        fs::write(copied.state_dir.join("accept-copy"), "").expect("a consent that covers no running task");
         let refusals = [
             refusal(&host, &copied).await,
             refusal(&host, &with_dirs(&host, "typo")).await,
@@ -153,6 +157,20 @@ fn upgraded() {
         ];
         assert!(refusals.iter().all(|refused| matches!(refused, MoveError::Replaced { .. })), "{refusals:?}");
         assert!(host.client().await.knows(alloc) && alive(pid));
+    });
+}
+
+fn upgraded_and_renamed() {
+    block_on(async {
+        let host = Host::new();
+        let (alloc, _) = leave_running(&host).await;
+        forget_locations(&host).await;
+        let config = with_dirs(&host, "new");
+        fs::rename(host.config().alloc_dir, &config.alloc_dir).expect("renamed");
+
+        let _client = host.client_with(config).await;
+        let events = host.reach(alloc, ClientStatus::Complete).await;
+        assert!(events.contains("directories have moved"), "{events}");
     });
 }
 
@@ -175,10 +193,12 @@ fn upgraded_idle() {
             assert!(matches!(refusal(&host, &with_dirs(&host, name)).await, MoveError::DiskMissing { .. }));
         }
         accept(refusal(&host, &with_dirs(&host, "newer")).await);
-        assert!(
-            !host.client_with(with_dirs(&host, "newer")).await.knows(alloc),
-            "it starts without the disk"
-        );
+        for _ in 0..2 {
+            let client = host.client_with(with_dirs(&host, "newer")).await;
+            assert!(!client.knows(alloc), "it starts without the disk");
+            client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        }
+        assert!(!host.config().state_dir.join("accept-copy").exists());
     });
 }
 

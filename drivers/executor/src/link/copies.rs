@@ -59,7 +59,7 @@ pub fn may_be_outdated(state_root: &Path, accepted: SystemTime, boots: Boots) ->
         .filter(|(_, state)| boots == Boots::All || is_of_this_boot(state))
         .collect();
     states.iter().any(|(dir, state)| is_newer_than_task(dir, state) && is_created_after(dir, accepted))
-        && states.iter().all(|(dir, state)| !is_of_this_boot(state) || Executor::open(dir, state).is_err())
+        && states.iter().all(|(dir, state)| Executor::open(dir, state).is_err())
 }
 
 /// Returns the working directory of a process if that is an executor of `state_root` whose state is elsewhere.
