@@ -333,10 +333,8 @@ pub(super) async fn stop(
             Signal::INTERRUPT
         })
     });
-    // Only the record tells the next agent that work which exits with 0 now was cut off.
-    if context.job.kind().is_batch()
-        && context.task_group().and_then(TaskGroup::stop_on_client_after).is_some()
-    {
+    // Only the record tells the next agent that work which exits with 0 now was interrupted.
+    if context.job.kind().is_batch() {
         let _ = tokio::time::timeout(RECORD_STOP, shared.db.synced()).await;
     }
     let request = StopRequest { signal, timeout: timeout.to_duration() };

@@ -20,6 +20,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("stop_on_client_after_counts_while_a_connected_server_has_no_leader", without_leader),
     ("restarts_of_the_agent_do_not_postpone_stop_on_client_after", with_restarting_agent),
     ("stop_on_client_after_is_recorded_before_batch_work_is_signalled", with_batch_work),
+    ("a_stop_by_the_servers_is_recorded_before_batch_work_is_signalled", with_stopped_batch_work),
     ("stop_on_client_after_counts_an_agents_downtime_right_after_the_start", with_early_downtime),
     ("stop_on_client_after_spares_a_task_whose_agent_finds_its_servers_at_its_start", with_returning_agent),
     ("an_overdue_poststop_task_waits_for_the_servers_word_after_a_restart", with_overdue_poststop),
@@ -255,6 +256,22 @@ fn with_batch_work() {
         run(&host, alloc, 1).await;
 
         host.servers.set_down(true);
+        assert_eq!(run(&host, alloc, 2).await, "status 0");
+    });
+}
+
+/// The same if the servers want the stop: work that is lost, drained or evicted would keep a result of 0.
+fn with_stopped_batch_work() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client().await;
+        let (records, alloc) = (host.config().state_dir, id());
+        let look = format!("grep -rq 'Killin[g]' {}; echo status $?; exit", records.display());
+        let script = format!("look() {{ {look}; }}; trap look INT; echo up; sleep 600 & wait");
+        host.servers.assign(&Arc::new(shell("batch", 0, &script)), &[alloc]);
+        run(&host, alloc, 1).await;
+
+        host.servers.stop(alloc);
         assert_eq!(run(&host, alloc, 2).await, "status 0");
     });
 }
