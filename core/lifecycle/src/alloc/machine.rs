@@ -53,6 +53,8 @@ pub struct AllocMachine {
     pub(super) start_of_absence: Option<Timestamp>,
     /// The end of the servers' wait for it, once they have said that it is lost.
     pub(super) awaited_until: Option<Uptime>,
+    /// The time at which its `max_run_duration` takes effect, if the agent has noticed that late.
+    pub(super) late_expiry: Option<Uptime>,
     /// The checks that run, and what they found.
     pub(super) checks: BTreeMap<Name, CheckTrack>,
     reported: Option<AllocUpdate>,
@@ -141,6 +143,7 @@ impl AllocMachine {
             disconnected_at: None,
             start_of_absence: None,
             awaited_until: None,
+            late_expiry: None,
             checks: BTreeMap::new(),
             reported: None,
             wake_at: None,
@@ -214,6 +217,7 @@ impl AllocMachine {
             }
             Event::Task { task, event } => self.tell_task(now, &task, event, &mut actions),
             Event::Stop { no_shutdown_delay } => {
+                self.end_catching_up(now);
                 self.stop = Some(no_shutdown_delay || self.stop == Some(true));
             }
             Event::Update { job, in_deployment, offers } => self.update(now, job, in_deployment, offers),
@@ -319,29 +323,11 @@ impl AllocMachine {
         self.wake(now, actions);
     }
 
-    /// Stops it once its group has run for as long as it may.
-    fn expire(&mut self, now: Now) {
-        let over = self.stop.is_some() || self.tasks.iter().all(TaskMachine::is_dead);
-        if !over && self.is_time_over(now) {
-            self.cause = StopCause::TimeOver;
-            self.stop = Some(false);
-        }
-    }
-
-    pub(super) fn is_time_over(&self, now: Now) -> bool {
-        self.rules.runs_until().is_some_and(|until| until <= now.uptime)
-    }
-
-    /// Whether it was stopped because its group had run for as long as it may, by this agent or an earlier one.
-    pub(super) fn was_expired(&self) -> bool {
-        self.tasks.iter().any(|task| task.state().has_expired())
-    }
-
     fn start_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
         if self.tasks.iter().any(TaskMachine::is_leaving) {
             return;
         }
-        let stopping = self.stop_cause().is_some();
+        let stopping = self.stop_cause().is_some() || self.is_time_over(now);
         let lacks_proxy = self
             .tasks
             .iter()
@@ -412,7 +398,7 @@ impl AllocMachine {
         } else if all_dead && self.was_expired() {
             (ClientStatus::Complete, EXPIRED)
         } else if all_dead {
-            (ClientStatus::Complete, "All tasks have completed")
+            (ClientStatus::Complete, ClientStatus::COMPLETED_TASKS)
         } else if any(RunState::Running) {
             (ClientStatus::Running, "Tasks are running")
         } else if self.awaits_its_host() {
@@ -461,7 +447,7 @@ impl AllocMachine {
             .filter(|_| self.stop.is_none() && self.stage == Stage::Running)
             .filter_map(HealthMachine::wake_at);
         let stop = self.stop_after().filter(|_| self.stop.is_none());
-        let end = self.rules.runs_until().filter(|_| self.stop.is_none() && !self.is_over());
+        let end = self.expiry();
         let hold = if let Hold::Until(at) = self.hold { Some(at) } else { None };
         let signals =
             self.tasks.iter().filter(|task| is_running(task)).filter_map(|task| self.latest_signal(task));

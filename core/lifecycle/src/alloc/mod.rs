@@ -16,6 +16,7 @@
 
 mod cut_off;
 mod event;
+mod expiry;
 mod machine;
 mod offering;
 mod pausing;

@@ -4,6 +4,7 @@ mod alloc_order;
 mod check_results;
 mod disk;
 mod events;
+mod expiry;
 mod garbage;
 mod interruptions;
 mod offers;

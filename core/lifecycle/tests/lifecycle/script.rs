@@ -123,6 +123,11 @@ pub(crate) fn play_after_takeover(job: &Arc<Job>, script: &str, later: &str) -> 
     taken_over(job, script).play(later)
 }
 
+/// Plays a script, then returns what an agent that starts after a `downtime` does with a `later` one.
+pub(crate) fn play_after_downtime(job: &Arc<Job>, script: &str, downtime: Nanos, later: &str) -> String {
+    restored(job, script, downtime, Recorded::default()).play(later)
+}
+
 /// Plays a script, then checks what is recorded of a task once another agent has taken over.
 pub(crate) fn check_events_taken_over(job: &Arc<Job>, task: &str, script: &str, expected: Expect) {
     expected.assert_eq(&taken_over(job, script).events(task));

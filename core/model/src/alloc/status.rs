@@ -37,6 +37,8 @@ words! {
 impl ClientStatus {
     /// The description of an allocation that has ended with a failed task.
     pub const FAILED_TASKS: &str = "Failed tasks";
+    /// The description of an allocation whose tasks have all ended without failing.
+    pub const COMPLETED_TASKS: &str = "All tasks have completed";
 
     /// Whether the client will do nothing more for it.
     #[must_use]
