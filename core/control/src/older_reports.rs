@@ -10,12 +10,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, RunState, TaskEvent,
-    TaskEventKind, TaskState, Timestamp,
+    Alloc, AllocUpdate, ClientStatus, DesiredStatus, JobKind, Name, Nanos, Phase, RunState, SIGNAL_DELAY,
+    Task, TaskEvent, TaskEventKind, TaskState, Timestamp,
 };
 use state::State;
-
-use crate::older_pushes::SIGNAL_DELAY;
 
 /// The time that a client may take to notice an exit and report it.
 pub const REPORT_LAG: Nanos = Nanos::from_secs(2);
@@ -53,7 +51,7 @@ pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
         && state.time_to_own_stop(alloc).is_some()
         && !update.tasks.values().any(TaskState::has_expired);
 
-    let mut has_failed = false;
+    let (mut has_failed, mut has_found_success) = (false, false);
     amend_interrupted(alloc, update, |name, task| {
         if let Some(known) = alloc.tasks.get(name).filter(|known| is_proved(known, task)) {
             task.clone_from(known);
@@ -63,10 +61,30 @@ pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
             fail(task);
         }
         has_failed |= task.failed;
+        has_found_success |= task.has_finished_by_itself() && has_ended_with_stop(task);
     });
     if has_failed && update.status == ClientStatus::Complete {
         (update.status, update.description) = (ClientStatus::Failed, Name::from(ClientStatus::FAILED_TASKS));
     }
+    // A restarted agent before 0.4 enforces the time limit before it looks for exits.
+    if has_found_success && *update.description == *TaskEventKind::EXPIRED && has_finished(alloc, update) {
+        update.description = Name::from(ClientStatus::COMPLETED_TASKS);
+    }
+}
+
+/// Whether a task's exit was noticed so soon after its last stop began that it may have come before.
+fn has_ended_with_stop(task: &TaskState) -> bool {
+    success(task).zip(stops(task).next_back()).is_some_and(|(exit, stop)| exit < stop + REPORT_LAG)
+}
+
+fn has_finished(alloc: &Alloc, update: &AllocUpdate) -> bool {
+    work(alloc).all(|task| update.tasks.get(task.name.as_str()).is_some_and(|state| !state.was_interrupted()))
+}
+
+/// Returns the tasks whose results count.
+fn work(alloc: &Alloc) -> impl Iterator<Item = &Task> {
+    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+    tasks.filter(|task| !Phase::of(task).is_sidecar())
 }
 
 fn has_interrupted_work(alloc: &Alloc, update: &AllocUpdate) -> bool {
@@ -80,8 +98,7 @@ fn is_interrupted(task: &TaskState) -> bool {
 /// Calls `amend` for each task that has been interrupted without failing, except sidecars.
 fn amend_interrupted(alloc: &Alloc, update: &mut AllocUpdate, mut amend: impl FnMut(&str, &mut TaskState)) {
     let states = Arc::make_mut(&mut update.tasks);
-    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
-    for task in tasks.filter(|task| !Phase::of(task).is_sidecar()) {
+    for task in work(alloc) {
         if let Some(state) = states.get_mut(task.name.as_str()).filter(|state| is_interrupted(state)) {
             amend(&task.name, state);
         }

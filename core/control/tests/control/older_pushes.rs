@@ -1,9 +1,9 @@
 //! Batch work as clients before 0.4 get it.
 
 use control::alloc_watch::{AllocWatch, Dirty};
-use control::older_pushes::{SIGNAL_DELAY, delay_signals};
+use control::older_pushes::delay_signals;
 use model::link::AllocPush;
-use model::{Job, Nanos};
+use model::{Job, Nanos, SIGNAL_DELAY};
 
 use crate::cut_off::fenced;
 use crate::late_results::plain_batch;

@@ -91,6 +91,23 @@ fn work_that_its_client_cannot_have_stopped_by_itself_does_not_fail() {
     assert_eq!(stored(&twins, &original).client, ClientStatus::Complete);
 }
 
+#[test]
+fn work_that_had_finished_before_the_signal_for_its_time_limit_has_not_expired() {
+    for (exit, description) in [
+        (Exit::Stopping(0), ClientStatus::COMPLETED_TASKS),
+        (Exit::Stopping(10), TaskEventKind::EXPIRED),
+        (Exit::Stopping(21), TaskEventKind::EXPIRED),
+    ] {
+        let (mut twins, original) = start_with_delay(plain_batch());
+        let sent =
+            AllocUpdate { description: TaskEventKind::EXPIRED.into(), ..update(&twins, &original, exit) };
+        for _ in 0..2 {
+            twins.report(&original, sent.clone());
+            assert_eq!(&*stored(&twins, &original).client_description, description);
+        }
+    }
+}
+
 fn start_with_delay(mut job: Job) -> (Twins, Arc<Alloc>) {
     let task = &mut job.task_groups[0].tasks[0];
     (task.shutdown_delay, task.kill_timeout) = (DELAY, Nanos::from_secs(5));

@@ -19,8 +19,11 @@ pub(super) const TABLE: TableDefinition<'static, &str, &[u8]> = TableDefinition:
 pub(super) struct StoredAlloc {
     /// The assignment from the server.
     pub(super) assignment: Assignment,
-    /// Key of its job in the table.
+    /// Key of its job in the table, as a release before 0.4 is to run it after a downgrade.
     pub(super) job: String,
+    /// Key of its real job, if that is another. Those releases drop this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) real_job: Option<String>,
     /// Whether the agent that wrote it also records its contact with the servers. Releases before 0.4 rewrite it without
     /// this field after their first contact.
     #[serde(default)]
@@ -70,8 +73,9 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
             tracing::warn!(alloc = key, "recorded allocation is unreadable");
             continue;
         };
-        let Some((job_key, bytes)) = entries.get_key_value(&stored.job) else {
-            tracing::warn!(alloc = key, job = stored.job, "job of a recorded allocation is missing");
+        let wanted = stored.real_job.as_ref().unwrap_or(&stored.job);
+        let Some((job_key, bytes)) = entries.get_key_value(wanted) else {
+            tracing::warn!(alloc = key, job = wanted, "job of a recorded allocation is missing");
             continue;
         };
         if !jobs.contains_key(job_key.as_str()) {
@@ -110,8 +114,9 @@ pub(super) fn allocs_without_contact(entries: &BTreeMap<String, Vec<u8>>) -> Vec
 /// Returns the keys of the jobs that no allocation refers to, as an update in place leaves them.
 pub(super) fn unused_jobs(entries: &BTreeMap<String, Vec<u8>>) -> Vec<String> {
     // An unreadable allocation may refer to any.
-    let used: Option<BTreeSet<String>> = stored_allocs(entries).map(|stored| Some(stored?.job)).collect();
-    let Some(used) = used else { return Vec::new() };
+    let Some(allocs) = stored_allocs(entries).collect::<Option<Vec<_>>>() else { return Vec::new() };
+    let used: BTreeSet<String> =
+        allocs.into_iter().flat_map(|stored| [Some(stored.job), stored.real_job]).flatten().collect();
     below(entries, "job/").map(|(rest, _)| format!("job/{rest}")).filter(|key| !used.contains(key)).collect()
 }
 

@@ -8,7 +8,7 @@ use driver::TaskHandle;
 use lifecycle::reattach::OlderAgent;
 use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
-use model::{AllocId, Job, Name, TaskStates, Timestamp};
+use model::{AllocId, Job, Name, TaskGroup, TaskStates, Timestamp};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -103,6 +103,8 @@ impl StateDb {
         self.put_contact(None);
         self.put("older_agent".to_owned(), encode(&(agent.start, agent.last_write)));
         for stored in older {
+            // That agent may have started its tasks in another directory.
+            self.put(format!("location/{}", stored.assignment.id), None);
             let key = format!("alloc/{}", stored.assignment.id);
             self.put(key, encode(&StoredAlloc { records_contact: true, ..stored }));
         }
@@ -182,15 +184,30 @@ impl StateDb {
 
     /// Records an assignment.
     pub(crate) fn put_alloc(&self, assignment: &Assignment, job: &Job) {
-        let Some(inner) = &self.0 else { return };
-        let key = job_key(job);
-        // Each job is encoded once, however many allocations run it.
-        let is_known = inner.content.lock().entries.contains_key(&key);
-        if !is_known {
-            self.put(key.clone(), encode(job));
+        if self.0.is_none() {
+            return;
         }
-        let stored = StoredAlloc { assignment: assignment.clone(), job: key, records_contact: true };
+        let key = job_key(job);
+        self.put_once(&key, || encode(job));
+        let mut stored =
+            StoredAlloc { assignment: assignment.clone(), job: key, real_job: None, records_contact: true };
+
+        // After a downgrade, this stop may come before the servers can send the delay.
+        let stops_by_itself =
+            job.group(&assignment.group).and_then(TaskGroup::stop_on_client_after).is_some();
+        if stops_by_itself && job.needs_signal_delay() {
+            let key = delayed_job_key(job);
+            self.put_once(&key, || encode(&job.with_signal_delay()));
+            stored.real_job = Some(std::mem::replace(&mut stored.job, key));
+        }
         self.put(format!("alloc/{}", assignment.id), encode(&stored));
+    }
+
+    /// Encodes a job only once, however many allocations run it.
+    fn put_once(&self, key: &str, value: impl FnOnce() -> Option<Vec<u8>>) {
+        if self.0.as_ref().is_some_and(|inner| !inner.content.lock().entries.contains_key(key)) {
+            self.put(key.to_owned(), value());
+        }
     }
 
     /// Records the cluster that an allocation was made for, or without one the cluster whose servers the client met.
@@ -300,6 +317,7 @@ impl StateDb {
         }
         if let Some(job) = job {
             self.put(job_key(job), None);
+            self.put(delayed_job_key(job), None);
         }
     }
 
@@ -365,6 +383,10 @@ fn handle_key(alloc: AllocId, task: &str) -> String {
 
 fn job_key(job: &Job) -> String {
     format!("job/{}/{}/{}/{}", job.namespace, job.id, job.create_index, job.version)
+}
+
+fn delayed_job_key(job: &Job) -> String {
+    format!("{}/delayed", job_key(job))
 }
 
 pub(super) fn encode(value: &impl Serialize) -> Option<Vec<u8>> {

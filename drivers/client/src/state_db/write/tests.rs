@@ -46,6 +46,22 @@ async fn a_job_that_an_update_has_superseded_is_removed_at_the_next_start() {
     assert_eq!(jobs.map(|job| db.get::<Job>(&job_key(&job)).is_some()), [false, true]);
 }
 
+#[test]
+fn work_that_its_client_may_stop_is_recorded_with_a_delay_only_for_an_earlier_release() {
+    let dir = tempfile::tempdir().expect("directory");
+    let db = StateDb::open(dir.path(), Timestamp::NEVER).expect("database");
+    let mut job = testkit::batch_job("j");
+    let stop_on_client_after = Some(model::Nanos::from_secs(5));
+    job.task_groups[0].disconnect = Some(model::Disconnect { stop_on_client_after, ..Default::default() });
+    db.put_alloc(&Assignment { group: job.task_groups[0].name.as_str().into(), ..assignment(1) }, &job);
+
+    let stored: StoredAlloc = db.get(&format!("alloc/{}", AllocId(1))).expect("recorded");
+    assert_eq!(db.get(&stored.job), Some(job.with_signal_delay()));
+    assert_eq!(*db.read()[0].job, job);
+    db.remove_alloc(AllocId(1), std::iter::empty(), Some(&job));
+    assert_eq!(db.get::<Job>(&stored.job), None);
+}
+
 #[tokio::test]
 async fn what_is_synced_is_read_and_what_is_removed_is_not() {
     let dir = tempfile::tempdir().expect("directory");
@@ -186,7 +202,8 @@ async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
 /// Opens a database and records an allocation as releases before 0.4 do.
 fn of_older_release(dir: &Path) -> StateDb {
     let db = StateDb::open(dir, Timestamp::NEVER).expect("database");
-    let older = StoredAlloc { assignment: assignment(1), job: String::new(), records_contact: false };
+    let older =
+        StoredAlloc { assignment: assignment(1), job: String::new(), real_job: None, records_contact: false };
     db.put(format!("alloc/{}", AllocId(1)), encode(&older));
     db
 }
