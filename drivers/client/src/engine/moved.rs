@@ -11,7 +11,7 @@ use model::{AllocId, RunState};
 use sandbox::neighbours::Neighbour;
 
 use super::push::context;
-use super::stale_copies::{check_copy, check_missing, spend_consent};
+use super::stale_copies::{History, spend_consent};
 use crate::alloc_dir::{AllocPaths, has_disk};
 use crate::shared::Shared;
 use crate::state_db::Location;
@@ -53,8 +53,8 @@ pub enum MoveError {
     StateCopied(OriginalInUse),
     /// Tasks may have gone on since a copy was made.
     #[error(
-        "{} is a copy that may have been made while tasks ran, so it may lack their results and last writes; \
-         put the original back, or accept the copy with 'touch {}' (see 'nomadctl help troubleshooting')",
+        "{} is not the directory in which tasks last ran, and may lack their results and last writes; \
+         put that one back, or accept this one with 'touch {}' (see 'nomadctl help troubleshooting')",
         .copy.display(), .consent.display()
     )]
     Outdated {
@@ -85,10 +85,10 @@ pub enum MoveError {
         /// Its directory according to the configuration.
         new: PathBuf,
     },
-    /// The same, for a disk whose place an earlier release has not recorded.
+    /// The same, for a disk that is nowhere to be found, as on a file system that is not mounted.
     #[error(
         "the sticky disk of allocation {alloc} is missing from alloc_dir, which has been changed or emptied since it ran; \
-         undo the change, move the disk to {}, or do without it with 'touch {}'",
+         mount its file system, undo the change, move the disk to {}, or do without it with 'touch {}'",
         .new.display(), .consent.display()
     )]
     DiskMissing {
@@ -184,32 +184,34 @@ pub(crate) async fn follow_moves(shared: &Shared) -> Result<(), MoveError> {
     }
 
     let alloc_dir = Location::of(&shared.config.alloc_dir).ok();
+    let old_alloc_dir = shared.db.alloc_dir();
     let is_root_replaced =
-        alloc_dir.as_ref().zip(shared.db.alloc_dir()).is_some_and(|(new, old)| new.has_replaced(&old));
+        alloc_dir.as_ref().zip(old_alloc_dir.as_ref()).is_some_and(|(new, old)| new.has_replaced(old));
     let mut found = Vec::new();
     for recorded in shared.db.read() {
         let context = context(shared, &recorded.assignment, &recorded.job);
         let Some(paths) = &context.paths else { continue };
-        let current = Location::of(&paths.root).ok();
-        let old = shared.db.location(context.id);
-        if let Some(old) = &old {
+        let (old, current) = (shared.db.location(context.id), Location::of(&paths.root).ok());
+        if let Some(old) = old.as_ref().filter(|old| !old.is_vacant()) {
             let was_running = recorded.tasks.values().any(|task| task.state == RunState::Running);
             let change =
                 Change { old, root: &paths.root, current: current.as_ref(), is_root_replaced, was_running };
             change.check(shared, &context).await?;
         }
-        if let Some(current) = current {
-            if !current.is_as_old_as(old.as_ref()) {
-                check_copy(shared, &context, &recorded.tasks, &current).await?;
-            }
-            found.push((context.id, current));
-        } else if old.is_none() {
-            check_missing(shared, &context, &recorded.tasks, &paths.root).await?;
-            // It is judged only once, since its consent is spent.
-            found.push((context.id, Location { path: paths.root.clone(), ..Location::default() }));
+
+        let history = History { context: &context, tasks: &recorded.tasks, location: old.as_ref() };
+        match &current {
+            Some(current) => history.check_present(shared, current).await?,
+            None => history.check_missing(shared, &paths.root).await?,
         }
+        found.push((context.id, current.unwrap_or_else(|| Location::vacant(paths.root.clone()))));
     }
     follow_volumes_dir(shared).await?;
+    let is_same = alloc_dir.as_ref().is_some_and(|new| new.is_as_old_as(old_alloc_dir.as_ref()));
+    if old_alloc_dir.is_some() && !found.is_empty() && (is_root_replaced || !is_same) {
+        let path = shared.config.alloc_dir.display();
+        tracing::warn!(%path, "alloc_dir has been replaced; allocations lack any data that was not copied to it");
+    }
     if let Some(location) = alloc_dir {
         shared.db.put_alloc_dir(&location);
     }
@@ -236,15 +238,11 @@ struct Change<'a> {
 impl Change<'_> {
     async fn check(&self, shared: &Shared, context: &AllocContext) -> Result<(), MoveError> {
         let (alloc, old, new) = (context.id, self.old.path.clone(), self.root.to_path_buf());
-        let is_sticky = is_sticky(context);
         // One that was only deleted leaves nothing to protect.
-        if self.current.map_or(self.is_root_replaced, |current| current.has_replaced(self.old)) {
-            if has_running_task(shared, context).await {
-                return Err(MoveError::Replaced { alloc, dir: old });
-            }
-            if self.was_running || (is_sticky && self.current.is_none()) {
-                tracing::warn!(%alloc, path = %old.display(), "an allocation's directory was replaced, and may lack its data");
-            }
+        let is_replaced =
+            self.current.map_or(self.is_root_replaced, |current| current.has_replaced(self.old));
+        if is_replaced && has_running_task(shared, context).await {
+            return Err(MoveError::Replaced { alloc, dir: old });
         }
 
         let is_elsewhere = match self.current {
@@ -258,7 +256,8 @@ impl Change<'_> {
         }
 
         // An unreadable old disk may be the reason for the change.
-        let has_stayed = || is_sticky && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
+        let has_stayed =
+            || is_sticky(context) && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
         let is_copy = self.current.is_some_and(|current| current.path != old && is_other(&old, current));
         if self.current.is_none() && is_elsewhere && has_stayed() {
             Err(MoveError::LeftBehind { old, new })

@@ -398,6 +398,7 @@ pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     proxies::remove(shared, &context).await;
     let Some(paths) = context.paths.clone() else { return };
     shared.allocs.show_dir(context.id, false);
+    shared.db.vacate_location(context.id);
     if let Err(error) = remove_or_postpone(shared, paths).await {
         tracing::warn!(alloc = %context.id, %error, "cannot remove the directory of an allocation");
     }

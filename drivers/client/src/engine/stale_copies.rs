@@ -1,4 +1,4 @@
-//! Directories that are younger than their tasks, and so may lack results, last writes or whole disks.
+//! Directories other than those in which tasks last ran, which may lack results, last writes or whole disks.
 //!
 //! Dates tell that after a reboot too, and for allocations of releases before 0.4, which record no locations.
 //! Nobody knows when a task ended if its host has rebooted since, so any copy from after its start needs an operator's consent then.
@@ -48,62 +48,64 @@ pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
     Ok(())
 }
 
-/// Refuses an allocation's directory that was made during the run of a task that the last agent left running.
-pub(super) async fn check_copy(
-    shared: &Shared,
-    context: &AllocContext,
-    tasks: &TaskStates,
-    dir: &Location,
-) -> Result<(), MoveError> {
-    let Some(created) = dir.created.map(Timestamp::from) else { return Ok(()) };
-    let is_earlier = |task: &TaskState| task.state == RunState::Running && task.started_at < created;
-    let earlier: Vec<_> = tasks.iter().filter(|(_, task)| is_earlier(task)).map(|(name, _)| name).collect();
-    // A copy does not get the mounts. So these prove the original, whose date may come from a wrong clock.
-    let paths = AllocPaths { root: dir.path.clone() };
-    let has_mount = |task: &&Name| sandbox::secrets::is_mounted(&paths.task(task).secrets).unwrap_or(false);
-    if earlier.is_empty() || earlier.iter().any(has_mount) {
-        return Ok(());
-    }
-
-    if has_running_task(shared, context).await {
-        return Err(MoveError::Replaced { alloc: context.id, dir: paths.root });
-    }
-    if created <= Timestamp::from(accepted(shared)) {
-        return Ok(());
-    }
-    for task in earlier {
-        if end_of(shared, context, task).await.is_none_or(|end| created < end) {
-            return Err(MoveError::Outdated { copy: paths.root, consent: consent(shared) });
-        }
-    }
-    Ok(())
+/// What the last agent has recorded of an allocation.
+pub(super) struct History<'a> {
+    pub(super) context: &'a AllocContext,
+    pub(super) tasks: &'a TaskStates,
+    /// None from a release before 0.4.
+    pub(super) location: Option<&'a Location>,
 }
 
-/// Refuses the lack of a directory whose location is not recorded, if a task runs or `alloc_dir` cannot have held its sticky disk.
-pub(super) async fn check_missing(
-    shared: &Shared,
-    context: &AllocContext,
-    tasks: &TaskStates,
-    dir: &Path,
-) -> Result<(), MoveError> {
-    let Some(start) = tasks.values().map(|task| task.started_at).max().filter(|date| !date.is_never()) else {
-        return Ok(());
-    };
-    if has_running_task(shared, context).await {
-        return Err(MoveError::Replaced { alloc: context.id, dir: dir.to_path_buf() });
+impl History<'_> {
+    /// Refuses a directory other than the one in which tasks were left running, unless it was made after their end.
+    pub(super) async fn check_present(&self, shared: &Shared, dir: &Location) -> Result<(), MoveError> {
+        let Some(created) = dir.created.filter(|_| !dir.is_as_old_as(self.location)) else { return Ok(()) };
+        let created = Timestamp::from(created);
+        let is_known_other = self.location.is_some_and(|old| old.created.is_some());
+        let ran_elsewhere = |task: &TaskState| {
+            task.state == RunState::Running && (is_known_other || task.started_at < created)
+        };
+        let tasks: Vec<_> =
+            self.tasks.iter().filter(|(_, task)| ran_elsewhere(task)).map(|(name, _)| name).collect();
+        // A copy does not get the mounts. So these prove the original, whose date may come from a wrong clock.
+        let paths = AllocPaths { root: dir.path.clone() };
+        let has_mount =
+            |task: &&Name| sandbox::secrets::is_mounted(&paths.task(task).secrets).unwrap_or(false);
+        if tasks.is_empty() || tasks.iter().any(has_mount) {
+            return Ok(());
+        }
+
+        if has_running_task(shared, self.context).await {
+            return Err(MoveError::Replaced { alloc: self.context.id, dir: paths.root });
+        }
+        if created <= accepted(shared).into() {
+            return Ok(());
+        }
+        for task in tasks {
+            if end_of(shared, self.context, task).await.is_none_or(|end| created < end) {
+                return Err(MoveError::Outdated { copy: paths.root, consent: consent(shared) });
+            }
+        }
+        Ok(())
     }
 
-    if is_sticky(context)
-        && Timestamp::from(accepted(shared)) < start
-        && !may_have_deleted(&shared.config.alloc_dir, start)
-    {
-        return Err(MoveError::DiskMissing {
-            alloc: context.id,
-            new: dir.to_path_buf(),
-            consent: consent(shared),
-        });
+    /// Refuses the lack of a sticky disk that nobody has deleted, and that of a directory in which an earlier release's task runs.
+    pub(super) async fn check_missing(&self, shared: &Shared, dir: &Path) -> Result<(), MoveError> {
+        let start = self.tasks.values().map(|task| task.started_at).max().unwrap_or(Timestamp::NEVER);
+        if start.is_never() || self.location.is_some_and(Location::is_vacant) {
+            return Ok(());
+        }
+        let alloc = self.context.id;
+        if self.location.is_none() && has_running_task(shared, self.context).await {
+            return Err(MoveError::Replaced { alloc, dir: dir.to_path_buf() });
+        }
+
+        let is_deleted = || may_have_deleted(&shared.config.alloc_dir, start);
+        if is_sticky(self.context) && Timestamp::from(accepted(shared)) < start && !is_deleted() {
+            return Err(MoveError::DiskMissing { alloc, new: dir.to_path_buf(), consent: consent(shared) });
+        }
+        Ok(())
     }
-    Ok(())
 }
 
 /// Whether a directory existed at a date and has changed since, as it does if garbage collection deletes an entry.

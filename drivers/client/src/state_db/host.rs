@@ -35,6 +35,15 @@ impl Location {
         })
     }
 
+    /// Returns the record of a directory that is known to be gone.
+    pub(crate) fn vacant(path: PathBuf) -> Self {
+        Self { path, ..Self::default() }
+    }
+
+    pub(crate) const fn is_vacant(&self) -> bool {
+        self.boot.is_empty()
+    }
+
     /// Whether it was created with the `recorded` one, and so is no copy of it.
     pub(crate) fn is_as_old_as(&self, recorded: Option<&Self>) -> bool {
         recorded.is_some_and(|recorded| recorded.created == self.created)
@@ -49,6 +58,13 @@ impl Location {
 impl StateDb {
     pub(crate) fn put_location(&self, alloc: AllocId, location: &Location) {
         self.put(format!("location/{alloc}"), encode(location));
+    }
+
+    /// Records that an allocation's directory is being removed, unless the allocation is forgotten already.
+    pub(crate) fn vacate_location(&self, alloc: AllocId) {
+        if let Some(old) = self.location(alloc) {
+            self.put_location(alloc, &Location::vacant(old.path));
+        }
     }
 
     pub(crate) fn location(&self, alloc: AllocId) -> Option<Location> {

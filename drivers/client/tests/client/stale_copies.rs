@@ -17,6 +17,9 @@ use crate::moved::{
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_copy_from_before_a_reboot_needs_consent", rebooted),
     ("a_reboot_without_a_copy_needs_no_consent", only_rebooted),
+    ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
+    ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
+    ("a_sticky_disk_that_was_collected_needs_no_consent_after_a_move", collected),
     ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
     ("the_running_task_of_an_earlier_release_keeps_its_directory", upgraded),
     ("a_task_of_an_earlier_release_restarts_after_a_rename_of_alloc_dir", upgraded_and_renamed),
@@ -119,6 +122,66 @@ fn only_rebooted() {
         forget_locations(&host).await;
         reboot(&host.config().state_dir).await;
         assert!(host.client().await.knows(alloc));
+    });
+}
+
+fn unmounted() {
+    block_on(async {
+        let host = Host::new();
+        let mount_point = host.dir.path().join("mount-point");
+        fs::create_dir(&mount_point).expect("created");
+        let (alloc, pid) = leave_running(&host).await;
+        shut_down(pid).await;
+        reboot(&host.config().state_dir).await;
+
+        let empty = |dir: &Path| fs::rename(&mount_point, dir).expect("renamed");
+        let refused = refusal_with(&host, &host.config().alloc_dir, empty).await;
+        assert!(matches!(refused, MoveError::DiskMissing { .. }), "{refused}");
+        assert!(host.client().await.knows(alloc));
+    });
+}
+
+fn original_returns() {
+    block_on(async {
+        let host = Host::new();
+        let (dir, state_dir) = (host.config().alloc_dir, host.config().state_dir);
+        let (alloc, pid) = leave_running(&host).await;
+        shut_down(pid).await;
+        // It stands in for the original, whose mounts a reboot would have removed.
+        let older = host.dir.path().join("older");
+        copy_tree(&dir, &older);
+        tokio::time::sleep(CLOCK_TICK).await;
+        replace(&dir);
+        fs::remove_file(host.path(alloc, "web/signalled")).expect("it runs on at its next start");
+        reboot(&state_dir).await;
+        accept(refusal(&host, &host.config()).await);
+
+        let client = host.client().await;
+        let runs_again = || host.events(alloc).matches("Started").count() == 2;
+        eventually(runs_again, || host.events(alloc)).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+        reboot(&state_dir).await;
+        let newer = host.dir.path().join("newer");
+        fs::rename(&dir, &newer).expect("renamed");
+        fs::rename(&older, &dir).expect("renamed");
+        let refused = refusal(&host, &host.config()).await;
+        assert!(matches!(refused, MoveError::Outdated { .. }), "{refused}");
+    });
+}
+
+fn collected() {
+    block_on(async {
+        let host = Host::new();
+        let alloc = leave(&host, "touch $NOMAD_ALLOC_DIR/data/file", ClientStatus::Complete).await;
+        let client = host.client().await;
+        client.collect_garbage(Some(alloc)).await.expect("collected");
+        eventually(|| !host.path(alloc, "").exists(), || "it is still there".to_owned()).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+
+        replace(&host.config().alloc_dir);
+        assert!(!host.client().await.knows(alloc), "it starts without the disk");
     });
 }
 
