@@ -66,8 +66,22 @@ pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
     if has_failed && update.status == ClientStatus::Complete {
         (update.status, update.description) = (ClientStatus::Failed, Name::from(ClientStatus::FAILED_TASKS));
     }
-    // A restarted agent before 0.4 enforces the time limit before it looks for exits.
-    if has_found_success && *update.description == *TaskEventKind::EXPIRED && has_finished(alloc, update) {
+    if has_found_success && *update.description == *TaskEventKind::EXPIRED {
+        revoke_expiry(alloc, update);
+    }
+}
+
+/// Lets work count that had finished while its agent was down. The next one enforces the time limit before it looks for exits.
+fn revoke_expiry(alloc: &Alloc, update: &mut AllocUpdate) {
+    let has_finished =
+        |task: &Task| update.tasks.get(task.name.as_str()).is_some_and(TaskState::has_finished_by_itself);
+    if work(alloc).any(|task| task.leader && has_finished(task)) {
+        amend_interrupted(alloc, update, |_, task| insert_before_exit(task, TaskEventKind::LeaderDead));
+    }
+
+    let is_done =
+        |task: &Task| update.tasks.get(task.name.as_str()).is_some_and(|state| !state.was_interrupted());
+    if work(alloc).all(is_done) {
         update.description = Name::from(ClientStatus::COMPLETED_TASKS);
     }
 }
@@ -75,10 +89,6 @@ pub(crate) fn settle(state: &State, alloc: &Alloc, update: &mut AllocUpdate) {
 /// Whether a task's exit was noticed so soon after its last stop began that it may have come before.
 fn has_ended_with_stop(task: &TaskState) -> bool {
     success(task).zip(stops(task).next_back()).is_some_and(|(exit, stop)| exit < stop + REPORT_LAG)
-}
-
-fn has_finished(alloc: &Alloc, update: &AllocUpdate) -> bool {
-    work(alloc).all(|task| update.tasks.get(task.name.as_str()).is_some_and(|state| !state.was_interrupted()))
 }
 
 /// Returns the tasks whose results count.

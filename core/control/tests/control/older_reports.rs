@@ -108,6 +108,24 @@ fn work_that_had_finished_before_the_signal_for_its_time_limit_has_not_expired()
     }
 }
 
+#[test]
+fn a_task_that_is_stopped_for_the_time_limit_expires_the_work_unless_its_leader_had_finished() {
+    for (leader, description) in [(true, ClientStatus::COMPLETED_TASKS), (false, TaskEventKind::EXPIRED)] {
+        let mut job = plain_batch();
+        let tasks = &mut job.task_groups[0].tasks;
+        tasks[0].leader = leader;
+        tasks.push(testkit::task("other"));
+        let (mut twins, original) = start_with_delay(job);
+
+        let mut sent = update(&twins, &original, Exit::Stopping(0));
+        let signalled =
+            update(&twins, &original, Exit::Stopping(21)).tasks.get("other").cloned().expect("a task");
+        Arc::make_mut(&mut sent.tasks).insert("other".into(), signalled);
+        twins.report(&original, AllocUpdate { description: TaskEventKind::EXPIRED.into(), ..sent });
+        assert_eq!(&*stored(&twins, &original).client_description, description);
+    }
+}
+
 fn start_with_delay(mut job: Job) -> (Twins, Arc<Alloc>) {
     let task = &mut job.task_groups[0].tasks[0];
     (task.shutdown_delay, task.kill_timeout) = (DELAY, Nanos::from_secs(5));

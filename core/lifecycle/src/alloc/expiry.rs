@@ -2,7 +2,7 @@
 //!
 //! Limits: each start of an agent grants [`TIME_TO_CATCH_UP`] anew.
 
-use model::{Nanos, Now, Uptime};
+use model::{Nanos, Now, RunState, Uptime};
 
 use super::machine::AllocMachine;
 use super::stopping::is_running;
@@ -16,14 +16,26 @@ const LATE: Nanos = Nanos::from_secs(1);
 impl AllocMachine {
     /// Stops it once its time is over. An agent that notices that late first learns whether the work has finished meanwhile.
     pub(super) fn expire(&mut self, now: Now) {
-        let Some(due) = self.expiry().filter(|at| *at <= now.uptime) else { return };
-        let may_have_finished =
-            due + LATE < now.uptime && self.tasks.iter().any(is_running) && !self.was_expired();
-        if may_have_finished && self.late_expiry.is_none() {
-            self.late_expiry = Some(now.uptime + TIME_TO_CATCH_UP);
-        } else {
+        let Some(due) = self.expiry().filter(|_| self.is_time_over(now)) else { return };
+        if due + LATE < now.uptime {
+            self.late_expiry.get_or_insert(now.uptime + TIME_TO_CATCH_UP);
+        }
+        if self.late_expiry.is_none_or(|at| at <= now.uptime) || !self.may_have_finished() {
             (self.cause, self.stop) = (StopCause::TimeOver, Some(false));
         }
+    }
+
+    /// Whether exits that are yet to be told could show that the work is done. A task that would have to start again rules that out,
+    /// unless a leader decides.
+    fn may_have_finished(&self) -> bool {
+        let is_retried = |task: &TaskMachine| {
+            task.rules().runs_to_end
+                && task.state().state == RunState::Pending
+                && !task.state().started_at.is_never()
+        };
+        let has_retry = self.tasks.iter().any(is_retried);
+        let may_decide = |task: &TaskMachine| is_running(task) && (task.rules().leader || !has_retry);
+        self.tasks.iter().any(may_decide) && !self.was_expired()
     }
 
     /// Keeps the limit as the reason for a stop that the servers want after it, or they would run the work again.

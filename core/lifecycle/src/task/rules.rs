@@ -30,7 +30,7 @@ pub struct TaskRules {
     /// The steps that run before each start.
     pub(super) steps: Vec<Step>,
     pub(super) restart: Restart,
-    pub(super) runs_to_end: bool,
+    pub(crate) runs_to_end: bool,
     pub(super) seed: u64,
 }
 

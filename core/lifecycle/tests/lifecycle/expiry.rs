@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Job, Nanos, Task};
+use model::{Job, Nanos, Restart, Task};
 
 use crate::script::{hook, play_after_downtime, play_alone, task, with_tasks};
 
@@ -30,6 +30,16 @@ fn work_that_still_runs_is_stopped_soon_after_its_agents_return() {
         let shown = play_after_downtime(&job, STARTED, Nanos::from_secs(99), later);
         assert!(shown.contains("web: stop") && shown.contains("exceeded max_run_duration"), "{shown}");
     }
+}
+
+#[test]
+fn work_that_has_failed_while_its_agent_was_down_is_not_retried_after_the_limit() {
+    let mut job = Job::clone(&limited(vec![task("web")], None));
+    job.task_groups[0].restart =
+        Some(Restart { attempts: 3, interval: Nanos::from_mins(10), ..Restart::default() });
+    let shown =
+        play_after_downtime(&Arc::new(job), STARTED, Nanos::from_secs(99), "100s web exit 1\n110s connected");
+    assert!(!shown.contains("web: prepare") && shown.contains("exceeded max_run_duration"), "{shown}");
 }
 
 #[test]
