@@ -83,6 +83,16 @@ fn lost_work_may_finish_within_the_shutdown_delay_that_follows_its_clients_retur
     assert_eq!(twins.cluster.state.alloc_count(), 1, "{}", twins.cluster.show("db"));
 }
 
+#[test]
+fn lost_work_has_time_for_its_poststop_task_after_its_clients_return() {
+    let mut job = plain_batch();
+    add_hook(&mut job, "upload", LifecycleHook::Poststop);
+    let (mut twins, original) = lose_without_room(job);
+    play(&mut twins, &BOTH, 120);
+    report_complete(&mut twins, &original, &[clean_exit()]);
+    assert_eq!(twins.cluster.state.alloc_count(), 1, "{}", twins.cluster.show("db"));
+}
+
 /// Starts a job, and keeps its client away for long while no other node takes work.
 fn lose_without_room(job: Job) -> (Twins, Arc<Alloc>) {
     let (mut twins, mut originals) = start(job);

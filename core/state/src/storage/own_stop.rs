@@ -7,13 +7,18 @@
 use std::sync::Arc;
 
 use model::link::CALL_LIMIT;
-use model::{Alloc, ClientStatus, Eval, EvalStatus, Job, JobKind, Nanos, StopReason, TaskGroup, Timestamp};
+use model::{
+    Alloc, ClientStatus, Eval, EvalStatus, Job, JobKind, Nanos, Phase, StopReason, TaskGroup, Timestamp,
+};
 
 use super::absence::is_silent;
 use crate::State;
 
 /// The time for a client to get the word and act on it. If that takes longer, the replacement waits for its report.
 const TIME_TO_TELL: Nanos = Nanos::from_secs(2);
+
+/// The time that poststop tasks get before lost work, which may have succeeded, runs again.
+const TIME_FOR_POSTSTOP: Nanos = Nanos::from_mins(5);
 
 /// The wait for an allocation that was lost.
 #[derive(Clone, Copy, Debug)]
@@ -92,13 +97,15 @@ impl State {
 
     /// Returns until when the client of an allocation that was lost may report: for the length of the wait from its return.
     /// After a return that follows the wait only batch work gets that time, for its result, since another job may take the room meanwhile.
-    /// Without a wait, such work gets the time of one call and of its stop, within whose delay it may finish.
+    /// Without a wait, such work gets the time of one call and of its stop, within whose delay it may finish, and some for poststop tasks.
     #[must_use]
     pub fn end_of_time_to_report(&self, alloc: &Alloc) -> Option<Timestamp> {
         let returned = || Some(self.node(alloc.node).filter(|node| !is_silent(node))?.status_updated_at);
         let Some(wait) = self.own_stop_wait(alloc) else {
             let group = is_lost_work(alloc).then(|| alloc.task_group())??;
-            return Some(returned()? + CALL_LIMIT + group.time_to_stop());
+            let has_poststop = group.tasks.iter().any(|task| Phase::of(task) == Phase::Poststop);
+            let poststop = if has_poststop { TIME_FOR_POSTSTOP } else { Nanos::ZERO };
+            return Some(returned()? + CALL_LIMIT + group.time_to_stop() + poststop);
         };
         let returned = returned()?;
         let is_in_time = wait.is_pending() || returned <= wait.followup.modify_time;
