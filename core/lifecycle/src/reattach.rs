@@ -44,6 +44,8 @@ pub struct Recorded {
     pub restarts: BTreeMap<Name, RestartWindow>,
     /// Whether the host was started anew since: mounts and networks are gone.
     pub rebooted: bool,
+    /// Whether its directory is gone.
+    pub has_lost_dir: bool,
     /// The time at which this version of it was found healthy.
     pub healthy_at: Option<model::Timestamp>,
     /// Whether a stop without a reason may be that agent's own: the servers had asked for none, and no contact with them is recorded.

@@ -38,6 +38,8 @@ pub struct AllocMachine {
     pub(super) turn: Option<Box<Turn>>,
     network: Option<NetworkStatus>,
     failure: Option<Name>,
+    /// Whether the directory in which it ran under an earlier agent is gone.
+    has_lost_dir: bool,
     pub(super) stop: Option<bool>,
     /// The reason for `stop`.
     pub(super) cause: StopCause,
@@ -105,6 +107,7 @@ impl AllocMachine {
             machine.rules.run_delay.get_or_insert(Nanos::ZERO);
         }
         machine.failure = failed_preparation(&machine.tasks);
+        machine.has_lost_dir = recorded.has_lost_dir;
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
         }
@@ -133,6 +136,7 @@ impl AllocMachine {
             turn: None,
             network: None,
             failure: None,
+            has_lost_dir: false,
             stop: None,
             cause: StopCause::Requested,
             hold: Hold::NotYet,
@@ -207,6 +211,7 @@ impl AllocMachine {
                     self.network = network;
                     self.rules.run_delay.get_or_insert(now.uptime.since(self.rules.received));
                     self.health.iter_mut().for_each(|health| health.begin(now.uptime));
+                    self.fail_without_output(now, &mut actions);
                 }
             }
             Event::PrepareFailed { message } => {
@@ -271,6 +276,17 @@ impl AllocMachine {
             let note = task::Event::Note(TaskEventKind::SetupFailure { message: message.clone() });
             self.tell_task(now, &name, note, actions);
             self.tell_task(now, &name, stop(StopCause::Requested, true), actions);
+        }
+    }
+
+    /// Fails batch work whose remaining tasks would go on without the output of those that have finished.
+    fn fail_without_output(&mut self, now: Now, actions: &mut Vec<Action>) {
+        let work = || self.tasks.iter().filter(|task| task.rules().runs_to_end);
+        let is_half_done =
+            work().any(|task| task.state().has_finished_by_itself()) && work().any(|task| !task.is_dead());
+        if self.has_lost_dir && self.rules.job.kind().is_batch() && is_half_done {
+            let message = "the allocation's directory is gone, and with it the output of its finished tasks";
+            self.prepare_failed(now, Name::from(message), actions);
         }
     }
 

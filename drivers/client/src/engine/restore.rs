@@ -238,6 +238,7 @@ impl Engine {
         let context = context(&self.shared, &assignment, &job);
         // In doubt it is there: an heir would otherwise start empty.
         let has_dir = context.paths.as_ref().is_some_and(|paths| files::is_dir(&paths.root).unwrap_or(true));
+        let has_lost_dir = context.paths.is_some() && !has_dir;
         for (task, held) in identities {
             context.credentials.put_identities(&task, held);
         }
@@ -265,6 +266,7 @@ impl Engine {
             tasks,
             restarts,
             rebooted,
+            has_lost_dir,
             healthy_at,
             may_have_stopped_itself,
             older_agent,

@@ -108,10 +108,13 @@ impl History<'_> {
     }
 }
 
-/// Whether a directory existed at a date and has changed since, as it does if garbage collection deletes an entry.
+/// Whether a directory has changed since a date, as it does if garbage collection deletes an entry. One that is younger than that date
+/// counts only if it is a copy with its original's date of change.
 fn may_have_deleted(dir: &Path, date: Timestamp) -> bool {
-    let is_later = |time: io::Result<SystemTime>| time.is_ok_and(|time| date < Timestamp::from(time));
-    dir.metadata().is_ok_and(|found| !is_later(found.created()) && is_later(found.modified()))
+    let Ok(found) = dir.metadata() else { return false };
+    let [created, changed] =
+        [found.created(), found.modified()].map(|time| time.map_or(Timestamp::NEVER, Timestamp::from));
+    date < changed && (created <= date || changed < created)
 }
 
 /// Returns when a task ended, if its driver knows that.

@@ -2,13 +2,14 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Config, MoveError, ShutdownMode};
-use model::{AllocId, ClientStatus};
+use model::{AllocId, ClientStatus, Lifecycle, Task};
 use redb::{Database, ReadableTable as _, TableDefinition};
 
-use crate::fixture::{Host, alive, block_on, eventually};
+use crate::fixture::{Host, alive, block_on, eventually, id, shell};
 use crate::moved::{
     CLOCK_TICK, UNTIL_SIGNALLED, accept, copy_tree, leave, original_of, refusal, refusal_with, replace,
     terminate, with_dirs,
@@ -18,6 +19,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_copy_from_before_a_reboot_needs_consent", rebooted),
     ("a_reboot_without_a_copy_needs_no_consent", only_rebooted),
     ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
+    ("batch_work_fails_if_a_reboot_has_taken_the_output_of_its_prestart_task", output_lost),
     ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
     ("a_sticky_disk_that_was_collected_needs_no_consent_after_a_move", collected),
     ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
@@ -138,6 +140,27 @@ fn unmounted() {
         let refused = refusal_with(&host, &host.config().alloc_dir, empty).await;
         assert!(matches!(refused, MoveError::DiskMissing { .. }), "{refused}");
         assert!(host.client().await.knows(alloc));
+    });
+}
+
+fn output_lost() {
+    block_on(async {
+        let host = Host::new();
+        let (client, alloc) = (host.client().await, id());
+        let mut job = shell("batch", 0, UNTIL_SIGNALLED);
+        let lifecycle = Some(Lifecycle { hook: "prestart".into(), sidecar: false });
+        let fetch = shell("batch", 0, "true").task_groups.remove(0).tasks.remove(0);
+        job.task_groups[0].tasks.push(Task { name: "fetch".to_owned(), lifecycle, ..fetch });
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        let pid = host.pid(alloc).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+
+        shut_down(pid).await;
+        reboot(&host.config().state_dir).await;
+        let _client = host.client_with(with_dirs(&host, "empty")).await;
+        let events = host.reach(alloc, ClientStatus::Failed).await;
+        assert!(events.contains("directory is gone"), "{events}");
     });
 }
 
@@ -271,6 +294,8 @@ fn upgraded_after_collection() {
         let alloc = leave_idle_disk(&host).await;
         sandbox::secrets::remove(&host.path(alloc, "web/secrets")).expect("unmounted");
         fs::remove_dir_all(host.path(alloc, "")).expect("collected");
+        tokio::time::sleep(CLOCK_TICK).await;
+        replace(&host.config().alloc_dir);
         assert!(!host.client().await.knows(alloc), "it starts without the disk");
     });
 }
