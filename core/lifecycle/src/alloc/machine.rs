@@ -39,7 +39,7 @@ pub struct AllocMachine {
     network: Option<NetworkStatus>,
     failure: Option<Name>,
     /// Whether the directory in which it ran under an earlier agent is gone.
-    has_lost_dir: bool,
+    pub(super) has_lost_dir: bool,
     pub(super) stop: Option<bool>,
     /// The reason for `stop`.
     pub(super) cause: StopCause,
@@ -110,6 +110,7 @@ impl AllocMachine {
         machine.has_lost_dir = recorded.has_lost_dir;
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
+            machine.fail_without_output(now, &mut actions);
         }
         if recorded.may_have_stopped_itself {
             machine.judge_older_stop(now, recorded.older_agent);
@@ -276,17 +277,6 @@ impl AllocMachine {
             let note = task::Event::Note(TaskEventKind::SetupFailure { message: message.clone() });
             self.tell_task(now, &name, note, actions);
             self.tell_task(now, &name, stop(StopCause::Requested, true), actions);
-        }
-    }
-
-    /// Fails batch work whose remaining tasks would go on without the output of those that have finished.
-    fn fail_without_output(&mut self, now: Now, actions: &mut Vec<Action>) {
-        let work = || self.tasks.iter().filter(|task| task.rules().runs_to_end);
-        let is_half_done =
-            work().any(|task| task.state().has_finished_by_itself()) && work().any(|task| !task.is_dead());
-        if self.has_lost_dir && self.rules.job.kind().is_batch() && is_half_done {
-            let message = "the allocation's directory is gone, and with it the output of its finished tasks";
-            self.prepare_failed(now, Name::from(message), actions);
         }
     }
 

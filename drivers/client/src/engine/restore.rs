@@ -17,6 +17,7 @@ use super::moved::{recover_moved, was_renamed};
 use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
+use super::stale_copies::has_earlier_dir;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
 use crate::task::{AllocContext, record_service_environment};
@@ -27,6 +28,8 @@ pub(crate) struct Restored {
     recorded: Recorded,
     found: BTreeMap<Name, TaskRecovery>,
     has_moved: bool,
+    /// Whether its directory is an earlier one than that in which it last ran.
+    has_earlier_dir: bool,
 }
 
 impl Restored {
@@ -72,7 +75,8 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
             }
         }
         has_moved |= was_renamed(shared, &context).await;
-        restored.push(Restored { recorded, found, has_moved });
+        let has_earlier_dir = has_earlier_dir(shared, &context);
+        restored.push(Restored { recorded, found, has_moved, has_earlier_dir });
     }
     restored
 }
@@ -232,13 +236,13 @@ impl Engine {
         }
     }
 
-    fn take_over(&mut self, Restored { recorded, found, .. }: Restored) -> TakenOver {
+    fn take_over(&mut self, Restored { recorded, found, has_earlier_dir, .. }: Restored) -> TakenOver {
         let Recorded { assignment, job, tasks, restarts, identities, cluster, .. } = recorded;
         let id = assignment.id;
         let context = context(&self.shared, &assignment, &job);
         // In doubt it is there: an heir would otherwise start empty.
         let has_dir = context.paths.as_ref().is_some_and(|paths| files::is_dir(&paths.root).unwrap_or(true));
-        let has_lost_dir = context.paths.is_some() && !has_dir;
+        let has_lost_dir = has_earlier_dir || (context.paths.is_some() && !has_dir);
         for (task, held) in identities {
             context.credentials.put_identities(&task, held);
         }
@@ -255,8 +259,8 @@ impl Engine {
         let prepared =
             prepare(&self.shared, context, &assignment, Arc::clone(&job), arrival(&self.shared, &assignment));
         // A soft reboot, or the restart of a container that holds the agent, keeps the boot id.
-        let rebooted =
-            self.shared.rebooted || (running.is_empty() && network::has_vanished(&self.shared, id));
+        let rebooted = self.shared.rebooted
+            || (running.is_empty() && (has_lost_dir || network::has_vanished(&self.shared, id)));
         let healthy_at = self.shared.db.healthy_at(id, job.version);
         let is_foreign = !cluster.is_empty() && cluster != self.cluster;
         let is_wanted = !is_foreign && !assignment.desired.is_terminal();

@@ -2,6 +2,7 @@
 //!
 //! Dates tell that after a reboot too, and for allocations of releases before 0.4, which record no locations.
 //! Nobody knows when a task ended if its host has rebooted since, so any copy from after its start needs an operator's consent then.
+//! Data that only those releases have written is exempt from that, since a backup of it has to open as it did with them.
 //!
 //! Limits: it needs a file system that dates the creation of a directory, and does not notice a snapshot of one.
 
@@ -34,17 +35,18 @@ pub(crate) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
     check_originals(&executors, since).map_err(MoveError::StateCopied)?;
 
     // A file server's clock may date an original after its tasks' start, which must not fail every reboot.
-    let current = Location::of(&executors).ok();
-    let is_known =
-        current.as_ref().is_some_and(|current| current.is_as_old_as(shared.db.executors_dir().as_ref()));
-    let boots = if shared.rebooted && !is_known { Boots::All } else { Boots::Current };
-    if may_be_outdated(&executors, accepted(shared), boots) {
+    let (recorded, current) = (shared.db.executors_dir(), Location::of(&executors).ok());
+    let is_known = current.as_ref().is_some_and(|current| current.is_as_old_as(recorded.as_ref()));
+    let is_outdated = |boots| may_be_outdated(&executors, accepted(shared), boots);
+    let may_precede_boot = shared.rebooted && !is_known && is_outdated(Boots::All);
+    if (may_precede_boot && recorded.is_some()) || is_outdated(Boots::Current) {
         return Err(MoveError::Outdated { copy: state_dir.clone(), consent: consent(shared) });
     }
-
-    if let Some(location) = current {
-        shared.db.put_executors_dir(&location);
+    if may_precede_boot {
+        tracing::warn!(path = %state_dir.display(), "state_dir is a copy; tasks that it shows as running start again");
     }
+
+    shared.db.put_executors_dir(&current.unwrap_or_else(|| Location::vacant(executors.clone())));
     Ok(())
 }
 
@@ -57,9 +59,22 @@ pub(super) struct History<'a> {
 }
 
 impl History<'_> {
+    /// Whether it is that of an earlier release and an earlier boot.
+    const fn is_exempt(&self, shared: &Shared) -> bool {
+        self.location.is_none() && shared.rebooted
+    }
+
     /// Refuses a directory other than the one in which tasks were left running, unless it was made after their end.
     pub(super) async fn check_present(&self, shared: &Shared, dir: &Location) -> Result<(), MoveError> {
         let Some(created) = dir.created.filter(|_| !dir.is_as_old_as(self.location)) else { return Ok(()) };
+        if self.is_exempt(shared) {
+            return Ok(());
+        }
+        // A disk that is not sticky is not worth the node: the allocation goes on as if it had lost its directory.
+        if shared.rebooted && !is_sticky(self.context) && dir.is_older_than(self.location) {
+            return Ok(());
+        }
+
         let created = Timestamp::from(created);
         let is_known_other = self.location.is_some_and(|old| old.created.is_some());
         let ran_elsewhere = |task: &TaskState| {
@@ -92,7 +107,7 @@ impl History<'_> {
     /// Refuses the lack of a sticky disk that nobody has deleted, and that of a directory in which an earlier release's task runs.
     pub(super) async fn check_missing(&self, shared: &Shared, dir: &Path) -> Result<(), MoveError> {
         let start = self.tasks.values().map(|task| task.started_at).max().unwrap_or(Timestamp::NEVER);
-        if start.is_never() || self.location.is_some_and(Location::is_vacant) {
+        if start.is_never() || self.is_exempt(shared) || self.location.is_some_and(Location::is_vacant) {
             return Ok(());
         }
         let alloc = self.context.id;
@@ -106,6 +121,14 @@ impl History<'_> {
         }
         Ok(())
     }
+}
+
+/// Whether an allocation's path leads to a directory from before the recorded one, as when a disk is mounted again after a boot without it.
+pub(super) fn has_earlier_dir(shared: &Shared, context: &AllocContext) -> bool {
+    // A dev cluster does not keep its locations current.
+    let paths = context.paths.as_ref().filter(|_| shared.rebooted && shared.config.disks.is_none());
+    let current = paths.and_then(|paths| Location::of(&paths.root).ok());
+    current.is_some_and(|current| current.is_older_than(shared.db.location(context.id).as_ref()))
 }
 
 /// Whether a directory has changed since a date, as it does if garbage collection deletes an entry. One that is younger than that date

@@ -18,6 +18,7 @@ use crate::moved::{
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_copy_from_before_a_reboot_needs_consent", rebooted),
     ("a_reboot_without_a_copy_needs_no_consent", only_rebooted),
+    ("a_backup_from_an_earlier_release_and_boot_needs_no_consent", earlier_backup),
     ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
     ("batch_work_fails_if_a_reboot_has_taken_the_output_of_its_prestart_task", output_lost),
     ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
@@ -121,6 +122,18 @@ fn only_rebooted() {
         let host = Host::new();
         let (alloc, pid) = leave_running(&host).await;
         shut_down(pid).await;
+        reboot(&host.config().state_dir).await;
+        assert!(host.client().await.knows(alloc));
+    });
+}
+
+fn earlier_backup() {
+    block_on(async {
+        let host = Host::new();
+        let (alloc, pid) = leave_running(&host).await;
+        shut_down(pid).await;
+        replace(&host.config().state_dir);
+        replace(&host.config().alloc_dir);
         forget_locations(&host).await;
         reboot(&host.config().state_dir).await;
         assert!(host.client().await.knows(alloc));
@@ -144,24 +157,33 @@ fn unmounted() {
 }
 
 fn output_lost() {
-    block_on(async {
-        let host = Host::new();
-        let (client, alloc) = (host.client().await, id());
-        let mut job = shell("batch", 0, UNTIL_SIGNALLED);
-        let lifecycle = Some(Lifecycle { hook: "prestart".into(), sidecar: false });
-        let fetch = shell("batch", 0, "true").task_groups.remove(0).tasks.remove(0);
-        job.task_groups[0].tasks.push(Task { name: "fetch".to_owned(), lifecycle, ..fetch });
-        host.servers.assign(&Arc::new(job), &[alloc]);
-        let pid = host.pid(alloc).await;
-        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
-        drop(client);
+    for has_earlier_dir in [false, true] {
+        block_on(async {
+            let host = Host::new();
+            let (other, alloc) = (with_dirs(&host, "other"), id());
+            if has_earlier_dir {
+                fs::create_dir_all(other.alloc_dir.join(alloc.to_string())).expect("created");
+                tokio::time::sleep(CLOCK_TICK).await;
+            }
 
-        shut_down(pid).await;
-        reboot(&host.config().state_dir).await;
-        let _client = host.client_with(with_dirs(&host, "empty")).await;
-        let events = host.reach(alloc, ClientStatus::Failed).await;
-        assert!(events.contains("directory is gone"), "{events}");
-    });
+            let client = host.client().await;
+            let mut job = shell("batch", 0, UNTIL_SIGNALLED);
+            let lifecycle = Some(Lifecycle { hook: "prestart".into(), sidecar: false });
+            let fetch = shell("batch", 0, "true").task_groups.remove(0).tasks.remove(0);
+            job.task_groups[0].tasks.push(Task { name: "fetch".to_owned(), lifecycle, ..fetch });
+            host.servers.assign(&Arc::new(job), &[alloc]);
+            host.reach(alloc, ClientStatus::Running).await;
+            let pid = host.pid(alloc).await;
+            client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+            drop(client);
+
+            shut_down(pid).await;
+            reboot(&other.state_dir).await;
+            let _client = host.client_with(other).await;
+            let events = host.reach(alloc, ClientStatus::Failed).await;
+            assert!(events.contains("directory is gone"), "{events}");
+        });
+    }
 }
 
 fn original_returns() {
