@@ -54,7 +54,8 @@ pub enum MoveError {
     /// Tasks may have gone on since a copy was made.
     #[error(
         "{} is not the directory in which tasks last ran, and may lack their results and last writes; \
-         put that one back, or accept this one with 'touch {}' (see 'nomadctl help troubleshooting')",
+         put that one back, or check that alloc_dir is mounted and complete, and accept all directories as they are with 'touch {}' \
+         (see 'nomadctl help troubleshooting')",
         .copy.display(), .consent.display()
     )]
     Outdated {

@@ -17,7 +17,7 @@ use super::moved::{recover_moved, was_renamed};
 use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
-use super::stale_copies::has_earlier_dir;
+use super::stale_copies::History;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
 use crate::task::{AllocContext, record_service_environment};
@@ -75,7 +75,9 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
             }
         }
         has_moved |= was_renamed(shared, &context).await;
-        let has_earlier_dir = has_earlier_dir(shared, &context);
+        let location = shared.db.location(context.id);
+        let history = History { context: &context, tasks: &recorded.tasks, location: location.as_ref() };
+        let has_earlier_dir = history.has_earlier_dir(shared);
         restored.push(Restored { recorded, found, has_moved, has_earlier_dir });
     }
     restored

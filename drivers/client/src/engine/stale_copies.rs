@@ -59,19 +59,37 @@ pub(super) struct History<'a> {
 }
 
 impl History<'_> {
-    /// Whether it is that of an earlier release and an earlier boot.
-    const fn is_exempt(&self, shared: &Shared) -> bool {
-        self.location.is_none() && shared.rebooted
+    /// Whether a reboot has brought back another directory from before the last start of a task, as a disk does that is not always mounted.
+    pub(super) fn has_earlier_dir(&self, shared: &Shared) -> bool {
+        // A dev cluster does not keep its locations current.
+        let paths = self.context.paths.as_ref().filter(|_| shared.rebooted && shared.config.disks.is_none());
+        let created = paths.and_then(|paths| Location::of(&paths.root).ok()?.created);
+        let dates = created.zip(self.location.and_then(|old| old.created));
+        dates.is_some_and(|(own, recorded)| own != recorded && Timestamp::from(own) < self.last_start())
+    }
+
+    /// Whether it comes from an earlier release's backup of the whole `data_dir`, which may leave the allocations' directories out.
+    fn is_from_earlier_backup(&self, shared: &Shared) -> bool {
+        let (state_dir, alloc_dir) = (&shared.config.state_dir, &shared.config.alloc_dir);
+        let created = || state_dir.metadata().and_then(|found| found.created());
+        self.location.is_none()
+            && shared.rebooted
+            && state_dir.parent() == alloc_dir.parent()
+            && created().is_ok_and(|created| self.last_start() < created.into())
+    }
+
+    fn last_start(&self) -> Timestamp {
+        self.tasks.values().map(|task| task.started_at).max().unwrap_or(Timestamp::NEVER)
     }
 
     /// Refuses a directory other than the one in which tasks were left running, unless it was made after their end.
     pub(super) async fn check_present(&self, shared: &Shared, dir: &Location) -> Result<(), MoveError> {
         let Some(created) = dir.created.filter(|_| !dir.is_as_old_as(self.location)) else { return Ok(()) };
-        if self.is_exempt(shared) {
+        if self.location.is_none() && shared.rebooted {
             return Ok(());
         }
         // A disk that is not sticky is not worth the node: the allocation goes on as if it had lost its directory.
-        if shared.rebooted && !is_sticky(self.context) && dir.is_older_than(self.location) {
+        if !is_sticky(self.context) && self.has_earlier_dir(shared) {
             return Ok(());
         }
 
@@ -106,8 +124,8 @@ impl History<'_> {
 
     /// Refuses the lack of a sticky disk that nobody has deleted, and that of a directory in which an earlier release's task runs.
     pub(super) async fn check_missing(&self, shared: &Shared, dir: &Path) -> Result<(), MoveError> {
-        let start = self.tasks.values().map(|task| task.started_at).max().unwrap_or(Timestamp::NEVER);
-        if start.is_never() || self.is_exempt(shared) || self.location.is_some_and(Location::is_vacant) {
+        let start = self.last_start();
+        if start.is_never() || self.location.is_some_and(Location::is_vacant) {
             return Ok(());
         }
         let alloc = self.context.id;
@@ -115,20 +133,13 @@ impl History<'_> {
             return Err(MoveError::Replaced { alloc, dir: dir.to_path_buf() });
         }
 
-        let is_deleted = || may_have_deleted(&shared.config.alloc_dir, start);
+        let is_deleted =
+            || may_have_deleted(&shared.config.alloc_dir, start) || self.is_from_earlier_backup(shared);
         if is_sticky(self.context) && Timestamp::from(accepted(shared)) < start && !is_deleted() {
             return Err(MoveError::DiskMissing { alloc, new: dir.to_path_buf(), consent: consent(shared) });
         }
         Ok(())
     }
-}
-
-/// Whether an allocation's path leads to a directory from before the recorded one, as when a disk is mounted again after a boot without it.
-pub(super) fn has_earlier_dir(shared: &Shared, context: &AllocContext) -> bool {
-    // A dev cluster does not keep its locations current.
-    let paths = context.paths.as_ref().filter(|_| shared.rebooted && shared.config.disks.is_none());
-    let current = paths.and_then(|paths| Location::of(&paths.root).ok());
-    current.is_some_and(|current| current.is_older_than(shared.db.location(context.id).as_ref()))
 }
 
 /// Whether a directory has changed since a date, as it does if garbage collection deletes an entry. One that is younger than that date

@@ -49,13 +49,6 @@ impl Location {
         recorded.is_some_and(|recorded| recorded.created == self.created)
     }
 
-    /// Whether it was created before the `recorded` one, and so cannot be a copy of it.
-    pub(crate) fn is_older_than(&self, recorded: Option<&Self>) -> bool {
-        self.created
-            .zip(recorded.and_then(|recorded| recorded.created))
-            .is_some_and(|(own, other)| own < other)
-    }
-
     /// Whether it is another directory than `old` under the same path. Only the inode tells, since a remount may change the device.
     pub(crate) fn has_replaced(&self, old: &Self) -> bool {
         self.path == old.path && self.boot == old.boot && self.identity.1 != old.identity.1

@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_backup_from_an_earlier_release_and_boot_needs_no_consent", earlier_backup),
     ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
     ("batch_work_fails_if_a_reboot_has_taken_the_output_of_its_prestart_task", output_lost),
+    ("a_service_without_a_sticky_disk_starts_on_whichever_disk_a_reboot_mounts", alternating),
     ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
     ("a_sticky_disk_that_was_collected_needs_no_consent_after_a_move", collected),
     ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
@@ -184,6 +185,37 @@ fn output_lost() {
             assert!(events.contains("directory is gone"), "{events}");
         });
     }
+}
+
+fn alternating() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let mut client = host.client_with(with_dirs(&host, "disk")).await;
+        host.servers.assign(&Arc::new(shell("service", 0, "echo $$; exec sleep 900")), &[alloc]);
+        for (boots, name) in (1..).zip(["root", "disk", "root"]) {
+            let runs = || {
+                host.servers.update_of(alloc).is_some()
+                    && host.events(alloc).matches("Started").count() == boots
+            };
+            eventually(runs, || format!("no start in boot {boots}")).await;
+            client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+            drop(client);
+
+            let last = if name == "root" { "disk" } else { "root" };
+            let log = with_dirs(&host, last).alloc_dir.join(format!("{alloc}/alloc/logs/web.stdout.0"));
+            let pid =
+                || fs::read_to_string(&log).ok()?.lines().last()?.parse().ok().filter(|pid| alive(*pid));
+            eventually(|| pid().is_some(), || format!("no pid in boot {boots}")).await;
+            shut_down(pid().expect("a pid")).await;
+            sandbox::secrets::remove(&with_dirs(&host, last).alloc_dir.join(format!("{alloc}/web/secrets")))
+                .expect("unmounted");
+            reboot(&host.config().state_dir).await;
+            client = host.client_with(with_dirs(&host, name)).await;
+        }
+        assert!(client.knows(alloc));
+        host.servers.stop(alloc);
+        host.reach(alloc, ClientStatus::Complete).await;
+    });
 }
 
 fn original_returns() {
