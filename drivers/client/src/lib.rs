@@ -11,7 +11,7 @@
 //! 2. `message`, `notes`, `downloads`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
 //! 4. `state_db`, `volumes`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `catalog`, `dns`, `network`, `proxies`
-//! 5. `setup`, `postponed`, `remains`, `stats`, `usage`, `gc`, `migrate`, `node`, `external`, `sweep`
+//! 5. `consent`, `setup`, `postponed`, `remains`, `stats`, `usage`, `gc`, `migrate`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
 //! `cargo xtask tidy` refuses an import circle.
@@ -28,6 +28,7 @@ mod catalog;
 mod client;
 mod clock;
 mod config;
+mod consent;
 mod credentials;
 mod csi;
 mod devices;

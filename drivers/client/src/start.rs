@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use crate::client::{Client, Loops};
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::engine::{Engine, INBOX, MoveError, check_state_dir, follow_moves, recover};
+use crate::engine::{Engine, INBOX, MoveError, recover, recover_checked};
 use crate::identity::{Identity, IdentityError};
 use crate::message::Message;
 use crate::node_record::NodeRecord;
@@ -179,13 +179,10 @@ async fn resume(
     lock: Option<DirLock>,
     purpose: Purpose,
 ) -> Result<Client, StartError> {
-    if purpose == Purpose::Serve {
-        check_state_dir(&shared)?;
-    }
-    let restored = recover(&shared, recorded).await;
-    if purpose == Purpose::Serve {
-        follow_moves(&shared).await?;
-    }
+    let restored = match purpose {
+        Purpose::Serve => recover_checked(&shared, recorded).await?,
+        Purpose::Halt => recover(&shared, recorded).await,
+    };
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut tasks = JoinSet::new();
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());

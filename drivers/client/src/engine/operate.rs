@@ -306,14 +306,18 @@ pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> task::Event {
         }
         Err(error) => ExitResult::unknown(with_causes(&error), 0),
     };
-    let finished = i64::try_from(result.finished_ns).ok().filter(|time| *time > 0).map(Timestamp);
     task::Event::Exited(Exit {
-        age: finished.map_or(Nanos::ZERO, |date| clock::now().since(date)),
+        age: date_of(&result).map_or(Nanos::ZERO, |date| clock::now().since(date)),
         code: result.exit_code,
         signal: result.signal,
         oom_killed: result.oom_killed,
         error: Name::from(result.err.unwrap_or_default()),
     })
+}
+
+/// Returns the date of an exit, if the driver knows it.
+pub(super) fn date_of(exit: &ExitResult) -> Option<Timestamp> {
+    i64::try_from(exit.finished_ns).ok().filter(|time| *time > 0).map(Timestamp)
 }
 
 /// Asks a task to stop. Only a failure is an event: the exit comes from the task's watcher.

@@ -13,11 +13,12 @@ use model::link::Assignment;
 use model::{AllocId, Name, Nanos, Now, Task, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
 
-use super::moved::{recover_moved, was_renamed};
+use super::dir_survey::DirSurvey;
+use super::move_error::MoveError;
+use super::moved::{check_state_dir, follow_moves, recover_moved};
 use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
-use super::stale_copies::History;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
 use crate::task::{AllocContext, record_service_environment};
@@ -26,6 +27,7 @@ use crate::{clock, network};
 /// An allocation that was recorded, and what the drivers found of its tasks.
 pub(crate) struct Restored {
     recorded: Recorded,
+    context: AllocContext,
     found: BTreeMap<Name, TaskRecovery>,
     has_moved: bool,
     /// Whether its directory is an earlier one than that in which it last ran.
@@ -48,6 +50,24 @@ struct TakenOver {
     has_dir: bool,
     /// Whether the servers had said that it is lost, and awaited only for a time.
     is_lost: bool,
+}
+
+/// Does what [`recover`] does for an agent that is to start tasks, unless a change of its directories would lose data.
+pub(crate) async fn recover_checked(
+    shared: &Shared,
+    recorded: Vec<Recorded>,
+) -> Result<Vec<Restored>, MoveError> {
+    check_state_dir(shared)?;
+    let mut restored = recover(shared, recorded).await;
+    let mut surveys = Vec::with_capacity(restored.len());
+    for Restored { recorded, context, has_moved, has_earlier_dir, .. } in &mut restored {
+        let Some(survey) = DirSurvey::of(shared, context, &recorded.tasks) else { continue };
+        *has_moved |= survey.was_renamed().await;
+        *has_earlier_dir = survey.is_earlier();
+        surveys.push(survey);
+    }
+    follow_moves(shared, surveys).await?;
+    Ok(restored)
 }
 
 /// Asks the drivers for the tasks of recorded allocations.
@@ -74,11 +94,7 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
                 found.insert(name, recovered);
             }
         }
-        has_moved |= was_renamed(shared, &context).await;
-        let location = shared.db.location(context.id);
-        let history = History { context: &context, tasks: &recorded.tasks, location: location.as_ref() };
-        let has_earlier_dir = history.has_earlier_dir(shared);
-        restored.push(Restored { recorded, found, has_moved, has_earlier_dir });
+        restored.push(Restored { recorded, context, found, has_moved, has_earlier_dir: false });
     }
     restored
 }
@@ -238,10 +254,12 @@ impl Engine {
         }
     }
 
-    fn take_over(&mut self, Restored { recorded, found, has_earlier_dir, .. }: Restored) -> TakenOver {
+    fn take_over(
+        &mut self,
+        Restored { recorded, context, found, has_earlier_dir, .. }: Restored,
+    ) -> TakenOver {
         let Recorded { assignment, job, tasks, restarts, identities, cluster, .. } = recorded;
         let id = assignment.id;
-        let context = context(&self.shared, &assignment, &job);
         // In doubt it is there: an heir would otherwise start empty.
         let has_dir = context.paths.as_ref().is_some_and(|paths| files::is_dir(&paths.root).unwrap_or(true));
         let has_lost_dir = has_earlier_dir || (context.paths.is_some() && !has_dir);

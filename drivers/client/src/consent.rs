@@ -1,0 +1,29 @@
+//! The file by which an operator accepts directories that may lack data.
+
+use std::io;
+use std::path::PathBuf;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use crate::shared::Shared;
+
+/// Its name in `state_dir`.
+const FILE: &str = "accept-copy";
+
+pub(crate) fn path(shared: &Shared) -> PathBuf {
+    shared.config.state_dir.join(FILE)
+}
+
+/// Returns the date up to which copies are accepted. Blocks.
+pub(crate) fn date(shared: &Shared) -> SystemTime {
+    path(shared).metadata().and_then(|file| file.modified()).unwrap_or(UNIX_EPOCH)
+}
+
+/// Removes the file once it has been used: copied with a new date, it would accept a later copy. Blocks.
+pub(crate) fn spend(shared: &Shared) {
+    match std::fs::remove_file(path(shared)) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            tracing::warn!(%error, "cannot remove {FILE}")
+        }
+        _ => {}
+    }
+}
