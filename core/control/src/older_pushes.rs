@@ -8,12 +8,15 @@ use model::link::AllocPush;
 /// Gives the batch work in a push its [signal delay](model::Job::with_signal_delay), also if the client has it from older servers.
 /// After its upgrade the client gets the real job back, since the indexes differ again.
 pub fn delay_signals(push: &mut AllocPush) {
-    for assignment in &mut push.allocs {
-        if push.jobs.get(assignment.job as usize).is_some_and(|job| job.needs_signal_delay()) {
-            assignment.alloc_modify_index |= AMENDED_INDEX;
+    let mut is_amended = vec![false; push.jobs.len()];
+    for (job, is_amended) in push.jobs.iter_mut().zip(&mut is_amended) {
+        if job.needs_signal_delay() {
+            (*job, *is_amended) = (Arc::new(job.with_signal_delay()), true);
         }
     }
-    for job in push.jobs.iter_mut().filter(|job| job.needs_signal_delay()) {
-        *job = Arc::new(job.with_signal_delay());
+    for assignment in &mut push.allocs {
+        if is_amended.get(assignment.job as usize) == Some(&true) {
+            assignment.alloc_modify_index |= AMENDED_INDEX;
+        }
     }
 }
