@@ -19,6 +19,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_copy_from_before_a_reboot_needs_consent", rebooted),
     ("a_reboot_without_a_copy_needs_no_consent", only_rebooted),
     ("a_backup_from_an_earlier_release_and_boot_needs_no_consent", earlier_backup),
+    ("such_a_backup_may_lack_its_sticky_disks_but_an_original_may_not", earlier_backup_without_disks),
     ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
     ("batch_work_fails_if_a_reboot_has_taken_the_output_of_its_prestart_task", output_lost),
     ("a_service_without_a_sticky_disk_starts_on_whichever_disk_a_reboot_mounts", alternating),
@@ -39,7 +40,7 @@ async fn leave_running(host: &Host) -> (AllocId, i32) {
 }
 
 /// Ends a task, and waits until its executor has recorded that.
-async fn end(pid: i32) {
+pub(crate) async fn end(pid: i32) {
     let executor = sandbox::proc_stat::read(pid).expect("a process").parent;
     terminate(pid);
     eventually(|| !alive(executor), String::new).await;
@@ -139,6 +140,28 @@ fn earlier_backup() {
         reboot(&host.config().state_dir).await;
         assert!(host.client().await.knows(alloc));
     });
+}
+
+fn earlier_backup_without_disks() {
+    for is_backup in [true, false] {
+        block_on(async {
+            let host = Host::new();
+            let Config { state_dir, alloc_dir, .. } = host.config();
+            leave_idle_disk(&host).await;
+            if is_backup {
+                replace(&state_dir);
+            }
+            reboot(&state_dir).await;
+            fs::rename(&alloc_dir, original_of(&alloc_dir)).expect("renamed");
+
+            if is_backup {
+                host.client().await;
+            } else {
+                let refused = refusal(&host, &host.config()).await;
+                assert!(matches!(refused, MoveError::DiskMissing { .. }), "{refused}");
+            }
+        });
+    }
 }
 
 fn unmounted() {
