@@ -68,7 +68,7 @@ impl Engine {
             if begins(&action)
                 && let Some(held) = self.unconfirmed.get_mut(&id)
             {
-                held.push(action);
+                held.starts.push(action);
                 continue;
             }
             match action {

@@ -18,7 +18,8 @@ use super::move_error::MoveError;
 use super::moved::{check_state_dir, follow_moves, recover_moved};
 use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
-use super::run::Engine;
+use super::run::{Engine, Unconfirmed};
+use super::runner::Runner;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
 use crate::task::{AllocContext, record_service_environment};
@@ -165,11 +166,10 @@ impl Engine {
         self.restore_disks();
         let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {
-            let may_be_replaced = |machine: &AllocMachine| {
-                (running.is_empty() && !machine.is_over()) || is_lost || machine.must_stop_after(absence)
-            };
-            if self.runners.get(&id).is_some_and(|runner| may_be_replaced(&runner.machine)) {
-                self.unconfirmed.insert(id, Vec::new());
+            if let Some(runner) = self.runners.get(&id) {
+                let is_idle = running.is_empty() && !runner.machine.is_over();
+                let needs_servers = is_idle || is_lost || runner.machine.must_stop_after(absence);
+                self.unconfirmed.insert(id, Unconfirmed { starts: Vec::new(), needs_servers });
             }
             if is_lost {
                 self.lost_before.insert(id);
@@ -191,8 +191,8 @@ impl Engine {
             self.tell_connection();
             self.show_foreign();
         }
-        if !self.unconfirmed.is_empty() {
-            let allocations = self.unconfirmed.len();
+        let allocations = self.unconfirmed.values().filter(|held| held.needs_servers).count();
+        if allocations > 0 {
             tracing::info!(
                 allocations,
                 "what may have been replaced is started once a server says that it is still wanted"
@@ -229,27 +229,27 @@ impl Engine {
     /// to another cluster waits for its own servers.
     pub(super) fn resume_unconfirmed(&mut self) {
         let leaving = self.is_leaving();
-        for (id, actions) in std::mem::take(&mut self.unconfirmed) {
-            if !leaving && self.runners.get(&id).is_some_and(|runner| runner.foreign) {
-                self.unconfirmed.insert(id, actions);
-            } else {
-                self.act(id, actions);
-            }
-        }
+        self.resume(|runner| leaving || !runner.foreign);
     }
 
     /// Lets the restarts go on that the earlier agent would have made without servers too, now that none answers. So does the stop
     /// of an allocation whose `stop_on_client_after` has passed, which starts only poststop tasks.
     pub(super) fn resume_restarts(&mut self) {
-        for (id, actions) in std::mem::take(&mut self.unconfirmed) {
-            let own = self.runners.get(&id).filter(|runner| !runner.foreign);
-            let report = own.and_then(|runner| runner.machine.reported());
-            let is_restarting = report.is_some_and(|report| report.tasks.values().any(is_in_restart_delay));
-            let is_stopping = own.is_some_and(|runner| runner.machine.must_stop_after(self.absence()));
-            if !self.shared.rebooted && (is_restarting || is_stopping) {
-                self.act(id, actions);
+        let (rebooted, absence) = (self.shared.rebooted, self.absence());
+        self.resume(|Runner { machine, foreign, .. }| {
+            let is_restarting =
+                machine.reported().is_some_and(|report| report.tasks.values().any(is_in_restart_delay));
+            !rebooted && !foreign && (is_restarting || machine.must_stop_after(absence))
+        });
+    }
+
+    /// Makes the starts of the allocations that need no servers or `may_go_on`.
+    fn resume(&mut self, may_go_on: impl Fn(&Runner) -> bool) {
+        for (id, held) in std::mem::take(&mut self.unconfirmed) {
+            if !held.needs_servers || self.runners.get(&id).is_none_or(&may_go_on) {
+                self.act(id, held.starts);
             } else {
-                self.unconfirmed.insert(id, actions);
+                self.unconfirmed.insert(id, held);
             }
         }
     }

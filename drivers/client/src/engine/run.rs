@@ -18,15 +18,21 @@ use crate::shared::Shared;
 /// Messages that may wait; whoever sends more waits.
 pub(crate) const INBOX: usize = 1_024;
 
+/// An allocation whose starts are held back.
+pub(super) struct Unconfirmed {
+    pub(super) starts: Vec<Action>,
+    /// Whether another client may have replaced it. Otherwise it goes on once the servers have been tried in vain.
+    pub(super) needs_servers: bool,
+}
+
 /// Owns every allocation of the node.
 pub(crate) struct Engine {
     pub(super) shared: Arc<Shared>,
     pub(super) runners: BTreeMap<AllocId, Runner>,
     /// Those that wait for the end of the allocation that they replace, with that one.
     pub(super) waiting: BTreeMap<AllocId, Wait>,
-    /// Allocations of an earlier agent that another client may have replaced by now, with what would start their tasks. They wait
-    /// for the first complete push.
-    pub(super) unconfirmed: BTreeMap<AllocId, Vec<Action>>,
+    /// Allocations of an earlier agent that the servers may have stopped by now. Their tasks start after the first complete push.
+    pub(super) unconfirmed: BTreeMap<AllocId, Unconfirmed>,
     /// Allocations that an earlier agent knew to be lost, until the servers say how much of their wait is left.
     pub(super) lost_before: BTreeSet<AllocId>,
     /// Allocations whose tasks still have paths that no longer exist, until the servers have been tried.

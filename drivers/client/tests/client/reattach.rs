@@ -5,12 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{AllocWait, Client, ControlError, ShutdownMode};
-use model::{AllocId, ClientStatus, DesiredStatus, Job, Nanos, Service, Template};
+use model::{AllocId, ClientStatus, DesiredStatus, Job, Lifecycle, Nanos, Service, Task, Template};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell};
+use crate::moved::UNTIL_SIGNALLED;
 use crate::servers::Servers;
 use crate::services::{port, service};
+use crate::stale_copies;
 use crate::templates::template;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
@@ -26,6 +28,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_ended_does_not_run_again", not_again),
     ("a_cut_link_ends_what_was_given_up_and_nothing_else", link_cut),
     ("what_does_not_run_any_more_waits_for_the_servers", confirmed_first),
+    ("what_comes_after_a_missed_exit_starts_once_the_servers_were_tried", tried_first),
     ("a_preempting_allocation_waits_for_its_victim_across_a_restart", preempting),
     ("services_keep_rendered_variables_across_a_restart", rendered_service),
 ];
@@ -332,6 +335,40 @@ fn confirmed_first() {
         eventually(|| starts(wanted) == 2, || format!("{} starts", starts(wanted))).await;
         assert_eq!(starts(replaced), 1);
     });
+}
+
+fn tried_first() {
+    for is_answer_pending in [true, false] {
+        block_on(async {
+            let host = Host::new();
+            let (client, alloc) = (host.client().await, id());
+            let mut job = shell("batch", 0, UNTIL_SIGNALLED);
+            let tasks = &mut job.task_groups[0].tasks;
+            tasks[0].lifecycle = Some(Lifecycle { hook: "prestart".into(), sidecar: false });
+            let main = shell("batch", 0, "touch $NOMAD_ALLOC_DIR/ran").task_groups.remove(0).tasks.remove(0);
+            tasks.push(Task { name: "main".to_owned(), ..main });
+            host.servers.assign(&Arc::new(job), &[alloc]);
+            eventually(|| host.servers.update_of(alloc).is_some(), String::new).await;
+            eventually(|| host.events(alloc).contains("Started"), || host.events(alloc)).await;
+            let pid = host.pid(alloc).await;
+            client.shutdown(DETACH).await;
+            drop(client);
+            stale_copies::end(pid).await;
+
+            let has_run = || host.path(alloc, "alloc/ran").exists();
+            if is_answer_pending {
+                host.servers.hang();
+                let _client = host.client().await;
+                // Long enough for a start that waits for nobody.
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                assert!(!has_run(), "the servers may have stopped it");
+            } else {
+                host.servers.set_down(true);
+                let _client = host.client().await;
+                eventually(has_run, || "it waits for servers that are down".to_owned()).await;
+            }
+        });
+    }
 }
 
 fn preempting() {
