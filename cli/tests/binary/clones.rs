@@ -1,11 +1,12 @@
-//! Two hosts with one node ID.
+//! Two hosts or two directories with one node ID.
 
 use std::fs;
+use std::process::Command;
 
 use serde_json::Value;
 
 use crate::cluster::{SETTLE, free_port, get, running, sleep_job, task_processes};
-use crate::process::{Running, binary, eventually, nomadctl};
+use crate::process::{Running, binary, eventually, nomadctl, run};
 use crate::separate::Hosts;
 use crate::work_dir::WorkDir;
 
@@ -94,5 +95,56 @@ pub(crate) fn a_refused_host_stops_its_tasks() {
 
     original.await_line(CONFLICT, SETTLE);
     eventually(SETTLE, || (tasks(&hosts) == 2).then_some(()));
+    stop_job_everywhere(&hosts);
+}
+
+/// The disk that `data_dir` was moved to is not mounted, and the old files show through.
+pub(crate) fn an_older_copy_needs_consent() {
+    let hosts = Hosts::new("rollback", 1, 0);
+    let [dir, older, newer] = ["host", "older", "newer"].map(|name| hosts.dir().join(name));
+    let stop = |mut client: Running| {
+        client.signal("TERM");
+        client.wait(SETTLE);
+    };
+    let start = || {
+        let before = get(&hosts.http(0), "/v1/nodes")[0]["ModifyIndex"].clone();
+        let client = start_client(&hosts, "host", 0);
+        eventually(SETTLE, || {
+            let node = node(&hosts);
+            (node["Status"] == "ready" && node["ModifyIndex"] != before).then_some(())
+        });
+        client
+    };
+    let client = start();
+    let job = hosts.dir().join("db.nomad.hcl");
+    let sticky = sleep_job(1).replace("count = 1", "ephemeral_disk { sticky = true }");
+    fs::write(&job, sticky).unwrap();
+    nomadctl(&hosts.http(0), &["job", "run", "-detach", job.to_str().unwrap()]).expect(0);
+    eventually(SETTLE, || running(&hosts.http(0), "sleep").pop());
+    nomadctl(&hosts.http(0), &["job", "stop", "-detach", "sleep"]).expect(0);
+    let status = || get(&hosts.http(0), "/v1/job/sleep/allocations")[0]["ClientStatus"].clone();
+    eventually(SETTLE, || (status() == "complete").then_some(()));
+    stop(client);
+
+    run(Command::new("cp").arg("-a").args([&dir, &older])).expect(0);
+    stop(start());
+    fs::rename(&dir, &newer).unwrap();
+    fs::rename(&older, &dir).unwrap();
+    // Neither a refused start nor the servers' loss of the node makes the copy current.
+    for _ in 0..2 {
+        let mut client = start_client(&hosts, "host", 0);
+        assert!(client.await_line("is an older copy", SETTLE).contains("accept-copy"));
+        stop(client);
+        if let Some(id) = get(&hosts.http(0), "/v1/nodes")[0]["ID"].as_str() {
+            nomadctl(&hosts.http(0), &["operator", "api", "-X", "POST", &format!("/v1/node/{id}/purge")])
+                .expect(0);
+        }
+    }
+
+    fs::write(dir.join("client/accept-copy"), "").unwrap();
+    stop(start());
+    stop(start());
+    fs::remove_file(dir.join("client/client.redb")).unwrap();
+    let _client = start();
     stop_job_everywhere(&hosts);
 }

@@ -352,6 +352,7 @@ const DRILLS: &[Test] = &[
     ("a_reload_names_changed_keys_and_broken_files", reload::changed_keys_and_broken_files_are_named),
     ("copies_of_a_client_are_named_and_refused", clones::copies_are_refused),
     ("a_host_that_lost_its_node_id_stops_its_tasks", clones::a_refused_host_stops_its_tasks),
+    ("an_older_copy_of_a_clients_data_dir_needs_consent", clones::an_older_copy_needs_consent),
     ("a_signal_during_a_reload_is_not_lost", reload::a_signal_during_a_reload_is_not_lost),
     ("a_first_cluster_gets_acls_and_new_keys", drills::first_cluster_and_its_keys),
     ("an_expired_certificate_is_told_and_healed", drills::expired_certificate),

@@ -193,6 +193,8 @@ pub enum ServerMessage {
     MeshCertificates(Vec<MeshCertificate>),
     /// The server's date.
     Date(Timestamp),
+    /// Registration was refused, since the client's state has missed this [epoch](Node::epoch).
+    Outdated(Timestamp),
 }
 
 impl ServerMessage {
@@ -210,7 +212,7 @@ impl ServerMessage {
             | Self::Goodbye => 1,
             Self::Claim(_) | Self::NoLeader(_) | Self::LeaderAgain | Self::SlowDown => 2,
             Self::Catalog(_) | Self::MeshCertificates(_) => 3,
-            Self::Date(_) => 4,
+            Self::Date(_) | Self::Outdated(_) => 4,
         }
     }
 }

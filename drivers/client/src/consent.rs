@@ -19,7 +19,7 @@ pub(crate) fn date(shared: &Shared) -> SystemTime {
 }
 
 /// Removes the file once it has been used: copied with a new date, it would accept a later copy. Blocks.
-pub(crate) fn spend(shared: &Shared) {
+pub(crate) fn remove(shared: &Shared) {
     match std::fs::remove_file(path(shared)) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
             tracing::warn!(%error, "cannot remove {FILE}")

@@ -11,7 +11,7 @@
 //! 2. `message`, `notes`, `downloads`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
 //! 4. `state_db`, `volumes`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `catalog`, `dns`, `network`, `proxies`
-//! 5. `consent`, `setup`, `postponed`, `remains`, `stats`, `usage`, `gc`, `migrate`, `node`, `external`, `sweep`
+//! 5. `consent`, `epoch`, `setup`, `postponed`, `remains`, `stats`, `usage`, `gc`, `migrate`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
 //! `cargo xtask tidy` refuses an import circle.
@@ -37,6 +37,7 @@ mod dns;
 mod downloads;
 mod drivers;
 mod engine;
+mod epoch;
 mod external;
 mod foreign;
 mod gc;

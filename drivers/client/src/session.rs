@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use crate::message::Message;
 use crate::outage::Outage;
 use crate::shared::Shared;
-use crate::{LinkError, Registered, Registration, ServerLink, Watched, catalog, clock};
+use crate::{LinkError, Registered, Registration, ServerLink, Watched, catalog, clock, epoch};
 
 const FIRST_WAIT: Duration = Duration::from_millis(50);
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -36,10 +36,12 @@ const COMPARE_EVERY: Duration = Duration::from_mins(1);
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut outage = Outage::default();
     let node = || shared.node.current().id;
+    epoch::begin(&shared).await;
     loop {
+        epoch::look_for_consent(&shared).await;
         let began = Instant::now();
         let outcome = register(&shared).await;
-        let is_refused = matches!(outcome, Err(LinkError::Refused(_)));
+        let is_refused = matches!(outcome, Err(LinkError::Refused(_) | LinkError::Outdated(_)));
         if !shared.is_simulated() {
             match outcome.as_ref().err() {
                 Some(error) if is_refused => {
@@ -73,10 +75,10 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
                 shared.contact.registration.send_replace(Registration::Pending);
                 backoff(node(), 0, Duration::ZERO)
             }
-            Err(LinkError::Refused(reason)) => {
-                tracing::error!(reason, "the servers refuse this node");
-                shared.contact.registration.send_replace(Registration::Refused(reason));
-                REFUSED_WAIT
+            Err(LinkError::Refused(reason)) => refused(&shared, reason),
+            Err(error @ LinkError::Outdated(missed)) => {
+                epoch::note_refusal(&shared, missed);
+                refused(&shared, error.to_string())
             }
             Err(LinkError::Unavailable(reason)) => {
                 tell(&mut outage, began, &reason);
@@ -99,7 +101,14 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     }
 }
 
-/// Keeps a host that has lost its node ID to another from running stopped jobs for ever. Never returns; after any other refusal
+/// Shows why the servers refuse the node, and returns the time until the next try.
+fn refused(shared: &Shared, reason: String) -> Duration {
+    tracing::error!(reason, "the servers refuse this node");
+    shared.contact.registration.send_replace(Registration::Refused(reason));
+    REFUSED_WAIT
+}
+
+/// Keeps a host that has lost its node ID to another host or a newer state from running stopped jobs for ever. Never returns; after any other refusal
 /// the servers send nothing.
 async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Message>) {
     let mut pushes = link.watch();
@@ -116,7 +125,13 @@ async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Messag
 
 /// Registers the node, and asks again for the drain that this has ended.
 async fn register(shared: &Shared) -> Result<Registered, LinkError> {
-    let registered = shared.link.register(shared.node.announced()).await?;
+    let mut node = shared.node.announced();
+    if let Some(claim) = shared.db.epoch().filter(|_| !shared.is_simulated()) {
+        node.claim_epoch(claim);
+    }
+    let registered = shared.link.register(node).await?;
+    epoch::note_acceptance(shared);
+
     let drain = *shared.contact.drain.lock();
     if let Some(drain) = drain {
         shared.link.drain(drain.remaining(), drain.ignore_system_jobs).await?;

@@ -14,6 +14,9 @@ pub enum RequestError {
     /// The node is registered with another secret.
     #[error("node {0} is registered with another secret")]
     NodeSecret(NodeId),
+    /// The client has started in an older copy of its state.
+    #[error("the state_dir of node {0} is an older copy (see 'nomadctl help troubleshooting')")]
+    OutdatedState(NodeId),
     /// The allocation is not there.
     #[error("allocation not found")]
     AllocNotFound(AllocId),

@@ -30,8 +30,8 @@ pub use job::{DeregisterJob, EvaluateJob, RegisterJob, deregister_job, evaluate_
 pub use job_version::{RevertJob, revert_job, set_stability, start_job};
 pub use launch::{Dispatch, DispatchJob, LaunchError, MAX_PAYLOAD, dispatch_job, force_launch};
 pub use node::{
-    DrainNode, drain_node, evaluate_node, is_registered, purge_node, register_node, set_eligibility,
-    set_status,
+    DrainNode, drain_node, evaluate_node, is_registered, missed_epoch, purge_node, register_node,
+    set_eligibility, set_status,
 };
 pub(crate) use node::{has_left, leave};
 pub use own_stops::OwnStopError;

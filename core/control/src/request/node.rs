@@ -50,24 +50,42 @@ pub fn is_registered(state: &State, node: &Node) -> bool {
     }
     let mut announced = node.clone();
     announced.keep_server_fields(known);
+    announced.drop_epoch_claim();
     announced == **known
+}
+
+/// Returns the epoch that the state of a registering client has missed, if that state is an older copy.
+#[must_use]
+pub fn missed_epoch(state: &State, node: &Node) -> Option<Timestamp> {
+    let (claim, known) = (node.epoch_claim()?, state.node(node.id));
+    if known.is_some_and(|known| known.secret != node.secret) {
+        return None;
+    }
+    let latest = known.map_or(Timestamp::NEVER, |known| known.epoch()).max(claim.missed);
+    // A client may not have learnt that its own epoch was accepted.
+    (claim.seen < latest && claim.current != latest).then_some(latest)
 }
 
 /// The command that registers a node or its changes. It is ready from then on: it would not have connected
 /// otherwise.
 ///
 /// # Errors
-/// The node is registered with another secret.
+/// The node is registered with another secret, or its state has [missed an epoch](missed_epoch).
 pub fn register_node(
     state: &State,
     now: Timestamp,
     ids: &mut EvalIds,
-    node: Node,
+    mut node: Node,
 ) -> Result<Command, RequestError> {
     let known = state.node(node.id);
     if known.is_some_and(|known| known.secret != node.secret) {
         return Err(RequestError::NodeSecret(node.id));
     }
+    if missed_epoch(state, &node).is_some() {
+        return Err(RequestError::OutdatedState(node.id));
+    }
+
+    node.drop_epoch_claim();
     let evals = match known {
         Some(known) if known.status != NodeStatus::Ready => evals_of_return(state, now, ids, &node),
         Some(known) if !offers_more(known, &node) => Vec::new(),
@@ -328,7 +346,7 @@ fn tolerates_absence(alloc: &model::Alloc) -> bool {
 fn offers_more(known: &Node, node: &Node) -> bool {
     known.resources != node.resources
         || known.reserved != node.reserved
-        || known.attributes != node.attributes
+        || known.lasting_attributes().ne(node.lasting_attributes())
         || known.meta != node.meta
         || known.drivers != node.drivers
         || known.datacenter != node.datacenter

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use control::EvalIds;
 use control::request::{self, AdmittedJob, EvaluateJob, Operation, RegisterJob, RequestError};
 use model::{
-    ClientStatus, EvalTrigger, Job, JobKey, Namespace, NamespaceCapabilities, NamespaceNodePool, Nanos,
-    NodeStatus, Timestamp,
+    ClientStatus, EpochClaim, EvalTrigger, Job, JobKey, Namespace, NamespaceCapabilities, NamespaceNodePool,
+    Nanos, NodeStatus, Timestamp,
 };
 use state::{Builder, Command, State};
 use testkit::{alloc, eval_id, node, node_id};
@@ -340,4 +340,53 @@ fn a_preserved_count_is_held_to_the_new_scaling_limits() {
         };
         assert_eq!(stored.job.task_groups[0].count, expected);
     }
+}
+
+fn claiming([current, seen, missed]: [i64; 3]) -> model::Node {
+    let mut node = node(0);
+    node.claim_epoch(EpochClaim {
+        current: Timestamp(current),
+        seen: Timestamp(seen),
+        missed: Timestamp(missed),
+    });
+    node
+}
+
+fn in_epoch(epoch: i64) -> model::Node {
+    let mut node = claiming([epoch, 0, 0]);
+    node.drop_epoch_claim();
+    node
+}
+
+#[test]
+fn a_client_state_that_has_missed_an_epoch_is_refused() {
+    for (case, known, claim, missed) in [
+        ("the first epoch, or one after an older release", 0, [30, 10, 0], None),
+        ("the next one", 20, [30, 20, 0], None),
+        ("an answer was lost", 20, [20, 10, 0], None),
+        ("the servers were restored", 10, [30, 20, 0], None),
+        ("consent", 20, [15, 25, 0], None),
+        ("an older copy", 20, [30, 10, 0], Some(20)),
+        ("one from before the first epoch", 20, [30, 0, 0], Some(20)),
+        ("one without data", 20, [0, 0, 0], Some(20)),
+        ("one that the servers have forgotten", 0, [30, 10, 20], Some(20)),
+    ] {
+        let (state, node) = (Builder::new().node(in_epoch(known)).build(), claiming(claim));
+        assert_eq!(request::missed_epoch(&state, &node), missed.map(Timestamp), "{case}");
+        match (request::register_node(&state, NOW, &mut EvalIds::new(1), node), missed) {
+            (Ok(Command::RegisterNode { node, .. }), None) => assert_eq!(*node, in_epoch(claim[0]), "{case}"),
+            (Err(RequestError::OutdatedState(_)), Some(_)) => {}
+            other => panic!("{case}: {other:?}"),
+        }
+    }
+}
+
+#[test]
+fn a_claim_costs_no_log_entry_and_reveals_no_epoch_without_the_secret() {
+    let state = Builder::new().node(in_epoch(20)).build();
+    assert!(request::is_registered(&state, &claiming([20, 20, 0])));
+    assert_eq!(request::missed_epoch(&state, &node(0)), None, "an older release claims nothing");
+
+    let impostor = model::Node { secret: model::SecretId(1), ..claiming([30, 10, 15]) };
+    assert_eq!(request::missed_epoch(&state, &impostor), None);
 }

@@ -101,6 +101,7 @@ pub(super) async fn sign(
                 return Ok(signed.into_iter().map(|signed| IssuedIdentity { signed, since }).collect());
             }
             Err(LinkError::Refused(reason)) => return Err(CredentialError::Refused(reason)),
+            Err(error @ LinkError::Outdated(_)) => return Err(CredentialError::Refused(error.to_string())),
             Err(LinkError::Unavailable(reason) | LinkError::Busy(reason)) => {
                 reporter.failed(format!(
                     "no server signs the identities of allocation {}: {reason}",

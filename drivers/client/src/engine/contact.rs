@@ -6,7 +6,7 @@ use model::{AllocId, Nanos, Now, Uptime};
 
 use super::run::Engine;
 use super::runner::Runner;
-use crate::clock;
+use crate::{clock, epoch};
 
 /// An older record of a missed contact says nothing about now.
 const RECENT: Nanos = Nanos::from_mins(10);
@@ -58,7 +58,7 @@ impl Engine {
             self.connected = connected;
             self.tell_connection();
         }
-        if !connected {
+        if !connected && !epoch::is_outdated(&self.shared) {
             self.resume_restarts();
             self.restart_moved();
         }

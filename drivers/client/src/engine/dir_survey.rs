@@ -1,4 +1,4 @@
-//! What has become of an allocation's directory since the last agent, and whether going on in it would lose data.
+//! The survey of an allocation's directory: what has become of it since the last agent, and whether going on in it would lose data.
 //!
 //! Within one boot, its recorded location tells. Dates tell after a reboot too, and for releases before 0.4, which record no locations.
 //! Nobody knows when a task ended if its host has rebooted since, so any copy from after its start needs an operator's consent then.
@@ -122,7 +122,8 @@ impl<'a> DirSurvey<'a> {
         let Some(original) = self.original() else { return Ok(()) };
         let (old, new) = (original.path.clone(), self.root.to_path_buf());
         // An unreadable old disk may be the reason for the change.
-        let has_stayed = || self.is_sticky() && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
+        let has_stayed =
+            || self.context.has_sticky_disk() && has_disk(&AllocPaths { root: old.clone() }).unwrap_or(false);
         let is_copy = self.found.as_ref().is_some_and(|found| found.path != old && is_other(&old, found));
         let was_running = self.tasks.values().any(|task| task.state == RunState::Running);
 
@@ -160,7 +161,7 @@ impl<'a> DirSurvey<'a> {
                 || may_have_deleted(&self.shared.config.alloc_dir, start)
                 || self.is_from_earlier_backup()
         };
-        if is_lacking && self.is_sticky() && !is_explained() {
+        if is_lacking && self.context.has_sticky_disk() && !is_explained() {
             let (alloc, new) = (self.context.id, self.root.to_path_buf());
             return Err(MoveError::DiskMissing { alloc, new, consent: consent::path(self.shared) });
         }
@@ -172,7 +173,7 @@ impl<'a> DirSurvey<'a> {
         let Some(found @ Location { created: Some(created), .. }) = &self.found else { return Vec::new() };
         let is_exempt = self.recorded.is_none() && self.shared.rebooted;
         // A disk that is not sticky is not worth the node: the allocation goes on as if it had lost its directory.
-        let is_given_up = !self.is_sticky() && self.is_earlier();
+        let is_given_up = !self.context.has_sticky_disk() && self.is_earlier();
         if found.is_as_old_as(self.recorded.as_ref()) || is_exempt || is_given_up {
             return Vec::new();
         }
@@ -248,10 +249,6 @@ impl<'a> DirSurvey<'a> {
 
     fn last_start(&self) -> Timestamp {
         self.tasks.values().map(|task| task.started_at).max().unwrap_or(Timestamp::NEVER)
-    }
-
-    fn is_sticky(&self) -> bool {
-        self.context.task_group().is_some_and(|group| group.sticky_disk().is_some())
     }
 }
 

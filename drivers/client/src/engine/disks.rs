@@ -52,7 +52,7 @@ impl Engine {
             if let Step::Forget(id) = step
                 && let Some(runner) = self.runners.get_mut(id)
             {
-                runner.keeps_disk |= needed.is_orphaned_by(push, *id, runner.has_sticky_disk());
+                runner.keeps_disk |= needed.is_orphaned_by(push, *id, runner.context.has_sticky_disk());
             }
         }
         needed.follow(push);

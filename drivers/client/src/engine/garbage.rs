@@ -74,7 +74,10 @@ impl Engine {
     /// Returns the allocations whose disks a replacement may still take, on this node or another.
     fn awaited_disks(&self) -> BTreeSet<AllocId> {
         let needed = self.shared.contact.disks.lock();
-        let kept = self.runners.iter().filter(|(id, runner)| needed.contains(**id, runner.has_sticky_disk()));
+        let kept = self
+            .runners
+            .iter()
+            .filter(|(id, runner)| needed.contains(**id, runner.context.has_sticky_disk()));
         let heirs = self.runners.values().filter(|runner| runner.inherits_disk());
         kept.map(|(id, _)| *id).chain(heirs.flat_map(Runner::predecessors)).collect()
     }

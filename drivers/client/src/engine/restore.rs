@@ -243,7 +243,7 @@ impl Engine {
         });
     }
 
-    /// Makes the starts of the allocations that need no servers or `may_go_on`.
+    /// Makes the starts of the allocations for which `may_go_on` holds, and of those that need no servers.
     fn resume(&mut self, may_go_on: impl Fn(&Runner) -> bool) {
         for (id, held) in std::mem::take(&mut self.unconfirmed) {
             if !held.needs_servers || self.runners.get(&id).is_none_or(&may_go_on) {

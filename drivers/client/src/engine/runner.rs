@@ -98,10 +98,6 @@ impl Runner {
         Instance { job: &self.context.job, group: &self.context.group, index: self.context.index }
     }
 
-    pub(super) fn has_sticky_disk(&self) -> bool {
-        self.context.task_group().is_some_and(|group| group.sticky_disk().is_some())
-    }
-
     /// Whether it was told to stop and has not ended yet.
     pub(super) const fn is_stopping(&self) -> bool {
         self.stop_told.is_some() && !self.machine.is_over()

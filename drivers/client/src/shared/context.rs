@@ -49,6 +49,10 @@ impl AllocContext {
         self.job.group(&self.group)
     }
 
+    pub(crate) fn has_sticky_disk(&self) -> bool {
+        self.task_group().is_some_and(|group| group.sticky_disk().is_some())
+    }
+
     /// One of its tasks.
     pub(crate) fn task(&self, name: &str) -> Option<&Task> {
         self.task_group()?.task(name)

@@ -1,14 +1,16 @@
-//! Records about the host: the node's address, where allocations and volumes have their directories, and by its clocks when allocations arrived or became
+//! Records about the host: the node's address, the epoch of its state, where allocations and volumes have their directories, and by its clocks when allocations arrived or became
 //! healthy and servers last answered.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use model::{AllocId, Nanos, Now, Timestamp};
+use model::{AllocId, EpochClaim, Nanos, Now, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
+
+const BLANK: &str = "blank";
 
 /// The directory of an allocation or a volume that tasks were given.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -56,6 +58,21 @@ impl Location {
 }
 
 impl StateDb {
+    /// Records the claim for the next registration.
+    pub(crate) fn put_epoch(&self, claim: EpochClaim) {
+        self.put("epoch".to_owned(), encode(&claim));
+        self.put(BLANK.to_owned(), None);
+    }
+
+    /// Returns that claim; none if this database was started empty and has never been registered, since it is no copy then.
+    pub(crate) fn epoch(&self) -> Option<EpochClaim> {
+        self.get::<bool>(BLANK).is_none().then(|| self.get("epoch").unwrap_or_default())
+    }
+
+    pub(super) fn put_blank(&self) {
+        self.put(BLANK.to_owned(), encode(&true));
+    }
+
     pub(crate) fn put_location(&self, alloc: AllocId, location: &Location) {
         self.put(format!("location/{alloc}"), encode(location));
     }

@@ -1,7 +1,7 @@
 //! The names of what a client has on disk.
 
 use driver::TaskHandle;
-use model::{Job, TaskStates};
+use model::{EpochClaim, Job, TaskStates};
 use testkit::Names;
 
 use super::read::{StoredAlloc, StoredRestarts};
@@ -22,5 +22,6 @@ fn the_state_of_every_released_client_can_be_read() {
         .of::<MountRecord>()
         .of::<Dynamic>()
         .of::<Location>()
+        .of::<EpochClaim>()
         .check("client");
 }

@@ -76,7 +76,7 @@ impl StateDb {
         // Opening writes to it.
         let last_agent = OlderAgent { start: last_start, last_write: StateFile::last_write(state_dir) };
         let (file, entries) = StateFile::open(state_dir)?;
-        let unused = unused_jobs(&entries);
+        let (unused, is_blank) = (unused_jobs(&entries), entries.is_empty());
         let content = Content { entries, changed: BTreeSet::new(), waiting: Vec::new() };
         let db = Self(Some(Arc::new(Inner {
             content: Mutex::new(content),
@@ -86,6 +86,9 @@ impl StateDb {
             starts: Starts::new(),
             problem: watch::Sender::new(None),
         })));
+        if is_blank {
+            db.put_blank();
+        }
         db.adopt_older_records(last_agent);
         unused.into_iter().for_each(|key| db.put(key, None));
         Ok(db)

@@ -54,6 +54,7 @@ impl ServerLink for Link {
                 ServerMessage::Registered { ping_every, grace, .. } => {
                     Ok(Registered { ping_every: ping_every.to_duration(), grace: grace.to_duration() })
                 }
+                ServerMessage::Outdated(epoch) => Err(LinkError::Outdated(epoch)),
                 other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
             }
         })

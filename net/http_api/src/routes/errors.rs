@@ -34,6 +34,7 @@ fn request_status(error: &RequestError) -> StatusCode {
         RequestError::PermissionDenied
         | RequestError::RegistrationRejected
         | RequestError::HostNamespace { .. }
+        | RequestError::OutdatedState(..)
         | RequestError::NodeSecret(_) => StatusCode::FORBIDDEN,
         RequestError::DeploymentTerminal { .. }
         | RequestError::OtherRegion { .. }
@@ -75,6 +76,7 @@ fn request_kind(error: &RequestError) -> ErrorKind {
         RequestError::PermissionDenied
         | RequestError::RegistrationRejected
         | RequestError::HostNamespace { .. }
+        | RequestError::OutdatedState(..)
         | RequestError::NodeSecret(..) => ErrorKind::PermissionDenied,
         RequestError::Launch(error) => launch_kind(error),
         RequestError::Scale(error) => scale_kind(error),

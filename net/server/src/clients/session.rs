@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use control::alloc_watch::{AllocWatch, Dirty};
 use control::older_reports::note_given_up_stops;
+use control::request::missed_epoch;
 use futures::future::BoxFuture;
 use model::link::{
     ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, OUTCOMES_SINCE, ServerMessage,
@@ -85,7 +86,7 @@ struct Session {
     connection: Connection<wire::Client>,
     context: Arc<ClientContext>,
     registered: Mutex<Option<Registered>>,
-    /// The node whose secret the client has shown, if it was refused because another host uses that ID.
+    /// The node whose secret the client has shown, if it was refused because another host or a newer state uses that ID.
     duplicate_of: Mutex<Option<NodeId>>,
     backlog: Mutex<Backlog>,
 }
@@ -236,10 +237,19 @@ impl Session {
         }
 
         // Before the registration: what is restored after it may have forgotten the node.
-        let restored = self.context.store.snapshot().restored;
+        let (restored, missed) = {
+            let state = self.context.store.snapshot();
+            (state.restored, missed_epoch(&state, &node).map(|epoch| (epoch, state.node(id).is_some())))
+        };
         match self.context.calls.leader(PeerRequest::RegisterNode(Box::new(node))).await {
             Ok(PeerResponse::Done) => {}
-            Ok(PeerResponse::Refused(reason)) => return Ok(ServerMessage::Refused { reason: reason.into() }),
+            Ok(PeerResponse::Refused(reason)) => {
+                let Some((epoch, has_shown_secret)) = missed else {
+                    return Ok(ServerMessage::Refused { reason: reason.into() });
+                };
+                *self.duplicate_of.lock() = has_shown_secret.then_some(id);
+                return Ok(ServerMessage::Outdated(epoch));
+            }
             Ok(other) => return Err(Refusal::new(503, format!("registration failed: {other:?}"))),
             Err(error) => {
                 // That the last leader does not answer is only half of it.

@@ -1,0 +1,78 @@
+//! The client's part in noticing that its whole `data_dir` is an older copy, as when a new disk is not mounted over the old files.
+//!
+//! Nothing on the host shows that. So an agent with sticky disks or dynamic volumes begins an [epoch](model::Node::epoch) at its start,
+//! and the servers refuse a state that has missed one.
+//!
+//! Limits: a copy passes unless, after it was made, such an agent has started in the original and registered.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::{EpochClaim, Nanos, Timestamp};
+use tokio::time::timeout;
+
+use crate::shared::Shared;
+use crate::{clock, consent};
+
+/// The longest wait for `state_dir`: a node with a hung disk still has to register.
+const DISK_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Begins an epoch if the node holds data. The engine must have taken over the recorded allocations.
+pub(crate) async fn begin(shared: &Shared) {
+    // One that has had no answer stands, since the servers may have it.
+    let recorded = shared.db.epoch().filter(|claim| claim.current <= claim.seen && holds_data(shared));
+    let Some(recorded) = recorded else { return };
+
+    // With a clock that is behind, a fixed step would give a copy the same epoch as its original.
+    let step = Nanos(1 + i64::from(uuid::Uuid::new_v4().as_fields().0 % 1_000_000));
+    shared.db.put_epoch(EpochClaim { current: clock::now().max(recorded.seen) + step, ..recorded });
+    // The next agent would be refused over an epoch that only the servers know.
+    if !matches!(timeout(DISK_TIMEOUT, shared.db.synced()).await, Ok(Ok(()))) {
+        shared.db.put_epoch(recorded);
+    }
+}
+
+/// Notes that the servers have accepted a registration.
+pub(crate) fn note_acceptance(shared: &Shared) {
+    let current = shared.db.epoch().unwrap_or_default().current;
+    shared.db.put_epoch(EpochClaim { current, seen: current, missed: Timestamp::NEVER });
+}
+
+/// Notes that they have refused one over the epoch `missed`.
+pub(crate) fn note_refusal(shared: &Shared, missed: Timestamp) {
+    shared.db.put_epoch(EpochClaim { missed, ..shared.db.epoch().unwrap_or_default() });
+}
+
+/// Whether this state is known to be an older copy that nobody has accepted.
+pub(crate) fn is_outdated(shared: &Shared) -> bool {
+    shared.db.epoch().is_some_and(|claim| !claim.missed.is_never())
+}
+
+/// Lets an operator's consent cover the epochs before its date and the one that the servers have named, and removes it. Blocks.
+pub(crate) fn spend_consent(shared: &Shared) {
+    let date = Timestamp::from(consent::date(shared));
+    if let Some(EpochClaim { current, seen, missed }) = shared.db.epoch().filter(|_| !date.is_never()) {
+        shared.db.put_epoch(EpochClaim {
+            current,
+            seen: seen.max(date).max(missed),
+            missed: Timestamp::NEVER,
+        });
+    }
+    consent::remove(shared);
+}
+
+/// Spends the consent that an operator may have given since a refusal.
+pub(crate) async fn look_for_consent(shared: &Arc<Shared>) {
+    if is_outdated(shared) {
+        let for_disk = Arc::clone(shared);
+        // A late answer counts at a later registration.
+        let _ = timeout(DISK_TIMEOUT, shared.block(move || spend_consent(&for_disk))).await;
+    }
+}
+
+/// A dev cluster's directory may be copied freely, so its data does not count.
+fn holds_data(shared: &Shared) -> bool {
+    let mut contexts = shared.allocs.all().into_iter().filter_map(|view| view.context);
+    shared.config.disks.is_none()
+        && (contexts.any(|context| context.has_sticky_disk()) || !shared.db.read_volumes().is_empty())
+}
