@@ -45,6 +45,8 @@ struct State {
     lacks_quorum: bool,
     /// A registration gets no answer, as over a link that is cut.
     hangs: bool,
+    /// The epoch that a registration is said to have missed.
+    missed: Option<model::Timestamp>,
     found: watch::Sender<ServiceCatalog>,
     signed: u32,
     /// The client of another node, and how often it was asked for data.
@@ -234,6 +236,10 @@ impl Servers {
         self.0.lock().hangs = true;
     }
 
+    pub(crate) fn refuse_as_outdated(&self, missed: Option<model::Timestamp>) {
+        self.0.lock().missed = missed;
+    }
+
     pub(crate) fn lose_quorum(&self) {
         let mut state = self.0.lock();
         state.lacks_quorum = true;
@@ -323,6 +329,9 @@ impl ServerLink for Servers {
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
         if self.0.lock().hangs {
             return Box::pin(std::future::pending());
+        }
+        if let Some(missed) = self.0.lock().missed {
+            return Box::pin(std::future::ready(Err(LinkError::Outdated(missed))));
         }
         self.answer(|state| {
             state.nodes.push(node);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Config, MoveError, ShutdownMode};
-use model::{AllocId, ClientStatus, Lifecycle, Task};
+use model::{AllocId, ClientStatus, Lifecycle, Nanos, Task, Timestamp};
 use redb::{Database, ReadableTable as _, TableDefinition};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell};
@@ -26,6 +26,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
     ("a_sticky_disk_that_was_collected_needs_no_consent_after_a_move", collected),
     ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
+    ("a_state_that_the_servers_call_outdated_restarts_no_task_without_consent", outdated),
     ("the_running_task_of_an_earlier_release_keeps_its_directory", upgraded),
     ("a_task_of_an_earlier_release_restarts_after_a_rename_of_alloc_dir", upgraded_and_renamed),
     ("the_sticky_disk_of_an_earlier_release_is_not_left_behind", upgraded_idle),
@@ -302,6 +303,42 @@ fn ran_on() {
             assert!(host.client().await.knows(alloc));
         });
     }
+}
+
+fn outdated() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let mut client = host.client().await;
+        let mut job = shell("service", 9, "echo >> $NOMAD_ALLOC_DIR/starts; exit 1");
+        job.task_groups[0].restart.as_mut().expect("a policy").delay = Nanos::from_secs(2);
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        let is_in_delay =
+            || host.servers.update_of(alloc).is_some() && host.events(alloc).contains("Restarting");
+        eventually(is_in_delay, String::new).await;
+
+        let missed = Timestamp::from(std::time::SystemTime::now()) + Nanos::from_mins(60);
+        host.servers.refuse_as_outdated(Some(missed));
+        let starts = || fs::read(host.path(alloc, "alloc/starts")).expect("it has run").len();
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+        let before = starts();
+        client = host.client().await;
+        // Longer than the delay and its jitter.
+        tokio::time::sleep(Duration::from_secs(4)).await;
+        assert_eq!(starts(), before);
+
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+        fs::write(host.config().state_dir.join("accept-copy"), "").expect("written");
+        host.servers.refuse_as_outdated(None);
+        let _client = host.client().await;
+        eventually(|| starts() > before, || host.events(alloc)).await;
+        let mut claims = host.servers.nodes().into_iter().filter_map(|node| node.epoch_claim());
+        assert!(
+            claims.any(|claim| claim.seen == missed),
+            "consent covers an epoch from a clock that was ahead"
+        );
+    });
 }
 
 fn upgraded() {
