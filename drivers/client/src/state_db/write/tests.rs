@@ -110,6 +110,7 @@ fn only_what_differs_is_written() {
         Writes::Changes(changes) => changes.len(),
         Writes::Everything(_) => panic!("only changes were asked for"),
     };
+    assert_eq!(changes(), 1, "a new database records that it is blank");
     for (puts, expected) in [(["one", "one"], 1), (["one", "one"], 0), (["one", "two"], 1)] {
         for cluster in puts {
             db.put_cluster(Some(AllocId(1)), cluster);
