@@ -141,8 +141,14 @@ pub(crate) fn an_older_copy_needs_consent() {
         }
     }
 
+    let mut client = start_client(&hosts, "host", 0);
+    client.await_line("is an older copy", SETTLE);
     fs::write(dir.join("client/accept-copy"), "").unwrap();
-    stop(start());
+    // The next try comes within 30 s.
+    eventually(SETTLE * 2, || (get(&hosts.http(0), "/v1/nodes")[0]["Status"] == "ready").then_some(()));
+    assert!(!dir.join("client/accept-copy").exists());
+    stop(client);
+
     stop(start());
     fs::remove_file(dir.join("client/client.redb")).unwrap();
     let _client = start();

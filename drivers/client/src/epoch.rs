@@ -6,7 +6,7 @@
 //! Limits: a copy passes unless, after it was made, such an agent has started in the original and registered.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use model::{EpochClaim, Nanos, Timestamp};
 use tokio::time::timeout;
@@ -27,15 +27,18 @@ pub(crate) async fn begin(shared: &Shared) {
     let step = Nanos(1 + i64::from(uuid::Uuid::new_v4().as_fields().0 % 1_000_000));
     shared.db.put_epoch(EpochClaim { current: clock::now().max(recorded.seen) + step, ..recorded });
     // The next agent would be refused over an epoch that only the servers know.
-    if !matches!(timeout(DISK_TIMEOUT, shared.db.synced()).await, Ok(Ok(()))) {
+    if !is_recorded(shared).await {
+        tracing::warn!("cannot record this start; a copy of data_dir from before it may pass for current");
         shared.db.put_epoch(recorded);
     }
 }
 
 /// Notes that the servers have accepted a registration.
 pub(crate) fn note_acceptance(shared: &Shared) {
-    let current = shared.db.epoch().unwrap_or_default().current;
-    shared.db.put_epoch(EpochClaim { current, seen: current, missed: Timestamp::NEVER });
+    // A blank state has no earlier epochs to miss, whichever a restore brings back to the servers.
+    let blank = || EpochClaim { seen: clock::now(), ..EpochClaim::default() };
+    let EpochClaim { current, seen, .. } = shared.db.epoch().unwrap_or_else(blank);
+    shared.db.put_epoch(EpochClaim { current, seen: seen.max(current), missed: Timestamp::NEVER });
 }
 
 /// Notes that they have refused one over the epoch `missed`.
@@ -48,26 +51,31 @@ pub(crate) fn is_outdated(shared: &Shared) -> bool {
     shared.db.epoch().is_some_and(|claim| !claim.missed.is_never())
 }
 
-/// Lets an operator's consent cover the epochs before its date and the one that the servers have named, and removes it. Blocks.
-pub(crate) fn spend_consent(shared: &Shared) {
-    let date = Timestamp::from(consent::date(shared));
-    if let Some(EpochClaim { current, seen, missed }) = shared.db.epoch().filter(|_| !date.is_never()) {
-        shared.db.put_epoch(EpochClaim {
-            current,
-            seen: seen.max(date).max(missed),
-            missed: Timestamp::NEVER,
-        });
+/// Lets a consent of this date cover the epochs before it, and the one that the servers have named.
+pub(crate) fn note_consent(shared: &Shared, date: SystemTime) {
+    if let Some(EpochClaim { current, seen, missed }) = shared.db.epoch() {
+        let seen = seen.max(missed).max(date.into());
+        shared.db.put_epoch(EpochClaim { current, seen, missed: Timestamp::NEVER });
     }
-    consent::remove(shared);
 }
 
-/// Spends the consent that an operator may have given since a refusal.
+/// Spends the consent that an operator may have given since a refusal. The new epoch makes the abandoned state an older one.
 pub(crate) async fn look_for_consent(shared: &Arc<Shared>) {
-    if is_outdated(shared) {
-        let for_disk = Arc::clone(shared);
-        // A late answer counts at a later registration.
-        let _ = timeout(DISK_TIMEOUT, shared.block(move || spend_consent(&for_disk))).await;
+    let Some(date) = on_disk(shared, consent::given).await.flatten() else { return };
+    note_consent(shared, date);
+    begin(shared).await;
+    if is_recorded(shared).await {
+        on_disk(shared, consent::remove).await;
     }
+}
+
+async fn is_recorded(shared: &Shared) -> bool {
+    matches!(timeout(DISK_TIMEOUT, shared.db.synced()).await, Ok(Ok(())))
+}
+
+async fn on_disk<T: Send + 'static>(shared: &Arc<Shared>, work: fn(&Shared) -> T) -> Option<T> {
+    let for_work = Arc::clone(shared);
+    timeout(DISK_TIMEOUT, shared.block(move || work(&for_work))).await.ok().flatten()
 }
 
 /// A dev cluster's directory may be copied freely, so its data does not count.

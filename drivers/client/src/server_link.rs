@@ -155,11 +155,11 @@ pub enum LinkError {
     /// The servers will not have this node: trying again soon is of no use.
     #[error("the servers refuse this node: {0}")]
     Refused(String),
-    /// The same, since this client's state has missed an [epoch](Node::epoch).
+    /// The servers refuse this node, since its state has missed an [epoch](Node::epoch).
     #[error(
-        "this node's state_dir is an older copy of the one in which it started at {0}, so sticky disks and \
-         dynamic host volumes may lack writes; stop the agent and mount or put back that data_dir, or accept this one by creating \
-         the file accept-copy in state_dir (see 'nomadctl help troubleshooting')"
+        "state_dir is an older copy: this node has since started in another one, at {0}, so its sticky disks and dynamic host volumes \
+         may lack writes; stop the agent and mount or put back that data_dir, or, if this is the right one, create the file \
+         accept-copy in state_dir (see 'nomadctl help troubleshooting')"
     )]
     Outdated(model::Timestamp),
     /// No server can be reached now.

@@ -38,7 +38,6 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let node = || shared.node.current().id;
     epoch::begin(&shared).await;
     loop {
-        epoch::look_for_consent(&shared).await;
         let began = Instant::now();
         let outcome = register(&shared).await;
         let is_refused = matches!(outcome, Err(LinkError::Refused(_) | LinkError::Outdated(_)));
@@ -97,6 +96,10 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             // Another node may be welcome.
             () = shared.node.changed.notified() => {}
             () = watch_while_refused(&*shared.link, &engine), if is_refused => {}
+        }
+        // An older server passes a refusal on without its kind.
+        if (is_refused && !shared.is_simulated()) || epoch::is_outdated(&shared) {
+            epoch::look_for_consent(&shared).await;
         }
     }
 }

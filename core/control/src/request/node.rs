@@ -48,6 +48,9 @@ pub fn is_registered(state: &State, node: &Node) -> bool {
     if known.status != NodeStatus::Ready || known.awaited || known.left_empty || by_itself {
         return false;
     }
+    if missed_epoch(state, node).is_some() {
+        return false;
+    }
     let mut announced = node.clone();
     announced.keep_server_fields(known);
     announced.drop_epoch_claim();
@@ -342,7 +345,7 @@ fn tolerates_absence(alloc: &model::Alloc) -> bool {
         .is_some_and(|lost_after| lost_after > Nanos::ZERO)
 }
 
-/// Whether a registration may make room for jobs that found none: anything that constraints can see changed.
+/// Whether a registration may make room for jobs that found none: anything that constraints can rely on changed.
 fn offers_more(known: &Node, node: &Node) -> bool {
     known.resources != node.resources
         || known.reserved != node.reserved

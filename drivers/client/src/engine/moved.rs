@@ -79,7 +79,10 @@ pub(super) async fn follow_moves(shared: &Shared, surveys: Vec<DirSurvey<'_>>) -
     for (id, location) in surveys.into_iter().map(DirSurvey::into_record) {
         shared.db.put_location(id, &location);
     }
-    epoch::spend_consent(shared);
+    if let Some(date) = consent::given(shared) {
+        epoch::note_consent(shared, date);
+        consent::remove(shared);
+    }
     Ok(())
 }
 

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
 
+/// The key that marks a database which was started empty, until its first registration.
 const BLANK: &str = "blank";
 
 /// The directory of an allocation or a volume that tasks were given.
@@ -58,7 +59,7 @@ impl Location {
 }
 
 impl StateDb {
-    /// Records the claim for the next registration.
+    /// Records the claim for the next registration; the database is not blank from then on.
     pub(crate) fn put_epoch(&self, claim: EpochClaim) {
         self.put("epoch".to_owned(), encode(&claim));
         self.put(BLANK.to_owned(), None);

@@ -8,7 +8,7 @@ use driver::TaskHandle;
 use lifecycle::reattach::OlderAgent;
 use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
-use model::{AllocId, Job, Name, TaskGroup, TaskStates, Timestamp};
+use model::{AllocId, EpochClaim, Job, Name, TaskGroup, TaskStates, Timestamp};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -104,6 +104,8 @@ impl StateDb {
         }
 
         self.put_contact(None);
+        // That agent has taken this state on, whatever the servers had said about it.
+        self.put_epoch(EpochClaim { missed: Timestamp::NEVER, ..self.epoch().unwrap_or_default() });
         self.put("older_agent".to_owned(), encode(&(agent.start, agent.last_write)));
         for stored in older {
             // That agent may have started its tasks in another directory.

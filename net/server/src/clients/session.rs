@@ -236,18 +236,19 @@ impl Session {
             return Ok(ServerMessage::Refused { reason: reason.into() });
         }
 
-        // Before the registration: what is restored after it may have forgotten the node.
-        let (restored, missed) = {
+        let (restored, missed, is_known) = {
+            // Before the registration: what is restored after it may have forgotten the node.
             let state = self.context.store.snapshot();
-            (state.restored, missed_epoch(&state, &node).map(|epoch| (epoch, state.node(id).is_some())))
+            (state.restored, missed_epoch(&state, &node), state.node(id).is_some())
         };
         match self.context.calls.leader(PeerRequest::RegisterNode(Box::new(node))).await {
             Ok(PeerResponse::Done) => {}
             Ok(PeerResponse::Refused(reason)) => {
-                let Some((epoch, has_shown_secret)) = missed else {
-                    return Ok(ServerMessage::Refused { reason: reason.into() });
-                };
-                *self.duplicate_of.lock() = has_shown_secret.then_some(id);
+                // The leader's refusal is only text, which servers of every release can read.
+                let Some(epoch) = missed else { return Ok(ServerMessage::Refused { reason: reason.into() }) };
+                tracing::warn!(node = %id, "{reason}");
+                // Only a known node has shown its secret.
+                *self.duplicate_of.lock() = is_known.then_some(id);
                 return Ok(ServerMessage::Outdated(epoch));
             }
             Ok(other) => return Err(Refusal::new(503, format!("registration failed: {other:?}"))),
