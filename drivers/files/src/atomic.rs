@@ -102,7 +102,11 @@ fn remove_if_present(path: &Path) -> io::Result<()> {
     }
 }
 
-fn sync_parent(path: &Path) -> io::Result<()> {
+/// Makes the name of a file or a directory survive a power failure, where its file system allows that.
+///
+/// # Errors
+/// As `fsync`.
+pub fn sync_parent(path: &Path) -> io::Result<()> {
     use ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
 
     match os::fs::sync_dir(&path.with_file_name(".")) {

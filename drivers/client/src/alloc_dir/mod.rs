@@ -11,6 +11,7 @@
 
 mod browse;
 mod create;
+mod durable;
 mod inside;
 mod layout;
 mod pack;
@@ -21,6 +22,7 @@ mod unpack;
 pub use browse::FileEntry;
 pub(crate) use browse::{list, open, stat};
 pub(crate) use create::{Barrier, CreateError, create_alloc, create_task, open_inside, write_payload};
+pub(crate) use durable::{sync_layout, sync_tree};
 pub(crate) use inside::{Outside, inside};
 pub(crate) use layout::AllocPaths;
 pub(crate) use pack::pack;

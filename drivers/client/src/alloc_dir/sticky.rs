@@ -39,7 +39,7 @@ pub(crate) fn is_host_failure(kind: io::ErrorKind) -> bool {
 
 /// Replaces whatever has a marker's name, without opening it.
 fn write_marker(paths: &AllocPaths, name: &str, content: &[u8]) -> io::Result<()> {
-    files::write_atomic_unsynced(&paths.root.join(name), content, 0o644)
+    files::write_atomic(&paths.root.join(name), content, 0o644)
 }
 
 /// Returns the destination of an unfinished move.

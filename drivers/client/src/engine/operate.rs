@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 
 use super::handover::Handover;
 use super::moved::record_location;
-use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets};
+use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets, sync_layout};
 use crate::host::strays::runs_unmanaged;
 use crate::node_record::unless_hung;
 use crate::notes::Notes;
@@ -85,6 +85,9 @@ pub(super) async fn prepare_alloc(
         tracing::warn!(alloc = %context.id, "{message}");
         return failed(message);
     }
+    if let Err(error) = sync_disk(shared, &context).await {
+        return failed(format!("cannot sync the ephemeral disk: {error}"));
+    }
     shared.allocs.show_wait(context.id, None);
     await_turn(shared, &context).await;
     if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
@@ -98,6 +101,12 @@ pub(super) async fn prepare_alloc(
         Ok(network) => Event::Prepared { network },
         Err(error) => failed(error.to_string()),
     }
+}
+
+/// Makes the place of a sticky disk survive a power failure, since the next agent would miss it once a task has started.
+async fn sync_disk(shared: &Shared, context: &AllocContext) -> std::io::Result<()> {
+    let Some(paths) = context.paths.clone().filter(|_| context.has_sticky_disk()) else { return Ok(()) };
+    shared.block(move || sync_layout(&paths)).await.unwrap_or(Ok(()))
 }
 
 /// Whether an allocation may have data here that a replacement on another node would start without.

@@ -7,7 +7,7 @@ use model::{ArtifactMode, Name, TaskEventKind};
 use parking_lot::Mutex;
 use text::with_causes;
 
-use crate::alloc_dir::inside;
+use crate::alloc_dir::{inside, sync_tree};
 use crate::downloads::{describe_bytes, with_progress};
 use crate::network::{confine_fetchers, team_of};
 use crate::notes::Notes;
@@ -52,6 +52,10 @@ pub(super) async fn fetch(
             },
             insecure: wanted.insecure,
         };
+        let sync = {
+            let (paths, destination) = (paths.clone(), destination.clone());
+            move || sync_tree(&paths, &destination)
+        };
         let target = Target { root: paths.root.clone(), staging: paths.downloads().join(task), destination };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
 
@@ -66,6 +70,12 @@ pub(super) async fn fetch(
         with_progress(notes, download, describe)
             .await
             .map_err(|error| failed(&error, error.is_recoverable()))?;
+        // It is not fetched again after a reboot.
+        shared
+            .block(sync)
+            .await
+            .ok_or_else(SetupError::shutting_down)?
+            .map_err(|error| failed(&error, true))?;
     }
     Ok(())
 }

@@ -261,6 +261,14 @@ fn admit(volumes: &Volumes, wanted: &DynamicVolume) -> Result<Option<NodeVolume>
     Ok(Some(before))
 }
 
+/// Keeps a power failure from leaving the record of a volume without its directory, which may be on another disk.
+async fn sync_name(path: &Path) {
+    let dir = path.to_owned();
+    if let Ok(Err(error)) = tokio::task::spawn_blocking(move || files::sync_parent(&dir)).await {
+        tracing::warn!(path = %path.display(), %error, "cannot sync the directory of a host volume");
+    }
+}
+
 async fn keep(
     volumes: &Volumes,
     record: &NodeRecord,
@@ -274,6 +282,7 @@ async fn keep(
     {
         return Err(VolumeError::Mismatch { field: "path", actual: before.path.clone() });
     }
+    sync_name(Path::new(&volume.path)).await;
     volumes.db.put_volume(&wanted.id, Some(volume));
     if volumes.db.synced().await.is_err() {
         volumes.db.put_volume(&wanted.id, before.as_ref());

@@ -48,7 +48,7 @@ pub(crate) fn site() -> Site {
     Site { address, asked }
 }
 
-fn with_artifact(mut job: Job, source: &str, destination: &str) -> Arc<Job> {
+pub(crate) fn with_artifact(mut job: Job, source: &str, destination: &str) -> Arc<Job> {
     job.task_groups[0].tasks[0].artifacts.push(Artifact {
         source: source.to_owned(),
         destination: destination.to_owned(),

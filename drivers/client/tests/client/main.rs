@@ -18,6 +18,7 @@ mod moved;
 mod network;
 mod outage;
 mod permissions;
+mod power_cuts;
 mod reattach;
 mod run;
 mod servers;
@@ -68,6 +69,7 @@ const GROUPS: &[Group] = &[
     (&[BRIDGES, DOCKER, Program("curl")], network::WITH_DOCKER),
     (&[], outage::TESTS),
     (&[Isolation], permissions::TESTS),
+    (&[Root, Program("mkfs.ext4"), Program("debugfs")], power_cuts::TESTS),
     (&[], services::TESTS),
     (&[], sim::TESTS),
     (&[], states::TESTS),

@@ -23,7 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 ];
 
 /// A job that writes down how often its data was used.
-fn job() -> Arc<Job> {
+pub(crate) fn job() -> Arc<Job> {
     let mut job = shell("service", 0, "echo x >> $NOMAD_ALLOC_DIR/data/lives; echo $$; exec sleep 60");
     let disk = EphemeralDisk { migrate: true, ..EphemeralDisk::default() };
     job.task_groups[0].ephemeral_disk = Some(disk);
@@ -121,7 +121,7 @@ fn explained() {
 }
 
 /// Runs an allocation that leaves something in both parts of its disk.
-async fn leave_disk(host: &Host) -> (Arc<Client>, AllocId) {
+pub(crate) async fn leave_disk(host: &Host) -> (Arc<Client>, AllocId) {
     let (client, holder) = (Arc::new(host.client().await), id());
     host.servers.assign(&job(), &[holder]);
     host.pid(holder).await;

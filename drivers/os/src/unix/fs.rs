@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{FallocateFlags, Mode, OFlags, fallocate, fchmod, fstat, open, statvfs};
 
-pub use super::backend::forget_cached;
+pub use super::backend::{forget_cached, sync_file_system};
 
 /// Returns the directory for temporary files that are needed for as long as a process runs.
 ///

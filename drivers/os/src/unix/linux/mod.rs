@@ -5,6 +5,7 @@ pub(super) mod table;
 
 use std::fs::{self, File};
 use std::io;
+use std::os::fd::BorrowedFd;
 use std::path::PathBuf;
 
 use rustix::fs::{Advice, Mode, OFlags, fadvise};
@@ -52,6 +53,11 @@ pub fn keep_memory_private() -> io::Result<()> {
 /// Drops a file's clean pages from the cache, if the kernel takes that advice.
 pub fn forget_cached(file: &File) {
     let _ = fadvise(file, 0, None, Advice::DontNeed);
+}
+
+/// Makes all that has been written to the file system of `file` survive a power failure.
+pub fn sync_file_system(file: BorrowedFd<'_>) -> io::Result<()> {
+    Ok(rustix::fs::syncfs(file)?)
 }
 
 /// Returns none: the kernel's own files say more.

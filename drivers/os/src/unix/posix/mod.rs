@@ -4,6 +4,7 @@ pub(super) mod net;
 pub(super) mod table;
 
 use std::fs::File;
+use std::os::fd::BorrowedFd;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -52,6 +53,12 @@ pub fn keep_memory_private() -> io::Result<()> {
 
 /// Does nothing: the cache takes no advice.
 pub const fn forget_cached(_file: &File) {}
+
+/// Syncs all file systems, for lack of a call for one.
+pub fn sync_file_system(_file: BorrowedFd<'_>) -> io::Result<()> {
+    rustix::fs::sync();
+    Ok(())
+}
 
 /// Reads the host's processors and memory.
 #[must_use]
