@@ -17,10 +17,14 @@ use crate::{clock, consent};
 /// The longest wait for `state_dir`: a node with a hung disk still has to register.
 const DISK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Begins an epoch if the node holds data. The engine must have taken over the recorded allocations.
+/// Whether the current epoch has had no answer. It stands then, since the servers may have it.
+pub(crate) fn is_unanswered(shared: &Shared) -> bool {
+    shared.db.epoch().is_some_and(|claim| claim.seen < claim.current)
+}
+
+/// Begins an epoch if the node holds data and none is unanswered. The engine must have taken over the recorded allocations.
 pub(crate) async fn begin(shared: &Shared) {
-    // One that has had no answer stands, since the servers may have it.
-    let recorded = shared.db.epoch().filter(|claim| claim.current <= claim.seen && holds_data(shared));
+    let recorded = shared.db.epoch().filter(|_| !is_unanswered(shared) && holds_data(shared));
     let Some(recorded) = recorded else { return };
 
     // With a clock that is behind, a fixed step would give a copy the same epoch as its original.

@@ -36,19 +36,18 @@ const COMPARE_EVERY: Duration = Duration::from_mins(1);
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut outage = Outage::default();
     let node = || shared.node.current().id;
+    let mut owes_epoch = epoch::is_unanswered(&shared);
     epoch::begin(&shared).await;
     loop {
         let began = Instant::now();
-        let outcome = register(&shared).await;
-        let is_refused = matches!(outcome, Err(LinkError::Refused(_) | LinkError::Outdated(_)));
-        if !shared.is_simulated() {
-            match outcome.as_ref().err() {
-                Some(error) if is_refused => {
-                    shared.conditions.report_lasting(ConditionKind::Servers, "", error);
-                }
-                failure => shared.conditions.report(ConditionKind::Servers, "", failure),
-            }
+        let mut outcome = register(&shared).await;
+        // A copy from before this start may have the epoch that this agent has inherited.
+        if outcome.is_ok() && std::mem::take(&mut owes_epoch) {
+            epoch::begin(&shared).await;
+            outcome = register(&shared).await;
         }
+        let is_refused = matches!(outcome, Err(LinkError::Refused(_) | LinkError::Outdated(_)));
+        show_condition(&shared, outcome.as_ref().err(), is_refused);
         let wait = match outcome {
             Ok(registered) => {
                 shared.contact.was_heard(registered);
@@ -101,6 +100,14 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         if (is_refused && !shared.is_simulated()) || epoch::is_outdated(&shared) {
             epoch::look_for_consent(&shared).await;
         }
+    }
+}
+
+fn show_condition(shared: &Shared, failure: Option<&LinkError>, is_lasting: bool) {
+    match failure {
+        _ if shared.is_simulated() => {}
+        Some(error) if is_lasting => shared.conditions.report_lasting(ConditionKind::Servers, "", error),
+        failure => shared.conditions.report(ConditionKind::Servers, "", failure),
     }
 }
 
