@@ -11,6 +11,12 @@ use crate::{Job, Roster};
 const ASSIGNMENT: usize = 1_024;
 
 impl AllocPush {
+    /// Whether all that has [ended](Self::ended) was reported so by its client. Servers before 0.4 also list what they have given up.
+    #[must_use]
+    pub const fn lists_only_reported_ends(&self) -> bool {
+        self.disks.is_some()
+    }
+
     /// Cuts a push into pieces whose jobs and assignments take at most `most` bytes; `size` tells what a job takes. Who
     /// joins them has the same push again.
     #[must_use]

@@ -70,6 +70,8 @@ pub enum Event {
     PresumedAbsence(Nanos),
     /// The servers have given it up as lost, and its instance may start elsewhere after so long.
     AwaitedFor(Nanos),
+    /// This client has reported its end before, and has lost its record of that.
+    EndedBefore,
     /// The servers have forgotten it: it is to be stopped and removed.
     Forget,
     /// Its tasks have to end for now, through no fault of their own.

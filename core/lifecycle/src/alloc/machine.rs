@@ -50,6 +50,8 @@ pub struct AllocMachine {
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
+    /// Whether its poststop tasks have had their turn in a run that this client has forgotten.
+    pub(super) has_ended_before: bool,
     pub(super) disconnected_at: Option<Uptime>,
     /// The date at which an earlier agent lost its servers, as far as its tasks show.
     pub(super) start_of_absence: Option<Timestamp>,
@@ -93,8 +95,11 @@ impl AllocMachine {
             let state = recorded.tasks.remove(&name).unwrap_or_else(TaskState::pending);
             let found = found.remove(&name).unwrap_or(TaskRecovery::NoHandle);
             started |= state.state != RunState::Pending || found != TaskRecovery::NoHandle;
-            let recorded = RecordedTask { state, restarts: recorded.restarts.remove(&name) };
-            let (machine, first) = reattach(now, task, recorded, found);
+            let own = RecordedTask { state, restarts: recorded.restarts.remove(&name) };
+            let (mut machine, first) = reattach(now, task, own, found);
+            if recorded.has_lost_dir {
+                machine.forget_artifacts();
+            }
             actions.extend(first.into_iter().map(|action| Action::Task { task: name.clone(), action }));
             tasks.push(machine);
         }
@@ -145,6 +150,7 @@ impl AllocMachine {
             pause: None,
             withdrawn: false,
             forgotten: false,
+            has_ended_before: false,
             disconnected_at: None,
             start_of_absence: None,
             awaited_until: None,
@@ -242,10 +248,8 @@ impl AllocMachine {
             Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
             Event::PresumedAbsence(absence) => self.presume_absence(now, absence, &mut actions),
             Event::AwaitedFor(wait) => self.note_end_of_wait(now, wait),
-            Event::Forget => {
-                self.forgotten = true;
-                self.stop = Some(true);
-            }
+            Event::EndedBefore => self.has_ended_before = !self.tasks.iter().any(is_running),
+            Event::Forget => (self.forgotten, self.stop) = (true, Some(true)),
             Event::Pause(pause) => self.pause = self.pause.max(Some(pause)),
             Event::Tick => {
                 self.wake_at = None;

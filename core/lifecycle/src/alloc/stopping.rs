@@ -55,11 +55,12 @@ impl AllocMachine {
         self.stop == Some(true) || self.latest_signal(task).is_some_and(|at| at <= now.uptime)
     }
 
-    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten or the one before it may still run.
+    /// Poststop tasks and the proxies of their upstreams are spared, unless the allocation is forgotten, has ended before, or may follow one that still runs.
     fn has_to_stop(&self, task: &TaskMachine) -> bool {
         let is_due = |task: &TaskMachine| task.rules().phase == Phase::Poststop && !task.is_dead();
         let is_needed = is_due(task) || (is_running_proxy(task) && self.tasks.iter().any(is_due));
-        !task.is_dead() && (self.forgotten || !is_needed || self.may_follow_running_copy())
+        !task.is_dead()
+            && (self.forgotten || self.has_ended_before || !is_needed || self.may_follow_running_copy())
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.

@@ -276,6 +276,11 @@ impl TaskMachine {
         vec![Action::Prepare(step)]
     }
 
+    /// Has its next start fetch its artifacts, since their directory is gone.
+    pub(crate) const fn forget_artifacts(&mut self) {
+        self.fetched = false;
+    }
+
     fn started(&mut self, now: Now) -> Vec<Action> {
         if self.stage != Stage::Starting {
             return Vec::new();

@@ -52,6 +52,7 @@ fn check(here: &[(u64, Local)], push: &AllocPush, expect: &Expect) {
         Step::Stop { id, no_shutdown_delay } => {
             format!("stop {}{}", number(id), if no_shutdown_delay { " now" } else { "" })
         }
+        Step::EndedBefore(id) => format!("{} has ended before", number(id)),
         Step::AwaitedFor(id, wait) => format!("{} is awaited for {wait}", number(id)),
         Step::GoOn(id) => format!("go on with {}", number(id)),
         Step::Reconnect(id) => format!("reconnect {}", number(id)),
@@ -103,6 +104,9 @@ fn what_servers_take_for_ended_is_stopped_if_it_runs() {
     let push = AllocPush { complete: true, ended: ids(&[1, 2, 3, 4]), ..AllocPush::default() };
     let over = Local { is_over: true, ..RUNS };
     check(&[(1, RUNS), (2, STOPS), (3, over)], &push, &expect!["stop 1"]);
+
+    let of_newer_servers = AllocPush { disks: Some(Vec::new()), ..push };
+    check(&[(1, RUNS), (2, STOPS), (3, over)], &of_newer_servers, &expect!["1 has ended before, stop 1"]);
 }
 
 #[test]

@@ -53,6 +53,7 @@ impl Engine {
                     }
                 }
                 Step::Stop { id, no_shutdown_delay } => self.stop(id, no_shutdown_delay),
+                Step::EndedBefore(id) => self.tell(id, Event::EndedBefore),
                 Step::AwaitedFor(id, wait) => {
                     self.lost_before.remove(&id);
                     self.tell(id, Event::AwaitedFor(wait));

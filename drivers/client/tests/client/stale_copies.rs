@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Config, MoveError, ShutdownMode};
-use model::{AllocId, ClientStatus, Lifecycle, Nanos, Task, Timestamp};
+use model::{AllocId, ClientStatus, Job, Lifecycle, Nanos, Task, Timestamp};
 use redb::{Database, ReadableTable as _, TableDefinition};
 
+use crate::files::{site, with_artifact};
 use crate::fixture::{Host, alive, block_on, eventually, id, shell};
 use crate::moved::{
     CLOCK_TICK, UNTIL_SIGNALLED, accept, copy_tree, leave, original_of, refusal, refusal_with, replace,
@@ -22,11 +23,14 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("such_a_backup_may_lack_its_sticky_disks_but_an_original_may_not", earlier_backup_without_disks),
     ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
     ("batch_work_fails_if_a_reboot_has_taken_the_output_of_its_prestart_task", output_lost),
+    ("artifacts_are_fetched_again_if_a_reboot_has_taken_their_directory", artifacts_lost),
+    ("work_whose_end_the_servers_know_runs_no_poststop_task_again", end_forgotten),
     ("a_service_without_a_sticky_disk_starts_on_whichever_disk_a_reboot_mounts", alternating),
     ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
     ("a_sticky_disk_that_was_collected_needs_no_consent_after_a_move", collected),
     ("a_copy_of_alloc_dir_needs_consent_only_if_the_task_ran_on", ran_on),
     ("a_state_that_the_servers_call_outdated_restarts_no_task_without_consent", outdated),
+    ("an_agent_that_inherits_an_unanswered_epoch_begins_its_own_too", inherited_epoch),
     ("the_running_task_of_an_earlier_release_keeps_its_directory", upgraded),
     ("a_task_of_an_earlier_release_restarts_after_a_rename_of_alloc_dir", upgraded_and_renamed),
     ("the_sticky_disk_of_an_earlier_release_is_not_left_behind", upgraded_idle),
@@ -211,6 +215,53 @@ fn output_lost() {
     }
 }
 
+/// Leaves a job's task running, shuts its host down, and returns the allocation.
+async fn lose_power(host: &Host, job: &Arc<Job>) -> AllocId {
+    let (client, alloc) = (host.client().await, id());
+    host.servers.assign(job, &[alloc]);
+    host.reach(alloc, ClientStatus::Running).await;
+    let pid = host.pid(alloc).await;
+    client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+    drop(client);
+    shut_down(pid).await;
+    reboot(&host.config().state_dir).await;
+    alloc
+}
+
+fn artifacts_lost() {
+    block_on(async {
+        let (host, site) = (Host::new(), site());
+        let job = shell("service", 0, "echo $$; exec sleep 900");
+        let alloc =
+            lose_power(&host, &with_artifact(job, &format!("http://{}/x", site.address), "local")).await;
+
+        let config = with_dirs(&host, "empty");
+        let file = config.alloc_dir.join(format!("{alloc}/web/local/x"));
+        let _client = host.client_with(config).await;
+        eventually(|| file.exists(), || host.events(alloc)).await;
+        host.servers.stop(alloc);
+        host.reach(alloc, ClientStatus::Complete).await;
+    });
+}
+
+fn end_forgotten() {
+    block_on(async {
+        let host = Host::new();
+        let mut job = shell("batch", 0, UNTIL_SIGNALLED);
+        let lifecycle = Some(Lifecycle { hook: "poststop".into(), sidecar: false });
+        let publish =
+            shell("batch", 0, "touch $NOMAD_ALLOC_DIR/published").task_groups.remove(0).tasks.remove(0);
+        job.task_groups[0].tasks.push(Task { name: "publish".to_owned(), lifecycle, ..publish });
+        let alloc = lose_power(&host, &Arc::new(job)).await;
+
+        host.servers.upgrade();
+        host.servers.presume(alloc, ClientStatus::Complete);
+        let client = host.client().await;
+        eventually(|| client.allocations().iter().all(|alloc| alloc.ended), || host.events(alloc)).await;
+        assert!(!host.path(alloc, "alloc/published").exists());
+    });
+}
+
 fn alternating() {
     block_on(async {
         let (host, alloc) = (Host::new(), id());
@@ -338,6 +389,26 @@ fn outdated() {
             claims.any(|claim| claim.seen == missed),
             "consent covers an epoch from a clock that was ahead"
         );
+    });
+}
+
+fn inherited_epoch() {
+    block_on(async {
+        let host = Host::new();
+        leave(&host, "true", ClientStatus::Complete).await;
+        host.servers.set_down(true);
+        let client = host.client().await;
+        // Its session has begun by then.
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+
+        let second_start = Timestamp::from(std::time::SystemTime::now());
+        host.servers.set_down(false);
+        let _client = host.client().await;
+        let epochs = || host.servers.nodes().iter().map(model::Node::epoch).collect::<Vec<_>>();
+        eventually(|| epochs().last() > Some(&second_start), || format!("{:?}", epochs())).await;
+        assert!(epochs().iter().any(|epoch| !epoch.is_never() && *epoch < second_start), "{:?}", epochs());
     });
 }
 

@@ -117,6 +117,7 @@ impl Agent {
                     runner.stop = Some(true);
                     runner.tell(now, Event::Forget);
                 }),
+                Step::EndedBefore(id) => self.with(id, |runner| runner.tell(now, Event::EndedBefore)),
                 Step::AwaitedFor(id, wait) => {
                     self.with(id, |runner| runner.tell(now, Event::AwaitedFor(wait)))
                 }

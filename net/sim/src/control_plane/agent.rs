@@ -211,6 +211,7 @@ impl Agent {
                     }
                     self.tell(records, id, Event::Stop { no_shutdown_delay });
                 }
+                Step::EndedBefore(id) => self.tell(records, id, Event::EndedBefore),
                 Step::AwaitedFor(id, wait) => self.tell(records, id, Event::AwaitedFor(wait)),
                 Step::GoOn(id) => {
                     if let Some(runner) = self.runners.get_mut(&id) {
