@@ -46,6 +46,8 @@ pub struct Recorded {
     pub rebooted: bool,
     /// Whether its directory is gone.
     pub has_lost_dir: bool,
+    /// When this agent or an earlier one last found it gone. Tasks that have not started since lack their artifacts.
+    pub dir_lost_at: model::Timestamp,
     /// The time at which this version of it was found healthy.
     pub healthy_at: Option<model::Timestamp>,
     /// Whether a stop without a reason may be that agent's own: the servers had asked for none, and no contact with them is recorded.

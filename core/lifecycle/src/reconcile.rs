@@ -40,7 +40,7 @@ pub enum Step<'a> {
         /// Leaves shutdown delays out.
         no_shutdown_delay: bool,
     },
-    /// Note that this client has reported the end of an allocation before. Its [`Step::Stop`] comes next.
+    /// Note that this client has reported the end of an allocation before. It precedes the [`Step::Stop`].
     EndedBefore(AllocId),
     /// Note for how long the servers still wait for the end of an allocation that is lost.
     AwaitedFor(AllocId, Nanos),
@@ -84,13 +84,13 @@ pub fn reconcile<'a, T>(
         steps.extend((local.waits && !assignment.waits).then_some(Step::GoOn(assignment.id)));
         steps.extend((assignment.missed && !local.is_over).then_some(Step::Reconnect(assignment.id)));
     }
+    let is_open = |id: &&AllocId| here.get(*id).is_some_and(|one| !local(one).is_over);
+    steps.extend(push.reported_ends().iter().filter(is_open).map(|id| Step::EndedBefore(*id)));
     // Earlier servers say so of what they gave up; or this client has forgotten the end that it had reported.
     let revived =
         |id: &&AllocId| here.get(*id).map(&local).is_some_and(|local| !local.is_over && local.stop.is_none());
-    for &id in push.ended.iter().filter(revived) {
-        steps.extend(push.lists_only_reported_ends().then_some(Step::EndedBefore(id)));
-        steps.push(Step::Stop { id, no_shutdown_delay: false });
-    }
+    steps
+        .extend(push.ended.iter().filter(revived).map(|id| Step::Stop { id: *id, no_shutdown_delay: false }));
     // A client that has lost its state may find these still running, and others have to wait for them.
     new.sort_by_key(|assignment| !assignment.desired.is_terminal());
     for assignment in new {

@@ -11,10 +11,11 @@ use crate::{Job, Roster};
 const ASSIGNMENT: usize = 1_024;
 
 impl AllocPush {
-    /// Whether all that has [ended](Self::ended) was reported so by its client. Servers before 0.4 also list what they have given up.
+    /// Returns the allocations whose end the client has reported. Servers of the first release, which name no cluster, mix them with
+    /// those that they have given up.
     #[must_use]
-    pub const fn lists_only_reported_ends(&self) -> bool {
-        self.disks.is_some()
+    pub fn reported_ends(&self) -> &[crate::AllocId] {
+        if self.cluster.is_empty() { &[] } else { &self.ended }
     }
 
     /// Cuts a push into pieces whose jobs and assignments take at most `most` bytes; `size` tells what a job takes. Who

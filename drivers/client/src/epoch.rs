@@ -17,7 +17,7 @@ use crate::{clock, consent};
 /// The longest wait for `state_dir`: a node with a hung disk still has to register.
 const DISK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Whether the current epoch has had no answer. It stands then, since the servers may have it.
+/// Whether the current epoch has had no answer. It is kept then, since the servers may have recorded it.
 pub(crate) fn is_unanswered(shared: &Shared) -> bool {
     shared.db.epoch().is_some_and(|claim| claim.seen < claim.current)
 }

@@ -5,7 +5,6 @@
 
 use std::fs::File;
 use std::io::{self, BufWriter};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +18,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::unix::pipe;
 use tokio::time::timeout;
 
-use crate::alloc_dir::{AllocPaths, pack, remove_alloc, sync_tree, unpack};
+use crate::alloc_dir::{AllocPaths, pack, remove_alloc, sync_whole, unpack};
 use crate::server_link::{DataAnswer, DataPlace, DataRequest};
 use crate::shared::{Shared, SharedAlloc};
 use crate::stats;
@@ -106,7 +105,7 @@ pub(crate) async fn fetch(
         std::fs::create_dir(&staging.root)?;
         unpack(File::from(from), &staging.root, room)?;
         // The other node may delete its copy once the heir has started.
-        sync_tree(&staging, Path::new("."))
+        sync_whole(&staging)
     });
     // This closes the pipe, so that the thread ends in any case.
     let received = receive(archive, to).await;

@@ -40,12 +40,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     epoch::begin(&shared).await;
     loop {
         let began = Instant::now();
-        let mut outcome = register(&shared).await;
-        // A copy from before this start may have the epoch that this agent has inherited.
-        if outcome.is_ok() && std::mem::take(&mut owes_epoch) {
-            epoch::begin(&shared).await;
-            outcome = register(&shared).await;
-        }
+        let outcome = register_in_own_epoch(&shared, &mut owes_epoch).await;
         let is_refused = matches!(outcome, Err(LinkError::Refused(_) | LinkError::Outdated(_)));
         show_condition(&shared, outcome.as_ref().err(), is_refused);
         let wait = match outcome {
@@ -131,6 +126,15 @@ async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Messag
         }
     }
     std::future::pending().await
+}
+
+/// Registers the node, and once more if this agent has inherited its epoch, which a copy from before its start may have too.
+async fn register_in_own_epoch(shared: &Shared, owes_epoch: &mut bool) -> Result<Registered, LinkError> {
+    let registered = register(shared).await?;
+    if std::mem::take(owes_epoch) {
+        epoch::begin(shared).await;
+    }
+    if epoch::is_unanswered(shared) { register(shared).await } else { Ok(registered) }
 }
 
 /// Registers the node, and asks again for the drain that this has ended.

@@ -102,15 +102,30 @@ fn remove_if_present(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Makes the name of a file or a directory survive a power failure, where its file system allows that.
+/// Makes a directory's names, mode and owner survive a power failure, where that is possible.
 ///
 /// # Errors
 /// As `fsync`.
+pub fn sync_dir(dir: &Path) -> io::Result<()> {
+    ignore_unsyncable(os::fs::sync_dir(dir))
+}
+
+/// Does the same for the directory that holds `path`.
+///
+/// # Errors
+/// As [`sync_dir`].
 pub fn sync_parent(path: &Path) -> io::Result<()> {
+    sync_dir(&path.with_file_name("."))
+}
+
+/// Turns the failure of a sync that is impossible into a success: a directory may be write-only, and some network file systems cannot sync one.
+///
+/// # Errors
+/// Any other failure.
+pub fn ignore_unsyncable(synced: io::Result<()>) -> io::Result<()> {
     use ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
 
-    match os::fs::sync_dir(&path.with_file_name(".")) {
-        // A directory may be write-only, and some network file systems cannot sync one.
+    match synced {
         Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => Ok(()),
         result => result,
     }

@@ -10,7 +10,10 @@ mod followed;
 mod lock;
 mod presence;
 
-pub use atomic::{AtomicFile, PARTIAL_SUFFIX, remove, sync_parent, write_atomic, write_atomic_unsynced};
+pub use atomic::{
+    AtomicFile, PARTIAL_SUFFIX, ignore_unsyncable, remove, sync_dir, sync_parent, write_atomic,
+    write_atomic_unsynced,
+};
 pub use followed::Followed;
 pub use lock::{DirLock, LockError};
 pub use presence::{Listing, if_present, is_dir, read_all, retry_read};

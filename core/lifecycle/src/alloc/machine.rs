@@ -97,7 +97,7 @@ impl AllocMachine {
             started |= state.state != RunState::Pending || found != TaskRecovery::NoHandle;
             let own = RecordedTask { state, restarts: recorded.restarts.remove(&name) };
             let (mut machine, first) = reattach(now, task, own, found);
-            if recorded.has_lost_dir {
+            if recorded.has_lost_dir || machine.state().started_at < recorded.dir_lost_at {
                 machine.forget_artifacts();
             }
             actions.extend(first.into_iter().map(|action| Action::Task { task: name.clone(), action }));
@@ -248,8 +248,12 @@ impl AllocMachine {
             Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
             Event::PresumedAbsence(absence) => self.presume_absence(now, absence, &mut actions),
             Event::AwaitedFor(wait) => self.note_end_of_wait(now, wait),
+            // A task that runs now belongs to another run, which still needs its poststop tasks.
             Event::EndedBefore => self.has_ended_before = !self.tasks.iter().any(is_running),
-            Event::Forget => (self.forgotten, self.stop) = (true, Some(true)),
+            Event::Forget => {
+                self.forgotten = true;
+                self.stop = Some(true);
+            }
             Event::Pause(pause) => self.pause = self.pause.max(Some(pause)),
             Event::Tick => {
                 self.wake_at = None;

@@ -105,8 +105,12 @@ fn what_servers_take_for_ended_is_stopped_if_it_runs() {
     let over = Local { is_over: true, ..RUNS };
     check(&[(1, RUNS), (2, STOPS), (3, over)], &push, &expect!["stop 1"]);
 
-    let of_newer_servers = AllocPush { disks: Some(Vec::new()), ..push };
-    check(&[(1, RUNS), (2, STOPS), (3, over)], &of_newer_servers, &expect!["1 has ended before, stop 1"]);
+    let of_newer_servers = AllocPush { cluster: "ours".into(), ..push };
+    check(
+        &[(1, RUNS), (2, STOPS), (3, over)],
+        &of_newer_servers,
+        &expect!["1 has ended before, 2 has ended before, stop 1"],
+    );
 }
 
 #[test]

@@ -2,74 +2,79 @@
 //!
 //! The record that it is done is in `state_dir`, which may be on another disk, and would outlive it in a power failure.
 
+use std::fs::File;
 use std::io;
-use std::os::fd::{AsFd as _, OwnedFd};
-use std::path::Path;
+use std::os::fd::AsFd as _;
+use std::path::{Path, PathBuf};
 
-use rustix::io::Errno;
+use files::ignore_unsyncable;
+use rustix::fs::{AtFlags, FileType, statat};
 use sandbox::beneath::{Links, Root};
 
 use super::layout::AllocPaths;
-use super::sticky::is_absent;
 
 /// The most files that are synced one by one. Syncing their file system is quicker for more, but waits for other tasks' writes too.
 const MAX_FILES: usize = 64;
 
 /// Syncs the names of an allocation's directory and of the parts of its disk.
 pub(crate) fn sync_layout(paths: &AllocPaths) -> io::Result<()> {
-    sync(paths, |root, files| add_tree(root, Path::new("."), 1, files))
+    sync(paths, |root, batch| batch.add_dir(root, 1))
 }
 
-/// Syncs a file or a directory with all that is in it. `path` is relative to the allocation's directory.
-pub(crate) fn sync_tree(paths: &AllocPaths, path: &Path) -> io::Result<()> {
-    sync(paths, |root, files| {
-        for parent in Path::new(".").join(path).ancestors().skip(1).filter(|parent| *parent != Path::new(""))
-        {
-            add_tree(root, parent, 0, files)?;
+/// Syncs an allocation's directory with all that is in it.
+pub(crate) fn sync_whole(paths: &AllocPaths) -> io::Result<()> {
+    sync(paths, |root, batch| batch.add_dir(root, usize::MAX))
+}
+
+/// Syncs these files or directories of an allocation, with all that is in them and the way to them.
+pub(crate) fn sync_trees(paths: &AllocPaths, trees: &[PathBuf]) -> io::Result<()> {
+    sync(paths, |root, batch| {
+        for tree in trees {
+            let mut dir = root.open_dir(Path::new("."), Links::Refused).ok()?;
+            for parent in tree.parent()? {
+                batch.add_dir(&dir, 0)?;
+                dir = dir.open_dir(Path::new(parent), Links::Refused).ok()?;
+            }
+            batch.add_dir(&dir, 0)?;
+            batch.add_entry(&dir, Path::new(tree.file_name()?), usize::MAX)?;
         }
-        add_tree(root, path, usize::MAX, files)
+        Some(())
     })
 }
 
-/// Syncs the files that `collect` opens, or their whole file system if it cannot open them all.
-fn sync(
-    paths: &AllocPaths,
-    collect: impl FnOnce(&Root, &mut Vec<OwnedFd>) -> io::Result<()>,
-) -> io::Result<()> {
-    let (root, mut files) = (Root::open(&paths.root)?, Vec::new());
-    if collect(&root, &mut files).is_err() {
-        drop(files);
-        return os::fs::sync_file_system(root.as_fd());
+/// Syncs the batch that `collect` fills, or the whole file system if it gives up.
+fn sync(paths: &AllocPaths, collect: impl FnOnce(&Root, &mut Batch) -> Option<()>) -> io::Result<()> {
+    let (root, mut batch) = (Root::open(&paths.root)?, Batch(Vec::new()));
+    if collect(&root, &mut batch).is_none() {
+        drop(batch);
+        return ignore_unsyncable(os::fs::sync_file_system(root.as_fd()));
     }
-
-    for file in files {
-        match rustix::fs::fsync(file) {
-            // Some network file systems cannot sync a directory.
-            Ok(()) | Err(Errno::INVAL | Errno::NOTSUP) => {}
-            Err(error) => return Err(error.into()),
-        }
-    }
+    batch.0.iter().try_for_each(|file| ignore_unsyncable(file.sync_all()))?;
     files::sync_parent(&paths.root)
 }
 
-/// Opens `path` and what is up to `depth` levels below it. Links and special files are synced with their directories.
-fn add_tree(root: &Root, path: &Path, depth: usize, files: &mut Vec<OwnedFd>) -> io::Result<()> {
-    if files.len() == MAX_FILES {
-        return Err(io::ErrorKind::QuotaExceeded.into());
+/// Open files that are to be synced. Its methods return none if they are too many, or one cannot be opened.
+struct Batch(Vec<File>);
+
+impl Batch {
+    /// Adds a directory and what is up to `depth` levels below it.
+    fn add_dir(&mut self, dir: &Root, depth: usize) -> Option<()> {
+        self.push(dir.as_fd().try_clone_to_owned().ok()?.into())?;
+        let Some(below) = depth.checked_sub(1) else { return Some(()) };
+        let names = dir.entries(MAX_FILES).ok().filter(|names| names.len() < MAX_FILES)?;
+        names.iter().try_for_each(|name| self.add_entry(dir, Path::new(name), below))
     }
-    match root.open_dir(path, Links::Refused) {
-        Ok(dir) => {
-            files.push(dir.as_fd().try_clone_to_owned()?);
-            let names = if depth == 0 { Vec::new() } else { dir.entries(MAX_FILES)? };
-            if names.len() == MAX_FILES {
-                return Err(io::ErrorKind::QuotaExceeded.into());
-            }
-            names.iter().try_for_each(|name| add_tree(&dir, Path::new(name), depth - 1, files))
+
+    fn add_entry(&mut self, dir: &Root, name: &Path, depth: usize) -> Option<()> {
+        match FileType::from_raw_mode(statat(dir, name, AtFlags::SYMLINK_NOFOLLOW).ok()?.st_mode) {
+            FileType::Directory => self.add_dir(&dir.open_dir(name, Links::Refused).ok()?, depth),
+            FileType::RegularFile => self.push(dir.open_file(name, Links::Refused).ok()?),
+            // Links and special files are synced with their directories.
+            _ => Some(()),
         }
-        Err(error) if !is_absent(&error) => Err(error),
-        Err(_) => match root.open_file(path, Links::Refused) {
-            Err(error) if is_absent(&error) || error.kind() == io::ErrorKind::InvalidInput => Ok(()),
-            opened => opened.map(|file| files.push(file.into())),
-        },
+    }
+
+    fn push(&mut self, file: File) -> Option<()> {
+        (self.0.len() < MAX_FILES).then(|| self.0.push(file))
     }
 }

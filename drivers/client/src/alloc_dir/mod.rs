@@ -22,7 +22,7 @@ mod unpack;
 pub use browse::FileEntry;
 pub(crate) use browse::{list, open, stat};
 pub(crate) use create::{Barrier, CreateError, create_alloc, create_task, open_inside, write_payload};
-pub(crate) use durable::{sync_layout, sync_tree};
+pub(crate) use durable::{sync_layout, sync_trees, sync_whole};
 pub(crate) use inside::{Outside, inside};
 pub(crate) use layout::AllocPaths;
 pub(crate) use pack::pack;

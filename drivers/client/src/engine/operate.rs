@@ -106,7 +106,7 @@ pub(super) async fn prepare_alloc(
 /// Makes the place of a sticky disk survive a power failure, since the next agent would miss it once a task has started.
 async fn sync_disk(shared: &Shared, context: &AllocContext) -> std::io::Result<()> {
     let Some(paths) = context.paths.clone().filter(|_| context.has_sticky_disk()) else { return Ok(()) };
-    shared.block(move || sync_layout(&paths)).await.unwrap_or(Ok(()))
+    shared.block(move || sync_layout(&paths)).await.ok_or(std::io::ErrorKind::Interrupted)?
 }
 
 /// Whether an allocation may have data here that a replacement on another node would start without.

@@ -10,7 +10,7 @@ use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
 use lifecycle::task::MOVED;
 use model::link::Assignment;
-use model::{AllocId, Name, Nanos, Now, Task, TaskEventKind, TaskState, Uptime};
+use model::{AllocId, Name, Nanos, Now, RunState, Task, TaskEventKind, TaskState, Uptime};
 use text::with_causes;
 
 use super::dir_survey::DirSurvey;
@@ -267,6 +267,9 @@ impl Engine {
             context.credentials.put_identities(&task, held);
         }
         let running = recovered(&found);
+        if has_lost_dir && running.is_empty() && tasks.values().any(|task| task.state != RunState::Dead) {
+            self.shared.db.put_dir_loss(id, tasks.keys(), clock::now());
+        }
         for task in &running {
             record_service_environment(&self.shared, &context, task);
         }
@@ -291,6 +294,7 @@ impl Engine {
             restarts,
             rebooted,
             has_lost_dir,
+            dir_lost_at: self.shared.db.dir_loss(id),
             healthy_at,
             may_have_stopped_itself,
             older_agent,

@@ -7,7 +7,7 @@ use model::{ArtifactMode, Name, TaskEventKind};
 use parking_lot::Mutex;
 use text::with_causes;
 
-use crate::alloc_dir::{inside, sync_tree};
+use crate::alloc_dir::{inside, sync_trees};
 use crate::downloads::{describe_bytes, with_progress};
 use crate::network::{confine_fetchers, team_of};
 use crate::notes::Notes;
@@ -27,6 +27,7 @@ pub(super) async fn fetch(
     let scene = Scene::of(shared, context, task).map_err(|error| SetupError::new(&error, false))?;
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
     let getter = getter(shared, context);
+    let mut destinations = Vec::new();
     for wanted in &spec.artifacts {
         confine_fetchers(shared, context.id, Fetch::Artifact)
             .await
@@ -52,10 +53,7 @@ pub(super) async fn fetch(
             },
             insecure: wanted.insecure,
         };
-        let sync = {
-            let (paths, destination) = (paths.clone(), destination.clone());
-            move || sync_tree(&paths, &destination)
-        };
+        destinations.push(destination.clone());
         let target = Target { root: paths.root.clone(), staging: paths.downloads().join(task), destination };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
 
@@ -70,14 +68,15 @@ pub(super) async fn fetch(
         with_progress(notes, download, describe)
             .await
             .map_err(|error| failed(&error, error.is_recoverable()))?;
-        // It is not fetched again after a reboot.
-        shared
-            .block(sync)
-            .await
-            .ok_or_else(SetupError::shutting_down)?
-            .map_err(|error| failed(&error, true))?;
     }
-    Ok(())
+
+    // They are not fetched again after a reboot. This may take long, so it leaves the threads of `Shared::block` to others.
+    let paths = paths.clone();
+    let synced = tokio::task::spawn_blocking(move || sync_trees(&paths, &destinations)).await;
+    synced.map_err(|_| SetupError::shutting_down())?.map_err(|error| {
+        let message = format!("failed to sync artifacts: {error}").into();
+        SetupError { kind: TaskEventKind::ArtifactFailure { message }, recoverable: true }
+    })
 }
 
 fn getter(shared: &Shared, context: &AllocContext) -> Getter {

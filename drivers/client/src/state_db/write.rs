@@ -309,6 +309,7 @@ impl StateDb {
         self.put(format!("restarts/{alloc}"), None);
         self.put(format!("arrival/{alloc}"), None);
         self.put(format!("location/{alloc}"), None);
+        self.put(format!("dir_lost/{alloc}"), None);
         self.put(format!("healthy/{alloc}"), None);
         self.put(format!("run_delay/{alloc}"), None);
         self.put(cluster_key(Some(alloc)), None);

@@ -6,8 +6,9 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
+use files::ignore_unsyncable;
 use model::Template;
-use rustix::fs::{Gid, Uid, fchmod, fchown, renameat};
+use rustix::fs::{Gid, Uid, fchmod, fchown, fsync, renameat};
 use sandbox::beneath::{Links, Root, permissions};
 
 /// Longest file that a template reads, or is.
@@ -54,7 +55,7 @@ impl Rights {
 }
 
 /// Writes a file in one step: nobody sees half of it. The exception is a file among `mounted`, which is overwritten, because
-/// its mount would go on showing the one that was replaced.
+/// its mount would go on showing the one that was replaced. The file is synced, since a later start keeps it.
 pub(crate) fn write(
     root: &Path,
     path: &Path,
@@ -70,7 +71,7 @@ pub(crate) fn write(
         && file.metadata()?.nlink() == 1
     {
         let written = overwrite(&root, path, &file, &render::to_bytes(text));
-        return written.and(rights.apply(&file));
+        return written.and(rights.apply(&file)).and_then(|()| ignore_unsyncable(file.sync_all()));
     }
     let parent = path.parent().unwrap_or(Path::new(""));
     let name = path.file_name().and_then(|name| name.to_str());
@@ -78,14 +79,15 @@ pub(crate) fn write(
     let dir = root.create_dir(parent, 0o777)?;
     let hidden = format!(".{name}.new");
     let mut file = dir.replace_file(&hidden, 0o600)?;
-    if let Err(error) = file.write_all(&render::to_bytes(text)) {
+    let written = file.write_all(&render::to_bytes(text)).and_then(|()| rights.apply(&file));
+    if let Err(error) = written.and_then(|()| ignore_unsyncable(file.sync_all())) {
         // Half a file would keep a full disk full; the error says enough if it stays.
         let _ = dir.remove_file(&hidden);
         return Err(error);
     }
-    rights.apply(&file)?;
     drop(file);
-    Ok(renameat(dir.as_fd(), &*hidden, dir.as_fd(), name)?)
+    renameat(dir.as_fd(), &*hidden, dir.as_fd(), name)?;
+    ignore_unsyncable(fsync(&dir).map_err(io::Error::from))
 }
 
 /// Replaces the content of a file that is open for reading. It is never empty in between.

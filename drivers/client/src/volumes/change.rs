@@ -262,9 +262,10 @@ fn admit(volumes: &Volumes, wanted: &DynamicVolume) -> Result<Option<NodeVolume>
 }
 
 /// Keeps a power failure from leaving the record of a volume without its directory, which may be on another disk.
-async fn sync_name(path: &Path) {
+async fn sync_directory(path: &Path) {
     let dir = path.to_owned();
-    if let Ok(Err(error)) = tokio::task::spawn_blocking(move || files::sync_parent(&dir)).await {
+    let sync = move || files::sync_dir(&dir).and_then(|()| files::sync_parent(&dir));
+    if let Ok(Err(error)) = tokio::task::spawn_blocking(sync).await {
         tracing::warn!(path = %path.display(), %error, "cannot sync the directory of a host volume");
     }
 }
@@ -282,7 +283,7 @@ async fn keep(
     {
         return Err(VolumeError::Mismatch { field: "path", actual: before.path.clone() });
     }
-    sync_name(Path::new(&volume.path)).await;
+    sync_directory(Path::new(&volume.path)).await;
     volumes.db.put_volume(&wanted.id, Some(volume));
     if volumes.db.synced().await.is_err() {
         volumes.db.put_volume(&wanted.id, before.as_ref());

@@ -9,12 +9,13 @@ use model::ClientStatus;
 use crate::files::{site, with_artifact};
 use crate::fixture::{Host, block_on, id, shell};
 use crate::migrate::{job, leave_disk};
+use crate::templates::template;
 use crate::volumes::wanted;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_disk_that_was_handed_over_survives_a_power_cut", handed_over),
     ("a_disk_from_another_node_survives_a_power_cut", migrated),
-    ("an_artifact_survives_a_power_cut", artifact),
+    ("artifacts_and_templates_survive_a_power_cut", artifact),
     ("a_new_volume_survives_a_power_cut", volume),
 ];
 
@@ -98,10 +99,13 @@ fn artifact() {
         let (host, site, alloc) = (Host::new(), site(), id());
         let disk = Disk::mount(&host, host.config().alloc_dir);
         let _client = host.client().await;
-        let job = with_artifact(shell("batch", 0, "true"), &format!("http://{}/x", site.address), "local/in");
+        let mut job = shell("batch", 0, "true");
+        job.task_groups[0].tasks[0].templates.push(template("rendered", "local/config", "noop"));
+        let job = with_artifact(job, &format!("http://{}/x", site.address), "local/in");
         host.servers.assign(&job, &[alloc]);
         host.reach(alloc, ClientStatus::Complete).await;
         assert_eq!(disk.after_cut("cat", &host.path(alloc, "web/local/in/x")), "hello");
+        assert_eq!(disk.after_cut("cat", &host.path(alloc, "web/local/config")), "rendered");
     });
 }
 

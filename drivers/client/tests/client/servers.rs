@@ -45,8 +45,6 @@ struct State {
     lacks_quorum: bool,
     /// A registration gets no answer, as over a link that is cut.
     hangs: bool,
-    /// The sticky disks that a complete push names, as it does since 0.4.
-    disks: Option<Vec<(AllocId, model::link::DiskNeed)>>,
     /// The epoch that a registration is said to have missed.
     missed: Option<model::Timestamp>,
     found: watch::Sender<ServiceCatalog>,
@@ -240,10 +238,6 @@ impl Servers {
 
     pub(crate) fn refuse_as_outdated(&self, missed: Option<model::Timestamp>) {
         self.0.lock().missed = missed;
-    }
-
-    pub(crate) fn upgrade(&self) {
-        self.0.lock().disks = Some(Vec::new());
     }
 
     pub(crate) fn lose_quorum(&self) {
@@ -459,7 +453,6 @@ impl ServerLink for Servers {
         let (ended, wanted): (Vec<AllocId>, Vec<AllocId>) = state.assignments.keys().partition(|id| over(id));
         let mut message = state.message(&wanted, &[], true);
         message.ended = ended;
-        message.disks.clone_from(&state.disks);
         sender.try_send(Watched::Push(message)).expect("room");
         state.watchers.push(sender);
         receiver

@@ -247,6 +247,7 @@ fn artifacts_lost() {
 fn end_forgotten() {
     block_on(async {
         let host = Host::new();
+        host.servers.belong_to("ours");
         let mut job = shell("batch", 0, UNTIL_SIGNALLED);
         let lifecycle = Some(Lifecycle { hook: "poststop".into(), sidecar: false });
         let publish =
@@ -254,7 +255,6 @@ fn end_forgotten() {
         job.task_groups[0].tasks.push(Task { name: "publish".to_owned(), lifecycle, ..publish });
         let alloc = lose_power(&host, &Arc::new(job)).await;
 
-        host.servers.upgrade();
         host.servers.presume(alloc, ClientStatus::Complete);
         let client = host.client().await;
         eventually(|| client.allocations().iter().all(|alloc| alloc.ended), || host.events(alloc)).await;
