@@ -50,8 +50,8 @@ pub struct AllocMachine {
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
-    /// Whether its poststop tasks have had their turn in a run that this client has forgotten.
-    pub(super) has_ended_before: bool,
+    /// Whether its poststop tasks have had their turn in a run that this client has forgotten, once the servers have named an end.
+    pub(super) has_ended_before: Option<bool>,
     pub(super) disconnected_at: Option<Uptime>,
     /// The date at which an earlier agent lost its servers, as far as its tasks show.
     pub(super) start_of_absence: Option<Timestamp>,
@@ -150,7 +150,7 @@ impl AllocMachine {
             pause: None,
             withdrawn: false,
             forgotten: false,
-            has_ended_before: false,
+            has_ended_before: None,
             disconnected_at: None,
             start_of_absence: None,
             awaited_until: None,
@@ -248,8 +248,7 @@ impl AllocMachine {
             Event::Disconnected(absence) => self.note_absence(now, absence, &mut actions),
             Event::PresumedAbsence(absence) => self.presume_absence(now, absence, &mut actions),
             Event::AwaitedFor(wait) => self.note_end_of_wait(now, wait),
-            // A task that runs now belongs to another run, which still needs its poststop tasks.
-            Event::EndedBefore => self.has_ended_before = !self.tasks.iter().any(is_running),
+            Event::EndedBefore => self.note_earlier_end(),
             Event::Forget => {
                 self.forgotten = true;
                 self.stop = Some(true);

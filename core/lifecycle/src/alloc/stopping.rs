@@ -59,8 +59,15 @@ impl AllocMachine {
     fn has_to_stop(&self, task: &TaskMachine) -> bool {
         let is_due = |task: &TaskMachine| task.rules().phase == Phase::Poststop && !task.is_dead();
         let is_needed = is_due(task) || (is_running_proxy(task) && self.tasks.iter().any(is_due));
-        !task.is_dead()
-            && (self.forgotten || self.has_ended_before || !is_needed || self.may_follow_running_copy())
+        let is_past = self.forgotten || self.has_ended_before == Some(true);
+        !task.is_dead() && (is_past || !is_needed || self.may_follow_running_copy())
+    }
+
+    /// Notes that the servers know it as ended, which they repeat at each connection. A task that runs when they first say so
+    /// belongs to another run, which still needs its poststop tasks.
+    pub(super) fn note_earlier_end(&mut self) {
+        let is_idle = self.tasks.iter().all(|task| task.state().state != RunState::Running);
+        self.has_ended_before.get_or_insert(is_idle);
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.

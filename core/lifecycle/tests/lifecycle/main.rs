@@ -3,6 +3,7 @@
 mod alloc_order;
 mod check_results;
 mod disk;
+mod earlier_ends;
 mod events;
 mod expiry;
 mod garbage;

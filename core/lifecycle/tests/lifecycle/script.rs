@@ -353,6 +353,7 @@ fn parse_event(words: &str) -> Event {
         "shutdown" => return Event::Pause(Pause::HostShutdown),
         "network lost" => return Event::Pause(Pause::NetworkLost),
         "forget" => return Event::Forget,
+        "ended before" => return Event::EndedBefore,
         "restart" => return Event::Restart { task: None, revive: false, reason: Name::from("asked for") },
         "restart all" => return Event::Restart { task: None, revive: true, reason: Name::from("all") },
         "moved" => {
