@@ -12,7 +12,7 @@
 //! Whoever died with the agent is not asked for restarts that its policy allows: executors outlive agents and know how a task
 //! ended by itself.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Name, Now, RunState, TaskEventKind, TaskState, TaskStates};
 
@@ -46,8 +46,8 @@ pub struct Recorded {
     pub rebooted: bool,
     /// Whether its directory is gone.
     pub has_lost_dir: bool,
-    /// When this agent or an earlier one last found it gone. Tasks that have not started since lack their artifacts.
-    pub dir_lost_at: model::Timestamp,
+    /// The tasks that have lost artifacts since their last start.
+    pub without_artifacts: BTreeSet<Name>,
     /// The time at which this version of it was found healthy.
     pub healthy_at: Option<model::Timestamp>,
     /// Whether a stop without a reason may be that agent's own: the servers had asked for none, and no contact with them is recorded.

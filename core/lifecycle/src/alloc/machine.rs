@@ -97,7 +97,7 @@ impl AllocMachine {
             started |= state.state != RunState::Pending || found != TaskRecovery::NoHandle;
             let own = RecordedTask { state, restarts: recorded.restarts.remove(&name) };
             let (mut machine, first) = reattach(now, task, own, found);
-            if recorded.has_lost_dir || machine.state().started_at < recorded.dir_lost_at {
+            if recorded.without_artifacts.contains(&name) {
                 machine.forget_artifacts();
             }
             actions.extend(first.into_iter().map(|action| Action::Task { task: name.clone(), action }));

@@ -276,7 +276,7 @@ impl TaskMachine {
         vec![Action::Prepare(step)]
     }
 
-    /// Has its next start fetch its artifacts, since their directory is gone.
+    /// Has its next start fetch artifacts, since some are gone.
     pub(crate) const fn forget_artifacts(&mut self) {
         self.fetched = false;
     }

@@ -4,7 +4,7 @@
 //!  directory ▶ volumes ▶ identities ▶ tokens ▶ mesh ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
 //! ```
 //! A task goes through those that it needs, each time it starts; artifacts are fetched once in the life of an allocation,
-//! whatever agent runs it, unless its directory is lost. A step that was cut off by the end of an agent is done again from its beginning.
+//! whatever agent runs it, unless they are lost. A step that was cut off by the end of an agent is done again from its beginning.
 
 use model::{CONSUL_IDENTITY, Job, Task};
 

@@ -2,6 +2,7 @@
 //!
 //! The record that it is done is in `state_dir`, which may be on another disk, and would outlive it in a power failure.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::os::fd::AsFd as _;
@@ -27,7 +28,7 @@ pub(crate) fn sync_whole(paths: &AllocPaths) -> io::Result<()> {
 }
 
 /// Syncs these files or directories of an allocation, with all that is in them and the way to them.
-pub(crate) fn sync_trees(paths: &AllocPaths, trees: &[PathBuf]) -> io::Result<()> {
+pub(crate) fn sync_trees(paths: &AllocPaths, trees: &BTreeSet<PathBuf>) -> io::Result<()> {
     sync(paths, |root, batch| {
         for tree in trees {
             let mut dir = root.open_dir(Path::new("."), Links::Refused).ok()?;

@@ -1,6 +1,6 @@
 //! Taking over what an earlier agent ran.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use driver::{RecoverError, TaskHandle};
@@ -10,7 +10,7 @@ use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
 use lifecycle::task::MOVED;
 use model::link::Assignment;
-use model::{AllocId, Name, Nanos, Now, RunState, Task, TaskEventKind, TaskState, Uptime};
+use model::{AllocId, Name, Nanos, Now, RunState, Task, TaskEventKind, TaskState, TaskStates, Uptime};
 use text::with_causes;
 
 use super::dir_survey::DirSurvey;
@@ -20,6 +20,7 @@ use super::operate::{learn_address, untold_gap, wait};
 use super::push::{context, prepare};
 use super::run::{Engine, Unconfirmed};
 use super::runner::Runner;
+use crate::setup::note_lost_artifacts;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
 use crate::task::{AllocContext, record_service_environment};
@@ -147,6 +148,23 @@ pub(super) fn recovered(found: &BTreeMap<Name, TaskRecovery>) -> Vec<Name> {
         .collect()
 }
 
+/// Records the files that tasks have lost since their start, and returns the tasks that have to fetch artifacts again.
+fn note_lost_files(
+    shared: &Shared,
+    context: &AllocContext,
+    tasks: &TaskStates,
+    has_lost_dir: bool,
+) -> BTreeSet<Name> {
+    if tasks.values().all(|task| task.state == RunState::Dead) {
+        return BTreeSet::new();
+    }
+    if has_lost_dir {
+        tasks.keys().for_each(|task| shared.db.forget_rendered(context.id, task));
+    }
+    let started = tasks.iter().filter(|(_, state)| !state.started_at.is_never()).map(|(task, _)| task);
+    started.filter(|task| note_lost_artifacts(shared, context, task, has_lost_dir)).cloned().collect()
+}
+
 /// Whether a task has ended by itself, and waits out the delay of its restart policy.
 fn is_in_restart_delay(task: &TaskState) -> bool {
     use TaskEventKind::{Restarting, Started};
@@ -267,9 +285,7 @@ impl Engine {
             context.credentials.put_identities(&task, held);
         }
         let running = recovered(&found);
-        if has_lost_dir && running.is_empty() && tasks.values().any(|task| task.state != RunState::Dead) {
-            self.shared.db.put_dir_loss(id, tasks.keys(), clock::now());
-        }
+        let without_artifacts = note_lost_files(&self.shared, &context, &tasks, has_lost_dir);
         for task in &running {
             record_service_environment(&self.shared, &context, task);
         }
@@ -294,7 +310,7 @@ impl Engine {
             restarts,
             rebooted,
             has_lost_dir,
-            dir_lost_at: self.shared.db.dir_loss(id),
+            without_artifacts,
             healthy_at,
             may_have_stopped_itself,
             older_agent,

@@ -1,5 +1,7 @@
 //! The artifacts of a task, one after another: a later one may lie over an earlier one.
 
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use artifact::{Artifact, Getter, Mode, Owner, Target, Transfer};
@@ -7,16 +9,51 @@ use model::{ArtifactMode, Name, TaskEventKind};
 use parking_lot::Mutex;
 use text::with_causes;
 
-use crate::alloc_dir::{inside, sync_trees};
+use crate::alloc_dir::{AllocPaths, inside, sync_trees};
 use crate::downloads::{describe_bytes, with_progress};
 use crate::network::{confine_fetchers, team_of};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::shared::networks::Fetch;
+use crate::state_db::LostArtifacts;
 use crate::task::{AllocContext, Scene, Scope};
 
-/// Fetches every artifact.
+/// Records the artifacts that a task has lost since an earlier agent started it, and returns whether any are still to be fetched again.
+/// Blocks.
+pub(crate) fn note_lost_artifacts(
+    shared: &Shared,
+    context: &AllocContext,
+    task: &str,
+    has_lost_dir: bool,
+) -> bool {
+    if context.task(task).is_none_or(|spec| spec.artifacts.is_empty()) {
+        return false;
+    }
+    let lost = has_lost_dir
+        .then_some(LostArtifacts::All)
+        .or_else(|| shared.db.lost_artifacts(context.id, task))
+        .or_else(|| has_lost_secret_artifact(shared, context, task).then_some(LostArtifacts::Secret));
+    shared.db.put_lost_artifacts(context.id, task, lost);
+    lost.is_some()
+}
+
+fn has_lost_secret_artifact(shared: &Shared, context: &AllocContext, task: &str) -> bool {
+    let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return false };
+    if std::fs::read_dir(paths.task(task).secrets).is_ok_and(|mut entries| entries.next().is_some()) {
+        return false;
+    }
+    let Ok(scene) = Scene::of(shared, context, task) else { return true };
+    let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
+    let destination = |wanted: &model::Artifact| inside(paths, task, &scope.text(&wanted.destination)).ok();
+    spec.artifacts.iter().filter_map(destination).any(|destination| is_secret(task, &destination))
+}
+
+fn is_secret(task: &str, destination: &Path) -> bool {
+    destination.starts_with(Path::new(task).join("secrets"))
+}
+
+/// Fetches every artifact, or those that the task has lost.
 pub(super) async fn fetch(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
@@ -27,11 +64,9 @@ pub(super) async fn fetch(
     let scene = Scene::of(shared, context, task).map_err(|error| SetupError::new(&error, false))?;
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
     let getter = getter(shared, context);
-    let mut destinations = Vec::new();
+    let only_secret = shared.db.lost_artifacts(context.id, task) == Some(LostArtifacts::Secret);
+    let mut destinations = BTreeSet::new();
     for wanted in &spec.artifacts {
-        confine_fetchers(shared, context.id, Fetch::Artifact)
-            .await
-            .map_err(|error| SetupError::new(&error, true))?;
         let failed = |error: &dyn std::error::Error, recoverable| {
             let message = format!(
                 "failed to download artifact {:?}: {}",
@@ -42,6 +77,13 @@ pub(super) async fn fetch(
         };
         let destination =
             inside(paths, task, &scope.text(&wanted.destination)).map_err(|error| failed(&error, false))?;
+        if only_secret && !is_secret(task, &destination) {
+            continue;
+        }
+
+        confine_fetchers(shared, context.id, Fetch::Artifact)
+            .await
+            .map_err(|error| SetupError::new(&error, true))?;
         let artifact = Artifact {
             source: scope.text(&wanted.source),
             options: scope.block(wanted.options.iter()),
@@ -53,7 +95,7 @@ pub(super) async fn fetch(
             },
             insecure: wanted.insecure,
         };
-        destinations.push(destination.clone());
+        destinations.insert(destination.clone());
         let target = Target { root: paths.root.clone(), staging: paths.downloads().join(task), destination };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
 
@@ -70,8 +112,13 @@ pub(super) async fn fetch(
             .map_err(|error| failed(&error, error.is_recoverable()))?;
     }
 
-    // They are not fetched again after a reboot. This may take long, so it leaves the threads of `Shared::block` to others.
-    let paths = paths.clone();
+    sync(paths.clone(), destinations).await?;
+    shared.db.put_lost_artifacts(context.id, task, None);
+    Ok(())
+}
+
+/// Syncs artifacts, which a reboot does not fetch again. That may take long, so it leaves the threads of `Shared::block` to others.
+async fn sync(paths: AllocPaths, destinations: BTreeSet<PathBuf>) -> Result<(), SetupError> {
     let synced = tokio::task::spawn_blocking(move || sync_trees(&paths, &destinations)).await;
     synced.map_err(|_| SetupError::shutting_down())?.map_err(|error| {
         let message = format!("failed to sync artifacts: {error}").into();

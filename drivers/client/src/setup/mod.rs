@@ -14,6 +14,7 @@ use std::sync::Arc;
 use lifecycle::task::{self, Step};
 use model::TaskEventKind;
 
+pub(crate) use self::artifacts::note_lost_artifacts;
 use crate::credentials::{fetch_identities, fetch_secrets, fetch_tokens};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;

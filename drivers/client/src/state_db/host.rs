@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use model::{AllocId, EpochClaim, Name, Nanos, Now, Timestamp};
+use model::{AllocId, EpochClaim, Nanos, Now, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
@@ -87,22 +87,6 @@ impl StateDb {
 
     pub(crate) fn location(&self, alloc: AllocId) -> Option<Location> {
         self.get(&format!("location/{alloc}"))
-    }
-
-    /// Records that an allocation's directory was found gone, with the files that had been rendered for its tasks.
-    pub(crate) fn put_dir_loss<'a>(
-        &self,
-        alloc: AllocId,
-        tasks: impl Iterator<Item = &'a Name>,
-        date: Timestamp,
-    ) {
-        self.put(format!("dir_lost/{alloc}"), encode(&date));
-        tasks.for_each(|task| self.put(format!("rendered/{alloc}/{task}"), None));
-    }
-
-    /// Returns when that last happened.
-    pub(crate) fn dir_loss(&self, alloc: AllocId) -> Timestamp {
-        self.get(&format!("dir_lost/{alloc}")).unwrap_or_default()
     }
 
     pub(crate) fn put_alloc_dir(&self, location: &Location) {

@@ -6,6 +6,7 @@
 //! restarts counted so far, never a running task. All of it is in memory, too, so that a file whose disk was full can be
 //! written anew.
 
+mod artifacts;
 mod file;
 mod host;
 mod identity;
@@ -22,6 +23,7 @@ mod show;
 mod volume;
 mod write;
 
+pub(crate) use artifacts::LostArtifacts;
 pub(crate) use host::Location;
 pub(crate) use identity::IssuedIdentity;
 pub(crate) use mount::{MountArguments, MountProgress, MountRecord};

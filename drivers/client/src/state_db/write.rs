@@ -282,6 +282,10 @@ impl StateDb {
         self.put(format!("rendered/{alloc}/{task}"), encode(rendered));
     }
 
+    pub(crate) fn forget_rendered(&self, alloc: AllocId, task: &str) {
+        self.put(format!("rendered/{alloc}/{task}"), None);
+    }
+
     /// Returns what was last rendered for a task.
     pub(crate) fn rendered<T: DeserializeOwned>(&self, alloc: AllocId, task: &str) -> Option<T> {
         self.get(&format!("rendered/{alloc}/{task}"))
@@ -309,7 +313,6 @@ impl StateDb {
         self.put(format!("restarts/{alloc}"), None);
         self.put(format!("arrival/{alloc}"), None);
         self.put(format!("location/{alloc}"), None);
-        self.put(format!("dir_lost/{alloc}"), None);
         self.put(format!("healthy/{alloc}"), None);
         self.put(format!("run_delay/{alloc}"), None);
         self.put(cluster_key(Some(alloc)), None);
@@ -317,7 +320,8 @@ impl StateDb {
             self.remove_handle(alloc, &task);
             self.put(format!("identities/{alloc}/{task}"), None);
             self.put(format!("tokens/{alloc}/{task}"), None);
-            self.put(format!("rendered/{alloc}/{task}"), None);
+            self.forget_rendered(alloc, &task);
+            self.put_lost_artifacts(alloc, &task, None);
             self.put(format!("unknown_secrets/{alloc}/{task}"), None);
             self.remove_owed(alloc, &task);
         }

@@ -12,6 +12,7 @@ mod full_disk;
 mod kills;
 mod leave;
 mod lives;
+mod lost_files;
 mod metadata;
 mod migrate;
 mod moved;
@@ -58,6 +59,7 @@ const GROUPS: &[Group] = &[
     (&[], leave::TESTS),
     (&[Root], leave::AS_ROOT),
     (&[EVERY_DRIVER, BRIDGES], lives::TESTS),
+    (&[], lost_files::TESTS),
     (&[], metadata::TESTS),
     (&[], migrate::TESTS),
     (&[], moved::TESTS),

@@ -9,7 +9,6 @@ use client::{Config, MoveError, ShutdownMode};
 use model::{AllocId, ClientStatus, Job, Lifecycle, Nanos, Task, Timestamp};
 use redb::{Database, ReadableTable as _, TableDefinition};
 
-use crate::files::{site, with_artifact};
 use crate::fixture::{Host, alive, block_on, eventually, id, shell};
 use crate::moved::{
     CLOCK_TICK, UNTIL_SIGNALLED, accept, copy_tree, leave, original_of, refusal, refusal_with, replace,
@@ -23,7 +22,6 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("such_a_backup_may_lack_its_sticky_disks_but_an_original_may_not", earlier_backup_without_disks),
     ("a_sticky_disk_that_a_reboot_has_not_mounted_needs_consent", unmounted),
     ("batch_work_fails_if_a_reboot_has_taken_the_output_of_its_prestart_task", output_lost),
-    ("artifacts_are_fetched_again_if_a_reboot_has_taken_their_directory", artifacts_lost),
     ("work_whose_end_the_servers_know_runs_no_poststop_task_again", end_forgotten),
     ("a_service_without_a_sticky_disk_starts_on_whichever_disk_a_reboot_mounts", alternating),
     ("an_original_that_returns_after_its_copy_was_used_needs_consent", original_returns),
@@ -216,7 +214,7 @@ fn output_lost() {
 }
 
 /// Leaves a job's task running, shuts its host down, and returns the allocation.
-async fn lose_power(host: &Host, job: &Arc<Job>) -> AllocId {
+pub(crate) async fn lose_power(host: &Host, job: &Arc<Job>) -> AllocId {
     let (client, alloc) = (host.client().await, id());
     host.servers.assign(job, &[alloc]);
     host.reach(alloc, ClientStatus::Running).await;
@@ -226,22 +224,6 @@ async fn lose_power(host: &Host, job: &Arc<Job>) -> AllocId {
     shut_down(pid).await;
     reboot(&host.config().state_dir).await;
     alloc
-}
-
-fn artifacts_lost() {
-    block_on(async {
-        let (host, site) = (Host::new(), site());
-        let job = shell("service", 0, "echo $$; exec sleep 900");
-        let alloc =
-            lose_power(&host, &with_artifact(job, &format!("http://{}/x", site.address), "local")).await;
-
-        let config = with_dirs(&host, "empty");
-        let file = config.alloc_dir.join(format!("{alloc}/web/local/x"));
-        let _client = host.client_with(config).await;
-        eventually(|| file.exists(), || host.events(alloc)).await;
-        host.servers.stop(alloc);
-        host.reach(alloc, ClientStatus::Complete).await;
-    });
 }
 
 fn end_forgotten() {
