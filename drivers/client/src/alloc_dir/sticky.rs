@@ -17,6 +17,7 @@ use rustix::io::Errno;
 use sandbox::beneath::{Links, Root};
 
 use super::create::create_root;
+use super::durable::sync_layout;
 use super::layout::{AllocPaths, SHARED, check_task_name};
 
 const VACANT: &str = ".vacant";
@@ -79,6 +80,7 @@ pub(crate) fn move_disk(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> i
     let heir = to.root.file_name().unwrap_or_default();
     let moved = write_marker(from, LEAVING, heir.as_encoded_bytes())
         .and_then(|()| move_parts(from, to, tasks))
+        .and_then(|()| sync_layout(to))
         .and_then(|()| mark_occupied(to));
     settle(from, Some(to));
     moved

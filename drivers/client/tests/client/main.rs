@@ -71,7 +71,7 @@ const GROUPS: &[Group] = &[
     (&[BRIDGES, DOCKER, Program("curl")], network::WITH_DOCKER),
     (&[], outage::TESTS),
     (&[Isolation], permissions::TESTS),
-    (&[Root, Program("mkfs.ext4"), Program("debugfs")], power_cuts::TESTS),
+    (&[Root, power_cuts::LOOP_DEVICES, Program("mkfs.ext4"), Program("debugfs")], power_cuts::TESTS),
     (&[], services::TESTS),
     (&[], sim::TESTS),
     (&[], states::TESTS),

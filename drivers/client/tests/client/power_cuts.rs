@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use harness::Need;
 use model::ClientStatus;
 
 use crate::files::{site, with_artifact};
@@ -18,6 +19,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("artifacts_and_templates_survive_a_power_cut", artifact),
     ("a_new_volume_survives_a_power_cut", volume),
 ];
+
+pub(crate) const LOOP_DEVICES: Need = Need::Host("loop devices", || Path::new("/dev/loop-control").exists());
 
 /// An ext4 file system that writes only what is synced while a test runs.
 struct Disk {
