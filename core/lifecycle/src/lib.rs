@@ -13,6 +13,7 @@
 pub mod alloc;
 mod damping;
 pub mod disk;
+pub mod epoch;
 pub mod gc;
 pub mod health;
 pub mod hook_order;

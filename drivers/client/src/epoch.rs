@@ -8,7 +8,8 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use model::{EpochClaim, Nanos, Timestamp};
+use lifecycle::epoch as rules;
+use model::Timestamp;
 use tokio::time::timeout;
 
 use crate::shared::Shared;
@@ -17,19 +18,22 @@ use crate::{clock, consent};
 /// The longest wait for `state_dir`: a node with a hung disk still has to register.
 const DISK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Whether the current epoch has had no answer. It is kept then, since the servers may have recorded it.
 pub(crate) fn is_unanswered(shared: &Shared) -> bool {
-    shared.db.epoch().is_some_and(|claim| claim.seen < claim.current)
+    shared.db.epoch().is_some_and(rules::is_unanswered)
+}
+
+pub(crate) fn is_outdated(shared: &Shared) -> bool {
+    shared.db.epoch().is_some_and(rules::is_outdated)
 }
 
 /// Begins an epoch if the node holds data and none is unanswered. The engine must have taken over the recorded allocations.
 pub(crate) async fn begin(shared: &Shared) {
-    let recorded = shared.db.epoch().filter(|_| !is_unanswered(shared) && holds_data(shared));
-    let Some(recorded) = recorded else { return };
+    let Some(recorded) = shared.db.epoch().filter(|_| holds_data(shared)) else { return };
+    let Some(begun) = rules::begin(recorded, clock::now(), uuid::Uuid::new_v4().as_fields().0) else {
+        return;
+    };
 
-    // With a clock that is behind, a fixed step would give a copy the same epoch as its original.
-    let step = Nanos(1 + i64::from(uuid::Uuid::new_v4().as_fields().0 % 1_000_000));
-    shared.db.put_epoch(EpochClaim { current: clock::now().max(recorded.seen) + step, ..recorded });
+    shared.db.put_epoch(begun);
     // The next agent would be refused over an epoch that only the servers know.
     if !is_recorded(shared).await {
         tracing::warn!("cannot record this start; a copy of data_dir from before it may pass for current");
@@ -39,27 +43,20 @@ pub(crate) async fn begin(shared: &Shared) {
 
 /// Notes that the servers have accepted a registration.
 pub(crate) fn note_acceptance(shared: &Shared) {
-    // A blank state has no earlier epochs to miss, whichever a restore brings back to the servers.
-    let blank = || EpochClaim { seen: clock::now(), ..EpochClaim::default() };
-    let EpochClaim { current, seen, .. } = shared.db.epoch().unwrap_or_else(blank);
-    shared.db.put_epoch(EpochClaim { current, seen: seen.max(current), missed: Timestamp::NEVER });
+    shared.db.put_epoch(rules::accepted(shared.db.epoch(), clock::now()));
 }
 
 /// Notes that they have refused one over the epoch `missed`.
 pub(crate) fn note_refusal(shared: &Shared, missed: Timestamp) {
-    shared.db.put_epoch(EpochClaim { missed, ..shared.db.epoch().unwrap_or_default() });
+    shared.db.put_epoch(rules::refused(shared.db.epoch(), missed));
 }
 
-/// Whether this state is known to be an older copy that nobody has accepted.
-pub(crate) fn is_outdated(shared: &Shared) -> bool {
-    shared.db.epoch().is_some_and(|claim| !claim.missed.is_never())
-}
-
-/// Lets a consent of this date cover the epochs before it, and the one that the servers have named.
-pub(crate) fn note_consent(shared: &Shared, date: SystemTime) {
-    if let Some(EpochClaim { current, seen, missed }) = shared.db.epoch() {
-        let seen = seen.max(missed).max(date.into());
-        shared.db.put_epoch(EpochClaim { current, seen, missed: Timestamp::NEVER });
+/// Spends the consent that an operator may have given before this agent's start. What it has allowed is recorded first. Blocks.
+pub(crate) async fn spend_consent(shared: &Shared) {
+    let Some(date) = consent::given(shared) else { return };
+    note_consent(shared, date);
+    if is_recorded(shared).await {
+        consent::remove(shared);
     }
 }
 
@@ -70,6 +67,12 @@ pub(crate) async fn look_for_consent(shared: &Arc<Shared>) {
     begin(shared).await;
     if is_recorded(shared).await {
         on_disk(shared, consent::remove).await;
+    }
+}
+
+fn note_consent(shared: &Shared, date: SystemTime) {
+    if let Some(claim) = shared.db.epoch() {
+        shared.db.put_epoch(rules::consented(claim, date.into()));
     }
 }
 

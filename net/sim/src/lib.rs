@@ -9,12 +9,13 @@
 //! is the machine that is simulated: [`ControlPlane`] is what ships, [`Counter`] the simplest one. Limits: only for
 //! development; one thread, no real clock, file or socket.
 //!
-//! [`combined`] is a second, cheaper world without consensus, in which the features of jobs meet.
+//! [`combined`] is a second, cheaper world without consensus, in which the features of jobs meet. In [`copies`], a client returns to older states.
 #![forbid(unsafe_code)]
 
 mod chaos;
 pub mod combined;
 mod control_plane;
+pub mod copies;
 mod counter;
 mod host;
 pub mod hunt;

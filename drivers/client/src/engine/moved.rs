@@ -79,10 +79,7 @@ pub(super) async fn follow_moves(shared: &Shared, surveys: Vec<DirSurvey<'_>>) -
     for (id, location) in surveys.into_iter().map(DirSurvey::into_record) {
         shared.db.put_location(id, &location);
     }
-    if let Some(date) = consent::given(shared) {
-        epoch::note_consent(shared, date);
-        consent::remove(shared);
-    }
+    epoch::spend_consent(shared).await;
     Ok(())
 }
 

@@ -18,18 +18,18 @@ pub enum Clocks {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Clock {
+pub(crate) struct Clock {
     pub(super) error: Nanos,
 }
 
 impl Clock {
     /// A clock that is right, ahead or behind, each as often.
-    pub(super) fn draw(random: &mut Random) -> Self {
+    pub(crate) fn draw(random: &mut Random) -> Self {
         let (sign, size) = (random.choose([-1, 0, 1]), random.choose(ERRORS));
         Self { error: Nanos::from_secs(sign.unwrap_or(0) * size.unwrap_or(0)) }
     }
 
-    pub(super) fn read(self, true_date: Timestamp) -> Now {
+    pub(crate) fn read(self, true_date: Timestamp) -> Now {
         Now { date: true_date + self.error, ..Now::steady(true_date) }
     }
 }

@@ -25,6 +25,7 @@ mod storage;
 mod trace;
 mod world;
 
+pub(crate) use clock::Clock;
 pub use clock::Clocks;
 pub use coverage::{Coverage, Event, Feature};
 pub use world::{Outcome, run};

@@ -1,0 +1,258 @@
+//! A world with one client, whose `data_dir` an operator copies and brings back, amid power cuts, lost messages, wrong dates and restores.
+//!
+//! Its invariants are the promises of "A client's directories have moved" in the manual:
+//!
+//! - A state that has joined, or that an operator has accepted, is not refused.
+//! - A copy is refused once an agent has started after it was made, and has registered.
+//! - Once a refused copy has joined, the original is refused.
+//! - A refusal that the client has recorded lasts until a consent, whatever the servers forget.
+//!
+//! Limits: the client always holds data, and has no allocations.
+
+use control::{EvalIds, request};
+use lifecycle::epoch;
+use model::{EpochClaim, Nanos, Timestamp};
+use state::{Command, Entry, State};
+
+use crate::Random;
+use crate::combined::Clock;
+
+const BEGIN: Timestamp = Timestamp(1_800_000_000_000_000_000);
+const STEPS: u32 = 200;
+
+/// The numbers of registrations whose answer the manual has promised.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Checked {
+    /// Those that had to be accepted.
+    pub acceptances: u32,
+    /// Those that had to be refused.
+    pub refusals: u32,
+}
+
+/// Runs one seed.
+///
+/// # Errors
+/// The first promise that was broken.
+pub fn run(seed: u64) -> Result<Checked, String> {
+    let mut world = World::new(seed);
+    world.restart();
+    for step in 0..STEPS {
+        world.step().map_err(|violation| format!("in step {step}: {violation}"))?;
+    }
+    Ok(world.checked)
+}
+
+/// The answer that the manual promises to a state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Promise {
+    Accepted,
+    /// For as long as the servers remember the start that it has missed.
+    Refused,
+    /// It has recorded a refusal.
+    StillRefused,
+    Either,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct DataDir {
+    claim: EpochClaim,
+    promise: Promise,
+}
+
+/// The client's session, as `drivers/client` runs it.
+struct Agent {
+    /// Ahead of the disk's until it is synced.
+    claim: EpochClaim,
+    /// Whether it has inherited an unanswered epoch, and has yet to begin its own.
+    owes_epoch: bool,
+    /// The number of copies that are older than its start.
+    older_copies: usize,
+}
+
+struct World {
+    now: Timestamp,
+    clock: Clock,
+    random: Random,
+    ids: EvalIds,
+    servers: State,
+    /// The servers' last snapshot, and whether the client has changed its `data_dir` since.
+    backup: Option<(State, bool)>,
+    disk: DataDir,
+    agent: Agent,
+    /// The copies that `disk` descends from, oldest first.
+    copies: Vec<DataDir>,
+    /// The state that had joined before a refused copy took its place.
+    original: Option<DataDir>,
+    /// Whether the servers' record is from a registration of `disk`.
+    has_joined: bool,
+    checked: Checked,
+}
+
+impl World {
+    fn new(seed: u64) -> Self {
+        let claim = epoch::accepted(None, BEGIN);
+        Self {
+            now: BEGIN,
+            clock: Clock::default(),
+            random: Random::new(seed),
+            ids: EvalIds::new(seed.into()),
+            servers: State::new(),
+            backup: None,
+            disk: DataDir { claim, promise: Promise::Accepted },
+            agent: Agent { claim, owes_epoch: false, older_copies: 0 },
+            copies: Vec::new(),
+            original: None,
+            has_joined: false,
+            checked: Checked::default(),
+        }
+    }
+
+    fn step(&mut self) -> Result<(), String> {
+        self.now = self.now + Nanos::from_secs(10);
+        match self.random.pick(0..24) {
+            0..3 => self.restart(),
+            3..6 => self.copies.push(DataDir { promise: Promise::Either, ..self.disk }),
+            6 => self.return_to_copy(),
+            7 => self.return_to_original(),
+            8..10 => self.consent(),
+            10 => self.clock = Clock::draw(&mut self.random),
+            11 => self.backup = Some((self.servers.clone(), false)),
+            12 => self.make_servers_forget(),
+            13..16 => self.sync(),
+            _ => return self.join(),
+        }
+        Ok(())
+    }
+
+    fn date(&self) -> Timestamp {
+        self.clock.read(self.now).date
+    }
+
+    fn sync(&mut self) {
+        self.disk.claim = self.agent.claim;
+        if epoch::is_outdated(self.disk.claim) {
+            self.disk.promise = Promise::StillRefused;
+        }
+    }
+
+    /// Cuts the power, and starts an agent.
+    fn restart(&mut self) {
+        let claim = self.disk.claim;
+        self.agent =
+            Agent { claim, owes_epoch: epoch::is_unanswered(claim), older_copies: self.copies.len() };
+        self.begin_epoch();
+    }
+
+    fn begin_epoch(&mut self) {
+        if let Some(begun) = epoch::begin(self.agent.claim, self.date(), self.random.number() as u32) {
+            self.agent.claim = begun;
+            self.sync();
+        }
+    }
+
+    fn consent(&mut self) {
+        if epoch::is_outdated(self.agent.claim) {
+            self.agent.claim = epoch::consented(self.agent.claim, self.date());
+            self.begin_epoch();
+            self.sync();
+            self.disk.promise = Promise::Accepted;
+        }
+    }
+
+    fn return_to_copy(&mut self) {
+        let Some(index) = self.random.choose(0..self.copies.len()) else { return };
+        let copy = self.copies[index];
+        let is_replaced = self.has_joined && copy.promise == Promise::Refused;
+        self.original = is_replaced.then_some(DataDir { promise: Promise::Either, ..self.disk });
+        self.copies.truncate(index);
+        self.mount(copy);
+    }
+
+    fn return_to_original(&mut self) {
+        let Some(original) = self.original.take() else { return };
+        self.copies.clear();
+        self.mount(original);
+    }
+
+    fn mount(&mut self, dir: DataDir) {
+        (self.disk, self.has_joined) = (dir, false);
+        self.backup.iter_mut().for_each(|(_, is_foreign)| *is_foreign = true);
+        self.restart();
+    }
+
+    /// Restores a snapshot or purges the node.
+    fn make_servers_forget(&mut self) {
+        let mut is_foreign = false;
+        if let Some(backup) = self.backup.take() {
+            (self.servers, is_foreign) = backup;
+        } else if let Ok(purge) =
+            request::purge_node(&self.servers, self.now, &mut self.ids, testkit::node(0).id)
+        {
+            self.commit(purge);
+        }
+
+        (self.original, self.has_joined) = (None, false);
+        self.copies.iter_mut().for_each(|copy| copy.promise = Promise::Either);
+        // The snapshot may be from a start that this state has missed.
+        if self.disk.promise == Promise::Refused || (is_foreign && self.disk.promise == Promise::Accepted) {
+            self.disk.promise = Promise::Either;
+        }
+    }
+
+    /// Registers, and once more if the agent has inherited its epoch.
+    fn join(&mut self) -> Result<(), String> {
+        if !self.register()? {
+            return Ok(());
+        }
+        if std::mem::take(&mut self.agent.owes_epoch) {
+            self.begin_epoch();
+        }
+        if epoch::is_unanswered(self.agent.claim) && !self.register()? {
+            return Ok(());
+        }
+
+        self.has_joined = true;
+        let left_behind = self.copies[..self.agent.older_copies].iter_mut().chain(&mut self.original);
+        left_behind.for_each(|dir| dir.promise = Promise::Refused);
+        Ok(())
+    }
+
+    /// Returns whether the agent has heard that it is accepted. The request or its answer may be lost.
+    fn register(&mut self) -> Result<bool, String> {
+        if self.random.chance(1, 5) {
+            return Ok(false);
+        }
+        let mut node = testkit::node(0);
+        node.claim_epoch(self.agent.claim);
+        let missed = request::missed_epoch(&self.servers, &node);
+        let registration = request::register_node(&self.servers, self.now, &mut self.ids, node);
+        self.judge(registration.is_ok())?;
+        if let Ok(command) = registration {
+            self.commit(command);
+            self.disk.promise = Promise::Accepted;
+        }
+
+        if self.random.chance(1, 5) {
+            return Ok(false);
+        }
+        let claim = Some(self.agent.claim);
+        self.agent.claim = missed
+            .map_or_else(|| epoch::accepted(claim, self.date()), |missed| epoch::refused(claim, missed));
+        Ok(missed.is_none())
+    }
+
+    fn judge(&mut self, is_accepted: bool) -> Result<(), String> {
+        match (self.disk.promise, is_accepted) {
+            (Promise::Either, _) => {}
+            (Promise::Accepted, true) => self.checked.acceptances += 1,
+            (Promise::Refused | Promise::StillRefused, false) => self.checked.refusals += 1,
+            (promise, _) => return Err(format!("{:?} is not {promise:?}", self.agent.claim)),
+        }
+        Ok(())
+    }
+
+    fn commit(&mut self, command: Command) {
+        let index = self.servers.index + 1;
+        self.servers.apply(index, &Entry::new(self.now, command));
+    }
+}
