@@ -51,7 +51,8 @@ pub(crate) fn note_refusal(shared: &Shared, missed: Timestamp) {
     shared.db.put_epoch(rules::refused(shared.db.epoch(), missed));
 }
 
-/// Spends the consent that an operator may have given before this agent's start. What it has allowed is recorded first. Blocks.
+/// Spends the consent that an operator may have given before this agent's start. What it has allowed is recorded first, so the
+/// database's writer must be running. Blocks.
 pub(crate) async fn spend_consent(shared: &Shared) {
     let Some(date) = consent::given(shared) else { return };
     note_consent(shared, date);

@@ -28,8 +28,8 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{Recorded, StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::{
-    Config, ServerLink, ShutdownMode, credentials, csi, dns, external, gc, host, network, node, permissions,
-    plugin_versions, remains, session, usage, volumes,
+    Config, ServerLink, ShutdownMode, credentials, csi, dns, epoch, external, gc, host, network, node,
+    permissions, plugin_versions, remains, session, usage, volumes,
 };
 
 /// The file by which an agent locks its state directory.
@@ -187,6 +187,9 @@ async fn resume(
     let mut tasks = JoinSet::new();
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     tasks.spawn(shared.db.clone().run().boxed());
+    if purpose == Purpose::Serve && !shared.is_simulated() {
+        epoch::spend_consent(&shared).await;
+    }
     engine.restore(restored);
     if purpose == Purpose::Serve {
         engine.resume_absence();

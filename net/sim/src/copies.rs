@@ -2,7 +2,7 @@
 //!
 //! Its invariants are the promises of "A client's directories have moved" in the manual:
 //!
-//! - A state that has joined, or that an operator has accepted, is not refused.
+//! - A state that has joined, or that an operator has accepted after its refusal, is not refused.
 //! - A copy is refused once an agent has started after it was made, and has registered.
 //! - Once a refused copy has joined, the original is refused.
 //! - A refusal that the client has recorded lasts until a consent, whatever the servers forget.
@@ -65,6 +65,8 @@ struct Agent {
     claim: EpochClaim,
     /// Whether it has inherited an unanswered epoch, and has yet to begin its own.
     owes_epoch: bool,
+    /// Whether it has heard a refusal from the servers as they are now.
+    is_refused: bool,
     /// The number of copies that are older than its start.
     older_copies: usize,
 }
@@ -99,7 +101,7 @@ impl World {
             servers: State::new(),
             backup: None,
             disk: DataDir { claim, promise: Promise::Accepted },
-            agent: Agent { claim, owes_epoch: false, older_copies: 0 },
+            agent: Agent { claim, owes_epoch: false, is_refused: false, older_copies: 0 },
             copies: Vec::new(),
             original: None,
             has_joined: false,
@@ -137,9 +139,9 @@ impl World {
 
     /// Cuts the power, and starts an agent.
     fn restart(&mut self) {
-        let claim = self.disk.claim;
+        let (claim, older_copies) = (self.disk.claim, self.copies.len());
         self.agent =
-            Agent { claim, owes_epoch: epoch::is_unanswered(claim), older_copies: self.copies.len() };
+            Agent { claim, owes_epoch: epoch::is_unanswered(claim), is_refused: false, older_copies };
         self.begin_epoch();
     }
 
@@ -155,7 +157,8 @@ impl World {
             self.agent.claim = epoch::consented(self.agent.claim, self.date());
             self.begin_epoch();
             self.sync();
-            self.disk.promise = Promise::Accepted;
+            // With a clock that is behind, it covers only the start that the last refusal has named.
+            self.disk.promise = if self.agent.is_refused { Promise::Accepted } else { Promise::Either };
         }
     }
 
@@ -191,7 +194,7 @@ impl World {
             self.commit(purge);
         }
 
-        (self.original, self.has_joined) = (None, false);
+        (self.original, self.has_joined, self.agent.is_refused) = (None, false, false);
         self.copies.iter_mut().for_each(|copy| copy.promise = Promise::Either);
         // The snapshot may be from a start that this state has missed.
         if self.disk.promise == Promise::Refused || (is_foreign && self.disk.promise == Promise::Accepted) {
@@ -238,6 +241,7 @@ impl World {
         let claim = Some(self.agent.claim);
         self.agent.claim = missed
             .map_or_else(|| epoch::accepted(claim, self.date()), |missed| epoch::refused(claim, missed));
+        self.agent.is_refused = missed.is_some();
         Ok(missed.is_none())
     }
 

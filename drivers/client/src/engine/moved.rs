@@ -10,12 +10,12 @@ use executor::link::{Boots, check_originals, may_be_outdated};
 use super::dir_survey::DirSurvey;
 use super::move_error::MoveError;
 use crate::config::driver_table::executors_dir;
+use crate::consent;
 use crate::identity::Identity;
 use crate::shared::Shared;
 use crate::state_db::Location;
 use crate::task::AllocContext;
 use crate::volumes::{VolumeCopy, copies};
-use crate::{consent, epoch};
 
 /// Refuses a copy or a backup in the place of the running tasks' state, before the drivers take those tasks for lost.
 pub(super) fn check_state_dir(shared: &Shared) -> Result<(), MoveError> {
@@ -79,7 +79,6 @@ pub(super) async fn follow_moves(shared: &Shared, surveys: Vec<DirSurvey<'_>>) -
     for (id, location) in surveys.into_iter().map(DirSurvey::into_record) {
         shared.db.put_location(id, &location);
     }
-    epoch::spend_consent(shared).await;
     Ok(())
 }
 
