@@ -116,6 +116,7 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
             machine.fail_without_output(now, &mut actions);
+            machine.repeat_finished_tasks(now);
         }
         if recorded.may_have_stopped_itself {
             machine.judge_older_stop(now, recorded.older_agent);

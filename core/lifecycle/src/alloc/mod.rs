@@ -17,6 +17,7 @@
 mod cut_off;
 mod event;
 mod expiry;
+mod lost_dir;
 mod machine;
 mod offering;
 mod pausing;

@@ -136,22 +136,6 @@ impl AllocMachine {
         (self.is_main_dead() && work.all(is_done)).then_some(StopCause::MainDead)
     }
 
-    /// Fails batch work whose remaining tasks would start without the output of those that have finished. That is checked at a restore,
-    /// before the directory is made anew, and again once the exits that the drivers have kept are known.
-    pub(super) fn fail_without_output(&mut self, now: Now, actions: &mut Vec<Action>) {
-        if !self.has_lost_dir || !self.rules.job.kind().is_batch() || self.was_expired() {
-            return;
-        }
-        let work = || self.tasks.iter().filter(|task| task.rules().runs_to_end);
-        let would_start = |task: &TaskMachine| {
-            task.is_waiting() && (task.rules().phase == Phase::Poststop || self.stop_cause().is_none())
-        };
-        if work().any(|task| task.state().has_finished_by_itself()) && work().any(would_start) {
-            let message = "the allocation's directory is gone, and with it the output of its finished tasks";
-            self.prepare_failed(now, Name::from(message), actions);
-        }
-    }
-
     pub(super) fn is_main_dead(&self) -> bool {
         let mut main = self.tasks.iter().filter(|task| task.rules().phase == Phase::Main).peekable();
         main.peek().is_some() && main.all(TaskMachine::is_dead)

@@ -1,4 +1,4 @@
-//! Artifacts that a reboot has taken.
+//! Files that a reboot has taken: artifacts, and the output of tasks.
 
 use std::fs;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::ShutdownMode;
-use model::{AllocId, ClientStatus, Job};
+use model::{AllocId, ClientStatus, Job, Lifecycle, Task};
 
 use crate::files::{site, with_artifact};
 use crate::fixture::{Host, block_on, eventually, shell};
@@ -17,6 +17,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("artifacts_are_fetched_again_if_a_reboot_has_taken_their_directory", directory),
     ("that_holds_over_a_restart_of_the_agent_that_has_made_it_anew", remembered),
     ("a_reboot_fetches_the_artifacts_in_secrets_again_and_no_others", secrets),
+    ("a_service_runs_its_prestart_task_again_in_a_lost_directory", prestart),
 ];
 
 /// A service with an artifact `x` in each of these directories.
@@ -26,8 +27,8 @@ fn job(destinations: &[&str]) -> Arc<Job> {
     destinations.iter().fold(job, |job, dir| with_artifact(Arc::unwrap_or_clone(job), &source, dir))
 }
 
-/// Waits until an artifact is back, and stops its allocation.
-async fn await_artifact(host: &Host, alloc: AllocId, file: &Path) {
+/// Waits until a file is back, and stops its allocation.
+async fn await_file(host: &Host, alloc: AllocId, file: &Path) {
     eventually(|| file.exists(), || host.events(alloc)).await;
     host.servers.stop(alloc);
     host.reach(alloc, ClientStatus::Complete).await;
@@ -41,7 +42,7 @@ fn directory() {
         let config = with_dirs(&host, "empty");
         let file = config.alloc_dir.join(format!("{alloc}/web/local/x"));
         let _client = host.client_with(config).await;
-        await_artifact(&host, alloc, &file).await;
+        await_file(&host, alloc, &file).await;
     });
 }
 
@@ -62,7 +63,7 @@ fn remembered() {
         fs::write(config.state_dir.join("accept-copy"), "").expect("written");
         host.servers.set_down(false);
         let _client = host.client_with(config).await;
-        await_artifact(&host, alloc, &local.join("x")).await;
+        await_file(&host, alloc, &local.join("x")).await;
     });
 }
 
@@ -75,7 +76,24 @@ fn secrets() {
         fs::write(&edited, "edited").expect("written");
 
         let _client = host.client().await;
-        await_artifact(&host, alloc, &host.path(alloc, "web/secrets/tls/x")).await;
+        await_file(&host, alloc, &host.path(alloc, "web/secrets/tls/x")).await;
         assert_eq!(fs::read_to_string(edited).expect("a file"), "edited");
+    });
+}
+
+fn prestart() {
+    block_on(async {
+        let host = Host::new();
+        let mut job = shell("service", 0, "echo $$; cp ../alloc/data/init local/seen; exec sleep 900");
+        let lifecycle = Some(Lifecycle { hook: "prestart".into(), sidecar: false });
+        let init =
+            shell("service", 0, "touch $NOMAD_ALLOC_DIR/data/init").task_groups.remove(0).tasks.remove(0);
+        job.task_groups[0].tasks.push(Task { name: "init".to_owned(), lifecycle, ..init });
+        let alloc = lose_power(&host, &Arc::new(job)).await;
+
+        let config = with_dirs(&host, "empty");
+        let seen = config.alloc_dir.join(format!("{alloc}/web/local/seen"));
+        let _client = host.client_with(config).await;
+        await_file(&host, alloc, &seen).await;
     });
 }

@@ -1,6 +1,6 @@
 //! Restarts that the task has not caused by exiting: on request, after failed checks, and because of its host.
 
-use model::{Name, Nanos, Now, TaskEventKind};
+use model::{Name, Nanos, Now, RunState, TaskEventKind};
 
 use super::{MOVED, Stage, TaskMachine};
 use crate::restart::Ended;
@@ -10,6 +10,13 @@ use crate::task::Action;
 const PAUSE_AFTER_INTERRUPTION: Nanos = Nanos::from_secs(1);
 
 impl TaskMachine {
+    /// Has a task that an earlier agent ran to its end wait for its turn again.
+    pub(crate) fn repeat(&mut self, now: Now, message: Name) {
+        self.record(now, TaskEventKind::RestoreFailure { message });
+        self.state.state = RunState::Pending;
+        self.stage = Stage::Waiting;
+    }
+
     pub(super) fn restart(&mut self, now: Now, revive: bool, reason: Name, delay: Nanos) -> Vec<Action> {
         if self.stage == Stage::Dead && revive && !self.stopping {
             self.record(now, TaskEventKind::RestartSignal { reason });
