@@ -80,6 +80,7 @@ async fn an_artifact_is_verified_with_a_ca_outside_of_its_sandbox() {
             root: root.clone(),
             staging: dir.path().join("staging/web"),
             destination: "local".into(),
+            only: None,
         };
         artifact::fetch(&getter, artifact, target, None, |_| ()).await
     };

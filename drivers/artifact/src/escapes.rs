@@ -183,8 +183,13 @@ fn no_archive_reaches_anything_outside_of_its_destination() {
             let done = unpack(packing, &archive, &result, (Mode::Any, ""), &Limits::default())
                 .map_err(|error| error.to_string())
                 .and_then(|()| {
-                    take_over(&alloc, &staging, Path::new("web/local"), None)
-                        .map_err(|error| error.to_string())
+                    let (root, staging) = (alloc.clone(), staging.clone());
+                    take_over(
+                        &crate::Target { root, staging, destination: "web/local".into(), only: None },
+                        None,
+                    )
+                    .map(drop)
+                    .map_err(|error| error.to_string())
                 });
             refused += usize::from(done.is_err());
             fs::remove_dir_all(&staging).expect("removed");

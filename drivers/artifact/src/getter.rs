@@ -64,6 +64,8 @@ pub struct Target {
     pub staging: PathBuf,
     /// The destination, relative to `root` and below it: a directory, and in mode [`Mode::File`] the file.
     pub destination: PathBuf,
+    /// A directory relative to `root`. If it is set, only what belongs into it is placed.
+    pub only: Option<PathBuf>,
 }
 
 /// The owner of the fetched files.
@@ -106,8 +108,8 @@ impl ArtifactError {
     }
 }
 
-/// Fetches an artifact and puts it into its place. Dropping the future ends the child; what it left is removed with the
-/// next artifact, or with the allocation.
+/// Fetches an artifact, puts it into its place, and returns its directories, relative to the root. Dropping the future ends the child;
+/// what it left is removed with the next artifact, or with the allocation.
 ///
 /// # Errors
 /// See [`ArtifactError`]; nothing reaches the destination before everything was fetched and checked.
@@ -117,7 +119,7 @@ pub async fn fetch(
     target: Target,
     owner: Option<Owner>,
     observer: impl Fn(Transfer),
-) -> Result<(), ArtifactError> {
+) -> Result<Vec<PathBuf>, ArtifactError> {
     let name = target.destination.file_name().map(|name| name.to_string_lossy().into_owned());
     let request = Request {
         source: artifact.source,
@@ -146,10 +148,13 @@ pub async fn fetch(
     }
     let file_mode = artifact.mode == Mode::File;
     let installed = blocking(move || {
-        let destination = if file_mode { target.destination.parent() } else { Some(&*target.destination) };
-        let taken = take_over(&target.root, &target.staging, destination.unwrap_or(Path::new("")), owner);
+        let mut target = target;
+        if file_mode {
+            target.destination.pop();
+        }
+        let taken = take_over(&target, owner);
         let removed = std::fs::remove_dir_all(&staging).map_err(InstallError::io("the staging directory"));
-        taken.and(removed)
+        taken.and_then(|directories| removed.map(|()| directories))
     });
     Ok(installed.await??)
 }

@@ -18,8 +18,8 @@ use rustix::fs::{
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root, mode_of, permissions};
 
-use crate::Owner;
 use crate::fetch::RESULT;
+use crate::{Owner, Target};
 
 /// Levels of directories.
 const MAX_DEPTH: usize = 100;
@@ -56,13 +56,9 @@ impl InstallError {
     }
 }
 
-/// Moves the result in `staging` into the directory `destination` below `root`.
-pub(crate) fn take_over(
-    root: &Path,
-    staging: &Path,
-    destination: &Path,
-    owner: Option<Owner>,
-) -> Result<(), InstallError> {
+/// Moves the result into a target whose destination is a directory. Returns that and the directories below it that it has placed.
+pub(crate) fn take_over(target: &Target, owner: Option<Owner>) -> Result<Vec<PathBuf>, InstallError> {
+    let Target { root, staging, destination, .. } = target;
     let us = Owner { uid: rustix::process::getuid().as_raw(), gid: rustix::process::getgid().as_raw() };
     let open = || {
         let root = Root::open(root)?;
@@ -74,16 +70,20 @@ pub(crate) fn take_over(
     };
     let name = destination.to_string_lossy();
     let (result, to) = open().map_err(InstallError::io(&name))?;
-    let mut mover = Mover { result: &result, owner: owner.unwrap_or(us), outward_links: BTreeSet::new() };
+    let mut mover = Mover {
+        result: &result,
+        target,
+        owner: owner.unwrap_or(us),
+        outward_links: BTreeSet::new(),
+        placed: vec![destination.clone()],
+    };
     mover.check(&result, Path::new(""), 0)?;
     mover.merge(&result, &to, Path::new(""))?;
-    match owner {
-        Some(owner) => {
-            let (uid, gid) = (Uid::from_raw(owner.uid), Gid::from_raw(owner.gid));
-            fchown(&to, Some(uid), Some(gid)).map_err(|error| InstallError::io(&name)(error.into()))
-        }
-        None => Ok(()),
+    if let Some(owner) = owner {
+        let (uid, gid) = (Uid::from_raw(owner.uid), Gid::from_raw(owner.gid));
+        fchown(&to, Some(uid), Some(gid)).map_err(|error| InstallError::io(&name)(error.into()))?;
     }
+    Ok(mover.placed)
 }
 
 fn own(file: impl std::os::fd::AsFd, owner: Owner, mode: u32) -> io::Result<()> {
@@ -94,9 +94,12 @@ fn own(file: impl std::os::fd::AsFd, owner: Owner, mode: u32) -> io::Result<()> 
 /// A directory of fetched files and the owner they are to get.
 struct Mover<'a> {
     result: &'a Root,
+    target: &'a Target,
     owner: Owner,
     /// The paths of the links that lead out of `result`.
     outward_links: BTreeSet<PathBuf>,
+    /// The directories that it has placed, relative to the target's root.
+    placed: Vec<PathBuf>,
 }
 
 impl Mover<'_> {
@@ -126,14 +129,25 @@ impl Mover<'_> {
     }
 
     /// Moves every entry of one directory to another.
-    fn merge(&self, from: &Root, to: &Root, path: &Path) -> Result<(), InstallError> {
+    fn merge(&mut self, from: &Root, to: &Root, path: &Path) -> Result<(), InstallError> {
         for name in names(from).map_err(InstallError::io(&path.to_string_lossy()))? {
             let path = path.join(&name);
+            let place = self.target.destination.join(&path);
+            if self
+                .target
+                .only
+                .as_ref()
+                .is_some_and(|only| !place.starts_with(only) && !only.starts_with(&place))
+            {
+                continue;
+            }
+
             let what = path.to_string_lossy();
             if self.outward_links.contains(&path) {
                 let placed = replace_with_empty_file(to, &name).and_then(|file| own(file, self.owner, 0o644));
                 placed.map_err(InstallError::io(&what))?;
             } else if let Some((from, to)) = self.place(from, to, &name).map_err(InstallError::io(&what))? {
+                self.placed.push(place);
                 self.merge(&from, &to, &path)?;
             }
         }

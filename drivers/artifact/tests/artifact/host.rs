@@ -71,8 +71,9 @@ impl Host {
             root: self.dir.path().join("alloc"),
             staging: self.dir.path().join("staging/web"),
             destination: PathBuf::from(to),
+            only: None,
         };
-        fetch(&self.getter, artifact, target, owner, |_| ()).await
+        fetch(&self.getter, artifact, target, owner, |_| ()).await.map(drop)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The artifacts of a task, one after another: a later one may lie over an earlier one.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use artifact::{Artifact, Getter, Mode, Owner, Target, Transfer};
@@ -9,6 +9,7 @@ use model::{ArtifactMode, Name, TaskEventKind};
 use parking_lot::Mutex;
 use text::with_causes;
 
+use super::lost_artifacts::{secret_artifacts, secrets_of};
 use crate::alloc_dir::{AllocPaths, inside, sync_trees};
 use crate::downloads::{describe_bytes, with_progress};
 use crate::network::{confine_fetchers, team_of};
@@ -18,42 +19,9 @@ use crate::shared::Shared;
 use crate::shared::networks::Fetch;
 use crate::state_db::LostArtifacts;
 use crate::task::{AllocContext, Scene, Scope};
+use crate::templates;
 
-/// Records the artifacts that a task has lost since an earlier agent started it, and returns whether any are still to be fetched again.
-/// Blocks.
-pub(crate) fn note_lost_artifacts(
-    shared: &Shared,
-    context: &AllocContext,
-    task: &str,
-    has_lost_dir: bool,
-) -> bool {
-    if context.task(task).is_none_or(|spec| spec.artifacts.is_empty()) {
-        return false;
-    }
-    let lost = has_lost_dir
-        .then_some(LostArtifacts::All)
-        .or_else(|| shared.db.lost_artifacts(context.id, task))
-        .or_else(|| has_lost_secret_artifact(shared, context, task).then_some(LostArtifacts::Secret));
-    shared.db.put_lost_artifacts(context.id, task, lost);
-    lost.is_some()
-}
-
-fn has_lost_secret_artifact(shared: &Shared, context: &AllocContext, task: &str) -> bool {
-    let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return false };
-    if std::fs::read_dir(paths.task(task).secrets).is_ok_and(|mut entries| entries.next().is_some()) {
-        return false;
-    }
-    let Ok(scene) = Scene::of(shared, context, task) else { return true };
-    let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
-    let destination = |wanted: &model::Artifact| inside(paths, task, &scope.text(&wanted.destination)).ok();
-    spec.artifacts.iter().filter_map(destination).any(|destination| is_secret(task, &destination))
-}
-
-fn is_secret(task: &str, destination: &Path) -> bool {
-    destination.starts_with(Path::new(task).join("secrets"))
-}
-
-/// Fetches every artifact, or those that the task has lost.
+/// Fetches every artifact, or only the files in `secrets` if the task has lost just those.
 pub(super) async fn fetch(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
@@ -63,58 +31,83 @@ pub(super) async fn fetch(
     let (Some(paths), Some(spec)) = (&context.paths, context.task(task)) else { return Ok(()) };
     let scene = Scene::of(shared, context, task).map_err(|error| SetupError::new(&error, false))?;
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
-    let getter = getter(shared, context);
-    let only_secret = shared.db.lost_artifacts(context.id, task) == Some(LostArtifacts::Secret);
-    let mut destinations = BTreeSet::new();
-    for wanted in &spec.artifacts {
-        let failed = |error: &dyn std::error::Error, recoverable| {
-            let message = format!(
-                "failed to download artifact {:?}: {}",
-                without_user(&wanted.source),
-                with_causes(error)
-            );
-            SetupError { kind: TaskEventKind::ArtifactFailure { message: Name::from(message) }, recoverable }
-        };
-        let destination =
-            inside(paths, task, &scope.text(&wanted.destination)).map_err(|error| failed(&error, false))?;
-        if only_secret && !is_secret(task, &destination) {
-            continue;
-        }
+    let secrets = secrets_of(task);
+    let only_secrets = shared.db.lost_artifacts(context.id, task) == Some(LostArtifacts::Secret);
+    let positions = if only_secrets {
+        // An artifact's file would pass for the one that a template has rendered over it.
+        templates::forget_below(shared, context, task, &secrets);
+        secret_artifacts(shared, context, task)
+    } else {
+        (0..spec.artifacts.len()).collect()
+    };
 
-        confine_fetchers(shared, context.id, Fetch::Artifact)
-            .await
-            .map_err(|error| SetupError::new(&error, true))?;
-        let artifact = Artifact {
-            source: scope.text(&wanted.source),
-            options: scope.block(wanted.options.iter()),
-            headers: scope.block(wanted.headers.iter()),
-            mode: match wanted.mode.known() {
-                Some(ArtifactMode::File) => Mode::File,
-                Some(ArtifactMode::Dir) => Mode::Dir,
-                Some(ArtifactMode::Any) | None => Mode::Any,
-            },
-            insecure: wanted.insecure,
-        };
+    let (mut destinations, mut in_secrets) = (BTreeSet::new(), BTreeSet::new());
+    for (position, wanted) in
+        spec.artifacts.iter().enumerate().filter(|(position, _)| positions.contains(position))
+    {
+        let destination = inside(paths, task, &scope.text(&wanted.destination))
+            .map_err(|error| failure(wanted, &error, false))?;
         destinations.insert(destination.clone());
-        let target = Target { root: paths.root.clone(), staging: paths.downloads().join(task), destination };
+        let (root, staging) = (paths.root.clone(), paths.downloads().join(task));
+        let target = Target { root, staging, destination, only: only_secrets.then(|| secrets.clone()) };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
 
-        let subject = format!("Downloading {}", without_credentials(&wanted.source));
-        let latest = Mutex::new(Transfer::default());
-        let download =
-            artifact::fetch(&getter, artifact, target, owner, |transfer| *latest.lock() = transfer);
-        let describe = || {
-            let Transfer { received, total } = *latest.lock();
-            describe_bytes(&subject, received, total)
-        };
-        with_progress(notes, download, describe)
-            .await
-            .map_err(|error| failed(&error, error.is_recoverable()))?;
+        let directories = download(shared, context, notes, wanted, &scope, target, owner).await?;
+        if directories.iter().any(|directory| directory.starts_with(&secrets)) {
+            in_secrets.insert(position);
+        }
     }
 
     sync(paths.clone(), destinations).await?;
+    shared.db.put_secret_artifacts(context.id, task, Some(&in_secrets));
     shared.db.put_lost_artifacts(context.id, task, None);
     Ok(())
+}
+
+/// Fetches one artifact, and returns its directories.
+async fn download(
+    shared: &Arc<Shared>,
+    context: &Arc<AllocContext>,
+    notes: &Notes,
+    wanted: &model::Artifact,
+    scope: &Scope<'_>,
+    target: Target,
+    owner: Option<Owner>,
+) -> Result<Vec<PathBuf>, SetupError> {
+    confine_fetchers(shared, context.id, Fetch::Artifact)
+        .await
+        .map_err(|error| SetupError::new(&error, true))?;
+    let (getter, artifact) = (getter(shared, context), resolve(wanted, scope));
+    let subject = format!("Downloading {}", without_credentials(&wanted.source));
+    let latest = Mutex::new(Transfer::default());
+    let download = artifact::fetch(&getter, artifact, target, owner, |transfer| *latest.lock() = transfer);
+    let describe = || {
+        let Transfer { received, total } = *latest.lock();
+        describe_bytes(&subject, received, total)
+    };
+    with_progress(notes, download, describe)
+        .await
+        .map_err(|error| failure(wanted, &error, error.is_recoverable()))
+}
+
+fn resolve(wanted: &model::Artifact, scope: &Scope<'_>) -> Artifact {
+    Artifact {
+        source: scope.text(&wanted.source),
+        options: scope.block(wanted.options.iter()),
+        headers: scope.block(wanted.headers.iter()),
+        mode: match wanted.mode.known() {
+            Some(ArtifactMode::File) => Mode::File,
+            Some(ArtifactMode::Dir) => Mode::Dir,
+            Some(ArtifactMode::Any) | None => Mode::Any,
+        },
+        insecure: wanted.insecure,
+    }
+}
+
+fn failure(wanted: &model::Artifact, error: &dyn std::error::Error, recoverable: bool) -> SetupError {
+    let message =
+        format!("failed to download artifact {:?}: {}", without_user(&wanted.source), with_causes(error));
+    SetupError { kind: TaskEventKind::ArtifactFailure { message: Name::from(message) }, recoverable }
 }
 
 /// Syncs artifacts, which a reboot does not fetch again. That may take long, so it leaves the threads of `Shared::block` to others.

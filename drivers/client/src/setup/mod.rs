@@ -1,10 +1,11 @@
-//! Setup of a task, a step at a time: `lifecycle` has the order, and the files here are steps, apart from `outage.rs`.
+//! Setup of a task, a step at a time: `lifecycle` has the order, and the files here are steps, apart from `lost_artifacts.rs` and `outage.rs`.
 //!
 //! A step can be done again from its beginning at any time: after a restart of the task, or when the agent died in the
 //! middle of it. Files of the job are only touched below the allocation's directory.
 
 mod artifacts;
 mod directory;
+mod lost_artifacts;
 mod outage;
 mod payload;
 mod volumes;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use lifecycle::task::{self, Step};
 use model::TaskEventKind;
 
-pub(crate) use self::artifacts::note_lost_artifacts;
+pub(crate) use self::lost_artifacts::note_lost_artifacts;
 use crate::credentials::{fetch_identities, fetch_secrets, fetch_tokens};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;

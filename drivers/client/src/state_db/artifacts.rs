@@ -1,4 +1,6 @@
-//! The record of artifacts that a task has lost, until they have been fetched again.
+//! Records of a task's artifacts: those that a reboot would take, and those that it has lost and not fetched again.
+
+use std::collections::BTreeSet;
 
 use model::AllocId;
 use serde::{Deserialize, Serialize};
@@ -16,14 +18,25 @@ pub(crate) enum LostArtifacts {
 
 impl StateDb {
     pub(crate) fn put_lost_artifacts(&self, alloc: AllocId, task: &str, lost: Option<LostArtifacts>) {
-        self.put(key(alloc, task), lost.as_ref().and_then(encode));
+        self.put(format!("lost_artifacts/{alloc}/{task}"), lost.as_ref().and_then(encode));
     }
 
     pub(crate) fn lost_artifacts(&self, alloc: AllocId, task: &str) -> Option<LostArtifacts> {
-        self.get(&key(alloc, task))
+        self.get(&format!("lost_artifacts/{alloc}/{task}"))
     }
-}
 
-fn key(alloc: AllocId, task: &str) -> String {
-    format!("lost_artifacts/{alloc}/{task}")
+    /// Records the positions of the artifacts that have put files into `secrets`.
+    pub(crate) fn put_secret_artifacts(
+        &self,
+        alloc: AllocId,
+        task: &str,
+        positions: Option<&BTreeSet<usize>>,
+    ) {
+        self.put(format!("secret_artifacts/{alloc}/{task}"), positions.and_then(encode));
+    }
+
+    /// Returns them; none if a release before 0.4 has fetched them.
+    pub(crate) fn secret_artifacts(&self, alloc: AllocId, task: &str) -> Option<BTreeSet<usize>> {
+        self.get(&format!("secret_artifacts/{alloc}/{task}"))
+    }
 }

@@ -322,6 +322,7 @@ impl StateDb {
             self.put(format!("tokens/{alloc}/{task}"), None);
             self.forget_rendered(alloc, &task);
             self.put_lost_artifacts(alloc, &task, None);
+            self.put_secret_artifacts(alloc, &task, None);
             self.put(format!("unknown_secrets/{alloc}/{task}"), None);
             self.remove_owed(alloc, &task);
         }

@@ -1,7 +1,7 @@
 //! Rendering before a task starts: it waits until everything that its templates must show is there.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use model::{Name, Nanos, TaskEventKind};
@@ -52,6 +52,16 @@ pub(crate) async fn are_rendered(shared: &Shared, context: &AllocContext, task: 
     let all_exist =
         move || plan.templates.iter().all(|planned| plan.open_rendered(&planned.destination).is_some());
     shared.block(all_exist).await.unwrap_or(false)
+}
+
+/// Has a task's next start render the templates below a directory, whatever files it finds there. That start reports a bad template.
+pub(crate) fn forget_below(shared: &Shared, context: &AllocContext, task: &str, dir: &Path) {
+    let Ok(Some(plan)) = Plan::new(shared, context, task) else { return };
+    let mut history = History::load(&shared.db, context.id, task);
+    for template in plan.templates.iter().filter(|template| template.destination.starts_with(dir)) {
+        history.forget(template);
+    }
+    history.store();
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -128,6 +128,10 @@ impl History {
 
     pub(super) fn record(&mut self, output: &Output) {
         self.by_destination.insert(output.template.spec.destination.clone(), output.digests.clone());
+        self.store();
+    }
+
+    pub(super) fn store(&self) {
         self.db.put_rendered(self.alloc, &self.task, &self.by_destination);
     }
 }

@@ -18,7 +18,7 @@ mod pass;
 mod plan;
 mod watch;
 
-pub(crate) use first::{are_rendered, render_first};
+pub(crate) use first::{are_rendered, forget_below, render_first};
 pub(crate) use watch::watch;
 
 /// The maximum number of rounds of fetching new data for one rendering.

@@ -16,10 +16,23 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_downloads_stops_at_once", stopped),
 ];
 
-/// A server that says `hello` to everything but `/none` and `/silent`, and counts.
+/// A server that says `hello` to everything but `/none`, `/silent` and `/bundle.tar`, and counts.
 pub(crate) struct Site {
     pub(crate) address: String,
     asked: Arc<AtomicU32>,
+}
+
+/// An answer with an archive of `local/x` and `secrets/x`.
+fn bundle() -> String {
+    let mut archive = tar::Builder::new(Vec::new());
+    for path in ["local/x", "secrets/x"] {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(5);
+        header.set_mode(0o644);
+        archive.append_data(&mut header, path, &b"hello"[..]).expect("an entry");
+    }
+    let body = String::from_utf8(archive.into_inner().expect("an archive")).expect("only ASCII");
+    format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len())
 }
 
 pub(crate) fn site() -> Site {
@@ -36,6 +49,7 @@ pub(crate) fn site() -> Site {
                 for _ in lines.by_ref().take_while(|line| !line.is_empty()) {}
                 count.fetch_add(1, Ordering::SeqCst);
                 let answer = match first.split(' ').nth(1) {
+                    Some("/bundle.tar") => &bundle(),
                     Some("/silent") => return drop(lines.next()),
                     Some("/none") => "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n",
                     _ => "HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello",

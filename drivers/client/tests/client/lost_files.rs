@@ -12,11 +12,14 @@ use crate::files::{site, with_artifact};
 use crate::fixture::{Host, block_on, eventually, shell};
 use crate::moved::with_dirs;
 use crate::stale_copies::lose_power;
+use crate::templates::template;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("artifacts_are_fetched_again_if_a_reboot_has_taken_their_directory", directory),
     ("that_holds_over_a_restart_of_the_agent_that_has_made_it_anew", remembered),
     ("a_reboot_fetches_the_artifacts_in_secrets_again_and_no_others", secrets),
+    ("that_includes_the_part_of_an_archive_that_lies_there", bundle),
+    ("a_template_is_rendered_over_such_an_artifact_again", overlaid),
     ("a_service_runs_its_prestart_task_again_in_a_lost_directory", prestart),
 ];
 
@@ -67,18 +70,39 @@ fn remembered() {
     });
 }
 
-fn secrets() {
+/// Reboots under a task that has edited `local/x`. Its next start has to find that edit, and a file in `secrets`.
+fn check_reboot(job: &Arc<Job>, secret: &str, expected: &str) {
     block_on(async {
         let host = Host::new();
-        let alloc = lose_power(&host, &job(&["local", "${NOMAD_SECRETS_DIR}/tls"])).await;
+        let alloc = lose_power(&host, job).await;
         sandbox::secrets::remove(&host.path(alloc, "web/secrets")).expect("gone with the memory");
         let edited = host.path(alloc, "web/local/x");
         fs::write(&edited, "edited").expect("written");
 
         let _client = host.client().await;
-        await_file(&host, alloc, &host.path(alloc, "web/secrets/tls/x")).await;
+        eventually(|| host.events(alloc).matches("Started").count() == 2, || host.events(alloc)).await;
+        let content = fs::read_to_string(host.path(alloc, "web/secrets").join(secret));
+        host.servers.stop(alloc);
+        host.reach(alloc, ClientStatus::Complete).await;
         assert_eq!(fs::read_to_string(edited).expect("a file"), "edited");
+        assert_eq!(content.expect("the secret file"), expected);
     });
+}
+
+fn secrets() {
+    check_reboot(&job(&["local", "${NOMAD_SECRETS_DIR}/tls"]), "tls/x", "hello");
+}
+
+fn bundle() {
+    let source = format!("http://{}/bundle.tar", site().address);
+    check_reboot(&with_artifact(Arc::unwrap_or_clone(job(&[])), &source, "."), "x", "hello");
+}
+
+fn overlaid() {
+    let mut job = Arc::unwrap_or_clone(job(&["secrets"]));
+    job.task_groups[0].tasks[0].templates =
+        ["secrets/x", "local/x"].map(|to| template("rendered", to, "noop")).into();
+    check_reboot(&Arc::new(job), "x", "rendered");
 }
 
 fn prestart() {
