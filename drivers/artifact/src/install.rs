@@ -12,8 +12,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, fchmod, fchown, fstat, mkdirat, openat, readlinkat,
-    renameat, statat, symlinkat, unlinkat,
+    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, chmodat, fchmod, fchown, fstat, mkdirat, openat,
+    readlinkat, renameat, statat, symlinkat, unlinkat,
 };
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root, mode_of, permissions};
@@ -192,7 +192,15 @@ impl Mover<'_> {
 
     /// Renames a file, or copies it if `to` is on another file system, as `secrets` is.
     fn place_file(&self, from: &Root, to: &Root, name: &OsStr, mode: u32) -> io::Result<()> {
-        let mut file = from.open_file(Path::new(name), Links::Refused)?;
+        let open = || from.open_file(Path::new(name), Links::Refused);
+        let mut file = open().or_else(|error| {
+            if error.kind() != io::ErrorKind::PermissionDenied {
+                return Err(error);
+            }
+            // An agent without root owns the file, whose mode may keep its owner from reading it.
+            chmodat(from, name, Mode::RUSR, AtFlags::empty())?;
+            open()
+        })?;
         own(&file, self.owner, mode)?;
         match renameat(from, name, to, name) {
             Err(Errno::XDEV) => {}
@@ -255,4 +263,33 @@ fn names(dir: &Root) -> io::Result<Vec<std::ffi::OsString>> {
         }
     }
     Ok(names)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+
+    use rustix::thread::{CapabilitySet, capabilities, set_capabilities};
+
+    use super::*;
+
+    #[test]
+    fn an_agent_without_root_places_a_file_that_its_owner_may_not_read() {
+        let dir = tempfile::tempdir().expect("directory");
+        let (root, staging) = (dir.path().to_owned(), dir.path().join("staging"));
+        let file = staging.join(RESULT).join("run");
+        fs::create_dir_all(staging.join(RESULT)).expect("directory");
+        fs::write(&file, "").expect("file");
+        fs::set_permissions(file, fs::Permissions::from_mode(0o111)).expect("mode");
+
+        let placing = std::thread::spawn(move || {
+            let mut own = capabilities(None).expect("capabilities");
+            own.effective = CapabilitySet::empty();
+            set_capabilities(None, own).expect("dropped for this thread");
+            take_over(&Target { root, staging, destination: "local".into(), only: None }, None)
+        });
+        placing.join().expect("no panic").expect("placed");
+        assert_eq!(fs::metadata(dir.path().join("local/run")).expect("file").mode() & 0o777, 0o111);
+    }
 }
