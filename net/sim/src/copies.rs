@@ -7,7 +7,9 @@
 //! - Once a refused copy has joined, the original is refused.
 //! - A refusal that the client has recorded lasts until a consent, whatever the servers forget.
 //!
-//! Limits: the client always holds data, and has no allocations.
+//! Limits: the client always holds data, has no allocations, and gets a consent only while it runs and has been refused.
+
+use std::collections::BTreeSet;
 
 use control::{EvalIds, request};
 use lifecycle::epoch;
@@ -20,20 +22,11 @@ use crate::combined::Clock;
 const BEGIN: Timestamp = Timestamp(1_800_000_000_000_000_000);
 const STEPS: u32 = 200;
 
-/// The numbers of registrations whose answer the manual has promised.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Checked {
-    /// Those that had to be accepted.
-    pub acceptances: u32,
-    /// Those that had to be refused.
-    pub refusals: u32,
-}
-
-/// Runs one seed.
+/// Runs one seed, and returns the promises that it has checked.
 ///
 /// # Errors
 /// The first promise that was broken.
-pub fn run(seed: u64) -> Result<Checked, String> {
+pub fn run(seed: u64) -> Result<BTreeSet<Promise>, String> {
     let mut world = World::new(seed);
     world.restart();
     for step in 0..STEPS {
@@ -43,13 +36,17 @@ pub fn run(seed: u64) -> Result<Checked, String> {
 }
 
 /// The answer that the manual promises to a state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Promise {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Promise {
+    /// It has joined.
     Accepted,
+    /// An operator has accepted it since its refusal.
+    Consented,
     /// For as long as the servers remember the start that it has missed.
     Refused,
     /// It has recorded a refusal.
     StillRefused,
+    /// The manual promises nothing.
     Either,
 }
 
@@ -65,8 +62,10 @@ struct Agent {
     claim: EpochClaim,
     /// Whether it has inherited an unanswered epoch, and has yet to begin its own.
     owes_epoch: bool,
-    /// Whether it has heard a refusal from the servers as they are now.
-    is_refused: bool,
+    /// Whether it has heard a refusal, and got no consent since.
+    was_refused: bool,
+    /// Whether that refusal is from the servers as they are now.
+    is_refusal_current: bool,
     /// The number of copies that are older than its start.
     older_copies: usize,
 }
@@ -87,7 +86,7 @@ struct World {
     original: Option<DataDir>,
     /// Whether the servers' record is from a registration of `disk`.
     has_joined: bool,
-    checked: Checked,
+    checked: BTreeSet<Promise>,
 }
 
 impl World {
@@ -101,11 +100,17 @@ impl World {
             servers: State::new(),
             backup: None,
             disk: DataDir { claim, promise: Promise::Accepted },
-            agent: Agent { claim, owes_epoch: false, is_refused: false, older_copies: 0 },
+            agent: Agent {
+                claim,
+                owes_epoch: false,
+                was_refused: false,
+                is_refusal_current: false,
+                older_copies: 0,
+            },
             copies: Vec::new(),
             original: None,
             has_joined: false,
-            checked: Checked::default(),
+            checked: BTreeSet::new(),
         }
     }
 
@@ -132,7 +137,7 @@ impl World {
 
     fn sync(&mut self) {
         self.disk.claim = self.agent.claim;
-        if epoch::is_outdated(self.disk.claim) {
+        if self.agent.was_refused {
             self.disk.promise = Promise::StillRefused;
         }
     }
@@ -140,8 +145,13 @@ impl World {
     /// Cuts the power, and starts an agent.
     fn restart(&mut self) {
         let (claim, older_copies) = (self.disk.claim, self.copies.len());
-        self.agent =
-            Agent { claim, owes_epoch: epoch::is_unanswered(claim), is_refused: false, older_copies };
+        self.agent = Agent {
+            claim,
+            owes_epoch: epoch::is_unanswered(claim),
+            was_refused: false,
+            is_refusal_current: false,
+            older_copies,
+        };
         self.begin_epoch();
     }
 
@@ -153,12 +163,13 @@ impl World {
     }
 
     fn consent(&mut self) {
-        if epoch::is_outdated(self.agent.claim) {
+        if std::mem::take(&mut self.agent.was_refused) || self.disk.promise == Promise::StillRefused {
             self.agent.claim = epoch::consented(self.agent.claim, self.date());
             self.begin_epoch();
             self.sync();
             // With a clock that is behind, it covers only the start that the last refusal has named.
-            self.disk.promise = if self.agent.is_refused { Promise::Accepted } else { Promise::Either };
+            self.disk.promise =
+                if self.agent.is_refusal_current { Promise::Consented } else { Promise::Either };
         }
     }
 
@@ -194,10 +205,11 @@ impl World {
             self.commit(purge);
         }
 
-        (self.original, self.has_joined, self.agent.is_refused) = (None, false, false);
+        (self.original, self.has_joined, self.agent.is_refusal_current) = (None, false, false);
         self.copies.iter_mut().for_each(|copy| copy.promise = Promise::Either);
         // The snapshot may be from a start that this state has missed.
-        if self.disk.promise == Promise::Refused || (is_foreign && self.disk.promise == Promise::Accepted) {
+        if self.disk.promise == Promise::Refused || (is_foreign && self.disk.promise != Promise::StillRefused)
+        {
             self.disk.promise = Promise::Either;
         }
     }
@@ -241,18 +253,19 @@ impl World {
         let claim = Some(self.agent.claim);
         self.agent.claim = missed
             .map_or_else(|| epoch::accepted(claim, self.date()), |missed| epoch::refused(claim, missed));
-        self.agent.is_refused = missed.is_some();
+        (self.agent.was_refused, self.agent.is_refusal_current) = (missed.is_some(), missed.is_some());
         Ok(missed.is_none())
     }
 
     fn judge(&mut self, is_accepted: bool) -> Result<(), String> {
-        match (self.disk.promise, is_accepted) {
-            (Promise::Either, _) => {}
-            (Promise::Accepted, true) => self.checked.acceptances += 1,
-            (Promise::Refused | Promise::StillRefused, false) => self.checked.refusals += 1,
-            (promise, _) => return Err(format!("{:?} is not {promise:?}", self.agent.claim)),
-        }
-        Ok(())
+        let promise = self.disk.promise;
+        let is_kept = match promise {
+            Promise::Accepted | Promise::Consented => is_accepted,
+            Promise::Refused | Promise::StillRefused => !is_accepted,
+            Promise::Either => return Ok(()),
+        };
+        self.checked.insert(promise);
+        if is_kept { Ok(()) } else { Err(format!("{:?} is not {promise:?}", self.agent.claim)) }
     }
 
     fn commit(&mut self, command: Command) {
