@@ -6,7 +6,7 @@
 //! Limits: a copy passes unless, after it was made, such an agent has started in the original and registered.
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use lifecycle::epoch as rules;
 use model::Timestamp;
@@ -51,30 +51,36 @@ pub(crate) fn note_refusal(shared: &Shared, missed: Timestamp) {
     shared.db.put_epoch(rules::refused(shared.db.epoch(), missed));
 }
 
-/// Spends the consent that an operator may have given before this agent's start. What it has allowed is recorded first, so the
-/// database's writer must be running. Blocks.
-pub(crate) async fn spend_consent(shared: &Shared) {
-    let Some(date) = consent::given(shared) else { return };
-    note_consent(shared, date);
-    if is_recorded(shared).await {
-        consent::remove(shared);
+/// Spends the consent that an operator may have given before this agent's start. The database's writer must be running.
+pub(crate) async fn spend_consent(shared: &Arc<Shared>) {
+    if note_consent(shared).await {
+        remove_consent(shared).await;
     }
 }
 
 /// Spends the consent that an operator may have given since a refusal. The new epoch makes the abandoned state an older one.
 pub(crate) async fn look_for_consent(shared: &Arc<Shared>) {
-    let Some(date) = on_disk(shared, consent::given).await.flatten() else { return };
-    note_consent(shared, date);
-    begin(shared).await;
-    if is_recorded(shared).await {
-        on_disk(shared, consent::remove).await;
+    if note_consent(shared).await {
+        begin(shared).await;
+        remove_consent(shared).await;
     }
 }
 
-fn note_consent(shared: &Shared, date: SystemTime) {
+/// Returns whether there is one.
+async fn note_consent(shared: &Arc<Shared>) -> bool {
+    let Some(date) = on_disk(shared, consent::given).await.flatten() else { return false };
     if let Some(claim) = shared.db.epoch() {
         shared.db.put_epoch(rules::consented(claim, date.into()));
     }
+    true
+}
+
+/// Removes it even if what it has allowed cannot be recorded: it is safer to ask again than to accept a later copy.
+async fn remove_consent(shared: &Arc<Shared>) {
+    if !is_recorded(shared).await {
+        tracing::warn!("cannot record the use of accept-copy; the next start may need it again");
+    }
+    on_disk(shared, consent::remove).await;
 }
 
 async fn is_recorded(shared: &Shared) -> bool {
