@@ -1,6 +1,6 @@
 //! An allocation whose directory is gone, and with it the output of the tasks that have finished.
 
-use model::{Name, Now, RunState};
+use model::{Name, Now};
 
 use super::Action;
 use super::machine::AllocMachine;
@@ -25,15 +25,17 @@ impl AllocMachine {
         }
     }
 
-    /// Has a service that starts anew run its prestart and poststart tasks again, as its replacement would.
+    /// Makes a service run its prestart and poststart tasks again, as its replacement would. None of its processes may be left.
     pub(super) fn repeat_finished_tasks(&mut self, now: Now) {
-        let is_idle = self.tasks.iter().all(|task| task.state().state != RunState::Running);
-        if !self.has_lost_dir || self.rules.job.kind().is_batch() || !is_idle || self.stop_cause().is_some() {
+        if !self.has_lost_dir || self.rules.job.kind().is_batch() || self.stop_cause().is_some() {
             return;
         }
         for task in &mut self.tasks {
             if matches!(task.rules().phase, Phase::Prestart | Phase::Poststart) && task.is_dead() {
                 task.repeat(now, Name::from(MESSAGE));
+            } else {
+                // The restart after an exit that its driver has kept must wait for them. No step is under way to be interrupted.
+                task.hold_back();
             }
         }
     }

@@ -9,7 +9,7 @@ use model::{
 };
 
 use super::rolling::Turn;
-use super::stopping::{Hold, is_running, is_running_proxy, stop};
+use super::stopping::{EarlierEnd, Hold, is_running, is_running_proxy, stop};
 use super::{Action, AllocRules, Event, Pause};
 use crate::Phase;
 use crate::health::{HealthInput, HealthMachine, Unhealthy};
@@ -50,8 +50,7 @@ pub struct AllocMachine {
     /// The group's services are withdrawn for a restart.
     pub(super) withdrawn: bool,
     pub(super) forgotten: bool,
-    /// Whether its poststop tasks have had their turn in a run that this client has forgotten, once the servers have named an end.
-    pub(super) has_ended_before: Option<bool>,
+    pub(super) earlier_end: Option<EarlierEnd>,
     pub(super) disconnected_at: Option<Uptime>,
     /// The date at which an earlier agent lost its servers, as far as its tasks show.
     pub(super) start_of_absence: Option<Timestamp>,
@@ -116,7 +115,6 @@ impl AllocMachine {
         if stage == Stage::Preparing {
             actions.push(Action::Prepare);
             machine.fail_without_output(now, &mut actions);
-            machine.repeat_finished_tasks(now);
         }
         if recorded.may_have_stopped_itself {
             machine.judge_older_stop(now, recorded.older_agent);
@@ -124,6 +122,9 @@ impl AllocMachine {
         machine.resume_hold(now);
         machine.resume_cut_off(now);
         machine.resume_overdue_stop(now, recorded.older_agent, &mut actions);
+        if stage == Stage::Preparing {
+            machine.repeat_finished_tasks(now);
+        }
         machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
         (machine, actions)
@@ -151,7 +152,7 @@ impl AllocMachine {
             pause: None,
             withdrawn: false,
             forgotten: false,
-            has_ended_before: None,
+            earlier_end: None,
             disconnected_at: None,
             start_of_absence: None,
             awaited_until: None,

@@ -23,6 +23,15 @@ pub(super) enum Hold {
     Over,
 }
 
+/// An end that the servers know, and this client has forgotten.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum EarlierEnd {
+    /// The poststop tasks have had their turn.
+    Final,
+    /// Another run has begun since, which still needs its poststop tasks.
+    Superseded,
+}
+
 impl AllocMachine {
     /// Stops what must not go on: those of the lowest rank first, the others once these are dead.
     pub(super) fn stop_tasks(&mut self, now: Now, actions: &mut Vec<Action>) {
@@ -59,15 +68,14 @@ impl AllocMachine {
     fn has_to_stop(&self, task: &TaskMachine) -> bool {
         let is_due = |task: &TaskMachine| task.rules().phase == Phase::Poststop && !task.is_dead();
         let is_needed = is_due(task) || (is_running_proxy(task) && self.tasks.iter().any(is_due));
-        let is_past = self.forgotten || self.has_ended_before == Some(true);
+        let is_past = self.forgotten || self.earlier_end == Some(EarlierEnd::Final);
         !task.is_dead() && (is_past || !is_needed || self.may_follow_running_copy())
     }
 
-    /// Notes that the servers know it as ended, which they repeat at each connection. A task that runs when they first say so
-    /// belongs to another run, which still needs its poststop tasks.
+    /// Notes that the servers know it as ended. They repeat that at each connection, when a second run may be between two tasks.
     pub(super) fn note_earlier_end(&mut self) {
-        let is_idle = self.tasks.iter().all(|task| task.state().state != RunState::Running);
-        self.has_ended_before.get_or_insert(is_idle);
+        let runs_again = self.tasks.iter().any(|task| task.state().state == RunState::Running);
+        self.earlier_end.get_or_insert(if runs_again { EarlierEnd::Superseded } else { EarlierEnd::Final });
     }
 
     /// Whether the shutdown delay of the group goes on; it begins with the first look at something that stops.

@@ -8,6 +8,7 @@ mod events;
 mod expiry;
 mod garbage;
 mod interruptions;
+mod lost_dir;
 mod offers;
 mod poststart;
 mod reattach;

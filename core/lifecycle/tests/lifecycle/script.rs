@@ -180,6 +180,12 @@ pub(crate) fn steps_after(job: &Arc<Job>, offers: Vec<Offer>, script: &str, late
     steps.join("\n")
 }
 
+/// Plays a script, and returns what the next agent does in a `later` one, after a reboot that has taken the allocation's directory.
+pub(crate) fn play_in_lost_dir(job: &Arc<Job>, script: &str, later: &str) -> String {
+    let base = Recorded { rebooted: true, has_lost_dir: true, ..Recorded::default() };
+    restored(job, script, Nanos::ZERO, base).play(later)
+}
+
 fn taken_over(job: &Arc<Job>, script: &str) -> Run {
     restored(job, script, Nanos::ZERO, Recorded::default())
 }

@@ -10,7 +10,7 @@ use crate::task::Action;
 const PAUSE_AFTER_INTERRUPTION: Nanos = Nanos::from_secs(1);
 
 impl TaskMachine {
-    /// Has a task that an earlier agent ran to its end wait for its turn again.
+    /// Makes a task that an earlier agent ran to its end wait for its turn again.
     pub(crate) fn repeat(&mut self, now: Now, message: Name) {
         self.record(now, TaskEventKind::RestoreFailure { message });
         self.state.state = RunState::Pending;
