@@ -66,10 +66,15 @@ impl AllocPaths {
             alloc: self.root.clone(),
             shared: self.shared(),
             local: own.join("local"),
-            secrets: own.join("secrets"),
+            secrets: self.root.join(secrets_of(task)),
             task: own,
         }
     }
+}
+
+/// Returns a task's `secrets`, relative to its allocation's directory.
+pub(crate) fn secrets_of(task: &str) -> PathBuf {
+    Path::new(task).join("secrets")
 }
 
 /// Checks that a task's name names one directory, and not the shared one.

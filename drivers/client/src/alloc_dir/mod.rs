@@ -24,7 +24,7 @@ pub(crate) use browse::{list, open, stat};
 pub(crate) use create::{Barrier, CreateError, create_alloc, create_task, open_inside, write_payload};
 pub(crate) use durable::{sync_layout, sync_trees, sync_whole};
 pub(crate) use inside::{Outside, inside};
-pub(crate) use layout::AllocPaths;
+pub(crate) use layout::{AllocPaths, secrets_of};
 pub(crate) use pack::pack;
 pub(crate) use remove::{remove_alloc, remove_secrets};
 pub(crate) use sticky::{

@@ -9,8 +9,8 @@ use model::{ArtifactMode, Name, TaskEventKind};
 use parking_lot::Mutex;
 use text::with_causes;
 
-use super::lost_artifacts::{secret_artifacts, secrets_of};
-use crate::alloc_dir::{AllocPaths, inside, sync_trees};
+use super::lost_artifacts::secret_artifacts;
+use crate::alloc_dir::{AllocPaths, inside, secrets_of, sync_trees};
 use crate::downloads::{describe_bytes, with_progress};
 use crate::network::{confine_fetchers, team_of};
 use crate::notes::Notes;

@@ -1,9 +1,10 @@
 //! Finding the artifacts that a task has lost since an earlier agent started it.
+//!
+//! Limits: of an archive that a release before 0.4 has unpacked above `secrets`, the part in there is not known.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 
-use crate::alloc_dir::inside;
+use crate::alloc_dir::{inside, secrets_of};
 use crate::shared::Shared;
 use crate::state_db::LostArtifacts;
 use crate::task::{AllocContext, Scene, Scope};
@@ -45,9 +46,4 @@ pub(super) fn secret_artifacts(shared: &Shared, context: &AllocContext, task: &s
         Some(artifacts.filter(|(_, wanted)| is_secret(wanted)).map(|(position, _)| position).collect())
     };
     shared.db.secret_artifacts(context.id, task).or_else(by_destination).unwrap_or_default()
-}
-
-/// Returns a task's `secrets`, relative to its allocation's directory.
-pub(super) fn secrets_of(task: &str) -> PathBuf {
-    Path::new(task).join("secrets")
 }

@@ -47,7 +47,7 @@ pub(super) struct Inner {
     pub(super) problem: watch::Sender<Option<WriteProblem>>,
 }
 
-/// Bounded by the keys there are: nine per task, three per allocation and one per waiting writer.
+/// Bounded by the keys there are: a fixed number per task and per allocation, and one per waiting writer.
 #[derive(Debug)]
 struct Content {
     /// Everything that is on disk or is to be there: what is written anew when the file fails.

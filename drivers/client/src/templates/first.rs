@@ -54,7 +54,7 @@ pub(crate) async fn are_rendered(shared: &Shared, context: &AllocContext, task: 
     shared.block(all_exist).await.unwrap_or(false)
 }
 
-/// Has a task's next start render the templates below a directory, whatever files it finds there. That start reports a bad template.
+/// Makes a task's next start render the templates below a directory, whatever files it finds there. That start reports a bad template.
 pub(crate) fn forget_below(shared: &Shared, context: &AllocContext, task: &str, dir: &Path) {
     let Ok(Some(plan)) = Plan::new(shared, context, task) else { return };
     let mut history = History::load(&shared.db, context.id, task);

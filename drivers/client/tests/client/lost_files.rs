@@ -11,15 +11,16 @@ use model::{AllocId, ClientStatus, Job, Lifecycle, Task};
 use crate::files::{site, with_artifact};
 use crate::fixture::{Host, block_on, eventually, shell};
 use crate::moved::with_dirs;
-use crate::stale_copies::lose_power;
+use crate::stale_copies::{edit_records, lose_power};
 use crate::templates::template;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("artifacts_are_fetched_again_if_a_reboot_has_taken_their_directory", directory),
-    ("that_holds_over_a_restart_of_the_agent_that_has_made_it_anew", remembered),
+    ("lost_artifacts_are_remembered_over_a_restart_of_the_agent", remembered),
     ("a_reboot_fetches_the_artifacts_in_secrets_again_and_no_others", secrets),
-    ("that_includes_the_part_of_an_archive_that_lies_there", bundle),
-    ("a_template_is_rendered_over_such_an_artifact_again", overlaid),
+    ("a_reboot_fetches_the_artifacts_in_secrets_of_an_earlier_release_again", unrecorded),
+    ("a_reboot_fetches_the_part_of_an_archive_in_secrets_again", bundle),
+    ("a_reboot_renders_a_template_over_an_artifact_in_secrets_again", overlaid),
     ("a_service_runs_its_prestart_task_again_in_a_lost_directory", prestart),
 ];
 
@@ -70,12 +71,25 @@ fn remembered() {
     });
 }
 
+/// The release that has fetched a task's artifacts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Release {
+    Current,
+    Earlier,
+}
+
 /// Reboots under a task that has edited `local/x`. Its next start has to find that edit, and a file in `secrets`.
-fn check_reboot(job: &Arc<Job>, secret: &str, expected: &str) {
+fn check_reboot(job: &Arc<Job>, release: Release, secret: &str, expected: &str) {
     block_on(async {
         let host = Host::new();
         let alloc = lose_power(&host, job).await;
         sandbox::secrets::remove(&host.path(alloc, "web/secrets")).expect("gone with the memory");
+        if release == Release::Earlier {
+            edit_records(&host.config().state_dir, |key, value| {
+                (!key.starts_with("secret_artifacts/")).then(|| value.to_vec())
+            })
+            .await;
+        }
         let edited = host.path(alloc, "web/local/x");
         fs::write(&edited, "edited").expect("written");
 
@@ -90,19 +104,28 @@ fn check_reboot(job: &Arc<Job>, secret: &str, expected: &str) {
 }
 
 fn secrets() {
-    check_reboot(&job(&["local", "${NOMAD_SECRETS_DIR}/tls"]), "tls/x", "hello");
+    check_reboot(&job(&["local", "${NOMAD_SECRETS_DIR}/tls"]), Release::Current, "tls/x", "hello");
+}
+
+fn unrecorded() {
+    check_reboot(&job(&["local", "${NOMAD_SECRETS_DIR}/tls"]), Release::Earlier, "tls/x", "hello");
 }
 
 fn bundle() {
     let source = format!("http://{}/bundle.tar", site().address);
-    check_reboot(&with_artifact(Arc::unwrap_or_clone(job(&[])), &source, "."), "x", "hello");
+    check_reboot(
+        &with_artifact(Arc::unwrap_or_clone(job(&[])), &source, "."),
+        Release::Current,
+        "x",
+        "hello",
+    );
 }
 
 fn overlaid() {
     let mut job = Arc::unwrap_or_clone(job(&["secrets"]));
     job.task_groups[0].tasks[0].templates =
         ["secrets/x", "local/x"].map(|to| template("rendered", to, "noop")).into();
-    check_reboot(&Arc::new(job), "x", "rendered");
+    check_reboot(&Arc::new(job), Release::Current, "x", "rendered");
 }
 
 fn prestart() {

@@ -51,7 +51,7 @@ pub(crate) async fn end(pid: i32) {
 }
 
 /// Changes the values in a client's database, or removes those for which `edit` returns none.
-async fn edit_records(state_dir: &Path, edit: impl Fn(&str, &[u8]) -> Option<Vec<u8>>) {
+pub(crate) async fn edit_records(state_dir: &Path, edit: impl Fn(&str, &[u8]) -> Option<Vec<u8>>) {
     let file = state_dir.join("client.redb");
     eventually(|| Database::open(&file).is_ok(), || "the client still holds its database".to_owned()).await;
     let database = Database::open(&file).expect("opened");
