@@ -220,6 +220,10 @@ impl Engine {
     fn prepare_in_turn(&mut self, id: AllocId) {
         self.may_be_stopping = self.may_be_stopping && self.runners.values().any(Runner::is_stopping);
         let Some(heir) = self.runners.get(&id) else { return };
+        // Two that stop would wait for each other.
+        if heir.machine.is_stopped_unprepared() {
+            return self.prepare(id);
+        }
         let goes_first = |(other, runner): &(&AllocId, &Runner)| {
             let stops = runner.is_stopping() && **other != id;
             stops && (heir.displaces(**other) || runner.instance().excludes(&heir.instance()))

@@ -21,6 +21,7 @@ mod outage;
 mod permissions;
 mod power_cuts;
 mod reattach;
+mod reboots;
 mod run;
 mod servers;
 mod services;
@@ -55,6 +56,7 @@ const GROUPS: &[Group] = &[
     (&[Root], run::AS_ROOT),
     (&[], setup::TESTS),
     (&[], reattach::TESTS),
+    (&[], reboots::TESTS),
     (&[EVERY_DRIVER], kills::TESTS),
     (&[], leave::TESTS),
     (&[Root], leave::AS_ROOT),

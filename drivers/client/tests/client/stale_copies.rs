@@ -78,7 +78,7 @@ async fn forget_locations(host: &Host) {
 }
 
 /// Makes all records in a `state_dir` those of an earlier boot.
-async fn reboot(state_dir: &Path) {
+pub(crate) async fn reboot(state_dir: &Path) {
     let boot = sandbox::pidfd::boot_id().expect("a boot id");
     let of_earlier_boot = |bytes: &[u8]| {
         let mut bytes = bytes.to_vec();
@@ -97,7 +97,7 @@ async fn reboot(state_dir: &Path) {
 }
 
 /// Ends a task without a record, as a shutdown does.
-async fn shut_down(pid: i32) {
+pub(crate) async fn shut_down(pid: i32) {
     let executor = sandbox::proc_stat::read(pid).expect("a process").parent;
     terminate(executor);
     eventually(|| !alive(executor), String::new).await;
