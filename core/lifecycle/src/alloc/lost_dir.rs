@@ -3,7 +3,7 @@
 use model::{Name, Now};
 
 use super::Action;
-use super::machine::AllocMachine;
+use super::machine::{AllocMachine, Stage};
 use crate::Phase;
 use crate::task::TaskMachine;
 
@@ -25,9 +25,11 @@ impl AllocMachine {
         }
     }
 
-    /// Makes a service run its prestart and poststart tasks again, as its replacement would. None of its processes may be left.
+    /// Makes a service run its prestart and poststart tasks again, as its replacement would. That includes those whose exits
+    /// the drivers have kept, which arrive before the directory is prepared.
     pub(super) fn repeat_finished_tasks(&mut self, now: Now) {
-        if !self.has_lost_dir || self.rules.job.kind().is_batch() || self.stop_cause().is_some() {
+        let starts_anew = self.has_lost_dir && self.stage == Stage::Preparing;
+        if !starts_anew || self.rules.job.kind().is_batch() || self.stop_cause().is_some() {
             return;
         }
         for task in &mut self.tasks {

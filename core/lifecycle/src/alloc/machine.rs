@@ -38,7 +38,7 @@ pub struct AllocMachine {
     pub(super) turn: Option<Box<Turn>>,
     network: Option<NetworkStatus>,
     failure: Option<Name>,
-    /// Whether the directory in which it ran under an earlier agent is gone.
+    /// Whether the directory in which it ran under an earlier agent is gone, and not prepared again yet.
     pub(super) has_lost_dir: bool,
     pub(super) stop: Option<bool>,
     /// The reason for `stop`.
@@ -122,9 +122,6 @@ impl AllocMachine {
         machine.resume_hold(now);
         machine.resume_cut_off(now);
         machine.resume_overdue_stop(now, recorded.older_agent, &mut actions);
-        if stage == Stage::Preparing {
-            machine.repeat_finished_tasks(now);
-        }
         machine.resume_restarts(now, &mut actions);
         machine.advance(now, &mut actions);
         (machine, actions)
@@ -221,6 +218,7 @@ impl AllocMachine {
                     self.rules.run_delay.get_or_insert(now.uptime.since(self.rules.received));
                     self.health.iter_mut().for_each(|health| health.begin(now.uptime));
                     self.fail_without_output(now, &mut actions);
+                    self.has_lost_dir = false;
                 }
             }
             Event::PrepareFailed { message } => {
@@ -311,6 +309,7 @@ impl AllocMachine {
         }
         self.expire(now);
         self.end_overdue_poststops(now, actions);
+        self.repeat_finished_tasks(now);
         if self.stage == Stage::Running || self.stop.is_some() {
             self.stop_tasks(now, actions);
         }

@@ -42,3 +42,36 @@ fn its_finished_tasks_run_again_in_their_order() {
         "{played}"
     );
 }
+
+#[test]
+fn a_prestart_task_that_has_ended_unseen_runs_again_too() {
+    let played = play_in_lost_dir(
+        &with_tasks(testkit::job("web"), vec![hook("init", "prestart", false), task("web")]),
+        "0s prepared
+         0s init prepared
+         0s init started",
+        "1s init exit 0
+         1s web exit 1
+         1s prepared",
+    );
+    assert!(played.contains("init: prepare"), "{played}");
+}
+
+#[test]
+fn a_network_that_is_made_again_later_repeats_nothing() {
+    let played = play_in_lost_dir(
+        &with_tasks(testkit::job("web"), vec![hook("init", "prestart", false), task("web")]),
+        "0s prepared",
+        "1s init exit 0
+         1s web exit 1
+         1s prepared
+         1s init prepared
+         1s init started
+         2s init exit 0
+         1m network lost
+         1m web prepared
+         1m prepared",
+    );
+    assert_eq!(played.matches("init: prepare").count(), 1, "{played}");
+    assert_eq!(played.matches("web: prepare").count(), 2, "{played}");
+}

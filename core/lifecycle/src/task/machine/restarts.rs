@@ -12,7 +12,7 @@ const PAUSE_AFTER_INTERRUPTION: Nanos = Nanos::from_secs(1);
 impl TaskMachine {
     /// Makes a task that an earlier agent ran to its end wait for its turn again.
     pub(crate) fn repeat(&mut self, now: Now, message: Name) {
-        self.record(now, TaskEventKind::RestoreFailure { message });
+        self.record(now, TaskEventKind::Setup { message });
         self.state.state = RunState::Pending;
         self.stage = Stage::Waiting;
     }
