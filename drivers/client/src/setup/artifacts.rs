@@ -1,7 +1,7 @@
 //! The artifacts of a task, one after another: a later one may lie over an earlier one.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use artifact::{Artifact, Getter, Mode, Owner, Target, Transfer};
@@ -33,13 +33,15 @@ pub(super) async fn fetch(
     let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
     let secrets = secrets_of(task);
     let only_secrets = shared.db.lost_artifacts(context.id, task) == Some(LostArtifacts::Secret);
+    let is_recorded = shared.db.secret_artifacts(context.id, task).is_some();
     let positions = if only_secrets {
-        // An artifact's file would pass for the one that a template has rendered over it.
-        templates::forget_below(shared, context, task, &secrets);
         secret_artifacts(shared, context, task)
     } else {
         (0..spec.artifacts.len()).collect()
     };
+    let only = only_secrets.then(|| secrets.clone());
+    // An artifact's file would pass for the one that a template has rendered over it.
+    templates::forget_below(shared, context, task, only.as_deref().unwrap_or(Path::new("")));
 
     let (mut destinations, mut in_secrets) = (BTreeSet::new(), BTreeSet::new());
     for (position, wanted) in
@@ -48,18 +50,25 @@ pub(super) async fn fetch(
         let destination = inside(paths, task, &scope.text(&wanted.destination))
             .map_err(|error| failure(wanted, &error, false))?;
         destinations.insert(destination.clone());
+        let is_guess = only_secrets && !is_recorded && !destination.starts_with(&secrets);
         let (root, staging) = (paths.root.clone(), paths.downloads().join(task));
-        let target = Target { root, staging, destination, only: only_secrets.then(|| secrets.clone()) };
+        let target = Target { root, staging, destination, only: only.clone() };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
 
-        let directories = download(shared, context, notes, wanted, &scope, target, owner).await?;
-        if directories.iter().any(|directory| directory.starts_with(&secrets)) {
-            in_secrets.insert(position);
+        match download(shared, context, notes, wanted, &scope, target, owner).await {
+            Ok(directories) => {
+                in_secrets.extend(directories.iter().any(|dir| dir.starts_with(&secrets)).then_some(position))
+            }
+            // It may have nothing in `secrets`, so its source must not keep the task from starting.
+            Err(error) if is_guess => notes.note(error.kind).await,
+            Err(error) => return Err(error),
         }
     }
 
     sync(paths.clone(), destinations).await?;
-    shared.db.put_secret_artifacts(context.id, task, Some(&in_secrets));
+    if !only_secrets {
+        shared.db.put_secret_artifacts(context.id, task, Some(&in_secrets));
+    }
     shared.db.put_lost_artifacts(context.id, task, None);
     Ok(())
 }

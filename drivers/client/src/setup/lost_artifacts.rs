@@ -1,6 +1,4 @@
 //! Finding the artifacts that a task has lost since an earlier agent started it.
-//!
-//! Limits: of an archive that a release before 0.4 has unpacked above `secrets`, the part in there is not known.
 
 use std::collections::BTreeSet;
 
@@ -33,14 +31,15 @@ pub(crate) fn note_lost_artifacts(
     lost.is_some()
 }
 
-/// Returns the positions of a task's artifacts that have files in `secrets`. Without a record, their destinations have to tell.
+/// Returns the positions of a task's artifacts that have files in `secrets`. Without a record, those are all that could have.
 pub(super) fn secret_artifacts(shared: &Shared, context: &AllocContext, task: &str) -> BTreeSet<usize> {
     let by_destination = || {
         let (paths, scene) = (context.paths.as_ref()?, Scene::of(shared, context, task).ok()?);
         let scope = Scope::new(&scene.node, &shared.config.region, &scene.host_env, &scene.secrets);
+        let secrets = secrets_of(task);
         let is_secret = |wanted: &model::Artifact| {
             inside(paths, task, &scope.text(&wanted.destination))
-                .is_ok_and(|to| to.starts_with(secrets_of(task)))
+                .is_ok_and(|to| to.starts_with(&secrets) || secrets.starts_with(&to))
         };
         let artifacts = context.task(task)?.artifacts.iter().enumerate();
         Some(artifacts.filter(|(_, wanted)| is_secret(wanted)).map(|(position, _)| position).collect())

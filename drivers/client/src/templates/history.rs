@@ -108,6 +108,10 @@ impl History {
         Self { db: db.clone(), alloc, task: task.to_owned(), by_destination }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_destination.is_empty()
+    }
+
     pub(super) fn contains(&self, template: &Planned) -> bool {
         self.by_destination.contains_key(&template.spec.destination)
     }

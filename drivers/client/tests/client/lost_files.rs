@@ -9,7 +9,7 @@ use client::ShutdownMode;
 use model::{AllocId, ClientStatus, Job, Lifecycle, Task};
 
 use crate::files::{site, with_artifact};
-use crate::fixture::{Host, block_on, eventually, shell};
+use crate::fixture::{Host, block_on, eventually, id, shell};
 use crate::moved::with_dirs;
 use crate::stale_copies::{edit_records, lose_power};
 use crate::templates::template;
@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_reboot_fetches_the_artifacts_in_secrets_of_an_earlier_release_again", unrecorded),
     ("a_reboot_fetches_the_part_of_an_archive_in_secrets_again", bundle),
     ("a_reboot_renders_a_template_over_an_artifact_in_secrets_again", overlaid),
+    ("a_template_is_rendered_again_over_an_artifact_that_is_fetched_again", fetched_twice),
     ("a_service_runs_its_prestart_task_again_in_a_lost_directory", prestart),
 ];
 
@@ -113,12 +114,10 @@ fn unrecorded() {
 
 fn bundle() {
     let source = format!("http://{}/bundle.tar", site().address);
-    check_reboot(
-        &with_artifact(Arc::unwrap_or_clone(job(&[])), &source, "."),
-        Release::Current,
-        "x",
-        "hello",
-    );
+    let job = with_artifact(Arc::unwrap_or_clone(job(&[])), &source, ".");
+    for release in [Release::Current, Release::Earlier] {
+        check_reboot(&job, release, "x", "hello");
+    }
 }
 
 fn overlaid() {
@@ -126,6 +125,30 @@ fn overlaid() {
     job.task_groups[0].tasks[0].templates =
         ["secrets/x", "local/x"].map(|to| template("rendered", to, "noop")).into();
     check_reboot(&Arc::new(job), Release::Current, "x", "rendered");
+}
+
+/// The agent ends while the task waits for another template, so the next one prepares it from the beginning.
+fn fetched_twice() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let mut job = Arc::unwrap_or_clone(job(&["local"]));
+        let waits =
+            template(r#"{{ with nomadVar "nomad/jobs/late" }}{{ .a }}{{ end }}"#, "local/late", "noop");
+        job.task_groups[0].tasks[0].templates = vec![template("rendered", "local/x", "noop"), waits];
+        let client = host.client().await;
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        let file = host.path(alloc, "web/local/x");
+        let is_rendered = || fs::read_to_string(&file).is_ok_and(|text| text == "rendered");
+        let awaits_variable =
+            || host.servers.update_of(alloc).is_some() && host.events(alloc).contains("Missing");
+        eventually(|| is_rendered() && awaits_variable(), || host.events(alloc)).await;
+        client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
+        drop(client);
+
+        fs::remove_file(&file).expect("removed, so that its return shows the second download");
+        let _client = host.client().await;
+        eventually(is_rendered, || host.events(alloc)).await;
+    });
 }
 
 fn prestart() {
