@@ -66,7 +66,7 @@ pub(crate) async fn look_for_consent(shared: &Arc<Shared>) {
     }
 }
 
-/// Returns whether there is one.
+/// Records an operator's consent in the epoch, and returns whether one was given.
 async fn note_consent(shared: &Arc<Shared>) -> bool {
     let Some(date) = on_disk(shared, consent::given).await.flatten() else { return false };
     if let Some(claim) = shared.db.epoch() {
@@ -89,7 +89,10 @@ async fn is_recorded(shared: &Shared) -> bool {
 
 async fn on_disk<T: Send + 'static>(shared: &Arc<Shared>, work: fn(&Shared) -> T) -> Option<T> {
     let for_work = Arc::clone(shared);
-    timeout(DISK_TIMEOUT, shared.block(move || work(&for_work))).await.ok().flatten()
+    let done = timeout(DISK_TIMEOUT, shared.block(move || work(&for_work))).await;
+    done.inspect_err(|_| tracing::warn!("state_dir does not respond; accept-copy is left as it is"))
+        .ok()
+        .flatten()
 }
 
 /// A dev cluster's directory may be copied freely, so its data does not count.

@@ -2,11 +2,11 @@
 
 use std::io;
 use std::os::unix::net::UnixListener;
-use std::path::Path;
 use std::sync::Arc;
 
 use sandbox::beneath::{Links, Root};
 
+use crate::alloc_dir::secrets_of;
 use crate::shared::Shared;
 use crate::shared::credentials::SOCKET;
 use crate::task::AllocContext;
@@ -14,7 +14,7 @@ use crate::task::AllocContext;
 /// Opens the socket of a task, in the place of one that an earlier agent or run left, and has the API served there.
 pub(super) async fn open(shared: &Arc<Shared>, context: &AllocContext, task: &str) -> io::Result<()> {
     let Some(paths) = &context.paths else { return Ok(()) };
-    let (root, place) = (paths.root.clone(), Path::new(task).join("secrets"));
+    let (root, place) = (paths.root.clone(), secrets_of(task));
     let bound = shared.block(move || bind(&Root::open(&root)?.open_dir(&place, Links::Refused)?)).await;
     let listener = bound.unwrap_or_else(|| Err(io::ErrorKind::Interrupted.into()))?;
     serve(shared, context, task, listener)

@@ -2,7 +2,6 @@
 //!
 //! The task hears of a new Vault token from whoever follows its templates, once they are rendered with it.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,6 +14,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::identities::{CredentialError, write_tokens};
 use super::login::Login;
+use crate::alloc_dir::secrets_of;
 use crate::background::Background;
 use crate::clock;
 use crate::notes::Notes;
@@ -198,7 +198,7 @@ async fn write_files(
         ("vault_token", vault.map(|held| held.token)),
         ("consul_token", access.get(|tokens| tokens.consul.clone())),
     ];
-    let secrets = Path::new(&task.name).join("secrets");
+    let secrets = secrets_of(&task.name);
     let files = tokens.into_iter().filter_map(|(file, token)| Some((secrets.join(file), token?))).collect();
     write_tokens(login.shared, login.context, task, files).await
 }
