@@ -44,6 +44,7 @@ pub(super) async fn fetch(
     templates::forget_below(shared, context, task, only.as_deref().unwrap_or(Path::new("")));
 
     let (mut destinations, mut in_secrets) = (BTreeSet::new(), BTreeSet::new());
+    let mut has_all = true;
     for (position, wanted) in
         spec.artifacts.iter().enumerate().filter(|(position, _)| positions.contains(position))
     {
@@ -59,17 +60,20 @@ pub(super) async fn fetch(
             Ok(directories) => {
                 in_secrets.extend(directories.iter().any(|dir| dir.starts_with(&secrets)).then_some(position))
             }
-            // It may have nothing in `secrets`, so its source must not keep the task from starting.
-            Err(error) if is_guess => notes.note(error.kind).await,
+            // It may have nothing in `secrets`, so its source must not keep the task from starting. The next agent tries again.
+            Err(error) if is_guess => {
+                has_all = false;
+                notes.note(error.kind).await;
+            }
             Err(error) => return Err(error),
         }
     }
 
     sync(paths.clone(), destinations).await?;
-    if !only_secrets {
+    if has_all {
         shared.db.put_secret_artifacts(context.id, task, Some(&in_secrets));
+        shared.db.put_lost_artifacts(context.id, task, None);
     }
-    shared.db.put_lost_artifacts(context.id, task, None);
     Ok(())
 }
 
