@@ -19,7 +19,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 /// A server that says `hello` to everything but `/none`, `/silent` and `/bundle.tar`, and counts.
 pub(crate) struct Site {
     pub(crate) address: String,
-    asked: Arc<AtomicU32>,
+    pub(crate) asked: Arc<AtomicU32>,
 }
 
 /// An answer with an archive of `local/x` and `secrets/x`.

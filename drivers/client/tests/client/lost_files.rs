@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use client::ShutdownMode;
@@ -130,8 +131,9 @@ fn overlaid() {
 /// The agent ends while the task waits for another template, so the next one prepares it from the beginning.
 fn fetched_twice() {
     block_on(async {
-        let (host, alloc) = (Host::new(), id());
-        let mut job = Arc::unwrap_or_clone(job(&["local"]));
+        let (host, site, alloc) = (Host::new(), site(), id());
+        let source = format!("http://{}/x", site.address);
+        let mut job = Arc::unwrap_or_clone(with_artifact(Arc::unwrap_or_clone(job(&[])), &source, "local"));
         let waits =
             template(r#"{{ with nomadVar "nomad/jobs/late" }}{{ .a }}{{ end }}"#, "local/late", "noop");
         job.task_groups[0].tasks[0].templates = vec![template("rendered", "local/x", "noop"), waits];
@@ -139,15 +141,16 @@ fn fetched_twice() {
         host.servers.assign(&Arc::new(job), &[alloc]);
         let file = host.path(alloc, "web/local/x");
         let is_rendered = || fs::read_to_string(&file).is_ok_and(|text| text == "rendered");
-        let awaits_variable =
-            || host.servers.update_of(alloc).is_some() && host.events(alloc).contains("Missing");
-        eventually(|| is_rendered() && awaits_variable(), || host.events(alloc)).await;
+        let has_waited = |times| {
+            host.servers.update_of(alloc).is_some() && host.events(alloc).matches("Missing").count() >= times
+        };
+        eventually(|| is_rendered() && has_waited(1), || host.events(alloc)).await;
         client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
         drop(client);
 
-        fs::remove_file(&file).expect("removed, so that its return shows the second download");
         let _client = host.client().await;
-        eventually(is_rendered, || host.events(alloc)).await;
+        eventually(|| is_rendered() && has_waited(2), || host.events(alloc)).await;
+        assert_eq!(site.asked.load(Ordering::SeqCst), 2);
     });
 }
 

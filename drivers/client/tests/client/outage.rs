@@ -9,12 +9,14 @@ use model::{
     SecretBlock, Task,
 };
 
+use crate::files::{site, with_artifact};
 use crate::fixture::{Host, block_on, eventually, id, shell};
 use crate::templates::{PORTS, template};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("in_an_outage_a_task_restarts_with_the_data_of_its_last_run", reused),
     ("in_an_outage_a_task_waits_if_that_data_has_expired_or_is_lost", not_reused),
+    ("in_an_outage_an_artifact_does_not_pass_for_the_template_above_it", overlaid),
     ("in_an_outage_the_next_agent_restarts_a_task_that_was_in_its_delay", delayed),
     ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
     ("stop_on_client_after_counts_while_a_connected_server_has_no_leader", without_leader),
@@ -125,6 +127,43 @@ fn not_reused() {
         assert_ne!(run(&host, expired, 2).await, run(&host, expired, 1).await);
         assert_eq!(run(&host, forgotten, 2).await, "up u");
         assert_eq!(run(&host, deleted, 2).await, "up 1;");
+    });
+}
+
+fn overlaid() {
+    block_on(async {
+        let host = Host::new();
+        host.servers.serve(&[1]);
+        let first = host.client().await;
+        let fetching =
+            with_artifact(shell("service", 0, "true"), &format!("http://{}/x", site().address), "secrets");
+        let alloc = start(&host, |task| {
+            task.artifacts.clone_from(&fetching.task_groups[0].tasks[0].artifacts);
+            task.templates.push(template(PORTS, "secrets/x", "noop"));
+        })
+        .await;
+        let intact = start(&host, add_template).await;
+        first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(first);
+        let file = host.path(alloc, "web/secrets/x");
+        std::fs::remove_file(&file).expect("the only secret");
+        host.servers.set_down(true);
+        let second = host.client().await;
+        let running = || second.allocations().iter().filter(|one| one.running).count();
+        eventually(|| running() == 2, || format!("{} run", running())).await;
+
+        crash(&host, alloc);
+        eventually(|| file.exists(), || "not fetched again".to_owned()).await;
+        // Two restarts of this one leave the other time for its own.
+        for number in [2, 3] {
+            crash(&host, intact);
+            run(&host, intact, number).await;
+        }
+        assert_eq!(output(&host, alloc).lines().count(), 1);
+
+        host.servers.set_down(false);
+        run(&host, alloc, 2).await;
+        assert_eq!(std::fs::read_to_string(file).expect("rendered"), "1;");
     });
 }
 
