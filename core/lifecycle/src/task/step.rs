@@ -3,8 +3,8 @@
 //! ```text
 //!  directory ▶ volumes ▶ identities ▶ tokens ▶ mesh ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
 //! ```
-//! A task goes through those that it needs, each time it starts; artifacts are fetched once in the life of an allocation,
-//! whatever agent runs it, unless they are lost. A step that was cut off by the end of an agent is done again from its beginning.
+//! A task goes through those that it needs, each time it starts; no agent fetches its artifacts again once it has started,
+//! unless they are lost. A step that was cut off by the end of an agent is done again from its beginning.
 
 use model::{CONSUL_IDENTITY, Job, Task};
 

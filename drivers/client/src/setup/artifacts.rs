@@ -44,13 +44,13 @@ pub(super) async fn fetch(
     templates::forget_below(shared, context, task, only.as_deref().unwrap_or(Path::new("")));
 
     let (mut destinations, mut in_secrets) = (BTreeSet::new(), BTreeSet::new());
-    let mut has_all = true;
+    let mut is_complete = true;
     for (position, wanted) in
         spec.artifacts.iter().enumerate().filter(|(position, _)| positions.contains(position))
     {
         let destination = inside(paths, task, &scope.text(&wanted.destination))
             .map_err(|error| failure(wanted, &error, false))?;
-        destinations.insert(destination.clone());
+        destinations.insert(only.as_ref().unwrap_or(&destination).clone());
         let is_guess = only_secrets && !is_recorded && !destination.starts_with(&secrets);
         let (root, staging) = (paths.root.clone(), paths.downloads().join(task));
         let target = Target { root, staging, destination, only: only.clone() };
@@ -60,9 +60,9 @@ pub(super) async fn fetch(
             Ok(directories) => {
                 in_secrets.extend(directories.iter().any(|dir| dir.starts_with(&secrets)).then_some(position))
             }
-            // It may have nothing in `secrets`, so its source must not keep the task from starting. The next agent tries again.
+            // It may have nothing in `secrets`, so its source must not keep the task from starting.
             Err(error) if is_guess => {
-                has_all = false;
+                is_complete = false;
                 notes.note(error.kind).await;
             }
             Err(error) => return Err(error),
@@ -70,9 +70,8 @@ pub(super) async fn fetch(
     }
 
     sync(paths.clone(), destinations).await?;
-    if has_all {
+    if is_complete {
         shared.db.put_secret_artifacts(context.id, task, Some(&in_secrets));
-        shared.db.put_lost_artifacts(context.id, task, None);
     }
     Ok(())
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use lifecycle::task::Step;
+
 use crate::alloc_dir::{inside, secrets_of};
 use crate::shared::Shared;
 use crate::state_db::LostArtifacts;
@@ -29,6 +31,15 @@ pub(crate) fn note_lost_artifacts(
         .or_else(|| has_lost_secrets().then_some(LostArtifacts::Secret));
     shared.db.put_lost_artifacts(context.id, task, lost);
     lost.is_some()
+}
+
+/// Ends the record of a loss with the last step that writes the task's files. Until then an artifact may lie in the place of a rendered file.
+pub(super) fn note_step_done(shared: &Shared, context: &AllocContext, task: &str, step: Step) {
+    let has_templates = || context.task(task).is_some_and(|spec| !spec.templates.is_empty());
+    let is_last = step == Step::Templates || (step == Step::Artifacts && !has_templates());
+    if is_last && shared.db.lost_artifacts(context.id, task).is_some() {
+        shared.db.put_lost_artifacts(context.id, task, None);
+    }
 }
 
 /// Returns the positions of a task's artifacts that have files in `secrets`. Without a record, those are all that could have.

@@ -52,7 +52,10 @@ pub(crate) async fn run(
         Step::Templates => or_reuse(Box::pin(templates::render_first(shared, context, notes))).await,
     };
     match done {
-        Ok(()) => task::Event::Prepared,
+        Ok(()) => {
+            lost_artifacts::note_step_done(shared, context, task, step);
+            task::Event::Prepared
+        }
         Err(SetupError { kind, recoverable }) => task::Event::PrepareFailed { kind, recoverable },
     }
 }

@@ -66,6 +66,8 @@ async fn reusable(shared: &Shared, context: &AllocContext, task: &Task, step: St
         Step::Identities => has_valid_identities(shared, context, task).then_some("identities"),
         // Their values are not recorded, so an agent that took the task over may not have them.
         Step::Secrets => (!context.credentials.secrets(&task.name).is_empty()).then_some("secrets"),
+        // The files may be artifacts that have just been fetched again.
+        Step::Templates if shared.db.lost_artifacts(context.id, &task.name).is_some() => None,
         Step::Templates => templates::are_rendered(shared, context, &task.name).await.then_some("templates"),
         Step::Directory | Step::Volumes | Step::Tokens | Step::Mesh | Step::Payload | Step::Artifacts => None,
     }

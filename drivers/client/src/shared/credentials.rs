@@ -113,14 +113,7 @@ impl TaskCredentials {
         self.0.lock().entry(Name::clone(task)).or_default().has_run = true;
     }
 
-    /// Remembers that a task no longer has all that it ran with.
-    pub(crate) fn forget_run(&self, task: &str) {
-        if let Some(credentials) = self.0.lock().get_mut(task) {
-            credentials.has_run = false;
-        }
-    }
-
-    /// Whether a task has run since the boot, and has kept what it was given.
+    /// Whether a task has run since the boot.
     pub(crate) fn has_run(&self, task: &str) -> bool {
         self.0.lock().get(task).is_some_and(|credentials| credentials.has_run)
     }

@@ -1,4 +1,4 @@
-//! Records of a task's artifacts: those that a reboot would take, and those that it has lost and not fetched again.
+//! Records of a task's artifacts: those that a reboot would take, and those that it has lost and not got back, with its templates on top.
 
 use std::collections::BTreeSet;
 

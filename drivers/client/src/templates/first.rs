@@ -57,14 +57,12 @@ pub(crate) async fn are_rendered(shared: &Shared, context: &AllocContext, task: 
 /// Makes a task's next start render the templates below a directory, whatever files it finds there. That start reports a bad template.
 pub(crate) fn forget_below(shared: &Shared, context: &AllocContext, task: &str, dir: &Path) {
     let mut history = History::load(&shared.db, context.id, task);
-    if history.is_empty() && !context.credentials.has_run(task) {
+    if history.is_empty() {
         return;
     }
     let Ok(Some(plan)) = Plan::new(shared, context, task) else { return };
     for template in plan.templates.iter().filter(|template| template.destination.starts_with(dir)) {
         history.forget(template);
-        // Otherwise an outage of the servers would start the task with any file in that place.
-        context.credentials.forget_run(task);
     }
     history.store();
 }

@@ -16,7 +16,9 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_downloads_stops_at_once", stopped),
 ];
 
-/// A server that says `hello` to everything but `/none`, `/silent` and `/bundle.tar`, and counts.
+const NOT_FOUND: &str = "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n";
+
+/// A server that says `hello` to everything but `/none`, `/silent`, `/bundle.tar` and a second `/once`, and counts.
 pub(crate) struct Site {
     pub(crate) address: String,
     pub(crate) asked: Arc<AtomicU32>,
@@ -47,11 +49,12 @@ pub(crate) fn site() -> Site {
                 let mut lines = BufReader::new(&stream).lines().map_while(Result::ok);
                 let first = lines.next().unwrap_or_default();
                 for _ in lines.by_ref().take_while(|line| !line.is_empty()) {}
-                count.fetch_add(1, Ordering::SeqCst);
+                let is_first = count.fetch_add(1, Ordering::SeqCst) == 0;
                 let answer = match first.split(' ').nth(1) {
                     Some("/bundle.tar") => &bundle(),
                     Some("/silent") => return drop(lines.next()),
-                    Some("/none") => "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n",
+                    Some("/none") => NOT_FOUND,
+                    Some("/once") if !is_first => NOT_FOUND,
                     _ => "HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello",
                 };
                 // A client that has gone hears nothing.

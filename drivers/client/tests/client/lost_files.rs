@@ -20,6 +20,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("lost_artifacts_are_remembered_over_a_restart_of_the_agent", remembered),
     ("a_reboot_fetches_the_artifacts_in_secrets_again_and_no_others", secrets),
     ("a_reboot_fetches_the_artifacts_in_secrets_of_an_earlier_release_again", unrecorded),
+    ("an_earlier_releases_artifact_above_secrets_holds_up_no_start_after_a_reboot", guessed),
     ("a_reboot_fetches_the_part_of_an_archive_in_secrets_again", bundle),
     ("a_reboot_renders_a_template_over_an_artifact_in_secrets_again", overlaid),
     ("a_template_is_rendered_again_over_an_artifact_that_is_fetched_again", fetched_twice),
@@ -111,6 +112,12 @@ fn secrets() {
 
 fn unrecorded() {
     check_reboot(&job(&["local", "${NOMAD_SECRETS_DIR}/tls"]), Release::Earlier, "tls/x", "hello");
+}
+
+fn guessed() {
+    let source = format!("http://{}/once", site().address);
+    let job = with_artifact(Arc::unwrap_or_clone(job(&["secrets"])), &source, ".");
+    check_reboot(&job, Release::Earlier, "x", "hello");
 }
 
 fn bundle() {

@@ -140,13 +140,17 @@ fn overlaid() {
         let alloc = start(&host, |task| {
             task.artifacts.clone_from(&fetching.task_groups[0].tasks[0].artifacts);
             task.templates.push(template(PORTS, "secrets/x", "noop"));
+            // Only a restart with a delay goes on under the next agent.
+            let (delay, interval) = (Nanos::from_millis(100), Nanos::from_mins(10));
+            task.restart =
+                Some(Restart { attempts: 3, delay, interval, mode: "fail".into(), ..Restart::default() });
         })
         .await;
         let intact = start(&host, add_template).await;
         first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
         drop(first);
         let file = host.path(alloc, "web/secrets/x");
-        std::fs::remove_file(&file).expect("the only secret");
+        sandbox::secrets::remove(&host.path(alloc, "web/secrets")).expect("removed");
         host.servers.set_down(true);
         let second = host.client().await;
         let running = || second.allocations().iter().filter(|one| one.running).count();
@@ -154,6 +158,9 @@ fn overlaid() {
 
         crash(&host, alloc);
         eventually(|| file.exists(), || "not fetched again".to_owned()).await;
+        second.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(second);
+        let _third = host.client().await;
         // Two restarts of this one leave the other time for its own.
         for number in [2, 3] {
             crash(&host, intact);
