@@ -284,8 +284,11 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     }
     let identity = Identity::load(&config.state_dir)?;
     let db = StateDb::open(&config.state_dir, last_start)?;
-    let rebooted =
-        sandbox::pidfd::boot_id().is_ok_and(|boot| db.swap_boot(&boot).is_some_and(|before| before != boot));
+    let rebooted = db.has_earlier_boot();
+    // After a reboot the engine records it, so that a restart of the agent before any start forgets nothing.
+    if !rebooted {
+        db.put_boot();
+    }
     Ok(Opened { lock: Some(lock), identity, db, rebooted })
 }
 

@@ -65,11 +65,14 @@ impl Engine {
             }
         }
         for action in actions {
-            if begins(&action)
-                && let Some(held) = self.unconfirmed.get_mut(&id)
-            {
-                held.starts.push(action);
-                continue;
+            if begins(&action) {
+                if let Some(held) = self.unconfirmed.get_mut(&id) {
+                    held.starts.push(action);
+                    continue;
+                }
+                if std::mem::take(&mut self.is_boot_unrecorded) {
+                    self.shared.db.put_boot();
+                }
             }
             match action {
                 Action::Prepare => self.prepare_in_turn(id),
@@ -110,7 +113,10 @@ impl Engine {
         let Some(spec) = context.task(task).filter(|_| context.paths.is_some()) else { return };
         let notes = Notes::new(self.sender.clone(), id, task);
         let mut followers = Vec::new();
-        context.credentials.note_running(task);
+        // What is taken over after a reboot is only an exit, and its `secrets` are gone.
+        if started || !self.shared.rebooted {
+            context.credentials.note_running(task);
+        }
         credentials::resume_tokens(&self.shared, &context, &notes, started);
         if let Some(supervisor) = csi::supervise(&self.shared, &context, runner.created, notes.clone()) {
             followers.push(self.operations.spawn(supervisor.boxed()));

@@ -33,6 +33,8 @@ pub(crate) struct Engine {
     pub(super) waiting: BTreeMap<AllocId, Wait>,
     /// Allocations of an earlier agent that the servers may have stopped by now. Their tasks start after the first complete push.
     pub(super) unconfirmed: BTreeMap<AllocId, Unconfirmed>,
+    /// True from a reboot until the first start begins.
+    pub(super) is_boot_unrecorded: bool,
     /// Allocations that an earlier agent knew to be lost, until the servers say how much of their wait is left.
     pub(super) lost_before: BTreeSet<AllocId>,
     /// Allocations whose tasks still have paths that no longer exist, until the servers have been tried.
@@ -59,6 +61,7 @@ impl Engine {
     pub(crate) fn new(shared: Arc<Shared>, sender: mpsc::Sender<Message>) -> Self {
         Self {
             cluster: shared.db.last_cluster(),
+            is_boot_unrecorded: shared.rebooted,
             shared,
             runners: BTreeMap::new(),
             waiting: BTreeMap::new(),

@@ -85,7 +85,7 @@ pub(crate) struct Shared {
     pub(crate) dns: Dns,
     /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
     pub(crate) may_remove_leftovers: bool,
-    /// Whether the host was started anew since the last agent.
+    /// Whether the host has rebooted, and no earlier agent has begun to start a task since.
     pub(crate) rebooted: bool,
 }
 

@@ -170,11 +170,19 @@ impl StateDb {
         self.put(format!("csi/{target}"), record.and_then(encode));
     }
 
-    /// Records which boot of the host this is; returns the one that was recorded.
-    pub(crate) fn swap_boot(&self, boot: &str) -> Option<String> {
-        let before = self.0.as_ref()?.content.lock().entries.get("boot").cloned();
-        self.put("boot".to_owned(), Some(boot.as_bytes().to_vec()));
-        before.and_then(|bytes| String::from_utf8(bytes).ok())
+    /// Records that tasks may run in the host's current boot.
+    pub(crate) fn put_boot(&self) {
+        if let Ok(boot) = sandbox::pidfd::boot_id() {
+            self.put("boot".to_owned(), Some(boot.as_bytes().to_vec()));
+        }
+    }
+
+    /// Whether the recorded boot is another than the current one.
+    pub(crate) fn has_earlier_boot(&self) -> bool {
+        let recorded = self.0.as_ref().and_then(|db| db.content.lock().entries.get("boot").cloned());
+        recorded
+            .zip(sandbox::pidfd::boot_id().ok())
+            .is_some_and(|(recorded, boot)| recorded != boot.as_bytes())
     }
 
     /// Records what was said of the node.

@@ -28,6 +28,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_that_ended_does_not_run_again", not_again),
     ("a_cut_link_ends_what_was_given_up_and_nothing_else", link_cut),
     ("what_does_not_run_any_more_waits_for_the_servers", confirmed_first),
+    ("after_a_reboot_a_recorded_exit_restarts_no_task_without_the_servers", confirmed_after_reboot),
     ("what_comes_after_a_missed_exit_starts_once_the_servers_were_tried", tried_first),
     ("a_preempting_allocation_waits_for_its_victim_across_a_restart", preempting),
     ("services_keep_rendered_variables_across_a_restart", rendered_service),
@@ -334,6 +335,40 @@ fn confirmed_first() {
         };
         eventually(|| starts(wanted) == 2, || format!("{} starts", starts(wanted))).await;
         assert_eq!(starts(replaced), 1);
+    });
+}
+
+/// The agent restarts once more before it reaches the servers, as when an operator mends the network.
+fn confirmed_after_reboot() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let client = host.client().await;
+        let mut job = shell("service", 9, "echo $$; exec sleep 900");
+        job.task_groups[0].restart.as_mut().expect("a policy").delay = Nanos::from_millis(100);
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+        let pid = host.pid(alloc).await;
+        client.shutdown(DETACH).await;
+        drop(client);
+        stale_copies::end(pid).await;
+        stale_copies::reboot(&host.config().state_dir).await;
+
+        host.servers.set_down(true);
+        let log = host.path(alloc, "alloc/logs/web.stdout.0");
+        let starts = || std::fs::read_to_string(&log).expect("a log").lines().count();
+        for agent in 1..=2 {
+            let client = host.client().await;
+            // Longer than the delay and a start.
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            assert_eq!(starts(), 1, "agent {agent}");
+            client.shutdown(DETACH).await;
+        }
+
+        host.servers.set_down(false);
+        let _client = host.client().await;
+        eventually(|| starts() == 2, || host.events(alloc)).await;
+        host.servers.stop(alloc);
+        host.reach(alloc, ClientStatus::Complete).await;
     });
 }
 

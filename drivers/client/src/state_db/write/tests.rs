@@ -91,10 +91,13 @@ async fn what_is_synced_is_read_and_what_is_removed_is_not() {
 
     assert_eq!([&*read[0].cluster, &*read[1].cluster, &*db.last_cluster()], ["one", "", "two"]);
 
-    assert_eq!((db.swap_boot("one"), StateDb::none().read().len()), (None, 0));
+    assert_eq!((db.has_earlier_boot(), StateDb::none().read().len()), (false, 0));
+    db.put("boot".to_owned(), Some(b"earlier".to_vec()));
     db.remove_alloc(AllocId(1), ["web".into()].into_iter(), None);
     db.synced().await.expect("recorded");
-    assert_eq!(db.swap_boot("two").as_deref(), Some("one"));
+    assert!(db.has_earlier_boot());
+    db.put_boot();
+    assert!(!db.has_earlier_boot());
     assert_eq!(db.read().len(), 1);
     db.remove_alloc(AllocId(2), std::iter::empty(), Some(&job));
     db.synced().await.expect("recorded");
