@@ -41,6 +41,8 @@ struct State {
     /// Id of their cluster; empty as from those of the first release.
     cluster: Name,
     down: bool,
+    /// Registrations, answered or not.
+    attempts: u32,
     /// They take registrations and end every watch, as a leader without a quorum does.
     lacks_quorum: bool,
     /// A registration gets no answer, as over a link that is cut.
@@ -232,6 +234,10 @@ impl Servers {
         self.0.lock().tell(watched);
     }
 
+    pub(crate) fn attempts(&self) -> u32 {
+        self.0.lock().attempts
+    }
+
     pub(crate) fn hang(&self) {
         self.0.lock().hangs = true;
     }
@@ -327,6 +333,7 @@ impl State {
 
 impl ServerLink for Servers {
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
+        self.0.lock().attempts += 1;
         if self.0.lock().hangs {
             return Box::pin(std::future::pending());
         }

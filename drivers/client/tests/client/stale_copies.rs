@@ -379,9 +379,9 @@ fn inherited_epoch() {
         let host = Host::new();
         leave(&host, "true", ClientStatus::Complete).await;
         host.servers.set_down(true);
+        let before = host.servers.attempts();
         let client = host.client().await;
-        // Its session has begun by then.
-        tokio::time::sleep(Duration::from_millis(500)).await;
+        eventually(|| host.servers.attempts() > before, || "no registration".to_owned()).await;
         client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
         drop(client);
 
