@@ -7,7 +7,9 @@
 //! expires is the same whenever it is signed, so that a client may forget it.
 
 use acl::Permit;
-use model::{Alloc, AllocId, Identity, Job, JobAcl, JobKey, Name, Nanos, Timestamp};
+use model::{
+    Alloc, AllocId, ClientStatus, Identity, Job, JobAcl, JobKey, Name, Nanos, NodeId, Phase, Timestamp,
+};
 use serde_json::{Map, Value, json};
 use state::State;
 
@@ -73,6 +75,20 @@ pub(crate) fn longest_ttl(alloc: &Alloc) -> Nanos {
     let identities = of_tasks.chain(services.flat_map(|service| &service.identity));
     let certificates = group.mesh_proxies().map(|_| crate::mesh_identity::LIFETIME);
     identities.map(|identity| identity.ttl).chain(certificates).max().unwrap_or_default()
+}
+
+/// Whether a node may have identities of these tasks of an allocation signed. A lost allocation still runs its poststop tasks when its
+/// node returns, and then reports its end.
+#[must_use]
+pub fn may_sign<'a>(alloc: &Alloc, node: NodeId, tasks: impl IntoIterator<Item = &'a str>) -> bool {
+    let is_poststop = |name: &str| {
+        alloc
+            .task_group()
+            .and_then(|group| group.task(name))
+            .is_some_and(|task| Phase::of(task) == Phase::Poststop)
+    };
+    let cleans_up = || alloc.client == ClientStatus::Lost && tasks.into_iter().all(is_poststop);
+    alloc.node == node && (!alloc.client_terminal() || cleans_up())
 }
 
 /// The claims of one identity of an allocation.

@@ -54,7 +54,9 @@ impl Local {
             return Err(SignError::TooMany);
         }
         let state = self.store.snapshot();
-        let runs = state.alloc(alloc).filter(|alloc| alloc.node == node && !alloc.client_terminal());
+        let runs = state
+            .alloc(alloc)
+            .filter(|alloc| identity::may_sign(alloc, node, wanted.iter().map(|name| &*name.task)));
         let alloc = runs.ok_or(IdentityError::NotRunning(alloc))?;
         let own = state.signing_key(alloc).filter(|key| self.keyring.holds(key.id));
         let key = own.map(|key| key.id).map_or_else(|| self.active_key(&state), Ok)?;

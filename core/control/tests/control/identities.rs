@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use control::identity::{Claims, IdentityRequest, Signer, claims, workload_of};
-use model::{AllocId, ClientStatus, Identity, Nanos, Timestamp};
+use control::identity::{Claims, IdentityRequest, Signer, claims, may_sign, workload_of};
+use model::{AllocId, ClientStatus, Identity, Lifecycle, Nanos, Task, Timestamp};
 use serde_json::{Value, json};
 use state::{Builder, State};
 
@@ -75,4 +75,28 @@ fn a_token_is_worth_nothing_to_others_after_the_end_or_with_another_name() {
     assert_eq!(changed("nomad_job_id", "db"), None);
     assert_eq!(changed("nomad_namespace", "other"), None);
     assert_eq!(workload_of(&state(ClientStatus::Complete).0, &default), None);
+}
+
+#[test]
+fn only_a_lost_allocations_poststop_tasks_get_identities_after_its_end() {
+    let mut job = testkit::job("web");
+    let tasks = &mut job.task_groups[0].tasks;
+    let lifecycle = Some(Lifecycle { hook: "poststop".into(), sidecar: false });
+    tasks.push(Task { name: "cleanup".to_owned(), lifecycle, ..tasks[0].clone() });
+    let mut alloc = testkit::alloc(&Arc::new(job), 1, &testkit::node(1));
+
+    for (status, expected) in [
+        (ClientStatus::Running, [true, true]),
+        (ClientStatus::Lost, [false, true]),
+        (ClientStatus::Complete, [false, false]),
+        (ClientStatus::Failed, [false, false]),
+    ] {
+        alloc.client = status;
+        assert_eq!(
+            ["web", "cleanup"].map(|task| may_sign(&alloc, alloc.node, [task])),
+            expected,
+            "{status:?}"
+        );
+        assert!(!may_sign(&alloc, testkit::node(2).id, ["cleanup"]), "{status:?}");
+    }
 }
