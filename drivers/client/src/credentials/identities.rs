@@ -50,6 +50,21 @@ pub(super) enum CredentialError {
     ShuttingDown,
 }
 
+impl CredentialError {
+    /// Returns it as the failure of a start.
+    pub(super) fn into_setup(self, shared: &Shared, context: &AllocContext) -> SetupError {
+        let recoverable = match self {
+            Self::Disabled(_) => false,
+            // Another server may know a new allocation already. One that is stopping would keep its replacement waiting in vain.
+            Self::Refused(_) => !shared.allocs.is_stopping(context.id),
+            Self::Outside(_) | Self::User(_) | Self::Write { .. } | Self::Login(..) | Self::ShuttingDown => {
+                true
+            }
+        };
+        SetupError::new(&self, recoverable)
+    }
+}
+
 /// Has every identity signed that a task wants to see, and gives them to it. Waits for a server.
 pub(crate) async fn fetch(
     shared: &Arc<Shared>,
@@ -57,9 +72,19 @@ pub(crate) async fn fetch(
     notes: &Notes,
 ) -> Result<(), SetupError> {
     let Some(task) = context.task(notes.task()) else { return Ok(()) };
-    let names: Vec<&str> = wanted(task).map(|identity| identity.name.as_str()).collect();
-    // Another server may know the allocation already.
-    renew(shared, context, task, &names).await.map_err(|error| SetupError::new(&error, true))
+    renew(shared, context, task, &names_of(task)).await.map_err(|error| error.into_setup(shared, context))
+}
+
+/// Writes the files of the identities that a task holds, which a reboot may have taken. Returns whether that has worked.
+pub(crate) async fn write_held(shared: &Shared, context: &AllocContext, task: &Task) -> bool {
+    let written = write(shared, context, task, &names_of(task)).await;
+    written
+        .inspect_err(|error| tracing::warn!(alloc = %context.id, %error, "cannot reuse identities"))
+        .is_ok()
+}
+
+fn names_of(task: &Task) -> Vec<&str> {
+    wanted(task).map(|identity| identity.name.as_str()).collect()
 }
 
 /// Has identities of a task signed, and gives them to it.
@@ -115,8 +140,8 @@ pub(super) async fn sign(
 
 /// Writes tokens to the files that the job wants.
 async fn write(
-    shared: &Arc<Shared>,
-    context: &Arc<AllocContext>,
+    shared: &Shared,
+    context: &AllocContext,
     task: &Task,
     names: &[&str],
 ) -> Result<(), CredentialError> {

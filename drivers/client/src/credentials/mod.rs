@@ -18,7 +18,7 @@ mod socket;
 mod tokens;
 mod vault_outages;
 
-pub(crate) use identities::fetch as fetch_identities;
+pub(crate) use identities::{fetch as fetch_identities, write_held as write_held_identities};
 pub(crate) use plugins::{
     PluginError as ProviderError, describe as describe_providers, version as provider_version,
 };

@@ -41,8 +41,7 @@ pub(crate) async fn fetch(
     let Some(task) = context.task(notes.task()) else { return Ok(()) };
     let access = context.access(&shared.db, &task.name);
     let login = Login::new(shared, context, notes);
-    let failed =
-        |error: CredentialError| SetupError::new(&error, !matches!(error, CredentialError::Disabled(_)));
+    let failed = |error: CredentialError| error.into_setup(shared, context);
     if let Some(consul) = shared.config.consul.as_ref().filter(|_| task.has_identity(CONSUL_IDENTITY))
         && access.get(|tokens| tokens.consul.clone()).is_none()
     {

@@ -10,6 +10,7 @@ use lifecycle::task::Step;
 use model::lookup::LookUp;
 use model::{Name, Nanos, Task, TaskEventKind};
 
+use crate::credentials::write_held_identities;
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
@@ -63,7 +64,10 @@ async fn servers_answer(shared: &Shared, context: &AllocContext, task: &Task) ->
 /// Names the last result of a step, if the task can start with it.
 async fn reusable(shared: &Shared, context: &AllocContext, task: &Task, step: Step) -> Option<&'static str> {
     match step {
-        Step::Identities => has_valid_identities(shared, context, task).then_some("identities"),
+        Step::Identities => {
+            let is_valid = has_valid_identities(shared, context, task);
+            (is_valid && write_held_identities(shared, context, task).await).then_some("identities")
+        }
         // Their values are not recorded, so an agent that took the task over may not have them.
         Step::Secrets => (!context.credentials.secrets(&task.name).is_empty()).then_some("secrets"),
         // The files may be artifacts that have just been fetched again.

@@ -79,11 +79,16 @@ impl AllocViews {
         self.stops.notify_waiters();
     }
 
+    /// Whether an allocation has been told to stop, or is gone.
+    pub(crate) fn is_stopping(&self, alloc: AllocId) -> bool {
+        self.views.lock().get(&alloc).is_none_or(|view| view.is_stopping)
+    }
+
     /// Waits until an allocation is told to stop, or is gone.
     pub(crate) async fn stopping(&self, alloc: AllocId) {
         loop {
             let notified = self.stops.notified();
-            if self.views.lock().get(&alloc).is_none_or(|view| view.is_stopping) {
+            if self.is_stopping(alloc) {
                 return;
             }
             notified.await;

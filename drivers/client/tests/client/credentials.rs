@@ -7,13 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::ShutdownMode;
-use model::{ClientStatus, Identity, Job, Nanos, SecretBlock};
+use model::{ClientStatus, Identity, Job, Lifecycle, Nanos, SecretBlock, Task};
 
 use crate::fixture::{Host, block_on, eventually, id, shell, text};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_is_given_its_identities_secrets_and_api", given),
     ("an_identity_is_renewed_before_it_ends_by_whatever_agent", renewed),
+    ("a_poststop_task_whose_identity_is_refused_does_not_try_for_ever", refused),
 ];
 
 fn identity(name: &str) -> Identity {
@@ -98,5 +99,29 @@ fn renewed() {
         assert!(update.tasks.values().all(|state| state.restarts == 0), "{}", host.events(alloc));
         host.servers.stop(alloc);
         host.reach(alloc, ClientStatus::Complete).await;
+    });
+}
+
+fn refused() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let _client = host.client().await;
+        let mut job = shell("service", 1, "exec sleep 900");
+        let group = &mut job.task_groups[0];
+        group.restart.as_mut().expect("a policy").mode = "delay".into();
+        let lifecycle = Some(Lifecycle { hook: "poststop".into(), sidecar: false });
+        let identities = vec![identity("x")];
+        group.tasks.push(Task {
+            name: "cleanup".to_owned(),
+            lifecycle,
+            identities,
+            ..group.tasks[0].clone()
+        });
+        host.servers.assign(&Arc::new(job), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+
+        host.servers.refuse_identities();
+        host.servers.stop(alloc);
+        host.reach(alloc, ClientStatus::Failed).await;
     });
 }

@@ -16,6 +16,7 @@ use crate::templates::{PORTS, template};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("in_an_outage_a_task_restarts_with_the_data_of_its_last_run", reused),
     ("in_an_outage_a_task_waits_if_that_data_has_expired_or_is_lost", not_reused),
+    ("in_an_outage_a_task_gets_back_the_files_of_its_identities", rewritten),
     ("in_an_outage_an_artifact_does_not_pass_for_the_template_above_it", overlaid),
     ("in_an_outage_the_next_agent_restarts_a_task_that_was_in_its_delay", delayed),
     ("a_leader_without_a_quorum_does_not_postpone_stop_on_client_after", with_deposed_leader),
@@ -127,6 +128,22 @@ fn not_reused() {
         assert_ne!(run(&host, expired, 2).await, run(&host, expired, 1).await);
         assert_eq!(run(&host, forgotten, 2).await, "up u");
         assert_eq!(run(&host, deleted, 2).await, "up 1;");
+    });
+}
+
+fn rewritten() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client().await;
+        let identity = Identity { name: "default".to_owned(), file: true, ..Identity::default() };
+        let alloc = start(&host, |task| task.identity = Some(identity)).await;
+        let file = host.path(alloc, "web/secrets/nomad_token");
+        std::fs::remove_file(&file).expect("gone, as after a reboot");
+
+        host.servers.set_down(true);
+        crash(&host, alloc);
+        run(&host, alloc, 2).await;
+        assert_eq!(std::fs::read_to_string(file).expect("written again"), "default-1");
     });
 }
 

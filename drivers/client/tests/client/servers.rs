@@ -51,6 +51,7 @@ struct State {
     missed: Option<model::Timestamp>,
     found: watch::Sender<ServiceCatalog>,
     signed: u32,
+    signs_nothing: bool,
     /// The client of another node, and how often it was asked for data.
     other: Option<Arc<Client>>,
     asked: u32,
@@ -232,6 +233,10 @@ impl Servers {
 
     pub(crate) fn tell(&self, watched: &Watched) {
         self.0.lock().tell(watched);
+    }
+
+    pub(crate) fn refuse_identities(&self) {
+        self.0.lock().signs_nothing = true;
     }
 
     pub(crate) fn attempts(&self) -> u32 {
@@ -431,6 +436,9 @@ impl ServerLink for Servers {
         _: AllocId,
         wanted: Vec<IdentityName>,
     ) -> BoxFuture<'_, Result<Vec<SignedIdentity>, LinkError>> {
+        if self.0.lock().signs_nothing {
+            return Box::pin(std::future::ready(Err(LinkError::Refused("it has ended".to_owned()))));
+        }
         self.answer(|state| {
             let sign = |name: IdentityName| {
                 state.signed += 1;
