@@ -189,6 +189,13 @@ const DRILL_GROUPS: &[Group] = &[
     (&[NETWORKS, Program("haproxy")], &[("a_cluster_goes_on_without_udp", without_udp::cluster_goes_on)]),
     (&[NETWORKS, IPV6], &[("ipv6_only_hosts_form_a_cluster", network_paths::ipv6_only_hosts_form_a_cluster)]),
     (
+        &[NETWORKS],
+        &[(
+            "a_late_address_is_in_the_first_registration",
+            network_paths::a_late_address_is_in_the_first_registration,
+        )],
+    ),
+    (
         &[crowds::ENOUGH_FILES],
         &[("ten_thousand_idle_clients_hold_up_nobody", crowds::idle_clients_hold_up_nobody)],
     ),

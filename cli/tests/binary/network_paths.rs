@@ -1,4 +1,4 @@
-//! Networks with IPv6 only, blocked UDP or a small MTU, as agents and `operator diagnose` report them.
+//! Networks with IPv6 only, a late address, blocked UDP or a small MTU, as agents and `operator diagnose` report them.
 
 use std::path::Path;
 
@@ -90,6 +90,22 @@ pub(crate) fn ipv6_only_hosts_form_a_cluster() {
 1 of 1 passed
 "
     );
+}
+
+pub(crate) fn a_late_address_is_in_the_first_registration() {
+    let site = Site::new("late-address");
+    site.shell("client", "ip -4 addr flush dev eth0");
+    let client = "client { enabled = true servers = [\"10.77.0.11\"] }";
+    let _agents = [site.start("server", SERVER), site.start("client", client)];
+    site.shell("client", "ip addr add 10.77.0.12/16 dev eth0; ip route add default dev eth0");
+
+    let get = |path: &str| {
+        let done = site.nomadctl(&["operator", "api", "-address=http://10.77.0.11:4646", path]);
+        serde_json::from_str::<Value>(&done.stdout).ok()
+    };
+    let id = eventually(SETTLE, || Some(get("/v1/nodes")?[0]["ID"].as_str()?.to_owned()));
+    let node = get(&format!("/v1/node/{id}")).unwrap();
+    assert_eq!(node["Attributes"]["unique.network.ip-address"], "10.77.0.12");
 }
 
 pub(crate) fn obstacles_are_named() {

@@ -20,6 +20,11 @@ use tokio::sync::mpsc;
 
 /// The servers, as a client sees them.
 pub trait ServerLink: Send + Sync + 'static {
+    /// Connects to a server, unless there is a connection or none is needed.
+    fn connect(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Registers the node, or its changes.
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>>;
 

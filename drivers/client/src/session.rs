@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use crate::message::Message;
 use crate::outage::Outage;
 use crate::shared::Shared;
-use crate::{LinkError, Registered, Registration, ServerLink, Watched, catalog, clock, epoch};
+use crate::{LinkError, Registered, Registration, ServerLink, Watched, catalog, clock, epoch, host};
 
 const FIRST_WAIT: Duration = Duration::from_millis(50);
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -40,7 +40,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     epoch::begin(&shared).await;
     loop {
         let began = Instant::now();
-        let outcome = register_in_own_epoch(&shared, &mut owes_epoch).await;
+        let outcome = connect_and_register(&shared, &engine, &mut owes_epoch).await;
         let is_refused = matches!(outcome, Err(LinkError::Refused(_) | LinkError::Outdated(_)));
         show_condition(&shared, outcome.as_ref().err(), is_refused);
         let wait = match outcome {
@@ -129,7 +129,17 @@ async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Messag
 }
 
 /// Registers the node, and once more if this agent has inherited its epoch, which a copy from before its start may have too.
-async fn register_in_own_epoch(shared: &Shared, owes_epoch: &mut bool) -> Result<Registered, LinkError> {
+async fn connect_and_register(
+    shared: &Shared,
+    engine: &mpsc::Sender<Message>,
+    owes_epoch: &mut bool,
+) -> Result<Registered, LinkError> {
+    if !shared.is_simulated() {
+        // The connection may be the first use of an address that has come late.
+        shared.link.connect().await?;
+        host::leave_loopback(shared, engine).await;
+    }
+
     let registered = register(shared).await?;
     if std::mem::take(owes_epoch) {
         epoch::begin(shared).await;

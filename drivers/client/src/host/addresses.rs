@@ -28,10 +28,7 @@ pub(super) struct Addresses {
 impl Addresses {
     /// Returns false while a change waits to be confirmed.
     pub(super) async fn follow(&mut self, shared: &Shared, engine: &mpsc::Sender<Message>) -> bool {
-        let options = Options { interface: None, ..host::options(&shared.config) };
-        let Some(Ok(interfaces)) = shared.block(move || fingerprint::interfaces(&options)).await else {
-            return true;
-        };
+        let Some(interfaces) = interfaces(shared).await else { return true };
         let node = shared.node.current();
         let networks = wanted_networks(&shared.config, &node, shared.db.address(), interfaces.clone());
 
@@ -49,15 +46,7 @@ impl Addresses {
         }
 
         if is_changed {
-            shared.node.change(|node| host::set_networks(node, networks));
-            if let Some(address) =
-                host::address(&shared.node.current()).filter(|new| Some(*new) != host::address(&node))
-            {
-                tracing::warn!("this node's address is now {address}");
-                shared.db.put_address(address);
-                // The engine is gone only when the client is.
-                let _ = engine.send(Message::AddressChanged).await;
-            }
+            take(shared, engine, networks).await;
         }
         shared.conditions.retain(ConditionKind::Address, |ip| lost.contains(ip));
         for ip in &lost {
@@ -67,6 +56,36 @@ impl Addresses {
         }
         (self.lost, self.differs_since) = (lost, None);
         self.lost.is_empty()
+    }
+}
+
+/// Gives a node that has only its loopback a real address at once, if there is one. Work that has waited for the node would otherwise
+/// start on the loopback, and be replaced seconds later.
+pub(crate) async fn leave_loopback(shared: &Shared, engine: &mpsc::Sender<Message>) {
+    let node = shared.node.current();
+    if host::address(&node).is_some_and(|address| address.is_loopback())
+        && let Some(interfaces) = interfaces(shared).await
+    {
+        let networks = wanted_networks(&shared.config, &node, shared.db.address(), interfaces);
+        if networks != node.resources.networks {
+            take(shared, engine, networks).await;
+        }
+    }
+}
+
+async fn interfaces(shared: &Shared) -> Option<Vec<Interface>> {
+    let options = Options { interface: None, ..host::options(&shared.config) };
+    shared.block(move || fingerprint::interfaces(&options)).await?.ok()
+}
+
+async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<NodeNetwork>) {
+    let old = host::address(&shared.node.current());
+    shared.node.change(|node| host::set_networks(node, networks));
+    if let Some(address) = host::address(&shared.node.current()).filter(|new| Some(*new) != old) {
+        tracing::warn!("this node's address is now {address}");
+        shared.db.put_address(address);
+        // The engine is gone only when the client is.
+        let _ = engine.send(Message::AddressChanged).await;
     }
 }
 

@@ -34,6 +34,10 @@ impl Link {
 }
 
 impl ServerLink for Link {
+    fn connect(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+        Box::pin(async { Ok(self.0.connection().await.map(drop)?) })
+    }
+
     fn register(&self, mut node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
         Box::pin(async move {
             let carrier = self.0.connection().await?.carrier();
