@@ -128,7 +128,7 @@ async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Messag
     std::future::pending().await
 }
 
-/// Registers the node, and once more if this agent has inherited its epoch, which a copy from before its start may have too.
+/// Connects, and registers the node with the address that it has by then. It does so once more if this agent has inherited its epoch, which a copy from before its start may have too.
 async fn connect_and_register(
     shared: &Shared,
     engine: &mpsc::Sender<Message>,

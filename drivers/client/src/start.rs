@@ -258,12 +258,8 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
         None => found.interfaces.iter_mut().for_each(|interface| interface.addresses.sort()),
     }
     let node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
-    // After a boot the recorded address may only be late.
-    let recorded = opened.db.address();
-    if let Some(address) = node::host::address(&node)
-        && recorded.is_none_or(|old| node::host::can_stand_in(old, address))
-    {
-        opened.db.put_address(address);
+    if let Some(address) = node::host::address(&node) {
+        node::host::record_address(&opened.db, address);
     }
     for warning in node::host::excess_reservations(&node) {
         tracing::warn!("{warning}");

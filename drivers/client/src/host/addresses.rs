@@ -83,7 +83,7 @@ async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<Nod
     shared.node.change(|node| host::set_networks(node, networks));
     if let Some(address) = host::address(&shared.node.current()).filter(|new| Some(*new) != old) {
         tracing::warn!("this node's address is now {address}");
-        shared.db.put_address(address);
+        host::record_address(&shared.db, address);
         // The engine is gone only when the client is.
         let _ = engine.send(Message::AddressChanged).await;
     }

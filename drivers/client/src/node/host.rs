@@ -8,6 +8,7 @@ use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::host_networks;
 use crate::identity::Identity;
+use crate::state_db::StateDb;
 use crate::{AddressFamily, Config, ResourceSettings};
 
 /// Returns what is to be fingerprinted.
@@ -93,6 +94,13 @@ pub(crate) fn address(node: &Node) -> Option<IpAddr> {
 /// Neither the loopback nor an address of the other family stands in for a real one.
 pub(crate) fn can_stand_in(old: IpAddr, new: IpAddr) -> bool {
     old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4())
+}
+
+/// Records the node's address, unless the recorded one may only be late, as after a boot.
+pub(crate) fn record_address(db: &StateDb, address: IpAddr) {
+    if db.address().is_none_or(|recorded| can_stand_in(recorded, address)) {
+        db.put_address(address);
+    }
 }
 
 /// Puts an address before the others of its family and interface.
@@ -208,6 +216,17 @@ fn networks(interfaces: &[Interface], family: Option<AddressFamily>) -> Vec<Node
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_address_that_may_be_late_stays_recorded() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let db = StateDb::open(dir.path(), model::Timestamp::NEVER).expect("database");
+        let recorded = ["127.0.0.1", "10.0.0.1", "127.0.0.1", "fd00::1", "10.0.0.2"].map(|address| {
+            record_address(&db, address.parse().expect("an address"));
+            db.address().expect("recorded").to_string()
+        });
+        assert_eq!(recorded, ["127.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.2"]);
+    }
 
     #[test]
     fn a_reservation_that_leaves_nothing_is_warned_of() {
