@@ -44,7 +44,6 @@ pub(super) async fn fetch(
     templates::forget_below(shared, context, task, only.as_deref().unwrap_or(Path::new("")));
 
     let (mut destinations, mut in_secrets) = (BTreeSet::new(), BTreeSet::new());
-    let mut is_complete = true;
     for (position, wanted) in
         spec.artifacts.iter().enumerate().filter(|(position, _)| positions.contains(position))
     {
@@ -61,16 +60,13 @@ pub(super) async fn fetch(
                 in_secrets.extend(directories.iter().any(|dir| dir.starts_with(&secrets)).then_some(position))
             }
             // It may have nothing in `secrets`, so its source must not keep the task from starting.
-            Err(error) if is_guess => {
-                is_complete = false;
-                notes.note(error.kind).await;
-            }
+            Err(error) if is_guess => notes.note(error.kind).await,
             Err(error) => return Err(error),
         }
     }
 
     sync(paths.clone(), destinations).await?;
-    if is_complete {
+    if !only_secrets {
         shared.db.put_secret_artifacts(context.id, task, Some(&in_secrets));
     }
     Ok(())

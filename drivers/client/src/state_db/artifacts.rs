@@ -1,4 +1,4 @@
-//! Records of a task's artifacts: those that a reboot would take, and those that it has lost and not got back, with its templates on top.
+//! Records of a task's artifacts: those that a reboot would take, and those that it has lost, until they and its templates are back.
 
 use std::collections::BTreeSet;
 
