@@ -113,7 +113,7 @@ impl Engine {
         let Some(spec) = context.task(task).filter(|_| context.paths.is_some()) else { return };
         let notes = Notes::new(self.sender.clone(), id, task);
         let mut followers = Vec::new();
-        // What is taken over after a reboot is only an exit, and its `secrets` are gone.
+        // What is taken over after a reboot has lost its `secrets`.
         if started || !self.shared.rebooted {
             context.credentials.note_running(task);
         }

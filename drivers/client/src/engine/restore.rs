@@ -185,7 +185,7 @@ impl Engine {
         let absence = self.absence();
         for TakenOver { id, running, actions, has_dir, is_lost } in known {
             if let Some(runner) = self.runners.get(&id) {
-                // After a reboot, drivers recover only tasks whose exits they have kept.
+                // After a reboot, a recovered task may be no more than an exit that its driver has kept.
                 let is_idle = (running.is_empty() || self.shared.rebooted) && !runner.machine.is_over();
                 let needs_servers = is_idle || is_lost || runner.machine.must_stop_after(absence);
                 self.unconfirmed.insert(id, Unconfirmed { starts: Vec::new(), needs_servers });

@@ -357,7 +357,9 @@ fn confirmed_after_reboot() {
         let log = host.path(alloc, "alloc/logs/web.stdout.0");
         let starts = || std::fs::read_to_string(&log).expect("a log").lines().count();
         for agent in 1..=2 {
+            let before = host.servers.attempts();
             let client = host.client().await;
+            eventually(|| host.servers.attempts() > before, || "no registration".to_owned()).await;
             // Longer than the delay and a start.
             tokio::time::sleep(Duration::from_secs(1)).await;
             assert_eq!(starts(), 1, "agent {agent}");
