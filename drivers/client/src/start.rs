@@ -259,7 +259,7 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
     }
     let node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
     if let Some(address) = node::host::address(&node) {
-        node::host::record_address(&opened.db, address);
+        node::host::record_address(&opened.db, address, config.resources.address_family);
     }
     for warning in node::host::excess_reservations(&node) {
         tracing::warn!("{warning}");

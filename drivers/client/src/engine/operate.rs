@@ -15,6 +15,7 @@ use tokio::sync::oneshot;
 use super::handover::Handover;
 use super::moved::record_location;
 use crate::alloc_dir::{create_alloc, has_data, has_disk, remove_secrets, sync_layout};
+use crate::host::await_addresses;
 use crate::host::strays::runs_unmanaged;
 use crate::node_record::unless_hung;
 use crate::notes::Notes;
@@ -90,6 +91,7 @@ pub(super) async fn prepare_alloc(
     }
     shared.allocs.show_wait(context.id, None);
     await_turn(shared, &context).await;
+    await_addresses(shared, &context).await;
     if network::is_isolated(&context) || network::dev::is_wanted(shared, group) {
         for task in &group.tasks {
             let Some(driver) = shared.drivers.get(&task.driver) else { continue };

@@ -3,7 +3,8 @@
 //! An address that is gone becomes a condition, for which the leader replaces the allocations with ports on it.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
+use std::io::ErrorKind;
+use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
 use fingerprint::{Interface, Options};
@@ -15,9 +16,13 @@ use crate::Config;
 use crate::message::Message;
 use crate::node::host;
 use crate::shared::Shared;
+use crate::task::AllocContext;
 
 /// The time for which a change has to last. Addresses go for a moment when the network is restarted.
 const GRACE: Duration = Duration::from_secs(5);
+/// The longest time that an allocation waits for the addresses of its ports.
+const LONGEST_WAIT: Duration = Duration::from_mins(1);
+const POLL: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(super) struct Addresses {
@@ -73,6 +78,21 @@ pub(crate) async fn leave_loopback(shared: &Shared, engine: &mpsc::Sender<Messag
     }
 }
 
+/// Waits until the host has the addresses of an allocation's ports, or the allocation is to stop. After a boot they may be late, or the
+/// servers may be about to replace it. At the limit it starts, since its tasks may not bind to them.
+pub(crate) async fn await_addresses(shared: &Shared, context: &AllocContext) {
+    let addresses: BTreeSet<IpAddr> =
+        context.assigned.ports.iter().filter_map(|port| port.host_ip.parse().ok()).collect();
+    let is_missing = |ip: &IpAddr| {
+        UdpSocket::bind((*ip, 0)).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
+    };
+    let limit = Instant::now() + LONGEST_WAIT;
+    while addresses.iter().any(is_missing) && Instant::now() < limit && !shared.allocs.is_stopping(context.id)
+    {
+        tokio::time::sleep(POLL).await;
+    }
+}
+
 async fn interfaces(shared: &Shared) -> Option<Vec<Interface>> {
     let options = Options { interface: None, ..host::options(&shared.config) };
     shared.block(move || fingerprint::interfaces(&options)).await?.ok()
@@ -83,7 +103,7 @@ async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<Nod
     shared.node.change(|node| host::set_networks(node, networks));
     if let Some(address) = host::address(&shared.node.current()).filter(|new| Some(*new) != old) {
         tracing::warn!("this node's address is now {address}");
-        host::record_address(&shared.db, address);
+        host::record_address(&shared.db, address, shared.config.resources.address_family);
         // The engine is gone only when the client is.
         let _ = engine.send(Message::AddressChanged).await;
     }
@@ -116,8 +136,8 @@ fn wanted_networks(
 ) -> Vec<NodeNetwork> {
     let known = &node.resources.networks;
     let Some(announced) = host::address(node) else { return known.clone() };
-    let recorded = recorded.filter(|ip| interfaces.iter().any(|interface| has(interface, *ip)));
-    let current = recorded.unwrap_or(announced);
+    let present = recorded.filter(|ip| interfaces.iter().any(|interface| has(interface, *ip)));
+    let current = present.unwrap_or(announced);
     let holder = interfaces.iter().find(|interface| has(interface, current) && !interface.loopback);
     // An outage of its device does not move the node to another network, such as that of storage.
     let last = known.first().filter(|_| !announced.is_loopback()).map(|network| network.device.to_string());
@@ -126,7 +146,10 @@ fn wanted_networks(
     {
         interfaces.iter_mut().for_each(|interface| interface.default = interface.device == device);
     }
-    host::prefer(&mut interfaces, current);
+    // The recorded address decides the family even while it is gone: one of the other may only have come first after a boot.
+    for ip in [announced].into_iter().chain(recorded) {
+        host::prefer(&mut interfaces, ip);
+    }
 
     let found = host::host_networks(&config.resources, &interfaces);
     let aliases =
@@ -138,6 +161,7 @@ fn wanted_networks(
         };
         if of(&networks).is_empty() {
             let (old, new) = (of(known), of(&found));
+            let recorded = recorded.filter(|_| alias == "default");
             networks.extend(if can_replace(&old, &new, recorded) { new } else { old });
         }
     }
@@ -147,13 +171,49 @@ fn wanted_networks(
 
 fn can_replace(old: &[NodeNetwork], new: &[NodeNetwork], recorded: Option<IpAddr>) -> bool {
     let first = |networks: &[NodeNetwork]| networks.first()?.ip.parse::<IpAddr>().ok();
-    first(new)
-        .is_some_and(|new| Some(new) == recorded || first(old).is_none_or(|old| host::can_stand_in(old, new)))
+    let recorded = recorded.filter(|ip| !ip.is_loopback());
+    first(new).is_some_and(|new| {
+        let stands_in = |earlier| host::can_stand_in(earlier, new);
+        first(old).is_none_or(stands_in) || recorded.is_some_and(stands_in)
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Returns the addresses that a node takes in turn while its interface has these.
+    fn followed(recorded: &str, changes: &[&[&str]]) -> Vec<String> {
+        let (config, mut node) = (Config::new("state".into(), "alloc".into()), testkit::node(1));
+        node.resources.networks.truncate(1);
+        (node.resources.networks[0].ip, node.resources.networks[0].alias) =
+            ("127.0.0.1".into(), "default".into());
+        let follow = |ips: &&[&str]| {
+            let address = |ip: &&str| fingerprint::Address { ip: ip.parse().expect("an address") };
+            let interface = Interface {
+                device: "eth0".to_owned(),
+                mac: String::new(),
+                mbits: 1000,
+                loopback: false,
+                default: true,
+                addresses: ips.iter().map(address).collect(),
+            };
+            node.resources.networks = wanted_networks(&config, &node, recorded.parse().ok(), vec![interface]);
+            node.resources.networks[0].ip.to_string()
+        };
+        changes.iter().map(follow).collect()
+    }
+
+    #[test]
+    fn a_node_returns_to_its_family_with_a_new_lease() {
+        assert_eq!(followed("10.0.0.1", &[&["fd00::1"], &["10.0.0.2", "fd00::1"]]), ["fd00::1", "10.0.0.2"]);
+    }
+
+    #[test]
+    fn a_node_stays_in_its_family_when_the_other_is_added() {
+        let changes: [&[&str]; 3] = [&["10.0.0.1", "fd00::1"], &["10.0.0.1"], &["10.0.0.1", "fd00::2"]];
+        assert_eq!(followed("fd00::1", &changes), ["fd00::1", "fd00::1", "fd00::2"]);
+    }
 
     #[test]
     fn a_port_on_loopback_is_left_behind_unless_its_network_is_there() {

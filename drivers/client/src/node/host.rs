@@ -96,17 +96,22 @@ pub(crate) fn can_stand_in(old: IpAddr, new: IpAddr) -> bool {
     old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4())
 }
 
-/// Records the node's address, unless the recorded one may only be late, as after a boot.
-pub(crate) fn record_address(db: &StateDb, address: IpAddr) {
-    if db.address().is_none_or(|recorded| can_stand_in(recorded, address)) {
+/// Records the node's address if it is of the `preferred` family. Otherwise it does not if the recorded one may only be late, as after a boot.
+pub(crate) fn record_address(db: &StateDb, address: IpAddr, preferred: Option<AddressFamily>) {
+    let is_preferred = preferred == Some(family_of(address)) && !address.is_loopback();
+    if is_preferred || db.address().is_none_or(|recorded| can_stand_in(recorded, address)) {
         db.put_address(address);
     }
 }
 
-/// Puts an address before the others of its family and interface.
+const fn family_of(ip: IpAddr) -> AddressFamily {
+    if ip.is_ipv6() { AddressFamily::Ipv6 } else { AddressFamily::Ipv4 }
+}
+
+/// Puts an address first on its interface, and its family first on all.
 pub(crate) fn prefer(interfaces: &mut [Interface], ip: IpAddr) {
     for interface in interfaces {
-        interface.addresses.sort_by_key(|address| (address.ip.is_ipv6(), address.ip != ip));
+        interface.addresses.sort_by_key(|address| (family_of(address.ip) != family_of(ip), address.ip != ip));
     }
 }
 
@@ -206,9 +211,8 @@ fn networks(interfaces: &[Interface], family: Option<AddressFamily>) -> Vec<Node
         mbits: interface.mbits,
         alias: Name::from("default"),
     };
-    let is_other = |address: &fingerprint::Address| {
-        family.is_some_and(|family| address.ip.is_ipv6() != (family == AddressFamily::Ipv6))
-    };
+    let is_other =
+        |address: &fingerprint::Address| family.is_some_and(|family| family != family_of(address.ip));
     let (others, wanted): (Vec<_>, Vec<_>) = interface.addresses.iter().partition(|one| is_other(one));
     wanted.into_iter().chain(others).map(network).collect()
 }
@@ -222,10 +226,14 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let db = StateDb::open(dir.path(), model::Timestamp::NEVER).expect("database");
         let recorded = ["127.0.0.1", "10.0.0.1", "127.0.0.1", "fd00::1", "10.0.0.2"].map(|address| {
-            record_address(&db, address.parse().expect("an address"));
+            record_address(&db, address.parse().expect("an address"), None);
             db.address().expect("recorded").to_string()
         });
         assert_eq!(recorded, ["127.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.2"]);
+
+        let preferred = "fd00::1".parse().expect("an address");
+        record_address(&db, preferred, Some(AddressFamily::Ipv6));
+        assert_eq!(db.address(), Some(preferred));
     }
 
     #[test]

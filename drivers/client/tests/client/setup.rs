@@ -11,6 +11,7 @@ use crate::fixture::{Host, block_on, id, set_config, shell, text};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("tasks_get_their_environment_and_their_references_replaced", environment),
+    ("no_task_starts_at_once_on_an_address_that_the_host_lacks", missing_address),
     ("the_payload_of_a_dispatch_is_a_file", payload),
     ("what_cannot_be_started_fails_and_says_why", hostile),
     ("the_node_is_registered_with_what_the_host_has", node),
@@ -96,6 +97,33 @@ NOMAD_META_tier=group of j
 NOMAD_META_TIER=group of j
 GREETING=from web in r7
 arg=8080/linux ${nope.x}from web in r7";
+
+fn missing_address() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client().await;
+        let (stranded, control) = (id(), id());
+        let job = Arc::new(shell("batch", 0, "sleep 0.5"));
+        // The first is reserved for documentation, so no host has it.
+        for (alloc, ip) in [(stranded, "192.0.2.77"), (control, "127.0.0.1")] {
+            let port = AssignedPort {
+                label: "http".into(),
+                value: 23_456,
+                to: 0,
+                host_ip: ip.into(),
+                host_network: "default".into(),
+                reserved: false,
+            };
+            let assigned = Assigned { ports: Box::new([port]), ..Assigned::default() };
+            host.servers.assign_with(&job, &[alloc], &assigned);
+        }
+        host.reach(control, ClientStatus::Complete).await;
+
+        host.servers.stop(stranded);
+        let events = host.reach(stranded, ClientStatus::Complete).await;
+        assert!(!events.contains("Started"), "{events}");
+    });
+}
 
 fn payload() {
     block_on(async {
