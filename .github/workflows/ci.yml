@@ -21,7 +21,7 @@ jobs:
   linux:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests make namespaces and cgroups. Their Docker daemons need a /tmp that is not an overlay.
       options: --privileged --init --cgroupns host --volume /tmp
     timeout-minutes: 120
@@ -32,7 +32,7 @@ jobs:
 
   lint:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2
@@ -41,7 +41,7 @@ jobs:
 
   site:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

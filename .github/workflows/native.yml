@@ -37,7 +37,7 @@ jobs:
     steps:
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - run: cargo build --locked --package nomadctl --profile ${{ inputs.release && 'release' || 'dev' }}
       - run: bash xtask/platforms/smoke.sh "$PROGRAM"
       - if: inputs.release

@@ -15,7 +15,7 @@ env:
 jobs:
   list:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     outputs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
@@ -34,7 +34,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests make namespaces and cgroups. Their Docker daemons need a /tmp that is not an overlay.
       options: --privileged --init --cgroupns host --volume /tmp
     timeout-minutes: 240
@@ -48,7 +48,7 @@ jobs:
 
   advisories:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2

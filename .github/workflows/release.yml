@@ -22,7 +22,7 @@ jobs:
     needs: native
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests make namespaces and cgroups. Their Docker daemons need a /tmp that is not an overlay.
       options: --privileged --init --cgroupns host --volume /tmp
     timeout-minutes: 300

@@ -122,7 +122,7 @@ fn command_list(commands: &[&Command]) -> String {
 /// Returns the flags by heading, the general ones first.
 fn headings(command: &Command) -> Vec<(String, Vec<&Arg>)> {
     let name = command.get_name();
-    let own = format!("{}{} Options", name[..1].to_uppercase(), &name[1..].replace('-', " "));
+    let own = format!("{}{} Options", name[..1].to_uppercase(), name[1..].replace('-', " "));
     let (general, special) = flags(command);
     let mut all = vec![("General Options".to_owned(), general), (own, special)];
     all.retain(|(_, flags)| !flags.is_empty());

@@ -1,6 +1,6 @@
 //! Checks of the web interface's scripts and styles: `prettier`, `eslint` and `tsc`.
 //!
-//! Limits: needs Node.js 18.18 or later, with npm. Building the program needs neither.
+//! Limits: needs Node.js 26 or later, with npm. Building the program needs neither.
 
 use std::fs;
 use std::path::PathBuf;

@@ -199,7 +199,7 @@ pub(crate) fn id_bytes(prefix: &str) -> Option<Vec<u8>> {
     let digits: Vec<u8> =
         prefix.chars().filter(|character| *character != '-').map(digit).collect::<Option<_>>()?;
     (digits.len() >= MIN_ID_DIGITS)
-        .then(|| digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect())
+        .then(|| digits.as_chunks().0.iter().map(|[high, low]| high << 4 | low).collect())
 }
 
 /// Reads a time in RFC 3339, or a span before `now` such as `90m` or `7d`.

@@ -137,7 +137,7 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
         return Err(D::Error::custom("columns of placements differ in length"));
     }
     let mut numbers = columns.numbers.chunks_exact(columns.terms.len() + 1);
-    let ids = columns.ids.0.chunks_exact(ID).zip(columns.nodes.0.chunks_exact(ID));
+    let ids = columns.ids.0.as_chunks::<ID>().0.iter().zip(columns.nodes.0.as_chunks::<ID>().0);
     let mut placements: Vec<Placement> = Vec::with_capacity(count);
     for (((id, node), index), own) in ids.zip(&columns.indexes).zip(&columns.own) {
         let node = NodeId(number(node));

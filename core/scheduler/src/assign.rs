@@ -134,7 +134,7 @@ fn assigned(
 }
 
 /// The addresses of the host network that a port is taken from.
-fn addresses<'a>(node: &'a Node, ask: &PortAsk) -> Result<(SmallVec<[&'a Name; 2]>, Name), Reason> {
+fn addresses<'a>(node: &'a Node, ask: &PortAsk) -> Result<(SmallVec<&'a Name, 2>, Name), Reason> {
     let name = host_network(node, ask).unwrap_or_default();
     let mut networks = node.resources.networks.iter().filter(|network| is_address_of(network, &name));
     let Some(first) = networks.next() else {

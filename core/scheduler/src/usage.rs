@@ -291,10 +291,10 @@ fn remove_superseded<T>(
 }
 
 /// The ports of one allocation, each once, without those that may collide.
-fn ports<'c>(claim: &Claim<'c>) -> SmallVec<[(u16, &'c Name); 4]> {
+fn ports<'c>(claim: &Claim<'c>) -> SmallVec<(u16, &'c Name), 4> {
     let ports =
         claim.assigned.ports.iter().filter(|port| !(port.reserved && claim.ignores_collision(&port.label)));
-    let mut ports: SmallVec<[(u16, &Name); 4]> = ports.map(|port| (port.value, &port.host_ip)).collect();
+    let mut ports: SmallVec<(u16, &Name), 4> = ports.map(|port| (port.value, &port.host_ip)).collect();
     ports.sort_unstable();
     ports.dedup();
     ports

@@ -1,7 +1,6 @@
 //! Following the servers' registry, for the namespaces that somebody has subscribed to.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ const RETRY: Duration = Duration::from_millis(500);
 type Wanted = watch::Receiver<BTreeMap<Name, usize>>;
 
 /// Keeps the catalog up to date; to be dropped when the client is not registered.
-pub(crate) async fn follow(shared: &Shared) -> Infallible {
+pub(crate) async fn follow(shared: &Shared) -> ! {
     let mut wanted = shared.catalog.wanted.subscribe();
     loop {
         let namespaces: Vec<Name> = wanted.borrow_and_update().keys().cloned().collect();

@@ -7,7 +7,6 @@
 //!     └── waiting (50 ms to 5 s, 1 to 16 s when they are busy, 30 s when refused) ◀┘
 //! ```
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -188,9 +187,9 @@ async fn serve(
         error = ping(shared, registered) => error,
         error = receive(link, engine, &has_leader, on_push) => error,
         error = renew(shared) => error,
-        never = follow_date(shared), if !shared.is_simulated() => match never {},
-        never = record_contact(shared, has_leader.subscribe()), if !shared.is_simulated() => match never {},
-        never = catalog::follow(shared) => match never {},
+        never = follow_date(shared), if !shared.is_simulated() => never,
+        never = record_contact(shared, has_leader.subscribe()), if !shared.is_simulated() => never,
+        never = catalog::follow(shared) => never,
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
 }
@@ -219,7 +218,7 @@ async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
 }
 
 /// Lets the next agent go on counting `stop_on_client_after`. The disk is left alone while no allocation has that.
-async fn record_contact(shared: &Shared, mut has_leader: watch::Receiver<bool>) -> Infallible {
+async fn record_contact(shared: &Shared, mut has_leader: watch::Receiver<bool>) -> ! {
     loop {
         // The sender outlives this future.
         let _ = has_leader.wait_for(|has_leader| *has_leader).await;
@@ -237,7 +236,7 @@ async fn record_contact(shared: &Shared, mut has_leader: watch::Receiver<bool>) 
 }
 
 /// Asks for the servers' date now and then; more often after a jump of this host's, and while the two differ.
-async fn follow_date(shared: &Shared) -> Infallible {
+async fn follow_date(shared: &Shared) -> ! {
     let (mut jumps, mut due) = (JumpDetector::default(), Instant::now());
     let mut differed = false;
     loop {

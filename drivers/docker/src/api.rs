@@ -72,7 +72,7 @@ impl Call {
     }
 
     pub(crate) fn bytes(self, body: Vec<u8>) -> Self {
-        let body = BodyExt::map_err(Full::new(Bytes::from(body)), |never| -> io::Error { match never {} });
+        let body = BodyExt::map_err(Full::new(Bytes::from(body)), |never| -> io::Error { never });
         Self { body: UnsyncBoxBody::new(body), ..self }
     }
 

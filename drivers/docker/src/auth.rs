@@ -176,7 +176,7 @@ async fn from_helper(helper: &str, server: &str) -> Result<Option<Credentials>, 
     let is_token = answer.username == TOKEN;
     let (token, password) = if is_token { (Some(answer.secret), None) } else { (None, Some(answer.secret)) };
     Ok(Some(Credentials {
-        username: Some(answer.username).filter(|_| !is_token),
+        username: (!is_token).then_some(answer.username),
         password,
         identitytoken: token,
         serveraddress: Some(server.to_owned()),

@@ -225,23 +225,33 @@ macro_rules! getter {
 impl Decoded {
     getter!(
         /// Returns a text.
-        text, Text, String
+        text,
+        Text,
+        String
     );
     getter!(
         /// Returns a boolean.
-        bool, Bool, bool
+        bool,
+        Bool,
+        bool
     );
     getter!(
         /// Returns a whole number.
-        int, Int, i64
+        int,
+        Int,
+        i64
     );
     getter!(
         /// Returns a span of time.
-        duration, Duration, Duration
+        duration,
+        Duration,
+        Duration
     );
     getter!(
         /// Returns a list.
-        text_list, TextList, Vec<String>
+        text_list,
+        TextList,
+        Vec<String>
     );
     getter!(
         /// Returns a map.
@@ -249,11 +259,15 @@ impl Decoded {
     );
     getter!(
         /// Returns a block.
-        block, Block, Decoded
+        block,
+        Block,
+        Decoded
     );
     getter!(
         /// Returns blocks, in their order.
-        blocks, Blocks, Vec<Decoded>
+        blocks,
+        Blocks,
+        Vec<Decoded>
     );
 }
 

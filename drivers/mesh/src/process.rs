@@ -20,7 +20,6 @@ pub const SUBCOMMAND: &str = "connect-proxy";
 const EXIT_MARGIN: Duration = Duration::from_millis(250);
 
 /// Serves the directory that the arguments name, until SIGINT or SIGTERM.
-#[must_use]
 pub fn main() -> ExitCode {
     dataplane::main(run)
 }

@@ -5,7 +5,7 @@
 use jiff::civil::Date;
 use jiff::fmt::strtime::BrokenDownTime;
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp, ZonedDateTime};
 
 /// The layout in which Go prints a time.
 pub(crate) const DEFAULT_LAYOUT: &str = "2006-01-02 15:04:05.999999999 -0700 MST";
@@ -51,11 +51,11 @@ pub fn go_time(layout: &str, nanos: i64) -> String {
     format_time(layout, &utc_time(nanos))
 }
 
-pub(crate) fn utc_time(nanos: i64) -> Zoned {
-    (Timestamp::UNIX_EPOCH + SignedDuration::from_nanos(nanos)).to_zoned(TimeZone::UTC)
+pub(crate) fn utc_time(nanos: i64) -> ZonedDateTime {
+    (Timestamp::UNIX_EPOCH + SignedDuration::from_nanos(nanos)).to_zoned_datetime(TimeZone::UTC)
 }
 
-pub(crate) fn format_time(layout: &str, time: &Zoned) -> String {
+pub(crate) fn format_time(layout: &str, time: &ZonedDateTime) -> String {
     let format = to_strftime(layout, |word| match word {
         "Z07:00" | "Z0700" if time.offset().is_zero() => Some("Z"),
         "MST" if time.time_zone().iana_name().is_none() => Some("%z"),
@@ -65,7 +65,7 @@ pub(crate) fn format_time(layout: &str, time: &Zoned) -> String {
 }
 
 /// Parses a time. Fields that the layout lacks have their lowest value, and the name of a zone counts as UTC.
-pub(crate) fn parse_time(layout: &str, text: &str) -> Result<Zoned, jiff::Error> {
+pub(crate) fn parse_time(layout: &str, text: &str) -> Result<ZonedDateTime, jiff::Error> {
     let format = to_strftime(layout, |word| match word {
         "Z07:00" | "Z0700" if text.contains('Z') => Some("Z"),
         "MST" => text.rsplit(|letter: char| !letter.is_ascii_uppercase()).find(|name| name.len() >= 3),
@@ -78,7 +78,8 @@ pub(crate) fn parse_time(layout: &str, text: &str) -> Result<Zoned, jiff::Error>
     let date = fields.to_date().or_else(|_| {
         Date::new(fields.year().unwrap_or(0), fields.month().unwrap_or(1), fields.day().unwrap_or(1))
     })?;
-    date.to_datetime(fields.to_time()?).to_zoned(fields.offset().map_or(TimeZone::UTC, TimeZone::fixed))
+    date.to_datetime(fields.to_time()?)
+        .to_zoned_datetime(fields.offset().map_or(TimeZone::UTC, TimeZone::fixed))
 }
 
 /// Translates a layout; `exception` may override what a word stands for.

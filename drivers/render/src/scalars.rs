@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use gotmpl::Value;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use parking_lot::Mutex;
 use semver::Version;
 use serde_json::Value as Json;
@@ -20,7 +20,7 @@ pub(crate) enum Scalar {
     Number(serde_json::Number),
     /// The time of a variable: an integer that prints as a date.
     UnixNanos(i64),
-    Time(Zoned),
+    Time(ZonedDateTime),
     Version {
         version: Version,
         original: String,

@@ -26,7 +26,6 @@ const DRAIN_TIME: Duration = Duration::from_secs(1);
 const BACKLOG: i32 = 1_024;
 
 /// Serves the directory that the arguments name.
-#[must_use]
 pub fn main() -> ExitCode {
     sandbox::session::close_inherited();
     // It fails only if the process leads a session already.

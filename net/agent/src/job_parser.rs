@@ -57,7 +57,6 @@ pub(crate) async fn parse(request: &ParseRequest, memory: usize) -> Result<Vec<u
 }
 
 /// Runs the child.
-#[must_use]
 pub fn main() -> ExitCode {
     limit_resources().and_then(|()| answer()).unwrap_or(ExitCode::FAILURE)
 }

@@ -59,7 +59,7 @@ impl AgentBackend {
         };
         if region == self.region {
             let server = self.server().map_err(|error| error.text().to_owned())?;
-            server.join(&[address.to_owned()]).await.map_err(|error| error.to_string())?;
+            server.join(std::slice::from_ref(address)).await.map_err(|error| error.to_string())?;
         }
         gossip.join(address).await.map(|_| ()).map_err(|error| error.to_string())
     }

@@ -43,7 +43,8 @@ impl Proxies {
         let target =
             Uri::builder().scheme("http").authority(server.authority()).path_and_query("/").build()?;
         let no_proxy = self.no_proxy_for(server);
-        let intercept = |url: &str| Matcher::builder().all(url).no(&no_proxy).build().intercept(&target);
+        let intercept =
+            |url: &str| Matcher::builder().all(url).no(&no_proxy).build_lossy().intercept(&target);
 
         // The matcher does not tell an exempt server from a malformed URL, and a typo must not bypass the proxy.
         if intercept("http://placeholder").is_none() {

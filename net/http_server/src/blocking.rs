@@ -27,7 +27,7 @@ pub struct Read<T> {
 /// The wait of one query.
 pub struct Wait<'a, W: Watch + ?Sized> {
     watch: &'a W,
-    topics: SmallVec<[W::Topic; 2]>,
+    topics: SmallVec<W::Topic, 2>,
     /// The index that the caller has already seen.
     seen: u64,
     /// None if the query does not block, or its time is up.

@@ -7,15 +7,15 @@ use smallvec::SmallVec;
 
 /// A text that needs no allocation up to `N` bytes.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub(crate) struct ShortText<const N: usize>(SmallVec<[u8; N]>);
+pub(crate) struct ShortText<const N: usize>(SmallVec<u8, N>);
 
 impl<const N: usize> ShortText<N> {
     pub(crate) fn new(text: &str) -> Self {
-        Self(SmallVec::from_slice(text.as_bytes()))
+        Self(SmallVec::from(text.as_bytes()))
     }
 
     pub(crate) fn push_str(&mut self, text: &str) {
-        self.0.extend_from_slice(text.as_bytes());
+        self.0.extend(text.as_bytes());
     }
 
     /// Returns the length in bytes.

@@ -39,7 +39,7 @@ impl Machine for Counter {
         from.read_to_end(&mut bytes)?;
         let word = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("eight bytes"));
         *self.counts.lock() =
-            bytes.chunks_exact(RECORD).map(|pair| (word(&pair[..8]), word(&pair[8..]))).collect();
+            bytes.as_chunks::<RECORD>().0.iter().map(|pair| (word(&pair[..8]), word(&pair[8..]))).collect();
         Ok(())
     }
 }

@@ -80,7 +80,7 @@ impl Clock {
     }
 
     fn show(&self, time: Timestamp) -> String {
-        let zoned = time.to_zoned(self.zone.clone());
+        let zoned = time.to_zoned_datetime(self.zone.clone());
         let zone = if zoned.offset().is_zero() { "Z".to_owned() } else { zoned.strftime("%:z").to_string() };
         format!("{}{zone}", zoned.strftime("%Y-%m-%dT%H:%M:%S"))
     }

@@ -3,7 +3,6 @@
 //! Until then the cluster prints to the caller's stdout and stderr, and afterwards to its log. Its stdin is a socket,
 //! which brings a job file `-` and takes the exit code back.
 
-use std::convert::Infallible;
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::os::fd::OwnedFd;
@@ -85,7 +84,7 @@ pub(super) fn release_caller(log: &File, exit: Exit) -> Result<(), CommandError>
 }
 
 /// Keeps the log within its limit.
-pub(super) async fn limit_log(log: &File) -> Infallible {
+pub(super) async fn limit_log(log: &File) -> ! {
     loop {
         tokio::time::sleep(TRIM_INTERVAL).await;
         // The only place to report a failure would be the log itself.

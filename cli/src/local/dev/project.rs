@@ -1,7 +1,6 @@
 //! The loop of `dev`: it submits the job files, reports on their jobs, and reacts to changed files.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -133,7 +132,7 @@ impl<'a> Project<'a> {
     }
 
     /// Takes steps without end.
-    pub(super) async fn follow(&mut self, client: &Client, redeployer: &Redeployer) -> Infallible {
+    pub(super) async fn follow(&mut self, client: &Client, redeployer: &Redeployer) -> ! {
         loop {
             self.step(client, redeployer).await;
         }

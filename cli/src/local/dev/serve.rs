@@ -1,7 +1,6 @@
 //! The life of a dev cluster in this process, from its start to the end of its tasks.
 
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::fs::File;
 use std::pin::pin;
 use std::time::{Duration, Instant};
@@ -88,13 +87,13 @@ impl Session<'_> {
             biased;
             _ = cluster.stop_requested() => Ok(()),
             failure = self.run_jobs(&mut project, resume_scheduling) => failure.map(drop),
-            never = &mut logs => match never {},
+            never = &mut logs => never,
         };
 
         self.context.ui.print("\n==> Stopping every task");
         tokio::select! {
             () = stop::shut_down(cluster, project.start_order(), self.context.ui) => {}
-            never = logs => match never {},
+            never = logs => never,
         }
         self.output.say("Stopped", "Stopped", json!({}));
         outcome.map(|()| if project.has_errors() { Exit::FAILED } else { Exit::OK })
@@ -104,7 +103,7 @@ impl Session<'_> {
         &self,
         project: &mut Project<'_>,
         resume_scheduling: impl FnOnce(),
-    ) -> Result<Infallible, CommandError> {
+    ) -> Result<!, CommandError> {
         self.output.banner(&self.report, json!(ClusterStatus::without_jobs(&self.record)));
         if let Some(notice) = contexts::notice_for(self.context.env, &self.report.http_address) {
             self.context.ui.warn(&notice);
@@ -121,15 +120,15 @@ impl Session<'_> {
         }
         if self.args.detach {
             let log = self.detach(project)?;
-            return Ok(tokio::select! {
+            tokio::select! {
                 never = project.follow(&client, &self.redeployer) => never,
                 never = detach::limit_log(&log) => never,
-            });
+            }
         }
 
         let watching = if self.args.watches() { "Watching for changes. " } else { "" };
         self.context.ui.print(&format!("{watching}Press Ctrl-C to stop every task and end the cluster."));
-        Ok(project.follow(&client, &self.redeployer).await)
+        project.follow(&client, &self.redeployer).await
     }
 
     /// Connects to the cluster. A region or namespace that it lacks was exported for another cluster, and is ignored.
@@ -194,7 +193,7 @@ impl Session<'_> {
         Ok(log)
     }
 
-    async fn follow_logs(&self) -> Infallible {
+    async fn follow_logs(&self) -> ! {
         if self.args.detach {
             self.detached.notified().await;
         }

@@ -1,6 +1,5 @@
 //! Stopping a cluster in this process: slow tasks are named, and another Ctrl-C kills them.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use agent::dev::leftovers::{Abandoned, clean};
@@ -23,7 +22,7 @@ pub(super) async fn shut_down(cluster: DevCluster, start_order: Vec<JobKey>, ui:
     let tasks = cluster.tasks();
     tokio::select! {
         () = cluster.shutdown(start_order) => {}
-        never = attend(&tasks, ui) => match never {},
+        never = attend(&tasks, ui) => never,
     }
 }
 
@@ -50,9 +49,9 @@ pub(super) async fn abandoned(
     }
 }
 
-async fn attend(tasks: &Tasks, ui: &Ui) -> Infallible {
+async fn attend(tasks: &Tasks, ui: &Ui) -> ! {
     sleep(LOOK_INTERVAL).await;
-    let Ok(mut interrupts) = signal(SignalKind::interrupt()) else { return std::future::pending().await };
+    let Ok(mut interrupts) = signal(SignalKind::interrupt()) else { std::future::pending().await };
 
     let mut named = Vec::new();
     loop {

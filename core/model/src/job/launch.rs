@@ -9,7 +9,7 @@
 
 use croner::Cron;
 use croner::parser::CronParser;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 
 use super::{Job, Periodic};
@@ -95,7 +95,7 @@ impl Schedule {
         self.crons
             .iter()
             .filter_map(|cron| {
-                let next = |start: &Zoned| cron.find_next_occurrence(start, false).ok();
+                let next = |start: &ZonedDateTime| cron.find_next_occurrence(start, false).ok();
                 existing(cron, next(&start), next)
             })
             .filter_map(|found| stamp(&found))
@@ -124,9 +124,9 @@ impl Schedule {
         Some(format!("{}{zone}", zoned.strftime("%Y-%m-%dT%H:%M:%S")))
     }
 
-    fn zoned(&self, time: Timestamp) -> Option<Zoned> {
+    fn zoned(&self, time: Timestamp) -> Option<ZonedDateTime> {
         let second = jiff::Timestamp::from_second(time.0.div_euclid(1_000_000_000)).ok()?;
-        Some(second.to_zoned(self.zone.clone()))
+        Some(second.to_zoned_datetime(self.zone.clone()))
     }
 }
 
@@ -155,7 +155,11 @@ impl Job {
 
 /// Returns `found`, or the first match beyond it that exists on the clock. For a time that clocks skip, the library
 /// finds the end of the gap.
-fn existing(cron: &Cron, found: Option<Zoned>, beyond: impl Fn(&Zoned) -> Option<Zoned>) -> Option<Zoned> {
+fn existing(
+    cron: &Cron,
+    found: Option<ZonedDateTime>,
+    beyond: impl Fn(&ZonedDateTime) -> Option<ZonedDateTime>,
+) -> Option<ZonedDateTime> {
     let mut found = found?;
     for _ in 0..MOST_LEFT_OUT {
         if cron.is_time_matching(&found).ok()? {
@@ -166,7 +170,7 @@ fn existing(cron: &Cron, found: Option<Zoned>, beyond: impl Fn(&Zoned) -> Option
     None
 }
 
-fn stamp(found: &Zoned) -> Option<Timestamp> {
+fn stamp(found: &ZonedDateTime) -> Option<Timestamp> {
     found.timestamp().as_second().checked_mul(1_000_000_000).map(Timestamp)
 }
 

@@ -265,6 +265,6 @@ fn copy_groups(groups: &[FreeGroup], copies: &mut Vec<FreeGroup>) {
     copies.resize_with(groups.len(), FreeGroup::default);
     for (copy, group) in copies.iter_mut().zip(groups) {
         // `clone` would copy the remainders one by one.
-        *copy = FreeGroup { remainders: SmallVec::from_slice(&group.remainders), ..*group };
+        *copy = FreeGroup { remainders: SmallVec::from(group.remainders.as_slice()), ..*group };
     }
 }

@@ -250,7 +250,7 @@ impl GroupPass {
     /// The term of spreads for a row; 0 without spreads.
     fn spread_term(&self, row: usize) -> f64 {
         let spreads = &self.counted.spreads;
-        let values: SmallVec<[u32; 4]> = spreads.terms.iter().map(|term| term.property.by_row[row]).collect();
+        let values: SmallVec<u32, 4> = spreads.terms.iter().map(|term| term.property.by_row[row]).collect();
         spreads.score(&values)
     }
 

@@ -81,8 +81,9 @@ impl Bounds {
         for sweep in 0..SWEEPS.min(self.of_block.len()) {
             for block in (sweep..self.of_block.len()).step_by(SWEEPS) {
                 if self.of_block[block] > reach.least {
-                    for place in block * BLOCK..(block + 1) * BLOCK {
-                        reach.offer(self.of_place[place], || rows(place));
+                    let places = block * BLOCK..(block + 1) * BLOCK;
+                    for (place, bound) in places.clone().zip(&self.of_place[places]) {
+                        reach.offer(*bound, || rows(place));
                     }
                 }
             }

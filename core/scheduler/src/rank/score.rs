@@ -117,7 +117,7 @@ pub(crate) fn mean_with_spread(sum: f64, count: u8, spread: f64) -> f64 {
 pub(crate) struct Terms {
     sum: f64,
     count: u8,
-    pub(crate) parts: SmallVec<[(ScorePart, f64); 6]>,
+    pub(crate) parts: SmallVec<(ScorePart, f64), 6>,
 }
 
 impl Terms {

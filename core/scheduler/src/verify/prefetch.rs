@@ -14,7 +14,7 @@ pub(super) const AHEAD: usize = 32;
 /// Reads what the rulings on the first of these placements will. Nodes are rarely in the processor's caches, and in short
 /// loops the waits for them overlap. Each loop follows the pointers that one before it has fetched.
 pub(super) fn prefetch<'p>(state: &State, placements: impl Iterator<Item = &'p Placement>) {
-    let next: SmallVec<[&Placement; AHEAD]> = placements.take(AHEAD).collect();
+    let next: SmallVec<&Placement, AHEAD> = placements.take(AHEAD).collect();
     if next.len() < 2 {
         return;
     }

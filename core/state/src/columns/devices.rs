@@ -17,7 +17,7 @@ pub struct FreeDevices {
 }
 
 /// The device groups of a node. Most nodes have only one.
-pub type FreeGroups = SmallVec<[FreeGroup; 1]>;
+pub type FreeGroups = SmallVec<FreeGroup, 1>;
 
 /// The unallocated part of one device group.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
@@ -31,7 +31,7 @@ pub struct FreeGroup {
     /// The number of healthy instances that are entirely free.
     pub whole: u32,
     /// The remainders of partly allocated instances, smallest first.
-    pub remainders: SmallVec<[Share; 8]>,
+    pub remainders: SmallVec<Share, 8>,
 }
 
 impl FreeGroup {

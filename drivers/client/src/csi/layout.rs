@@ -69,7 +69,7 @@ fn usage(ask: &VolumeRequest) -> String {
 /// Makes one path component of any name.
 fn escape(name: &str) -> String {
     match text::percent_encode(name) {
-        long if long.len() > MAX_NAME => format!("@{:x}", Sha256::digest(name)),
+        long if long.len() > MAX_NAME => format!("@{}", hex::encode(Sha256::digest(name))),
         dots if dots.starts_with('.') => dots.replacen('.', "%2E", 1),
         plain => plain,
     }

@@ -26,7 +26,8 @@ pub(super) fn wanted_check(spec: &CheckSpec) -> WantedCheck {
     // Under an id that it knows, Consul keeps the last result, and even the timer of a TTL check that is replaced.
     let id = match &probe {
         Some(probe) => {
-            format!("{PROBE_PREFIX}{:x}", Sha256::digest(json!([&*spec.id, probe]).to_string())).into()
+            let digest = Sha256::digest(json!([&*spec.id, probe]).to_string());
+            format!("{PROBE_PREFIX}{}", hex::encode(digest)).into()
         }
         None => Name::clone(&spec.id),
     };

@@ -7,5 +7,5 @@ use sha2::{Digest as _, Sha256};
 
 /// Hashes every field of a value. The result may differ between builds, so it is never stored or sent.
 pub(super) fn digest(value: &dyn Debug) -> Name {
-    format!("{:x}", Sha256::digest(format!("{value:?}"))).into()
+    hex::encode(Sha256::digest(format!("{value:?}"))).into()
 }

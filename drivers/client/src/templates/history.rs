@@ -95,8 +95,8 @@ impl Output {
         }
 
         let digests = Digests {
-            inputs: format!("{:x}", inputs.finalize()),
-            text: format!("{:x}", Sha256::digest(&rendered.text)),
+            inputs: hex::encode(inputs.finalize()),
+            text: hex::encode(Sha256::digest(&rendered.text)),
         };
         Self { template: template.clone(), text: rendered.text.clone(), is_dynamic, expires, digests }
     }

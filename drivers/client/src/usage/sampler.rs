@@ -48,7 +48,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
 
     let (mut was_failing, mut jumps) = (false, JumpDetector::default());
-    for round in 0_u64.. {
+    for round in 0..u64::MAX {
         ticks.tick().await;
         jumps.observe(clock::both());
         let outcome = sampler.round(round, jumps.trust()).await;

@@ -3,7 +3,6 @@
 //! Of the watchers with the same query and token, one leads and the others follow. When the leader ends or fails, the
 //! next takes over, so each task has its own errors and retries.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -56,7 +55,7 @@ async fn lead(
     query: &ConsulQuery,
     leadership: Leadership<'_>,
     backoff: &mut Backoff,
-) -> Result<Infallible, RemoteError> {
+) -> Result<!, RemoteError> {
     let budget = budget(&watcher.shared, &watcher.access);
     let mut index = 0;
     loop {
@@ -82,11 +81,7 @@ async fn lead(
 }
 
 /// Copies the answers of the leading watcher, until one exceeds this task's memory limit.
-async fn follow(
-    watcher: &Watcher,
-    query: &SharedQuery,
-    backoff: &mut Backoff,
-) -> Result<Infallible, RemoteError> {
+async fn follow(watcher: &Watcher, query: &SharedQuery, backoff: &mut Backoff) -> Result<!, RemoteError> {
     let budget = budget(&watcher.shared, &watcher.access);
     let mut answers = query.subscribe();
     loop {

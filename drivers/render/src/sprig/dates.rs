@@ -4,7 +4,7 @@
 
 use gotmpl::Value;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
-use jiff::{SignedDuration, Span, Timestamp, Zoned};
+use jiff::{SignedDuration, Span, Timestamp, ZonedDateTime};
 use primitives::Nanos;
 
 use super::{Arguments, Function, int_of};
@@ -23,7 +23,7 @@ pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("unixEpoch", |of| of.answer(argument(of, 0)?.timestamp().as_second().to_string())),
     ("toDate", |of| {
         let time = parse_time(&of.text(0)?, &of.text(1)?);
-        Ok(to_value(of, time.unwrap_or_else(|_| ZERO_TIME.to_zoned(TimeZone::UTC))))
+        Ok(to_value(of, time.unwrap_or_else(|_| ZERO_TIME.to_zoned_datetime(TimeZone::UTC))))
     }),
     ("mustToDate", |of| {
         Ok(to_value(of, parse_time(&of.text(0)?, &of.text(1)?).map_err(|error| of.failed(error))?))
@@ -35,7 +35,7 @@ pub(super) const FUNCTIONS: &[(&str, Function)] = &[
 ];
 
 pub(super) const COMMAND_FUNCTIONS: &[(&str, Function)] = &[
-    ("now", |of| Ok(to_value(of, Timestamp::now().to_zoned(TimeZone::UTC)))),
+    ("now", |of| Ok(to_value(of, Timestamp::now().to_zoned_datetime(TimeZone::UTC)))),
     ("dateInZone", |of| format_in_zone(of, &of.text(0)?, 1, &of.text(2)?)),
     ("dateModify", |of| modify(of).or_else(|_| of.value(1).cloned())),
     ("htmlDate", |of| format_in_zone(of, HTML_LAYOUT, 0, "UTC")),
@@ -43,7 +43,7 @@ pub(super) const COMMAND_FUNCTIONS: &[(&str, Function)] = &[
 ];
 
 /// Calls a method of a time; none if there is no such method.
-pub(crate) fn time_method(time: &Zoned, of: &Arguments<'_>) -> gotmpl::Result<Option<Value>> {
+pub(crate) fn time_method(time: &ZonedDateTime, of: &Arguments<'_>) -> gotmpl::Result<Option<Value>> {
     let instant = time.timestamp();
     Ok(Some(match of.name {
         "Format" => of.answer(format_time(&of.text(0)?, time))?,
@@ -75,7 +75,7 @@ pub(crate) fn time_method(time: &Zoned, of: &Arguments<'_>) -> gotmpl::Result<Op
 pub(crate) fn json_method(value: &Value, of: &Arguments<'_>) -> gotmpl::Result<Option<Value>> {
     match value {
         Value::String(text) => match text.parse::<Timestamp>() {
-            Ok(instant) => time_method(&instant.to_zoned(TimeZone::UTC), of),
+            Ok(instant) => time_method(&instant.to_zoned_datetime(TimeZone::UTC), of),
             Err(_) => Ok(None),
         },
         Value::Int(_) | Value::Uint(_) => Ok(duration_method(int_of(value), of.name)),
@@ -100,7 +100,7 @@ fn duration_method(nanos: i64, name: &str) -> Option<Value> {
 }
 
 /// As in Go, a day that the month lacks spills into the next.
-fn add_date(time: &Zoned, [years, months, days]: [i64; 3]) -> Result<Zoned, jiff::Error> {
+fn add_date(time: &ZonedDateTime, [years, months, days]: [i64; 3]) -> Result<ZonedDateTime, jiff::Error> {
     time.first_of_month()?
         .checked_add(Span::new().try_years(years)?)?
         .checked_add(Span::new().try_months(months)?)?
@@ -108,7 +108,7 @@ fn add_date(time: &Zoned, [years, months, days]: [i64; 3]) -> Result<Zoned, jiff
 }
 
 /// Reads a time. Strings are RFC 3339. Integers are Unix seconds or, if too large for that, the API's nanoseconds.
-fn argument(of: &Arguments<'_>, at: usize) -> gotmpl::Result<Zoned> {
+fn argument(of: &Arguments<'_>, at: usize) -> gotmpl::Result<ZonedDateTime> {
     if let Some(Scalar::Time(time)) = of.world.scalars.get(of.value(at)?) {
         return Ok(time);
     }
@@ -120,10 +120,10 @@ fn argument(of: &Arguments<'_>, at: usize) -> gotmpl::Result<Zoned> {
             Timestamp::from_second(number).unwrap_or_else(|_| utc_time(number).timestamp())
         }
     };
-    Ok(instant.to_zoned(TimeZone::UTC))
+    Ok(instant.to_zoned_datetime(TimeZone::UTC))
 }
 
-fn to_value(of: &Arguments<'_>, time: Zoned) -> Value {
+fn to_value(of: &Arguments<'_>, time: ZonedDateTime) -> Value {
     of.world.scalars.add(Scalar::Time(time))
 }
 
@@ -155,7 +155,7 @@ fn round_duration(of: &Arguments<'_>) -> gotmpl::Result<Value> {
     )
 }
 
-fn age(time: &Zoned) -> i64 {
+fn age(time: &ZonedDateTime) -> i64 {
     Timestamp::now().as_second() - time.timestamp().as_second()
 }
 

@@ -14,7 +14,7 @@ pub(super) fn derive(of: &Arguments<'_>) -> gotmpl::Result<Value> {
         .ok_or_else(|| of.failed("the types are maximum, long, medium, short, basic and pin"))?;
 
     let mut key = [0; 64];
-    let cost = scrypt::Params::new(15, 8, 2, key.len()).map_err(|error| of.failed(error))?;
+    let cost = scrypt::Params::new(15, 8, 2).map_err(|error| of.failed(error))?;
     scrypt::scrypt(&of.bytes(2)?, &scoped(&of.bytes(3)?), &cost, &mut key)
         .map_err(|error| of.failed(error))?;
 

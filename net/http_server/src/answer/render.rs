@@ -59,7 +59,7 @@ pub(crate) async fn render(reply: Reply, format: ResponseFormat, charge: Charge)
 
 /// Makes the response of an error: plain text, or nothing at all for an unknown path.
 pub(crate) async fn render_error(error: &ApiError, format: ResponseFormat, charge: Charge) -> Response {
-    let content_type = Some(TEXT).filter(|_| !error.text().is_empty());
+    let content_type = (!error.text().is_empty()).then_some(TEXT);
     let mut response = whole(Bytes::from(error.text().to_owned()), format, charge).await;
     *response.status_mut() = error.status();
     let mut further = vec![(ERROR_KIND, HeaderValue::from_static(error.kind().as_str()))];

@@ -16,7 +16,7 @@ pub struct Parameters {
     /// All names and values, one after the other.
     joined: ShortText<48>,
     /// For each pair, the offsets of its name, its value and its end.
-    offsets: SmallVec<[[usize; 3]; 3]>,
+    offsets: SmallVec<[usize; 3], 3>,
 }
 
 impl Parameters {

@@ -23,7 +23,7 @@ enum Segment {
 
 /// The values of a pattern's holes, by name. Most patterns have one, and a UUID fits into its place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Params(SmallVec<[(&'static str, ShortText<40>); 1]>);
+pub struct Params(SmallVec<(&'static str, ShortText<40>), 1>);
 
 impl Params {
     /// Returns a value. The name must be one of the route's pattern.

@@ -6,7 +6,6 @@
 //!
 //! Limits: [`WINDOW`] pushes are unanswered, each for [`PATIENCE`] at most. The others wait in turn, one for each client.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -66,7 +65,7 @@ impl PushWindow {
             biased;
             // The semaphore is never closed.
             place = Arc::clone(&self.room).acquire_owned() => place.ok(),
-            never = self.sweep(signs_of) => match never {},
+            never = self.sweep(signs_of) => never,
         };
         self.occupy(place, node, signs_of);
     }
@@ -77,7 +76,7 @@ impl PushWindow {
     }
 
     /// Frees the places of the pushes that were answered, again and again.
-    async fn sweep(&self, signs_of: SignsOfLife<'_>) -> Infallible {
+    async fn sweep(&self, signs_of: SignsOfLife<'_>) -> ! {
         let mut swept = self.swept.lock().await;
         loop {
             if let Some(due) = swept.map(|last| last + LOOK).filter(|due| *due > Instant::now()) {
