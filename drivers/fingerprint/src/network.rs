@@ -11,15 +11,6 @@ use crate::sources::{Sources, read, read_number};
 /// Assumed when the kernel does not know the speed of an interface, in Mbit/s.
 const DEFAULT_MBITS: u32 = 1_000;
 
-/// Kind of an address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Family {
-    /// IPv4.
-    V4,
-    /// IPv6.
-    V6,
-}
-
 /// One address of an interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Address {
@@ -45,18 +36,12 @@ pub struct Interface {
 }
 
 impl Address {
-    /// Returns the kind of address.
-    #[must_use]
-    pub fn family(&self) -> Family {
-        if self.ip.is_ipv4() { Family::V4 } else { Family::V6 }
-    }
-
     /// Returns the address as a network of one.
     #[must_use]
     pub fn cidr(&self) -> String {
-        match self.family() {
-            Family::V4 => format!("{}/32", self.ip),
-            Family::V6 => format!("{}/128", self.ip),
+        match self.ip {
+            IpAddr::V4(ip) => format!("{ip}/32"),
+            IpAddr::V6(ip) => format!("{ip}/128"),
         }
     }
 }
@@ -268,6 +253,6 @@ eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0
         let lo = interfaces.iter().find(|interface| interface.loopback).expect("loopback");
         assert!(lo.default);
         assert_eq!((lo.mac.as_str(), lo.addresses[0].cidr().as_str()), ("", "127.0.0.1/32"));
-        assert_eq!(lo.addresses[0].family(), Family::V4);
+        assert!(lo.addresses[0].ip.is_ipv4());
     }
 }
