@@ -1,40 +1,34 @@
-//! A toolchain that builds for other systems without their SDKs and without rustup.
+//! A toolchain that builds for other systems without their SDKs.
 //!
-//! conda-forge has Rust's library for macOS. For Windows and musl it is built from source, which is unstable: hence the pinned version.
+//! Limits: needs rustup, which installs Rust's standard library for them.
 
-use std::env;
-use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::Result;
 
-use crate::run::{root, target_dir};
-use crate::{conda, python};
+use crate::python;
+use crate::run::{cargo, root, stage, target_dir};
 
 pub(super) struct Cross {
     triple: &'static str,
-    rust: PathBuf,
     zig: PathBuf,
-    search_path: OsString,
 }
 
 impl Cross {
     pub(super) fn prepare(triple: &'static str) -> Result<Self> {
-        let rust = conda::install("cross")?.join("bin");
-        let inherited = env::var_os("PATH").unwrap_or_default();
-        let search_path = env::join_paths([rust.clone()].into_iter().chain(env::split_paths(&inherited)))?;
-        Ok(Self { triple, rust, zig: python::zig()?.join("bin"), search_path })
+        stage("standard library", Command::new("rustup").args(["target", "add", triple]))?;
+        Ok(Self { triple, zig: python::zig()?.join("bin") })
     }
 
     /// Returns a cargo command for the program.
     pub(super) fn cargo(&self, subcommand: &str) -> Command {
-        self.command(&self.rust.join("cargo"), subcommand)
+        self.command(cargo(&[]), subcommand)
     }
 
     /// The same with Zig as the C compiler.
     pub(super) fn with_zig(&self, subcommand: &str) -> Command {
-        self.command(&self.zig.join("cargo-zigbuild"), subcommand)
+        self.command(Command::new(self.zig.join("cargo-zigbuild")), subcommand)
     }
 
     /// Returns the Python that has the module `ziglang`.
@@ -47,8 +41,7 @@ impl Cross {
         target_dir().join("cross").join(self.triple).join("debug").join(name)
     }
 
-    fn command(&self, program: &Path, subcommand: &str) -> Command {
-        let mut command = Command::new(program);
+    fn command(&self, mut command: Command, subcommand: &str) -> Command {
         command
             .args([
                 subcommand,
@@ -61,13 +54,9 @@ impl Cross {
                 "--target",
                 self.triple,
             ])
-            .env("PATH", &self.search_path)
-            .env("CARGO", self.rust.join("cargo"))
             .env("CARGO_TARGET_DIR", target_dir().join("cross"))
             .env("CARGO_ZIGBUILD_PYTHON_PATH", self.python())
             .env("CARGO_PROFILE_DEV_DEBUG", "false")
-            .env("RUSTC_BOOTSTRAP", "1")
-            .env_remove("LD_LIBRARY_PATH")
             .current_dir(root());
         command
     }

@@ -24,8 +24,8 @@ pub(crate) fn windows() -> Result<()> {
         install::packages(&BTreeSet::from(["gcc-mingw-w64-x86-64-win32", "wine", "wine64"]))?;
     }
     let cross = Cross::prepare("x86_64-pc-windows-gnu")?;
-    stage("clippy for Windows", cross.cargo("clippy").args(["-Zbuild-std", "--", "-D", "warnings"]))?;
-    stage("build for Windows", cross.cargo("build").arg("-Zbuild-std"))?;
+    stage("clippy for Windows", cross.cargo("clippy").args(["--", "-D", "warnings"]))?;
+    stage("build for Windows", &mut cross.cargo("build"))?;
 
     let mut library = Command::new(MINGW);
     library.arg(source("bcryptprimitives.c")).args(["-shared", "-ladvapi32", "-o"]);
@@ -36,10 +36,7 @@ pub(crate) fn windows() -> Result<()> {
 /// Builds the static program, and uses it in an empty root.
 pub(crate) fn musl() -> Result<()> {
     let cross = Cross::prepare("x86_64-unknown-linux-musl")?;
-    stage(
-        "static build",
-        cross.with_zig("rustc").args(["-Zbuild-std", "--", "-C", "link-self-contained=no"]),
-    )?;
+    stage("static build", &mut cross.with_zig("zigbuild"))?;
     use_remotely("static", &cross.output("nomadctl"))
 }
 
