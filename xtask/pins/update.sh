@@ -9,7 +9,6 @@ cd "$(dirname "$0")"
 lock() {
   case $name in
     consul) from_conda consul==1.7.3 ;;
-    cross) from_conda {rust,rust-src,rust-std-aarch64-apple-darwin}==1.96.0 ;;
     linters) from_conda actionlint==1.7.12 cargo-deny==0.19.0 cargo-machete==0.9.1 ;;
     mdbook) from_conda mdbook==0.5.2 ;;
     nomad) from_conda nomad==1.11.3 ;;
@@ -40,7 +39,7 @@ from_conda() {
 }
 
 from_pypi() {
-  printf '%s\n' "$@" | uv pip compile - --quiet --generate-hashes --only-binary :all: --python-version 3.11 \
+  printf '%s\n' "$@" | uv pip compile - --quiet --generate-hashes --upgrade --only-binary :all: --python-version 3.15 \
     --no-header --no-annotate --output-file "pypi/$name.txt"
 }
 
@@ -48,7 +47,7 @@ from_pypi() {
 from_go() {
   mkdir -p "$name"
   rm -f "$name/go.sum"
-  printf 'module pins\n\ngo 1.24\n' >"$name/go.mod"
+  printf 'module pins\n\ngo 1.27\n' >"$name/go.mod"
   go -C "$name" get -tool "$1"
 }
 
