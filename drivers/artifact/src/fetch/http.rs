@@ -11,13 +11,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::CertificateDer;
 use ureq::Agent;
-use ureq::config::RedirectAuthHeaders;
+use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
 use ureq::http::StatusCode;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::unversioned::resolver::DefaultResolver;
+use ureq::typestate::AgentScope;
 
 use super::content_encoding::Decoding;
-use super::forward_proxy::ForwardingConnector;
 use crate::error::FetchError;
 use crate::progress::Meter;
 use crate::request::Request;
@@ -37,21 +36,7 @@ pub(super) struct Http {
 
 impl Http {
     pub(super) fn new(request: &Request, timeout: Duration, cas: &[CertificateDer<'_>]) -> Self {
-        let cas: Vec<_> = cas.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
-        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-        let tls = TlsConfig::builder()
-            .disable_verification(request.insecure)
-            .root_certs(RootCerts::new_with_certs(&cas))
-            .unversioned_rustls_crypto_provider(provider)
-            .build();
-        let config = Agent::config_builder()
-            .http_status_as_error(false)
-            .timeout_global(Some(timeout))
-            .redirect_auth_headers(RedirectAuthHeaders::SameHost)
-            .user_agent("nomadctl")
-            .tls_config(tls)
-            .build();
-        let agent = Agent::with_parts(config, ForwardingConnector::default(), DefaultResolver::default());
+        let agent = settings(request.insecure, timeout, cas).build().new_agent();
         Self { agent, meter: Meter::default() }
     }
 
@@ -132,6 +117,22 @@ impl Http {
     }
 }
 
+fn settings(insecure: bool, timeout: Duration, cas: &[CertificateDer<'_>]) -> ConfigBuilder<AgentScope> {
+    let cas: Vec<_> = cas.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let tls = TlsConfig::builder()
+        .disable_verification(insecure)
+        .root_certs(RootCerts::new_with_certs(&cas))
+        .unversioned_rustls_crypto_provider(provider)
+        .build();
+    Agent::config_builder()
+        .http_status_as_error(false)
+        .timeout_global(Some(timeout))
+        .redirect_auth_headers(RedirectAuthHeaders::SameHost)
+        .user_agent("nomadctl")
+        .tls_config(tls)
+}
+
 /// Whether the body is what was asked for. Some successes only say that it is not ready, or that there is none.
 fn delivers_content(status: StatusCode) -> bool {
     status.is_success()
@@ -140,7 +141,35 @@ fn delivers_content(status: StatusCode) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    use std::net::TcpListener;
+
+    use ureq::Proxy;
+
     use super::*;
+
+    /// Most proxies grant a tunnel to port 443 only.
+    #[test]
+    fn a_proxy_gets_the_whole_url_and_its_credentials() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let proxy = Proxy::new(&format!("http://ann:secret@{}", listener.local_addr().unwrap())).unwrap();
+        let server = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let lines = BufReader::new(&stream).lines().map(Result::unwrap);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi").unwrap();
+            head
+        });
+
+        let agent = settings(false, Duration::from_mins(1), &[]).proxy(Some(proxy)).build().new_agent();
+        let body = agent.get("http://files.test:81/a?b").call().unwrap().body_mut().read_to_string().unwrap();
+
+        assert_eq!(body, "hi");
+        let head = server.join().unwrap();
+        assert_eq!(head[0], "GET http://files.test:81/a?b HTTP/1.1");
+        let credentials = "proxy-authorization: Basic YW5uOnNlY3JldA==";
+        assert!(head.iter().any(|line| line.eq_ignore_ascii_case(credentials)), "{head:?}");
+    }
 
     #[test]
     fn a_success_without_the_file_is_not_a_download() {

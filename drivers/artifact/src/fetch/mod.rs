@@ -8,7 +8,6 @@
 
 mod checksum;
 mod content_encoding;
-mod forward_proxy;
 mod git;
 mod http;
 mod local;
