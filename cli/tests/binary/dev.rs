@@ -30,6 +30,21 @@ pub(crate) fn killed_cluster_is_swept() {
     assert!(!is_alive(pid), "Ctrl-C ends every task");
 }
 
+pub(crate) fn tasks_keep_huge_pages() {
+    let mut cluster = DevCluster::start("huge-pages", &["-servers", "1", "-clients", "1"]);
+    let file = cluster.dir.write("sleep.nomad.hcl", &sleep_job(1));
+    cluster.nomadctl(&["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
+    let alloc = cluster.await_running("sleep", 1);
+    let pid = eventually(SETTLE, || task_pids(alloc[0]["ID"].as_str().unwrap()).first().copied());
+
+    let setting = |process: &str| {
+        let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
+        status.lines().find(|line| line.starts_with("THP_enabled")).unwrap().to_owned()
+    };
+    assert_eq!(setting(&pid.to_string()), setting("self"));
+    cluster.interrupt();
+}
+
 pub(crate) fn ends_with_its_terminal() {
     let hung_up = |name: &str, disposition: &str| {
         let cluster = DevCluster::start_under_env(name, disposition, &["-servers", "1", "-clients", "1"]);

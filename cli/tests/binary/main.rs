@@ -221,6 +221,7 @@ const TESTS: &[Test] = &[
     ("usage_tells_busy_gpus_from_idle_ones", usage::tells_busy_gpus_from_idle_ones),
     ("followed_logs_resume_without_gap_or_repeat", followed_logs::resume_without_gap_or_repeat),
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
+    ("tasks_keep_the_transparent_huge_pages_of_their_host", dev::tasks_keep_huge_pages),
     ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),
     ("a_dev_cluster_follows_edits_of_jobs_and_code", dev_loop::follows_edits),
     ("dev_builds_before_it_starts_and_keeps_the_old_version", dev_loop::builds_before_it_starts),
