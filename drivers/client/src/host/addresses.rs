@@ -86,6 +86,9 @@ pub(crate) async fn await_addresses(shared: &Shared, context: &AllocContext) {
     let is_missing = |ip: &IpAddr| {
         UdpSocket::bind((*ip, 0)).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
     };
+    let Some(ip) = addresses.iter().find(|ip| is_missing(ip)) else { return };
+    tracing::warn!(alloc = %context.id, "waiting up to a minute for the address {ip}, which this host lacks");
+
     let limit = Instant::now() + LONGEST_WAIT;
     while addresses.iter().any(is_missing) && Instant::now() < limit && !shared.allocs.is_stopping(context.id)
     {

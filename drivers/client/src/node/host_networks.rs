@@ -8,17 +8,16 @@ use model::{HostNetwork, Name, NodeNetwork, NodeResources};
 use crate::config::parse_network;
 
 /// Adds the named networks to a node, with every address of the host that belongs to each. An address may belong to
-/// several.
+/// several. On each interface IPv4 comes first, whatever the family of the node's own address.
 pub(super) fn add(named: &[HostNetwork], interfaces: &[Interface], resources: &mut NodeResources) {
     for network in named {
         let of_interface =
             |interface: &&Interface| network.interface.is_empty() || *network.interface == *interface.device;
         for interface in interfaces.iter().filter(of_interface) {
-            let own = interface
-                .addresses
-                .iter()
-                .filter(|one| network.cidr.is_empty() || within(&network.cidr, one.ip));
-            resources.networks.extend(own.map(|address| NodeNetwork {
+            let mut own = interface.addresses.clone();
+            own.retain(|one| network.cidr.is_empty() || within(&network.cidr, one.ip));
+            own.sort_by_key(|one| one.ip.is_ipv6());
+            resources.networks.extend(own.iter().map(|address| NodeNetwork {
                 mode: Name::from("host"),
                 device: Name::from(interface.device.as_str()),
                 ip: Name::from(address.ip.to_string()),
@@ -77,7 +76,8 @@ mod tests {
             default: device == "eth0",
             addresses: ips.iter().map(|ip| Address { ip: ip.parse().expect("address") }).collect(),
         };
-        let interfaces = [interface("eth0", &["10.0.0.1", "fd00::1"]), interface("eth1", &["192.168.7.1"])];
+        let interfaces =
+            [interface("eth0", &["10.0.0.1", "fd00::1"]), interface("eth1", &["fd07::1", "192.168.7.1"])];
         let network = |name: &str, interface: &str, cidr: &str| HostNetwork {
             name: Name::from(name),
             interface: Name::from(interface),
@@ -90,7 +90,7 @@ mod tests {
         add(&named, &interfaces, &mut resources);
         let found: Vec<String> =
             resources.networks.iter().map(|one| format!("{} {} {}", one.alias, one.device, one.ip)).collect();
-        assert_eq!(found, ["inner eth0 10.0.0.1", "back eth1 192.168.7.1"]);
+        assert_eq!(found, ["inner eth0 10.0.0.1", "back eth1 192.168.7.1", "back eth1 fd07::1"]);
         assert_eq!(resources.host_networks, named);
     }
 }
