@@ -10,9 +10,9 @@ use crate::keys::Key;
 
 pub(crate) const NAME: &str = "ES512";
 
-/// Returns the header of a token that names this algorithm.
+/// Returns the header of a token that names this algorithm, and no critical extension: none is understood.
 pub(crate) fn header(token: &str) -> Option<Value> {
-    decode(token.split('.').next()?).filter(|header| header["alg"] == NAME)
+    decode(token.split('.').next()?).filter(|header| header["alg"] == NAME && header["crit"].is_null())
 }
 
 /// Returns the claims of a token if `key` has signed it.

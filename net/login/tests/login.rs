@@ -259,21 +259,24 @@ async fn es512_is_verified_like_the_other_algorithms() {
     let encode = |bytes: &[u8]| base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(bytes);
     let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P521_SHA512).unwrap();
     let signer = EcdsaKeyPair::from_pkcs8(&ECDSA_P521_SHA512_FIXED_SIGNING, &pair.serialize_der()).unwrap();
-    let text = |subject| {
-        format!(
-            "{}.{}",
-            encode(br#"{"alg":"ES512"}"#),
-            encode(json!({ "sub": subject, "iat": NOW }).to_string().as_bytes())
-        )
+    let text = |header: &str, subject: &str| {
+        let claims = json!({ "sub": subject, "iat": NOW }).to_string();
+        format!("{}.{}", encode(header.as_bytes()), encode(claims.as_bytes()))
     };
-    let signature =
-        encode(signer.sign(&aws_lc_rs::rand::SystemRandom::new(), text("ann").as_bytes()).unwrap().as_ref());
-    let token = |subject| format!("{}.{signature}", text(subject));
+    // The signature is always that of Ann's claims.
+    let token_with = |header, subject| {
+        let random = aws_lc_rs::rand::SystemRandom::new();
+        let signature = signer.sign(&random, text(header, "ann").as_bytes()).unwrap();
+        format!("{}.{}", text(header, subject), encode(signature.as_ref()))
+    };
+    let token = |subject| token_with(r#"{"alg":"ES512"}"#, subject);
 
     let mut config =
         AuthMethodConfig { public_keys: vec![pair.public_key_pem()], ..AuthMethodConfig::default() };
     assert_eq!(verify_jwt(&config, at(NOW), &token("ann")).await.unwrap()["sub"], "ann");
     assert!(verify_jwt(&config, at(NOW), &token("eve")).await.is_err());
+    let critical = token_with(r#"{"alg":"ES512","crit":["x"],"x":1}"#, "ann");
+    assert!(verify_jwt(&config, at(NOW), &critical).await.is_err());
     config.signing_algorithms = vec!["RS256".to_owned()];
     assert!(verify_jwt(&config, at(NOW), &token("ann")).await.is_err());
 }
