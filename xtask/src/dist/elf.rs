@@ -40,8 +40,11 @@ fn binds_now(program: &Elf<'_>) -> Result<bool> {
     let dynamic = program.elf_section_table().dynamic(LittleEndian, program.data())?;
     let (entries, _) = dynamic.context("not dynamically linked")?;
 
-    let flags = entries.iter().find(|entry| entry.d_tag(LittleEndian) == elf::DT_FLAGS);
-    Ok(flags.is_some_and(|flags| flags.d_val(LittleEndian) & elf::DF_BIND_NOW.0 != 0))
+    // Linkers write the flag or the older tag, and the loader honours both.
+    Ok(entries.iter().any(|entry| match entry.d_tag(LittleEndian) {
+        elf::DT_FLAGS => entry.d_val(LittleEndian) & elf::DF_BIND_NOW.0 != 0,
+        tag => tag == elf::DT_BIND_NOW,
+    }))
 }
 
 /// Returns the symbol versions that the program asks of its libraries, such as `GLIBC_2.17`.
