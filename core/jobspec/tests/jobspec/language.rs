@@ -120,7 +120,7 @@ fn functions_answer_as_their_originals_do() {
             title("go on, it's fine") -> "Go On, It'S Fine"
             yamlencode({ a = { b = [1, { c = "x" }] }, e = [], t = "l1\nl2\n" }) -> "\"a\":\n  \"b\":\n  - 1\n  - \"c\": \"x\"\n\"e\": []\n\"t\": |\n  l1\n  l2\n"
             yamldecode("a: {b: [1, 2.5, yes, 'q']}\nc: ~\n") -> {"a":{"b":[1,2.5,true,"q"]},"c":null}
-            yamldecode("[>=1.0]") -> [">=1.0"]
+            yamldecode("[>=1.0]") -> ["\u003e=1.0"]
             csvdecode("n,v\n\"a,1\",\"say \"\"hi\"\"\"\n") -> [{"n":"a,1","v":"say \"hi\""}]
             parseint("zz", 36) -> 1295
             formatdate("EEEE DD MMM YYYY hh:mm ZZZ", "2026-02-01T08:30:00+01:00") -> "Sunday 01 Feb 2026 08:30 +0100"
