@@ -12,4 +12,6 @@ cp "$1" bin/csi-driver
 for name in sh cp head; do ln -s busybox "bin/$name"; done
 mkdir -m 1777 tmp
 printf 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/tmp:/bin/sh\n' > etc/passwd
-tar -c . | docker import --change "ENV PATH=$home/bin:/sbin:/bin TZ=UTC" - postgres:test
+# The host's ld.so.conf may name further folders.
+folders=$(dirname $libraries | sort -u | paste -sd:)
+tar -c . | docker import --change "ENV PATH=$home/bin:/sbin:/bin LD_LIBRARY_PATH=$folders TZ=UTC" - postgres:test
