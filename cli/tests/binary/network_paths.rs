@@ -95,7 +95,7 @@ pub(crate) fn ipv6_only_hosts_form_a_cluster() {
 pub(crate) fn a_late_address_is_in_the_first_registration() {
     let site = Site::new("late-address");
     site.shell("client", "ip -4 addr flush dev eth0");
-    let client = "client { enabled = true servers = [\"10.77.0.11\"] }";
+    let client = "client { enabled = true servers = [\"10.77.0.11\"] }\nadvertise { http = \"10.77.0.12\" rpc = \"10.77.0.12\" }";
     let _agents = [site.start("server", SERVER), site.start("client", client)];
     site.shell("client", "ip addr add 10.77.0.12/16 dev eth0; ip route add default dev eth0");
 
