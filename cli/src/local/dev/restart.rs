@@ -2,14 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use agent::dev::Redeployer;
 use api::view::{AllocStub, JobView};
 use api::{ApiError, JobQuery, Query, StopQuery};
 use frontend::{CommandError, Ui};
 use model::JobKey;
+use tokio::time::{Instant, sleep};
 
 use super::job_status::{JobHandle, is_live};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const CONNECT_POLL: Duration = Duration::from_millis(100);
 
 /// One `-watch-path`.
 pub(super) struct RestartRule {
@@ -90,7 +95,7 @@ pub(super) async fn restart_live(job: &JobHandle, tasks: &Tasks) -> Result<(), A
     let allocs = job.client.jobs().allocations(&job.id, JobQuery::Current).await?.value;
     let mut outcome = Ok(());
     for alloc in allocs.iter().filter(|alloc| alloc.desired_status == "run" && is_live(alloc)) {
-        outcome = outcome.and(restart_in(job, alloc, tasks).await);
+        outcome = outcome.and(restart_once_connected(job, alloc, tasks).await);
     }
     outcome
 }
@@ -121,6 +126,17 @@ pub(super) async fn retry_failed(job: &JobHandle, redeployer: &Redeployer, ui: &
         job.client.jobs().evaluate(&job.id, true).await?;
     }
     Ok(())
+}
+
+/// The clients of a kept cluster connect a moment after its start.
+async fn restart_once_connected(job: &JobHandle, alloc: &AllocStub, tasks: &Tasks) -> Result<(), ApiError> {
+    let limit = Instant::now() + CONNECT_TIMEOUT;
+    loop {
+        match restart_in(job, alloc, tasks).await {
+            Err(error) if error.is_node_unreachable() && Instant::now() < limit => sleep(CONNECT_POLL).await,
+            outcome => return outcome,
+        }
+    }
 }
 
 async fn restart_in(job: &JobHandle, alloc: &AllocStub, tasks: &Tasks) -> Result<(), ApiError> {
