@@ -21,7 +21,7 @@ struct Range {
 impl Range {
     fn read(args: &[Value]) -> Result<Range, FunctionError> {
         let text = text(args, 0);
-        let net: IpNet = text.parse().map_err(|_| {
+        let net: IpNet = without_leading_zeros(&text).parse().map_err(|_| {
             FunctionError::failed(format!("invalid CIDR expression: invalid CIDR address: {text}"))
         })?;
         let (base, bits) = match net.network() {
@@ -61,6 +61,19 @@ impl Range {
     }
 }
 
+/// Nomad reads `192.168.001.000` as decimal numbers, which the library refuses.
+fn without_leading_zeros(network: &str) -> String {
+    let trim = |part: &str| {
+        let digits = part.trim_end_matches(['.', '/']);
+        digits
+            .parse::<u8>()
+            .ok()
+            .filter(|_| !digits.starts_with('+'))
+            .map_or_else(|| part.to_owned(), |number| format!("{number}{}", &part[digits.len()..]))
+    };
+    network.split_inclusive(['.', '/']).map(trim).collect()
+}
+
 pub(super) fn cidrhost(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
     let range = Range::read(args)?;
     let host_bits = range.bits - range.prefix;
@@ -69,7 +82,7 @@ pub(super) fn cidrhost(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResul
         return Err(FunctionError::Argument(1, "the host number is out of range".to_owned()));
     };
     let host =
-        if wanted < 0 { (space + 1).checked_sub(wanted.unsigned_abs()) } else { Some(wanted.unsigned_abs()) };
+        if wanted < 0 { space.checked_sub(wanted.unsigned_abs() - 1) } else { Some(wanted.unsigned_abs()) };
     match host.filter(|&host| host <= space) {
         Some(host) => Ok(Value::string(range.address(range.base | host)?.to_string())),
         None => {

@@ -94,6 +94,8 @@ fn functions_answer_as_their_originals_do() {
         format("%s")
         cidrsubnets("10.0.0.0/8", 8, 4)
         cidrhost("fd00::/64", 5)
+        cidrhost("::/0", -1)
+        cidrhost("192.168.010.000/24", 1)
         substr("héllo", 1, 3)
         title("go on, it's fine")
         yamlencode({ a = { b = [1, { c = "x" }] }, e = [], t = "l1\nl2\n" })
@@ -116,6 +118,8 @@ fn functions_answer_as_their_originals_do() {
             format("%s") -> Error in function call: Call to function "format" failed: not enough arguments for "%s": need index 0 but have 0 total.
             cidrsubnets("10.0.0.0/8", 8, 4) -> ["10.0.0.0/16","10.16.0.0/12"]
             cidrhost("fd00::/64", 5) -> "fd00::5"
+            cidrhost("::/0", -1) -> "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"
+            cidrhost("192.168.010.000/24", 1) -> "192.168.10.1"
             substr("héllo", 1, 3) -> "éll"
             title("go on, it's fine") -> "Go On, It'S Fine"
             yamlencode({ a = { b = [1, { c = "x" }] }, e = [], t = "l1\nl2\n" }) -> "\"a\":\n  \"b\":\n  - 1\n  - \"c\": \"x\"\n\"e\": []\n\"t\": |\n  l1\n  l2\n"
