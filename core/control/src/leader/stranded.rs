@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, AssignedPort, ConditionKind, Node, Timestamp};
+use model::{Alloc, AssignedPort, ConditionKind, JobKind, Node, Timestamp};
 
 use super::Leader;
 use crate::request::{StopAlloc, stop_alloc};
@@ -17,6 +17,7 @@ impl Leader {
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
                 stays
+                    && can_be_replaced(node, alloc.job.kind())
                     && alloc
                         .assigned
                         .ports
@@ -39,6 +40,11 @@ impl Leader {
     }
 }
 
+/// The work of a system job has no other node to go to, so it stays until its own takes allocations.
+fn can_be_replaced(node: &Node, kind: JobKind) -> bool {
+    !kind.is_system() || node.is_ready()
+}
+
 /// Whether the port's host network has a real address of its family. Without one, the old address may only be late after a boot.
 /// For the loopback either family will do.
 fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
@@ -56,6 +62,15 @@ fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sysbatch_work_stays_on_an_ineligible_node() {
+        let mut node = testkit::node(1);
+        assert!(can_be_replaced(&node, JobKind::Sysbatch));
+        node.eligible = false;
+        assert!(!can_be_replaced(&node, JobKind::Sysbatch));
+        assert!(can_be_replaced(&node, JobKind::Batch));
+    }
 
     #[test]
     fn an_address_of_either_family_stands_in_for_the_loopback() {
