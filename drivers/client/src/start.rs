@@ -247,20 +247,14 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
     let owned = config.clone();
     let (opened, mut found) = tokio::task::spawn_blocking(move || {
         let opened = open(&owned)?;
-        let found = fingerprint::collect(&node::host::options(&owned))?;
+        let found = node::host::collect(&owned, &opened.db)?;
         Ok::<_, StartError>((opened, found))
     })
     .await??;
-    match opened.db.address() {
-        Some(address) => node::host::prefer(&mut found.interfaces, address),
-        None if opened.identity.fresh => {}
-        // Versions that recorded no address took the lowest.
-        None => found.interfaces.iter_mut().for_each(|interface| interface.addresses.sort()),
-    }
-    let node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
-    if let Some(address) = node::host::address(&node) {
-        node::host::record_address(&opened.db, address, config.resources.address_family);
-    }
+    node::host::order_addresses(&mut found.interfaces, &opened.db, &opened.identity);
+    let mut node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
+    node::host::keep_late_networks(config, &mut node, &opened.db, &found.interfaces);
+    node::host::record_start(config, &node, &opened.db, &opened.identity);
     for warning in node::host::excess_reservations(&node) {
         tracing::warn!("{warning}");
     }

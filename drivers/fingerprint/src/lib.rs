@@ -25,7 +25,7 @@ mod storage;
 pub use collect::{Fingerprint, FingerprintError, Options, collect, interfaces};
 pub use cpu::{Core, Cpu};
 pub use memory::total_bytes as total_memory;
-pub use network::{Address, Interface, is_container_bridge};
+pub use network::{Address, Interface, default_route, is_container_bridge};
 pub use program::find_program;
 pub use sources::Sources;
 pub use storage::Storage;

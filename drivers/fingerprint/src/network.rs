@@ -31,7 +31,7 @@ pub struct Interface {
     pub loopback: bool,
     /// Whether tasks are reached by it unless they ask for another.
     pub default: bool,
-    /// Addresses without link-local ones; IPv4 first, and otherwise in the kernel's order.
+    /// Addresses without link-local ones; IPv4 first, temporary ones last, and otherwise in the kernel's order.
     pub addresses: Vec<Address>,
 }
 
@@ -80,18 +80,25 @@ pub(crate) fn read_interfaces(
         interface.addresses.extend(ip.filter(|ip| !is_link_local(*ip)).map(|ip| Address { ip }));
     }
     let mut interfaces: Vec<Interface> = found.into_values().collect();
+    let temporary = temporary_addresses(&read(&sources.proc, "net/if_inet6").unwrap_or_default());
     for interface in &mut interfaces {
         // The kernel lists the primary address before floating ones.
-        interface.addresses.sort_by_key(|address| address.ip.is_ipv6());
+        interface.addresses.sort_by_key(|address| (address.ip.is_ipv6(), temporary.contains(&address.ip)));
         interface.addresses.dedup();
     }
-    let route = read(&sources.proc, "net/route")
-        .and_then(|table| default_device(&table))
-        .or_else(|| default_ipv6_device(&read(&sources.proc, "net/ipv6_route")?));
+    let route = default_route(sources);
     // A bridge leads to the containers of this host.
     let is_bridge = |device: &str| sources.sys.join("class/net").join(device).join("bridge").exists();
     choose_default(&mut interfaces, wanted, route.as_deref(), is_bridge);
     Ok(interfaces)
+}
+
+/// Returns the device of the default route: IPv4's, else IPv6's.
+#[must_use]
+pub fn default_route(sources: &Sources) -> Option<String> {
+    read(&sources.proc, "net/route")
+        .and_then(|table| default_device(&table))
+        .or_else(|| default_ipv6_device(&read(&sources.proc, "net/ipv6_route")?))
 }
 
 /// Whether a device leads only to this host's containers or virtual machines, going by the names that their engines give.
@@ -179,6 +186,18 @@ fn default_ipv6_device(table: &str) -> Option<String> {
     table.lines().filter_map(route).min().map(|(_, device)| device)
 }
 
+/// Returns the privacy addresses in the table of IPv6 addresses. They expire within days.
+fn temporary_addresses(table: &str) -> Vec<IpAddr> {
+    const TEMPORARY: u32 = 0x01;
+    let temporary = |line: &str| {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        let [address, _, _, _, flags, _] = fields[..] else { return None };
+        let address = IpAddr::V6(u128::from_str_radix(address, 16).ok()?.into());
+        (u32::from_str_radix(flags, 16).ok()? & TEMPORARY != 0).then_some(address)
+    };
+    table.lines().filter_map(temporary).collect()
+}
+
 fn is_link_local(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(v4) => v4.is_link_local(),
@@ -201,6 +220,13 @@ eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0
     fn the_default_route_with_the_lowest_metric_names_the_device() {
         assert_eq!(default_device(ROUTES).as_deref(), Some("eth0"));
         assert_eq!(default_device("Iface\tDestination\n"), None);
+    }
+
+    #[test]
+    fn a_privacy_address_is_told_by_its_flag() {
+        let table = "fd200000000000000000000000000001 02 40 00 01     eth0\n\
+                     fd200000000000000000000000000002 02 40 00 80     eth0\n";
+        assert_eq!(temporary_addresses(table), ["fd20::1".parse::<IpAddr>().expect("an address")]);
     }
 
     #[test]

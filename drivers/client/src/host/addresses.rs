@@ -8,13 +8,13 @@ use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
 use fingerprint::{Interface, Options};
-use model::{AssignedPort, ConditionKind, Name, Node, NodeNetwork};
+use model::{AssignedPort, ConditionKind, Name, NodeNetwork};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::Config;
 use crate::message::Message;
 use crate::node::host;
+use crate::node::networks::{self, is_gone};
 use crate::shared::Shared;
 use crate::task::AllocContext;
 
@@ -22,20 +22,35 @@ use crate::task::AllocContext;
 const GRACE: Duration = Duration::from_secs(5);
 /// The longest time that an allocation waits for the addresses of its ports.
 const LONGEST_WAIT: Duration = Duration::from_mins(1);
+/// The time after the agent's start for which the node keeps addresses that it had before and still lacks.
+const LATEST: Duration = Duration::from_mins(2);
 const POLL: Duration = Duration::from_millis(250);
 
-#[derive(Default)]
 pub(super) struct Addresses {
     lost: BTreeSet<Name>,
     differs_since: Option<Instant>,
+    /// Set until the host has had all of the node's addresses.
+    awaited_until: Option<Instant>,
 }
 
 impl Addresses {
+    pub(super) fn new() -> Self {
+        Self { lost: BTreeSet::new(), differs_since: None, awaited_until: Some(Instant::now() + LATEST) }
+    }
+
     /// Returns false while a change waits to be confirmed.
     pub(super) async fn follow(&mut self, shared: &Shared, engine: &mpsc::Sender<Message>) -> bool {
         let Some(interfaces) = interfaces(shared).await else { return true };
         let node = shared.node.current();
-        let networks = wanted_networks(&shared.config, &node, shared.db.address(), interfaces.clone());
+        let (known, recorded) = (&node.resources.networks, shared.db.address());
+        if !known.iter().any(|network| is_gone(&network.ip, &interfaces)) {
+            self.awaited_until = None;
+        }
+        let networks = if self.awaited_until.is_some_and(|until| until <= Instant::now()) {
+            networks::without_late(&shared.config, known, recorded, &interfaces)
+        } else {
+            networks::wanted(&shared.config, known, recorded, &interfaces)
+        };
 
         let live = shared.allocs.live();
         let ports = || live.iter().flat_map(|context| &context.assigned.ports);
@@ -71,7 +86,8 @@ pub(crate) async fn leave_loopback(shared: &Shared, engine: &mpsc::Sender<Messag
     if host::address(&node).is_some_and(|address| address.is_loopback())
         && let Some(interfaces) = interfaces(shared).await
     {
-        let networks = wanted_networks(&shared.config, &node, shared.db.address(), interfaces);
+        let networks =
+            networks::wanted(&shared.config, &node.resources.networks, shared.db.address(), &interfaces);
         if networks != node.resources.networks {
             take(shared, engine, networks).await;
         }
@@ -103,6 +119,7 @@ async fn interfaces(shared: &Shared) -> Option<Vec<Interface>> {
 
 async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<NodeNetwork>) {
     let old = host::address(&shared.node.current());
+    shared.db.put_networks(&networks);
     shared.node.change(|node| host::set_networks(node, networks));
     if let Some(address) = host::address(&shared.node.current()).filter(|new| Some(*new) != old) {
         tracing::warn!("this node's address is now {address}");
@@ -110,15 +127,6 @@ async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<Nod
         // The engine is gone only when the client is.
         let _ = engine.send(Message::AddressChanged).await;
     }
-}
-
-fn has(interface: &Interface, ip: IpAddr) -> bool {
-    interface.addresses.iter().any(|address| address.ip == ip)
-}
-
-fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
-    ip.parse()
-        .is_ok_and(|ip: IpAddr| !ip.is_loopback() && !interfaces.iter().any(|interface| has(interface, ip)))
 }
 
 /// Whether a port was assigned while the node had only its loopback, which it has given up for a real address since.
@@ -130,93 +138,9 @@ fn is_left_on_loopback(port: &AssignedPort, networks: &[NodeNetwork]) -> bool {
         && default.is_some_and(|network| !is_loopback(&network.ip))
 }
 
-/// Returns the node's networks for these interfaces. A host network without a usable address keeps its old ones.
-fn wanted_networks(
-    config: &Config,
-    node: &Node,
-    recorded: Option<IpAddr>,
-    mut interfaces: Vec<Interface>,
-) -> Vec<NodeNetwork> {
-    let known = &node.resources.networks;
-    let Some(announced) = host::address(node) else { return known.clone() };
-    let present = recorded.filter(|ip| interfaces.iter().any(|interface| has(interface, *ip)));
-    let current = present.unwrap_or(announced);
-    let holder = interfaces.iter().find(|interface| has(interface, current) && !interface.loopback);
-    // An outage of its device does not move the node to another network, such as that of storage.
-    let last = known.first().filter(|_| !announced.is_loopback()).map(|network| network.device.to_string());
-    if let Some(device) =
-        config.resources.network_interface.clone().or(holder.map(|holder| holder.device.clone())).or(last)
-    {
-        interfaces.iter_mut().for_each(|interface| interface.default = interface.device == device);
-    }
-    // The recorded address decides the family even while it is gone: one of the other may only have come first after a boot.
-    for ip in [announced].into_iter().chain(recorded) {
-        host::prefer(&mut interfaces, ip);
-    }
-
-    let found = host::host_networks(&config.resources, &interfaces);
-    let aliases =
-        ["default"].into_iter().chain(config.resources.host_networks.iter().map(|network| &*network.name));
-    let mut networks: Vec<NodeNetwork> = Vec::new();
-    for alias in aliases {
-        let of = |all: &[NodeNetwork]| {
-            Vec::from_iter(all.iter().filter(|network| *network.alias == *alias).cloned())
-        };
-        if of(&networks).is_empty() {
-            let (old, new) = (of(known), of(&found));
-            let recorded = recorded.filter(|_| alias == "default");
-            networks.extend(if can_replace(&old, &new, recorded) { new } else { old });
-        }
-    }
-    networks.extend(known.iter().filter(|network| network.alias.is_empty()).cloned());
-    networks
-}
-
-fn can_replace(old: &[NodeNetwork], new: &[NodeNetwork], recorded: Option<IpAddr>) -> bool {
-    let first = |networks: &[NodeNetwork]| networks.first()?.ip.parse::<IpAddr>().ok();
-    let recorded = recorded.filter(|ip| !ip.is_loopback());
-    first(new).is_some_and(|new| {
-        let stands_in = |earlier| host::can_stand_in(earlier, new);
-        first(old).is_none_or(stands_in) || recorded.is_some_and(stands_in)
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// Returns the addresses that a node takes in turn while its interface has these.
-    fn followed(recorded: &str, changes: &[&[&str]]) -> Vec<String> {
-        let (config, mut node) = (Config::new("state".into(), "alloc".into()), testkit::node(1));
-        node.resources.networks.truncate(1);
-        (node.resources.networks[0].ip, node.resources.networks[0].alias) =
-            ("127.0.0.1".into(), "default".into());
-        let follow = |ips: &&[&str]| {
-            let address = |ip: &&str| fingerprint::Address { ip: ip.parse().expect("an address") };
-            let interface = Interface {
-                device: "eth0".to_owned(),
-                mac: String::new(),
-                mbits: 1000,
-                loopback: false,
-                default: true,
-                addresses: ips.iter().map(address).collect(),
-            };
-            node.resources.networks = wanted_networks(&config, &node, recorded.parse().ok(), vec![interface]);
-            node.resources.networks[0].ip.to_string()
-        };
-        changes.iter().map(follow).collect()
-    }
-
-    #[test]
-    fn a_node_returns_to_its_family_with_a_new_lease() {
-        assert_eq!(followed("10.0.0.1", &[&["fd00::1"], &["10.0.0.2", "fd00::1"]]), ["fd00::1", "10.0.0.2"]);
-    }
-
-    #[test]
-    fn a_node_stays_in_its_family_when_the_other_is_added() {
-        let changes: [&[&str]; 3] = [&["10.0.0.1", "fd00::1"], &["10.0.0.1"], &["10.0.0.1", "fd00::2"]];
-        assert_eq!(followed("fd00::1", &changes), ["fd00::1", "fd00::1", "fd00::2"]);
-    }
 
     #[test]
     fn a_port_on_loopback_is_left_behind_unless_its_network_is_there() {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-use fingerprint::{Fingerprint, Interface, Options};
+use fingerprint::{Fingerprint, FingerprintError, Interface, Options};
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
-use super::host_networks;
+use super::{host_networks, networks};
 use crate::identity::Identity;
 use crate::state_db::StateDb;
 use crate::{AddressFamily, Config, ResourceSettings};
@@ -21,6 +21,45 @@ pub(crate) fn options(config: &Config) -> Options {
     options.disk_total_mb = config.resources.disk_total_mb;
     options.network_mbits = config.resources.network_mbits;
     options
+}
+
+/// Fingerprints the host. A configured interface may lack an address if the node has used it before.
+pub(crate) fn collect(config: &Config, db: &StateDb) -> Result<Fingerprint, FingerprintError> {
+    let was_used = |device: &str| db.networks().first().is_some_and(|last| *last.device == *device);
+    match fingerprint::collect(&options(config)) {
+        Err(FingerprintError::NoSuchInterface { device, .. }) if was_used(&device) => {
+            fingerprint::collect(&Options { interface: None, ..options(config) })
+        }
+        found => found,
+    }
+}
+
+/// Puts the address first that the node has had.
+pub(crate) fn order_addresses(interfaces: &mut [Interface], db: &StateDb, identity: &Identity) {
+    match db.address() {
+        Some(address) => prefer(interfaces, address),
+        None if identity.fresh => {}
+        // Versions that recorded no address took the lowest.
+        None => interfaces.iter_mut().for_each(|interface| interface.addresses.sort()),
+    }
+}
+
+/// Gives a starting node those of its last addresses that may only be late.
+pub(crate) fn keep_late_networks(config: &Config, node: &mut Node, db: &StateDb, interfaces: &[Interface]) {
+    let route = fingerprint::default_route(&options(config).sources);
+    let (found, last) = (&node.resources.networks, db.networks());
+    let kept = networks::with_late(config, found, &last, db.address(), interfaces, route.as_deref());
+    set_networks(node, kept);
+}
+
+/// Records the addresses that a node starts with.
+pub(crate) fn record_start(config: &Config, node: &Node, db: &StateDb, identity: &Identity) {
+    db.put_networks(&node.resources.networks);
+    // Under a version that recorded no address, the node may have had one of IPv4, which is late now.
+    let is_known = |address: &IpAddr| address.is_ipv4() || identity.fresh || db.address().is_some();
+    if let Some(address) = address(node).filter(is_known) {
+        record_address(db, address, config.resources.address_family);
+    }
 }
 
 /// Builds the record.
@@ -73,8 +112,10 @@ pub(crate) fn node(
 
 /// Returns the addresses of the default network, then those of the named ones.
 pub(crate) fn host_networks(settings: &ResourceSettings, interfaces: &[Interface]) -> Vec<NodeNetwork> {
-    let mut resources =
-        NodeResources { networks: networks(interfaces, settings.address_family), ..NodeResources::default() };
+    let mut resources = NodeResources {
+        networks: default_networks(interfaces, settings.address_family),
+        ..NodeResources::default()
+    };
     host_networks::add(&settings.host_networks, interfaces, &mut resources);
     resources.networks
 }
@@ -201,7 +242,7 @@ fn resources(settings: &ResourceSettings, found: &Fingerprint) -> NodeResources 
 }
 
 /// Returns the addresses of the default interface, those of the wanted kind first.
-fn networks(interfaces: &[Interface], family: Option<AddressFamily>) -> Vec<NodeNetwork> {
+fn default_networks(interfaces: &[Interface], family: Option<AddressFamily>) -> Vec<NodeNetwork> {
     let Some(interface) = interfaces.iter().find(|interface| interface.default) else { return Vec::new() };
     let network = |address: &fingerprint::Address| NodeNetwork {
         mode: Name::from("host"),

@@ -5,6 +5,7 @@ pub(crate) mod fingerprints;
 pub(crate) mod host;
 pub(crate) mod host_networks;
 pub(crate) mod metadata;
+pub(crate) mod networks;
 pub(crate) mod refresh;
 pub(crate) mod room;
 pub(crate) mod sim;

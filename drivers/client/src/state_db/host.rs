@@ -1,11 +1,11 @@
-//! Records about the host: the node's address, the epoch of its state, where allocations and volumes have their directories, and by its clocks when allocations arrived or became
+//! Records about the host: the node's addresses, the epoch of its state, where allocations and volumes have their directories, and by its clocks when allocations arrived or became
 //! healthy and servers last answered.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use model::{AllocId, EpochClaim, Nanos, Now, Timestamp};
+use model::{AllocId, EpochClaim, Nanos, NodeNetwork, Now, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
@@ -127,6 +127,14 @@ impl StateDb {
 
     pub(crate) fn address(&self) -> Option<IpAddr> {
         self.get::<String>("address")?.parse().ok()
+    }
+
+    pub(crate) fn put_networks(&self, networks: &[NodeNetwork]) {
+        self.put("networks".to_owned(), encode(&networks));
+    }
+
+    pub(crate) fn networks(&self) -> Vec<NodeNetwork> {
+        self.get("networks").unwrap_or_default()
     }
 
     /// Records the last contact with a leader, which outdates any missed one.

@@ -1,0 +1,239 @@
+//! The choice of a node's addresses, from those that it has had and those that its host has now.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use fingerprint::Interface;
+use model::NodeNetwork;
+
+use super::host;
+use crate::Config;
+
+const DEFAULT: &str = "default";
+
+/// Whether the host lacks an address.
+pub(crate) fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
+    ip.parse().is_ok_and(|ip: IpAddr| !ip.is_loopback() && holder(interfaces, ip).is_none())
+}
+
+/// Returns the networks to start with: those `found`, except where an address from the `last` run may only be late, as after a boot.
+/// `route` is the device of the default route.
+pub(crate) fn with_late(
+    config: &Config,
+    found: &[NodeNetwork],
+    last: &[NodeNetwork],
+    recorded: Option<IpAddr>,
+    interfaces: &[Interface],
+    route: Option<&str>,
+) -> Vec<NodeNetwork> {
+    let chosen = config.resources.network_interface.as_deref().or(route);
+    let is_late = |alias: &str| {
+        of(last, alias).next().is_some_and(|first| {
+            let has_moved = alias == DEFAULT && chosen.is_some_and(|device| *device != *first.device);
+            !has_moved && is_gone(&first.ip, interfaces)
+        })
+    };
+    if !aliases(config).any(is_late) {
+        return found.to_vec();
+    }
+
+    let late = last.iter().filter(|network| is_late(&network.alias));
+    let known: Vec<_> =
+        found.iter().filter(|network| !is_late(&network.alias)).chain(late).cloned().collect();
+    wanted(config, &known, recorded, interfaces)
+}
+
+/// Returns the networks once late addresses are given up. The node keeps them if it would have no address of its own otherwise.
+pub(crate) fn without_late(
+    config: &Config,
+    known: &[NodeNetwork],
+    recorded: Option<IpAddr>,
+    interfaces: &[Interface],
+) -> Vec<NodeNetwork> {
+    let present: Vec<_> = known.iter().filter(|network| !is_gone(&network.ip, interfaces)).cloned().collect();
+    let networks = wanted(config, &present, recorded, interfaces);
+    if of(&networks, DEFAULT).next().is_some() {
+        networks
+    } else {
+        wanted(config, known, recorded, interfaces)
+    }
+}
+
+/// Returns the node's networks for these interfaces. A host network without a usable address keeps its `known` ones.
+pub(crate) fn wanted(
+    config: &Config,
+    known: &[NodeNetwork],
+    recorded: Option<IpAddr>,
+    interfaces: &[Interface],
+) -> Vec<NodeNetwork> {
+    let own = of(known, DEFAULT).next();
+    let announced = own.and_then(address);
+    let holder = recorded.into_iter().chain(announced).find_map(|ip| holder(interfaces, ip));
+    let held_on = holder.filter(|holder| !holder.loopback).map(|holder| &*holder.device);
+    // An outage of its device does not move the node to another network, such as that of storage.
+    let last = own.filter(|_| announced.is_some_and(|ip| !ip.is_loopback())).map(|network| &*network.device);
+
+    let mut ordered = interfaces.to_vec();
+    if let Some(device) = config.resources.network_interface.as_deref().or(held_on).or(last) {
+        ordered.iter_mut().for_each(|interface| interface.default = interface.device == device);
+    }
+    // The recorded address decides the family even while it is gone. Versions that recorded none took IPv4 first.
+    for ip in announced.into_iter().chain([recorded.unwrap_or(Ipv4Addr::LOCALHOST.into())]) {
+        host::prefer(&mut ordered, ip);
+    }
+
+    let found = host::host_networks(&config.resources, &ordered);
+    let mut networks: Vec<NodeNetwork> = Vec::new();
+    for alias in aliases(config) {
+        if of(&networks, alias).next().is_none() {
+            let [old, new] = [known, &found].map(|all| Vec::from_iter(of(all, alias).filter_map(address)));
+            let recorded = recorded.filter(|_| alias == DEFAULT);
+            networks
+                .extend(of(if can_replace(&old, &new, recorded) { &found } else { known }, alias).cloned());
+        }
+    }
+    networks.extend(of(known, "").cloned());
+    networks
+}
+
+fn can_replace(old: &[IpAddr], new: &[IpAddr], recorded: Option<IpAddr>) -> bool {
+    let Some(&first) = new.first() else { return false };
+    let stands_in = |earlier| host::can_stand_in(earlier, first);
+    old.first().is_none_or(|old| new.contains(old) || stands_in(*old))
+        || recorded.filter(|ip| !ip.is_loopback()).is_some_and(stands_in)
+}
+
+fn aliases(config: &Config) -> impl Iterator<Item = &str> {
+    [DEFAULT].into_iter().chain(config.resources.host_networks.iter().map(|network| &*network.name))
+}
+
+fn of<'a>(networks: &'a [NodeNetwork], alias: &str) -> impl Iterator<Item = &'a NodeNetwork> {
+    networks.iter().filter(move |network| *network.alias == *alias)
+}
+
+fn address(network: &NodeNetwork) -> Option<IpAddr> {
+    network.ip.parse().ok()
+}
+
+fn holder(interfaces: &[Interface], ip: IpAddr) -> Option<&Interface> {
+    interfaces.iter().find(|interface| interface.addresses.iter().any(|address| address.ip == ip))
+}
+
+#[cfg(test)]
+mod tests {
+    use model::HostNetwork;
+
+    use super::*;
+    use crate::AddressFamily;
+
+    /// A host with `eth0`, and with the network `storage` on `st0`.
+    struct Site {
+        config: Config,
+        networks: Vec<NodeNetwork>,
+        recorded: Option<IpAddr>,
+    }
+
+    /// Without a route, the default interface is the first that has an address.
+    fn interfaces(lan: &[&str], storage: &[&str]) -> Vec<Interface> {
+        let interface = |device: &str, ips: &[&str], default| Interface {
+            device: device.to_owned(),
+            mac: String::new(),
+            mbits: 1000,
+            loopback: false,
+            default,
+            addresses: ips.iter().map(|ip| fingerprint::Address { ip: ip.parse().unwrap() }).collect(),
+        };
+        vec![interface("eth0", lan, !lan.is_empty()), interface("st0", storage, lan.is_empty())]
+    }
+
+    impl Site {
+        fn new(lan: &[&str], storage: &[&str]) -> Self {
+            let mut config = Config::new("state".into(), "alloc".into());
+            config.resources.host_networks = vec![HostNetwork {
+                name: "storage".into(),
+                interface: "st0".into(),
+                cidr: "".into(),
+                reserved_ports: "".into(),
+            }];
+            let networks = host::host_networks(&config.resources, &interfaces(lan, storage));
+            Self { recorded: address(&networks[0]), config, networks }
+        }
+
+        fn boot(&mut self, lan: &[&str], storage: &[&str], route: Option<&str>) -> String {
+            let interfaces = interfaces(lan, storage);
+            let found = host::host_networks(&self.config.resources, &interfaces);
+            self.take(with_late(&self.config, &found, &self.networks, self.recorded, &interfaces, route))
+        }
+
+        fn follow(&mut self, lan: &[&str], storage: &[&str]) -> String {
+            self.take(wanted(&self.config, &self.networks, self.recorded, &interfaces(lan, storage)))
+        }
+
+        fn give_up(&mut self, lan: &[&str], storage: &[&str]) -> String {
+            self.take(without_late(&self.config, &self.networks, self.recorded, &interfaces(lan, storage)))
+        }
+
+        /// Returns the first address of each network.
+        fn take(&mut self, networks: Vec<NodeNetwork>) -> String {
+            self.networks = networks;
+            let firsts = aliases(&self.config).filter_map(|alias| of(&self.networks, alias).next());
+            Vec::from_iter(firsts.map(|network| &*network.ip)).join(" ")
+        }
+    }
+
+    #[test]
+    fn a_late_lease_does_not_move_the_node_to_its_storage_network() {
+        let mut site = Site::new(&["10.0.0.1"], &["10.9.0.1"]);
+        assert_eq!(site.boot(&[], &["10.9.0.1"], None), "10.0.0.1 10.9.0.1");
+        assert_eq!(site.follow(&["10.0.0.2"], &["10.9.0.1"]), "10.0.0.2 10.9.0.1");
+    }
+
+    #[test]
+    fn a_default_route_on_another_device_moves_the_node_at_its_start() {
+        let mut site = Site::new(&["10.0.0.1"], &["10.9.0.1"]);
+        assert_eq!(site.boot(&[], &["10.9.0.1"], Some("st0")), "10.9.0.1 10.9.0.1");
+    }
+
+    #[test]
+    fn a_late_host_network_stays_until_it_is_given_up() {
+        let mut site = Site::new(&["10.0.0.1"], &["10.9.0.1"]);
+        assert_eq!(site.boot(&["10.0.0.2"], &[], Some("eth0")), "10.0.0.2 10.9.0.1");
+        assert_eq!(site.give_up(&["10.0.0.2"], &[]), "10.0.0.2");
+    }
+
+    #[test]
+    fn a_configured_interface_is_never_given_up() {
+        let mut site = Site::new(&["10.0.0.1"], &["10.9.0.1"]);
+        site.config.resources.network_interface = Some("eth0".to_owned());
+        assert_eq!(site.boot(&[], &["10.9.0.1"], Some("st0")), "10.0.0.1 10.9.0.1");
+        assert_eq!(site.give_up(&[], &["10.9.0.1"]), "10.0.0.1 10.9.0.1");
+    }
+
+    #[test]
+    fn the_other_family_stands_in_only_after_the_wait_and_until_a_new_lease() {
+        let mut site = Site::new(&["10.0.0.1", "fd00::1"], &[]);
+        assert_eq!(site.boot(&["fd00::1"], &[], Some("eth0")), "10.0.0.1");
+        assert_eq!(site.give_up(&["fd00::1"], &[]), "fd00::1");
+        assert_eq!(site.follow(&["10.0.0.2", "fd00::1"], &[]), "10.0.0.2");
+    }
+
+    #[test]
+    fn a_node_stays_in_its_family_when_the_other_is_added() {
+        let mut site = Site::new(&["fd00::1"], &[]);
+        assert_eq!(site.follow(&["10.0.0.1", "fd00::1"], &[]), "fd00::1");
+        assert_eq!(site.follow(&["10.0.0.1"], &[]), "fd00::1");
+        assert_eq!(site.follow(&["10.0.0.1", "fd00::2"], &[]), "fd00::2");
+    }
+
+    #[test]
+    fn the_preferred_family_takes_over_when_it_arrives() {
+        let mut site = Site::new(&["10.0.0.1"], &["fd09::1"]);
+        site.config.resources.address_family = Some(AddressFamily::Ipv6);
+        assert_eq!(site.follow(&["10.0.0.1", "fd00::1"], &["10.9.0.1", "fd09::1"]), "fd00::1 10.9.0.1");
+    }
+
+    #[test]
+    fn a_node_without_a_record_takes_ipv4_when_it_arrives() {
+        let mut site = Site { recorded: None, ..Site::new(&["fd00::1"], &[]) };
+        assert_eq!(site.follow(&["10.0.0.1", "fd00::1"], &[]), "10.0.0.1");
+    }
+}
