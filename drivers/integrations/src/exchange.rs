@@ -109,7 +109,7 @@ impl Peer<'_> {
 
         let mut request = request.header("host", server.authority());
         for (header, value) in headers.iter().filter(|(_, value)| !value.is_empty()) {
-            request = request.header(*header, *value);
+            request = request.header(*header, value.as_bytes());
         }
         let body = if body.is_null() { Bytes::new() } else { body.to_string().into() };
         let request = request.body(Full::new(body)).map_err(|error| RemoteError::Refused {

@@ -25,7 +25,7 @@ impl AgentConfig {
             let wrong =
                 || ConfigError::Invalid(format!("http_api_response_headers: {name:?} is not a valid header"));
             let name = HeaderName::try_from(name).map_err(|_| wrong())?;
-            Ok((name, HeaderValue::try_from(value).map_err(|_| wrong())?))
+            Ok((name, HeaderValue::from_bytes(value.as_bytes()).map_err(|_| wrong())?))
         };
         self.http_api_response_headers.iter().map(header).collect()
     }

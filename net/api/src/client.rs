@@ -308,7 +308,7 @@ impl Client {
             .uri(path)
             .header(header::HOST, self.transport.address().host_header());
         if let Some(token) = &self.config.token {
-            let mut token = HeaderValue::try_from(token)?;
+            let mut token = HeaderValue::from_bytes(token.as_bytes())?;
             token.set_sensitive(true);
             builder = builder.header("x-nomad-token", token);
         }
@@ -317,7 +317,7 @@ impl Client {
             builder = builder.header(header::AUTHORIZATION, format!("Basic {encoded}"));
         }
         for (name, value) in &request.headers {
-            builder = builder.header(name, value);
+            builder = builder.header(name, value.as_bytes());
         }
         match request.body {
             Body::Empty => builder.body(Full::default()),

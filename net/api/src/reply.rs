@@ -35,7 +35,8 @@ pub struct Meta {
 
 impl Meta {
     pub(crate) fn from_headers(headers: &http::HeaderMap) -> Meta {
-        let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+        // The next token holds an ID, which need not be ASCII.
+        let text = |name: &str| headers.get(name).and_then(|value| str::from_utf8(value.as_bytes()).ok());
         let number = |name: &str| text(name).and_then(|value| value.parse().ok()).unwrap_or(0);
         Meta {
             // Whoever waits for more than 0 does not wait at all.
@@ -73,5 +74,18 @@ impl RawReply {
             Ok(value) => Ok(Reply { value, raw, meta }),
             Err(error) => Err(ApiError::Decode { url, reason: error.to_string() }),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_next_token_may_be_any_text() {
+        let mut headers = http::HeaderMap::new();
+        headers
+            .insert("x-nomad-nexttoken", http::HeaderValue::from_bytes("default.café".as_bytes()).unwrap());
+        assert_eq!(Meta::from_headers(&headers).next_token, "default.café");
     }
 }

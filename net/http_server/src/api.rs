@@ -462,7 +462,8 @@ fn end_with(path: &str, reply: Reply, revoked: BoxFuture<'static, ()>) -> Reply 
 fn redirect(status: StatusCode, path: &str, request: &Request) -> Result<Reply, ApiError> {
     let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
     let target = format!("{path}{query}");
-    let location = HeaderValue::try_from(&target).map_err(|_| ApiError::bad_request("invalid URL"))?;
+    let location =
+        HeaderValue::from_bytes(target.as_bytes()).map_err(|_| ApiError::bad_request("invalid URL"))?;
     let words = status.canonical_reason().unwrap_or_default();
     let escaped =
         target.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&#34;");

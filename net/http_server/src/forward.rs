@@ -115,7 +115,7 @@ fn seal(request: &mut Request) -> Result<(), ApiError> {
     let headers = request.headers_mut();
     headers.insert(HOPS, HeaderValue::from(u16::from(hops)));
     headers.insert(CHECKED_NAMESPACE, HeaderValue::from_static("1"));
-    if let Ok(origin) = HeaderValue::try_from(origin) {
+    if let Ok(origin) = HeaderValue::from_bytes(origin.as_bytes()) {
         headers.insert(ORIGIN, origin);
     }
     Ok(())

@@ -95,7 +95,7 @@ impl Http {
             request = request.header("authorization", format!("Basic {}", STANDARD.encode(user)));
         }
         for (name, value) in headers {
-            request = request.header(name, value);
+            request = request.header(name, value.as_bytes());
         }
         let response = request.call().map_err(|error| match error {
             ureq::Error::Http(_) | ureq::Error::BadUri(_) => FetchError::Unusable(error.to_string()),

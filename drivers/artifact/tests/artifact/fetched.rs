@@ -126,7 +126,7 @@ fn addresses() {
     assert!(
         Host::new().fetch_as(&at("plain"), Mode::Dir, "web/local", &[]).starts_with("never: http delivers")
     );
-    assert!(site.asked.lock().iter().all(|head| head.contains("\nx-test: yes")));
+    assert!(site.asked.lock().iter().all(|head| head.contains("\nx-test: sí")));
 }
 
 fn escapes() {

@@ -47,7 +47,7 @@ impl Host {
         let artifact = Artifact {
             source: source.to_owned(),
             options: options.collect(),
-            headers: BTreeMap::from([("x-test".to_owned(), "yes".to_owned())]),
+            headers: BTreeMap::from([("x-test".to_owned(), "sí".to_owned())]),
             mode,
             insecure: false,
         };

@@ -30,7 +30,7 @@ impl Step {
             request = request.header("host", &self.address);
         }
         for (name, value) in &self.headers {
-            request = request.header(name, value);
+            request = request.header(name, value.as_bytes());
         }
         Ok(request.body(Full::new(Bytes::from(self.body.clone())))?)
     }
@@ -76,6 +76,19 @@ impl Step {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_header_may_be_any_text() {
+        let step = Step {
+            address: "10.0.0.1:8080".to_owned(),
+            tls: None,
+            method: "GET".to_owned(),
+            path: "/".to_owned(),
+            headers: vec![("X-User".to_owned(), "José".to_owned())],
+            body: String::new(),
+        };
+        assert_eq!(step.request().expect("a request").headers()["x-user"].as_bytes(), "José".as_bytes());
+    }
 
     #[test]
     fn an_answer_may_send_elsewhere() {

@@ -125,7 +125,7 @@ pub(super) fn remove_hop_by_hop(headers: &mut HeaderMap, keeps_upgrade: bool) {
 
 pub(super) fn edit(headers: &mut HeaderMap, edits: &HeaderEdits) {
     let header = |(name, value): (&String, &String)| {
-        Some((HeaderName::try_from(name).ok()?, HeaderValue::try_from(value).ok()?))
+        Some((HeaderName::try_from(name).ok()?, HeaderValue::from_bytes(value.as_bytes()).ok()?))
     };
     for name in &edits.remove {
         headers.remove(name);

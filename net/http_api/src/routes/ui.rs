@@ -42,7 +42,7 @@ async fn shell_or_file<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             (Reply::new(body).with_status(StatusCode::NOT_FOUND), "no-store")
         }
         None => {
-            let policy = HeaderValue::try_from(web::policy(&settings["ContentSecurityPolicy"]))
+            let policy = HeaderValue::from_bytes(web::policy(&settings["ContentSecurityPolicy"]).as_bytes())
                 .map_err(|error| ApiError::internal(format!("ui.content_security_policy: {error}")))?;
             let shell = web::shell(path, passes_upgrades(call.parts.version, &call.parts.headers));
             let reply = Reply::new(ReplyBody::Bytes("text/html; charset=utf-8", shell.into()))

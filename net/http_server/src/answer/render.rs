@@ -101,7 +101,7 @@ fn put_headers(
             headers.insert(LAST_CONTACT, HeaderValue::from(contact.last_contact_ms));
         }
         if !meta.next_token.is_empty()
-            && let Ok(token) = HeaderValue::try_from(&meta.next_token)
+            && let Ok(token) = HeaderValue::from_bytes(meta.next_token.as_bytes())
         {
             headers.insert(NEXT_TOKEN, token);
         }

@@ -134,7 +134,7 @@ fn routes() -> RouteTable<Agent> {
                     let jobs = [("default", "a"), ("web", "b")];
                     let seen = call.authorized.filter(jobs, |(namespace, _)| On::Namespace(namespace));
                     let seen = seen.map(|(_, id)| json!({ "ID": id, "Html": "<&>" }));
-                    Ok(Reply::list(&seen)?.with_meta(call.read_meta(7).with_next_token("default.c")))
+                    Ok(Reply::list(&seen)?.with_meta(call.read_meta(7).with_next_token("default.ç")))
                 }),
             )
         },
@@ -202,7 +202,7 @@ async fn ask_agent(agent: Arc<Agent>, request: &str) -> String {
     let response = api.oneshot(request).await.unwrap();
     let mut text = response.status().as_u16().to_string();
     for (name, value) in response.headers() {
-        text += &format!(" {name}={}", value.to_str().unwrap());
+        text += &format!(" {name}={}", str::from_utf8(value.as_bytes()).unwrap());
     }
     let body = response.into_body().collect().await.unwrap().to_bytes();
     format!("{text}\n    {}", String::from_utf8_lossy(&body[..body.len().min(200)]))
@@ -234,7 +234,7 @@ async fn answers_carry_the_headers_that_clients_read() {
         ],
         expect![[r#"
             GET /v1/jobs
-                200 vary=Accept-Encoding content-type=application/json x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-nexttoken=default.c
+                200 vary=Accept-Encoding content-type=application/json x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-nexttoken=default.ç
                 [{"ID":"a","Html":"<&>"},{"ID":"b","Html":"<&>"}]
             GET /v1/job/a%2Fb
                 404 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-error-kind=not_found
@@ -377,7 +377,7 @@ async fn a_token_decides_what_is_seen() {
         ],
         expect![[r#"
             GET /v1/jobs?namespace=* | x-nomad-token: reader
-                200 vary=Accept-Encoding content-type=application/json x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-nexttoken=default.c
+                200 vary=Accept-Encoding content-type=application/json x-nomad-index=7 x-nomad-knownleader=true x-nomad-lastcontact=0 x-nomad-nexttoken=default.ç
                 [{"ID":"b","Html":"<&>"}]
             GET /v1/jobs | x-nomad-token: reader
                 403 vary=Accept-Encoding content-type=text/plain; charset=utf-8 x-nomad-error-kind=permission_denied

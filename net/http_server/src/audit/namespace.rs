@@ -75,7 +75,7 @@ impl CheckedNamespace {
     /// Reports it to the agent that asked.
     pub(crate) fn report(&self, response: &mut Response) {
         if self.0.as_ref().is_some_and(|slot| slot.is_asked_for)
-            && let Some(value) = self.name().and_then(|name| HeaderValue::try_from(name).ok())
+            && let Some(value) = self.name().and_then(|name| HeaderValue::from_bytes(name.as_bytes()).ok())
         {
             response.headers_mut().insert(CHECKED_NAMESPACE, value);
         }
