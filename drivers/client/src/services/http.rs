@@ -26,7 +26,8 @@ pub(super) async fn ask(
     let (response, _connection) = connector.send(&Endpoint::Tcp(address.to_owned()), tls, request).await?;
 
     let status = response.status();
-    let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
+    let location =
+        response.headers().get(LOCATION).and_then(|location| str::from_utf8(location.as_bytes()).ok());
     let location = location.map(str::to_owned);
     Ok(HttpAnswer { status, location, body: read(response.into_body(), body_limit(status)).await })
 }
