@@ -23,25 +23,25 @@ pub(crate) fn options(config: &Config) -> Options {
     options
 }
 
-/// Fingerprints the host. A configured interface may lack an address if the node has used it before.
+/// Fingerprints the host. A configured interface may lack its address if the node has had one there, which may only be late.
 pub(crate) fn collect(config: &Config, db: &StateDb) -> Result<Fingerprint, FingerprintError> {
-    let was_used = |device: &str| db.networks().first().is_some_and(|last| *last.device == *device);
-    match fingerprint::collect(&options(config)) {
-        Err(FingerprintError::NoSuchInterface { device, .. }) if was_used(&device) => {
-            fingerprint::collect(&Options { interface: None, ..options(config) })
-        }
-        found => found,
-    }
+    let found = fingerprint::collect(&options(config));
+    let Err(FingerprintError::NoSuchInterface { device, .. }) = &found else { return found };
+
+    let without = fingerprint::collect(&Options { interface: None, ..options(config) })?;
+    let is_late =
+        |last: &NodeNetwork| *last.device == **device && networks::is_gone(&last.ip, &without.interfaces);
+    if db.networks().first().is_some_and(is_late) { Ok(without) } else { found }
 }
 
 /// Puts the address first that the node has had.
 pub(crate) fn order_addresses(interfaces: &mut [Interface], db: &StateDb, identity: &Identity) {
-    match db.address() {
-        Some(address) => prefer(interfaces, address),
-        None if identity.fresh => {}
+    let announced = db.networks().first().and_then(|last| last.ip.parse().ok());
+    if announced.is_none() && db.address().is_none() && !identity.fresh {
         // Versions that recorded no address took the lowest.
-        None => interfaces.iter_mut().for_each(|interface| interface.addresses.sort()),
+        interfaces.iter_mut().for_each(|interface| interface.addresses.sort());
     }
+    networks::order(interfaces, announced, db.address());
 }
 
 /// Gives a starting node those of its last addresses that may only be late.
@@ -139,21 +139,19 @@ pub(crate) fn can_stand_in(old: IpAddr, new: IpAddr) -> bool {
 
 /// Records the node's address if it is of the `preferred` family. Otherwise it does not if the recorded one may only be late, as after a boot.
 pub(crate) fn record_address(db: &StateDb, address: IpAddr, preferred: Option<AddressFamily>) {
-    let is_preferred = preferred == Some(family_of(address)) && !address.is_loopback();
-    if is_preferred || db.address().is_none_or(|recorded| can_stand_in(recorded, address)) {
+    if is_preferred(address, preferred) || db.address().is_none_or(|recorded| can_stand_in(recorded, address))
+    {
         db.put_address(address);
     }
 }
 
-const fn family_of(ip: IpAddr) -> AddressFamily {
-    if ip.is_ipv6() { AddressFamily::Ipv6 } else { AddressFamily::Ipv4 }
+/// Whether this is a real address of the preferred family.
+pub(crate) fn is_preferred(address: IpAddr, preferred: Option<AddressFamily>) -> bool {
+    preferred == Some(family_of(address)) && !address.is_loopback()
 }
 
-/// Puts an address first on its interface, and its family first on all.
-pub(crate) fn prefer(interfaces: &mut [Interface], ip: IpAddr) {
-    for interface in interfaces {
-        interface.addresses.sort_by_key(|address| (family_of(address.ip) != family_of(ip), address.ip != ip));
-    }
+const fn family_of(ip: IpAddr) -> AddressFamily {
+    if ip.is_ipv6() { AddressFamily::Ipv6 } else { AddressFamily::Ipv4 }
 }
 
 /// Returns a warning for each resource of which so much is reserved that jobs get none.

@@ -1,8 +1,8 @@
 //! The choice of a node's addresses, from those that it has had and those that its host has now.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 
-use fingerprint::Interface;
+use fingerprint::{Address, Interface};
 use model::NodeNetwork;
 
 use super::host;
@@ -76,30 +76,37 @@ pub(crate) fn wanted(
     if let Some(device) = config.resources.network_interface.as_deref().or(held_on).or(last) {
         ordered.iter_mut().for_each(|interface| interface.default = interface.device == device);
     }
-    // The recorded address decides the family even while it is gone. Versions that recorded none took IPv4 first.
-    for ip in announced.into_iter().chain([recorded.unwrap_or(Ipv4Addr::LOCALHOST.into())]) {
-        host::prefer(&mut ordered, ip);
-    }
+    order(&mut ordered, announced, recorded);
 
     let found = host::host_networks(&config.resources, &ordered);
     let mut networks: Vec<NodeNetwork> = Vec::new();
     for alias in aliases(config) {
         if of(&networks, alias).next().is_none() {
             let [old, new] = [known, &found].map(|all| Vec::from_iter(of(all, alias).filter_map(address)));
-            let recorded = recorded.filter(|_| alias == DEFAULT);
-            networks
-                .extend(of(if can_replace(&old, &new, recorded) { &found } else { known }, alias).cloned());
+            let is_usable = new.first().is_some_and(|&first| {
+                old.first().is_none_or(|old| new.contains(old) || host::can_stand_in(*old, first))
+                    || (alias == DEFAULT && is_of_own_family(config, recorded, first))
+            });
+            networks.extend(of(if is_usable { &found } else { known }, alias).cloned());
         }
     }
     networks.extend(of(known, "").cloned());
     networks
 }
 
-fn can_replace(old: &[IpAddr], new: &[IpAddr], recorded: Option<IpAddr>) -> bool {
-    let Some(&first) = new.first() else { return false };
-    let stands_in = |earlier| host::can_stand_in(earlier, first);
-    old.first().is_none_or(|old| new.contains(old) || stands_in(*old))
-        || recorded.filter(|ip| !ip.is_loopback()).is_some_and(stands_in)
+/// Puts the node's addresses first on their interfaces. The recorded one decides the family even while it is gone; without one it is IPv4.
+pub(crate) fn order(interfaces: &mut [Interface], announced: Option<IpAddr>, recorded: Option<IpAddr>) {
+    let wants_ipv6 = recorded.is_some_and(|ip| ip.is_ipv6());
+    for interface in interfaces {
+        interface.addresses.sort_by_key(|&Address { ip }| {
+            (ip.is_ipv6() != wants_ipv6, Some(ip) != recorded, Some(ip) != announced)
+        });
+    }
+}
+
+fn is_of_own_family(config: &Config, recorded: Option<IpAddr>, ip: IpAddr) -> bool {
+    host::is_preferred(ip, config.resources.address_family)
+        || recorded.is_some_and(|recorded| !recorded.is_loopback() && host::can_stand_in(recorded, ip))
 }
 
 fn aliases(config: &Config) -> impl Iterator<Item = &str> {
@@ -140,7 +147,7 @@ mod tests {
             mbits: 1000,
             loopback: false,
             default,
-            addresses: ips.iter().map(|ip| fingerprint::Address { ip: ip.parse().unwrap() }).collect(),
+            addresses: ips.iter().map(|ip| Address { ip: ip.parse().unwrap() }).collect(),
         };
         vec![interface("eth0", lan, !lan.is_empty()), interface("st0", storage, lan.is_empty())]
     }
@@ -232,8 +239,16 @@ mod tests {
     }
 
     #[test]
+    fn the_preferred_family_takes_over_from_a_lost_address() {
+        let mut site = Site::new(&["10.0.0.1"], &[]);
+        site.config.resources.address_family = Some(AddressFamily::Ipv6);
+        assert_eq!(site.follow(&["fd00::1"], &[]), "fd00::1");
+    }
+
+    #[test]
     fn a_node_without_a_record_takes_ipv4_when_it_arrives() {
         let mut site = Site { recorded: None, ..Site::new(&["fd00::1"], &[]) };
+        assert_eq!(site.follow(&["fd00::2", "fd00::1"], &[]), "fd00::1");
         assert_eq!(site.follow(&["10.0.0.1", "fd00::1"], &[]), "10.0.0.1");
     }
 }
