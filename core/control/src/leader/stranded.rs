@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{Alloc, AssignedPort, ConditionKind, JobKind, Node, Timestamp};
 
 use super::Leader;
+use crate::rebalance::has_local_data;
 use crate::request::{StopAlloc, stop_alloc};
 use crate::server::Action;
 
@@ -16,13 +17,10 @@ impl Leader {
         for address in lost.map(|condition| &condition.subject) {
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
+                let mut ports = alloc.assigned.ports.iter().filter(|port| port.host_ip == *address);
                 stays
                     && can_be_replaced(node, alloc.job.kind())
-                    && alloc
-                        .assigned
-                        .ports
-                        .iter()
-                        .any(|port| port.host_ip == *address && has_substitute(node, port))
+                    && ports.any(|port| has_substitute(node, port) || can_leave(node, alloc, port))
             };
             let snapshot = Arc::clone(&self.snapshot);
             for alloc in snapshot.allocs_on_node(node.id).filter(|alloc| is_stranded(alloc)) {
@@ -45,13 +43,25 @@ fn can_be_replaced(node: &Node, kind: JobKind) -> bool {
     !kind.is_system() || node.is_ready()
 }
 
+/// Whether the node has given up the port's host network, and the allocation loses nothing by going to another.
+fn can_leave(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
+    addresses(node, port).is_empty()
+        && !alloc.job.kind().is_system()
+        && alloc.task_group().is_some_and(|group| !has_local_data(group))
+}
+
+/// Returns the node's addresses in the port's host network.
+fn addresses(node: &Node, port: &AssignedPort) -> Vec<IpAddr> {
+    let alias = if port.host_network.is_empty() { "default" } else { &port.host_network };
+    let networks = node.resources.networks.iter().filter(|network| *network.alias == *alias);
+    networks.filter_map(|network| network.ip.parse().ok()).collect()
+}
+
 /// Whether the port's host network has a real address of its family. Without one, the old address may only be late after a boot.
 /// For the loopback either family will do.
 fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
     let Ok(lost) = port.host_ip.parse::<IpAddr>() else { return false };
-    let alias = if port.host_network.is_empty() { "default" } else { &port.host_network };
-    let networks = node.resources.networks.iter().filter(|network| *network.alias == *alias);
-    let addresses: Vec<IpAddr> = networks.filter_map(|network| network.ip.parse().ok()).collect();
+    let addresses = addresses(node, port);
     // While the network lists the old address, a replacement could get it again.
     !addresses.contains(&lost)
         && addresses
@@ -61,7 +71,20 @@ fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use model::EphemeralDisk;
+
     use super::*;
+
+    fn port(alias: &str) -> AssignedPort {
+        AssignedPort {
+            label: "http".into(),
+            value: 80,
+            to: 0,
+            host_ip: "127.0.0.1".into(),
+            host_network: alias.into(),
+            reserved: true,
+        }
+    }
 
     #[test]
     fn sysbatch_work_stays_on_an_ineligible_node() {
@@ -73,15 +96,20 @@ mod tests {
     }
 
     #[test]
-    fn an_address_of_either_family_stands_in_for_the_loopback() {
-        let port = |alias: &str| AssignedPort {
-            label: "http".into(),
-            value: 80,
-            to: 0,
-            host_ip: "127.0.0.1".into(),
-            host_network: alias.into(),
-            reserved: true,
+    fn only_work_without_data_leaves_a_network_that_is_given_up() {
+        let node = testkit::node(1);
+        let leaves = |sticky, alias| {
+            let mut job = testkit::job("web");
+            job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky, ..EphemeralDisk::default() });
+            can_leave(&node, &testkit::alloc(&Arc::new(job), 0, &node), &port(alias))
         };
+        assert!(leaves(false, "storage"));
+        assert!(!leaves(true, "storage"));
+        assert!(!leaves(false, "default"));
+    }
+
+    #[test]
+    fn an_address_of_either_family_stands_in_for_the_loopback() {
         let mut node = testkit::node(1);
         for (ip, stands_in) in [("10.0.0.1", true), ("fd00::1", true), ("127.0.0.1", false)] {
             node.resources.networks[0].ip = ip.into();

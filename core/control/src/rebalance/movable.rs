@@ -83,7 +83,7 @@ impl Movable {
     }
 }
 
-fn has_local_data(group: &TaskGroup) -> bool {
+pub(crate) fn has_local_data(group: &TaskGroup) -> bool {
     group.sticky_disk().is_some_and(|disk| !disk.migrate)
         || group
             .volumes
