@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, AssignedPort, ConditionKind, JobKind, Node, Timestamp};
+use model::{Alloc, AssignedPort, ConditionKind, JobKind, Node, NodeNetwork, Timestamp};
 
 use super::Leader;
 use crate::rebalance::has_local_data;
@@ -64,9 +64,7 @@ fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
     let addresses = addresses(node, port);
     // While the network lists the old address, a replacement could get it again.
     !addresses.contains(&lost)
-        && addresses
-            .iter()
-            .any(|ip| !ip.is_loopback() && (lost.is_loopback() || ip.is_ipv4() == lost.is_ipv4()))
+        && addresses.iter().any(|ip| !ip.is_loopback() && NodeNetwork::can_stand_in(lost, *ip))
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Resources of a node.
 
+use std::net::IpAddr;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Core, HostNetwork, Name, NodeDevice, PortRange};
@@ -43,4 +45,12 @@ pub struct NodeNetwork {
     pub mbits: u32,
     /// Alias of the host network that it belongs to; `default` without one.
     pub alias: Name,
+}
+
+impl NodeNetwork {
+    /// Whether a node's `new` address can take the place of its `old` one. Neither the loopback nor the other family stands in for a real address.
+    #[must_use]
+    pub const fn can_stand_in(old: IpAddr, new: IpAddr) -> bool {
+        old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4())
+    }
 }

@@ -132,14 +132,10 @@ pub(crate) fn address(node: &Node) -> Option<IpAddr> {
     node.resources.networks.first()?.ip.parse().ok()
 }
 
-/// Neither the loopback nor an address of the other family stands in for a real one.
-pub(crate) fn can_stand_in(old: IpAddr, new: IpAddr) -> bool {
-    old.is_loopback() || (!new.is_loopback() && old.is_ipv4() == new.is_ipv4())
-}
-
 /// Records the node's address if it is of the `preferred` family. Otherwise it does not if the recorded one may only be late, as after a boot.
 pub(crate) fn record_address(db: &StateDb, address: IpAddr, preferred: Option<AddressFamily>) {
-    if is_preferred(address, preferred) || db.address().is_none_or(|recorded| can_stand_in(recorded, address))
+    if is_preferred(address, preferred)
+        || db.address().is_none_or(|recorded| NodeNetwork::can_stand_in(recorded, address))
     {
         db.put_address(address);
     }

@@ -84,7 +84,7 @@ pub(crate) fn wanted(
         if of(&networks, alias).next().is_none() {
             let [old, new] = [known, &found].map(|all| Vec::from_iter(of(all, alias).filter_map(address)));
             let is_usable = new.first().is_some_and(|&first| {
-                old.first().is_none_or(|old| new.contains(old) || host::can_stand_in(*old, first))
+                old.first().is_none_or(|old| new.contains(old) || NodeNetwork::can_stand_in(*old, first))
                     || (alias == DEFAULT && is_of_own_family(config, recorded, first))
             });
             networks.extend(of(if is_usable { &found } else { known }, alias).cloned());
@@ -106,7 +106,7 @@ pub(crate) fn order(interfaces: &mut [Interface], announced: Option<IpAddr>, rec
 
 fn is_of_own_family(config: &Config, recorded: Option<IpAddr>, ip: IpAddr) -> bool {
     host::is_preferred(ip, config.resources.address_family)
-        || recorded.is_some_and(|recorded| !recorded.is_loopback() && host::can_stand_in(recorded, ip))
+        || recorded.is_some_and(|recorded| !recorded.is_loopback() && NodeNetwork::can_stand_in(recorded, ip))
 }
 
 fn aliases(config: &Config) -> impl Iterator<Item = &str> {
