@@ -21,7 +21,7 @@ use wire::http::ErrorKind;
 use crate::call::{ExecReceiver, ExecSender, Query, session};
 use crate::reply::RawReply;
 use crate::transport::{Address, QuicCloser, SendError, TlsFiles, Transport};
-use crate::{ApiError, LeaderlessReads, Reply};
+use crate::{ApiError, LeaderlessReads, Meta, Reply};
 
 /// Largest answer that is collected, in bytes.
 pub(crate) const MAX_BODY: usize = 256 << 20;
@@ -344,6 +344,12 @@ impl Response {
         let (status, kind) = (self.status, ErrorKind::from_headers(&self.headers));
         let text = self.collect(MAX_ERROR).await?;
         Err(ApiError::Status { status, kind, text: String::from_utf8_lossy(&text).trim().to_owned() })
+    }
+
+    /// Returns what the headers say about the answer.
+    #[must_use]
+    pub fn meta(&self) -> Meta {
+        Meta::from_headers(&self.headers)
     }
 
     /// Decodes the body; another status than 2xx is an error.

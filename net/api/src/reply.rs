@@ -59,7 +59,7 @@ impl RawReply {
     /// Reads a whole answer; another status than 2xx is an error.
     pub(crate) async fn read(response: Response) -> Result<RawReply, ApiError> {
         let response = response.checked().await?;
-        let (meta, url) = (Meta::from_headers(&response.headers), response.url.clone());
+        let (meta, url) = (response.meta(), response.url.clone());
         let bytes = response.collect(MAX_BODY).await?;
         let raw = if bytes.is_empty() { Ok(Value::Null) } else { serde_json::from_slice(&bytes) };
         match raw {

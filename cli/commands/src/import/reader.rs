@@ -101,9 +101,7 @@ impl<'a> Reader<'a> {
     async fn read(&self, client: &Client, path: &str, query: Query) -> Result<(Value, String), ApiError> {
         let answer = async { client.send(Request::get(path, query)).await?.checked().await };
         let response = answer.await.map_err(|error| self.named(error))?;
-        let next =
-            response.headers.get("x-nomad-nexttoken").and_then(|token| str::from_utf8(token.as_bytes()).ok());
-        let (next, url) = (next.unwrap_or_default().to_owned(), response.url().to_owned());
+        let (next, url) = (response.meta().next_token, response.url().to_owned());
         let bytes = response.collect(self.left.get()).await?;
         self.left.set(self.left.get().saturating_sub(bytes.len()));
         if bytes.is_empty() {
