@@ -190,10 +190,16 @@ const DRILL_GROUPS: &[Group] = &[
     (&[NETWORKS, IPV6], &[("ipv6_only_hosts_form_a_cluster", network_paths::ipv6_only_hosts_form_a_cluster)]),
     (
         &[NETWORKS],
-        &[(
-            "a_late_address_is_in_the_first_registration",
-            network_paths::a_late_address_is_in_the_first_registration,
-        )],
+        &[
+            (
+                "a_late_address_is_in_the_first_registration",
+                network_paths::a_late_address_is_in_the_first_registration,
+            ),
+            (
+                "a_late_lease_keeps_the_node_on_its_interface",
+                network_paths::a_late_lease_keeps_the_node_on_its_interface,
+            ),
+        ],
     ),
     (
         &[crowds::ENOUGH_FILES],

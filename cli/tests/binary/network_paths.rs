@@ -48,6 +48,16 @@ impl Site {
         agent
     }
 
+    /// Returns the address of the only node, once it has registered.
+    fn node_address(&self) -> Option<String> {
+        let get = |path: &str| {
+            let done = self.nomadctl(&["operator", "api", "-address=http://10.77.0.11:4646", path]);
+            serde_json::from_str::<Value>(&done.stdout).ok()
+        };
+        let node = get(&format!("/v1/node/{}", get("/v1/nodes")?[0]["ID"].as_str()?))?;
+        Some(node["Attributes"]["unique.network.ip-address"].as_str()?.to_owned())
+    }
+
     /// Asserts that, for a client with these settings, `check` fails and names `cause`.
     #[track_caller]
     fn assert_diagnosis(&self, settings: &str, check: &str, cause: &str) {
@@ -99,13 +109,32 @@ pub(crate) fn a_late_address_is_in_the_first_registration() {
     let _agents = [site.start("server", SERVER), site.start("client", client)];
     site.shell("client", "ip addr add 10.77.0.12/16 dev eth0; ip route add default dev eth0");
 
-    let get = |path: &str| {
-        let done = site.nomadctl(&["operator", "api", "-address=http://10.77.0.11:4646", path]);
-        serde_json::from_str::<Value>(&done.stdout).ok()
-    };
-    let id = eventually(SETTLE, || Some(get("/v1/nodes")?[0]["ID"].as_str()?.to_owned()));
-    let node = get(&format!("/v1/node/{id}")).unwrap();
-    assert_eq!(node["Attributes"]["unique.network.ip-address"], "10.77.0.12");
+    assert_eq!(eventually(SETTLE, || site.node_address()), "10.77.0.12");
+}
+
+pub(crate) fn a_late_lease_keeps_the_node_on_its_interface() {
+    let site = Site::new("late-lease");
+    site.shell(
+        "client",
+        "ip link add st0 type veth peer name st1; ip addr add 10.99.0.12/24 dev st0; ip link set st0 up",
+    );
+    site.shell("client", "ip route replace default dev eth0");
+    let _server = site.start("server", SERVER);
+
+    for (setting, lease) in [("", "10.77.0.13"), ("network_interface = \"eth0\"", "10.77.0.14")] {
+        let client = format!("client {{ enabled = true servers = [\"10.77.0.11\"] {setting} }}");
+        let mut first = site.start("client", &client);
+        eventually(SETTLE, || site.node_address());
+        first.signal("TERM");
+        first.wait(SETTLE);
+
+        site.shell("client", "ip -4 addr flush dev eth0");
+        let mut second = site.start("client", &client);
+        site.shell("client", &format!("ip addr add {lease}/16 dev eth0; ip route add default dev eth0"));
+        eventually(SETTLE, || site.node_address().filter(|address| address == lease));
+        second.signal("TERM");
+        second.wait(SETTLE);
+    }
 }
 
 pub(crate) fn obstacles_are_named() {
