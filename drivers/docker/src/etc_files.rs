@@ -45,7 +45,7 @@ pub(crate) fn binds(
         written.and_then(|mut file| file.write_all(text.as_bytes())).map_err(unwritten)?;
         Ok::<PathBuf, StartError>(task.dirs.task.join(name))
     };
-    let read = |path: &Path| fs::read_to_string(path).map_err(unwritten);
+    let read = |path: &Path| files::read_lossy(path).map_err(unwritten);
 
     let mut hosts = network.hosts.clone();
     let mut extra = list("extra_hosts");

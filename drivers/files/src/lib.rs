@@ -8,6 +8,7 @@
 mod atomic;
 mod followed;
 mod lock;
+mod lossy;
 mod presence;
 
 pub use atomic::{
@@ -16,4 +17,5 @@ pub use atomic::{
 };
 pub use followed::Followed;
 pub use lock::{DirLock, LockError};
+pub use lossy::read_lossy;
 pub use presence::{Listing, if_present, is_dir, read_all, retry_read};

@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use driver::DnsOverrides;
+use files::read_lossy;
 use model::Dns;
 
 pub(super) const RESOLVERS: &str = "/etc/resolv.conf";
@@ -26,7 +27,7 @@ pub(super) fn hosts(address: &str, name: &str) -> String {
 
 /// Returns the `resolv.conf` for a job's settings. Those that it leaves out come from `inherited`, or else from the host.
 pub(super) fn resolvers(dns: &Dns, inherited: Option<String>) -> String {
-    let inherited = inherited.or_else(|| fs::read_to_string(RESOLVERS).ok()).unwrap_or_default();
+    let inherited = inherited.or_else(|| read_lossy(RESOLVERS).ok()).unwrap_or_default();
     DnsOverrides { servers: &dns.servers, searches: &dns.searches, options: &dns.options }.apply(&inherited)
 }
 
@@ -38,12 +39,12 @@ pub(super) fn with_resolver(server: Ipv4Addr) -> String {
 /// Returns other resolvers than the host's for a network of its own, where the host's are only on its loopback: those
 /// that the daemon there asks, else that daemon by way of the bridge, whose rules lead to it.
 pub(super) fn reachable_resolvers(bridge: Option<Ipv4Addr>) -> Option<String> {
-    instead(&fs::read_to_string(RESOLVERS).ok()?, &UPSTREAM.map(Path::new), bridge)
+    instead(&read_lossy(RESOLVERS).ok()?, &UPSTREAM.map(Path::new), bridge)
 }
 
 /// Returns the resolver on the host's loopback that networks of the bridge are led to; `None` when they need none.
 pub(super) fn resolver_of_host() -> Option<Ipv4Addr> {
-    let own = fs::read_to_string(RESOLVERS).ok()?;
+    let own = read_lossy(RESOLVERS).ok()?;
     let others = upstream(&UPSTREAM.map(Path::new));
     if is_reachable(&own) || others.is_some() { None } else { on_loopback(&own) }
 }
@@ -53,7 +54,7 @@ pub(super) fn outside_resolver() -> Option<Ipv4Addr> {
     let find = |text: String| {
         servers(&text).find_map(|server| server.parse().ok().filter(|ip: &Ipv4Addr| !ip.is_loopback()))
     };
-    host_files().filter_map(|path| fs::read_to_string(path).ok()).find_map(find)
+    host_files().filter_map(|path| read_lossy(path).ok()).find_map(find)
 }
 
 /// Returns the directories in which the host's resolvers can change.
@@ -75,7 +76,7 @@ fn host_files() -> impl Iterator<Item = &'static Path> {
 
 /// The first of these files that names a resolver which is not on the loopback.
 fn upstream(files: &[&Path]) -> Option<String> {
-    files.iter().filter_map(|path| fs::read_to_string(path).ok()).find(|text| is_reachable(text))
+    files.iter().filter_map(|path| read_lossy(path).ok()).find(|text| is_reachable(text))
 }
 
 fn instead(own: &str, files: &[&Path], bridge: Option<Ipv4Addr>) -> Option<String> {

@@ -5,6 +5,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 
+use ::files::read_lossy;
 use driver::FsIsolation;
 use model::ConditionKind;
 use sandbox::network::cover_again;
@@ -58,7 +59,7 @@ fn update(shared: &Shared, context: &AllocContext, network: &Network) -> io::Res
     let settings = &shared.config.network;
     let request = NetworkRequest::of(settings, context, group, &shared.node.current(), &shared.config.region);
     let wanted = make::resolv_conf(settings, &request.map_err(io::Error::other)?, network);
-    let wanted = wanted.map_or_else(|| fs::read_to_string(files::RESOLVERS), Ok)?;
+    let wanted = wanted.map_or_else(|| read_lossy(files::RESOLVERS), Ok)?;
 
     // In place, since it is mounted, and never empty.
     let mut file = fs::File::options().write(true).open(path)?;

@@ -56,7 +56,7 @@ pub(super) fn spec(plugin: &Plugin, task: &TaskConfig) -> Option<Vec<u8>> {
 
 /// Finds the allocation's own entry in its hosts file.
 fn own_host(hosts: &Path) -> Option<Hosts> {
-    let text = fs::read_to_string(hosts).ok()?;
+    let text = files::read_lossy(hosts).ok()?;
     let mut entries = text.lines().filter_map(|line| line.split_once(' '));
     let (address, name) =
         entries.find(|(address, _)| address.parse().is_ok_and(|ip: std::net::IpAddr| !ip.is_loopback()))?;
@@ -65,7 +65,7 @@ fn own_host(hosts: &Path) -> Option<Hosts> {
 
 /// Returns the resolvers of the allocation, where they differ from the host's.
 pub(super) fn dns(task: &TaskConfig) -> Option<Dns> {
-    let text = fs::read_to_string(task.network.as_ref()?.resolv_conf.as_ref()?).ok()?;
+    let text = files::read_lossy(task.network.as_ref()?.resolv_conf.as_ref()?).ok()?;
     let values = |keyword| {
         let lines = text.lines().filter_map(|line| line.strip_prefix(keyword));
         lines.flat_map(str::split_whitespace).map(str::to_owned).collect()

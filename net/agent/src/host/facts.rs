@@ -36,8 +36,8 @@ pub(crate) fn read() -> HostFacts {
     HostFacts {
         os: system.map(part).join(" "),
         network: networks(),
-        resolv_conf: fs::read_to_string("/etc/resolv.conf").unwrap_or_default(),
-        hosts: fs::read_to_string("/etc/hosts").unwrap_or_default(),
+        resolv_conf: files::read_lossy("/etc/resolv.conf").unwrap_or_default(),
+        hosts: files::read_lossy("/etc/hosts").unwrap_or_default(),
         environment: std::env::vars().map(variable).collect(),
         disk: disks(),
     }
