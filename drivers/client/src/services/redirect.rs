@@ -25,7 +25,7 @@ pub(super) struct Step {
 impl Step {
     /// The request as it is sent.
     pub(super) fn request(&self) -> Result<Request<Full<Bytes>>, ConnectError> {
-        let mut request = Request::builder().method(self.method.as_str()).uri(self.path.as_str());
+        let mut request = Request::builder().method(self.method.as_str()).uri(escaped(&self.path));
         if !self.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("host")) {
             request = request.header("host", &self.address);
         }
@@ -73,21 +73,32 @@ impl Step {
     }
 }
 
+/// Percent-encodes what a request line cannot hold, and leaves existing escapes alone.
+fn escaped(path: &str) -> String {
+    let escape = |character: char| {
+        let plain = character.to_string();
+        if character.is_ascii_graphic() { plain } else { text::percent_encode(&plain) }
+    };
+    path.chars().map(escape).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_header_may_be_any_text() {
+    fn a_path_and_a_header_may_be_any_text() {
         let step = Step {
             address: "10.0.0.1:8080".to_owned(),
             tls: None,
             method: "GET".to_owned(),
-            path: "/".to_owned(),
+            path: "/santé%2F?a=b c".to_owned(),
             headers: vec![("X-User".to_owned(), "José".to_owned())],
             body: String::new(),
         };
-        assert_eq!(step.request().expect("a request").headers()["x-user"].as_bytes(), "José".as_bytes());
+        let request = step.request().expect("a request");
+        assert_eq!(request.uri(), "/sant%C3%A9%2F?a=b%20c");
+        assert_eq!(request.headers()["x-user"].as_bytes(), "José".as_bytes());
     }
 
     #[test]
