@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, AssignedPort, ConditionKind, JobKind, Node, NodeNetwork, Timestamp};
+use model::{Alloc, AssignedPort, ConditionKind, Node, NodeNetwork, Timestamp};
 
 use super::Leader;
 use crate::rebalance::has_local_data;
@@ -18,9 +18,7 @@ impl Leader {
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
                 let mut ports = alloc.assigned.ports.iter().filter(|port| port.host_ip == *address);
-                stays
-                    && can_be_replaced(node, alloc.job.kind())
-                    && ports.any(|port| has_substitute(node, port) || can_leave(node, alloc, port))
+                stays && ports.any(|port| can_replace(node, alloc, port))
             };
             let snapshot = Arc::clone(&self.snapshot);
             for alloc in snapshot.allocs_on_node(node.id).filter(|alloc| is_stranded(alloc)) {
@@ -38,16 +36,19 @@ impl Leader {
     }
 }
 
-/// The work of a system job has no other node to go to, so it stays until its own takes allocations.
-fn can_be_replaced(node: &Node, kind: JobKind) -> bool {
-    !kind.is_system() || node.is_ready()
+/// Whether an allocation is a system job's, or would leave data behind on its node.
+fn is_tied_to_node(alloc: &Alloc) -> bool {
+    alloc.job.kind().is_system() || alloc.task_group().is_none_or(has_local_data)
 }
 
-/// Whether the node has given up the port's host network, and the allocation loses nothing by going to another.
-fn can_leave(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
-    addresses(node, port).is_empty()
-        && !alloc.job.kind().is_system()
-        && alloc.task_group().is_some_and(|group| !has_local_data(group))
+/// Whether a replacement can have a usable address for this port, and lose nothing.
+fn can_replace(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
+    if is_tied_to_node(alloc) {
+        node.is_ready() && has_substitute(node, port)
+    } else {
+        // A node that lists no address of the network has given it up.
+        has_substitute(node, port) || addresses(node, port).is_empty()
+    }
 }
 
 /// Returns the node's addresses in the port's host network.
@@ -85,25 +86,18 @@ mod tests {
     }
 
     #[test]
-    fn sysbatch_work_stays_on_an_ineligible_node() {
-        let mut node = testkit::node(1);
-        assert!(can_be_replaced(&node, JobKind::Sysbatch));
-        node.eligible = false;
-        assert!(!can_be_replaced(&node, JobKind::Sysbatch));
-        assert!(can_be_replaced(&node, JobKind::Batch));
-    }
-
-    #[test]
-    fn only_work_without_data_leaves_a_network_that_is_given_up() {
-        let node = testkit::node(1);
-        let leaves = |sticky, alias| {
-            let mut job = testkit::job("web");
-            job.task_groups[0].ephemeral_disk = Some(EphemeralDisk { sticky, ..EphemeralDisk::default() });
-            can_leave(&node, &testkit::alloc(&Arc::new(job), 0, &node), &port(alias))
+    fn work_that_is_tied_to_its_node_is_replaced_only_there() {
+        let mut sticky = testkit::job("db");
+        sticky.task_groups[0].ephemeral_disk =
+            Some(EphemeralDisk { sticky: true, ..EphemeralDisk::default() });
+        let jobs = [testkit::job("web"), sticky, testkit::system_job("logs")].map(Arc::new);
+        let replaced = |eligible, alias| {
+            let node = Node { eligible, ..testkit::node(1) };
+            jobs.each_ref().map(|job| can_replace(&node, &testkit::alloc(job, 0, &node), &port(alias)))
         };
-        assert!(leaves(false, "storage"));
-        assert!(!leaves(true, "storage"));
-        assert!(!leaves(false, "default"));
+        assert_eq!(replaced(true, "default"), [true, true, true]);
+        assert_eq!(replaced(false, "default"), [true, false, false]);
+        assert_eq!(replaced(true, "given-up"), [true, false, false]);
     }
 
     #[test]
