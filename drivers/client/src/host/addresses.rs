@@ -20,63 +20,106 @@ use crate::task::AllocContext;
 
 /// The time for which a change has to last. Addresses go for a moment when the network is restarted.
 const GRACE: Duration = Duration::from_secs(5);
-/// The longest time that an allocation waits for the addresses of its ports.
-const LONGEST_WAIT: Duration = Duration::from_mins(1);
 /// The time after the agent's start for which the node keeps addresses that it had before and still lacks.
 const LATEST: Duration = Duration::from_mins(2);
+/// The longest time that an allocation waits for the addresses of its ports. The servers replace it after `LATEST`, if at all.
+const LONGEST_WAIT: Duration = LATEST.saturating_add(Duration::from_secs(30));
 const POLL: Duration = Duration::from_millis(250);
 
 pub(super) struct Addresses {
     lost: BTreeSet<Name>,
-    differs_since: Option<Instant>,
-    /// Set until the host has had all of the node's addresses.
+    /// What waits to be confirmed, and since when.
+    pending: Option<(Change, Instant)>,
+    /// Set until the host has had all of the node's addresses, or the node has given them up.
     awaited_until: Option<Instant>,
+    /// The address on the node's own interface, while another interface stands in.
+    left: Option<NodeNetwork>,
+}
+
+#[derive(Clone, PartialEq)]
+struct Change {
+    networks: Vec<NodeNetwork>,
+    lost: BTreeSet<Name>,
 }
 
 impl Addresses {
     pub(super) fn new() -> Self {
-        Self { lost: BTreeSet::new(), differs_since: None, awaited_until: Some(Instant::now() + LATEST) }
+        Self {
+            lost: BTreeSet::new(),
+            pending: None,
+            awaited_until: Some(Instant::now() + LATEST),
+            left: None,
+        }
     }
 
-    /// Returns false while a change waits to be confirmed.
+    /// Returns false while a change waits to be confirmed, or an address is lost.
     pub(super) async fn follow(&mut self, shared: &Shared, engine: &mpsc::Sender<Message>) -> bool {
         let Some(interfaces) = interfaces(shared).await else { return true };
         let node = shared.node.current();
-        let (known, recorded) = (&node.resources.networks, shared.db.address());
+        let (config, known, recorded) = (&shared.config, &node.resources.networks, shared.db.address());
         if !known.iter().any(|network| is_gone(&network.ip, &interfaces)) {
             self.awaited_until = None;
         }
-        let networks = if self.awaited_until.is_some_and(|until| until <= Instant::now()) {
-            networks::without_late(&shared.config, known, recorded, &interfaces)
+
+        let gives_up = self.awaited_until.is_some_and(|until| until <= Instant::now());
+        let networks = if gives_up {
+            networks::without_late(config, known, &of_sticky_disks(shared), recorded, &interfaces)
         } else {
-            networks::wanted(&shared.config, known, recorded, &interfaces)
+            let back =
+                self.left.as_ref().and_then(|left| networks::back_on(config, known, left, &interfaces));
+            back.unwrap_or_else(|| networks::wanted(config, known, recorded, &interfaces))
         };
+        let change = Change { lost: lost(shared, &networks, &interfaces), networks };
 
-        let live = shared.allocs.live();
-        let ports = || live.iter().flat_map(|context| &context.assigned.ports);
-        let left = ports().filter(|port| is_left_on_loopback(port, &networks)).map(|port| &port.host_ip);
-        let used = ports().map(|port| &port.host_ip).chain(networks.first().map(|network| &network.ip));
-        let lost: BTreeSet<Name> = used.filter(|ip| is_gone(ip, &interfaces)).chain(left).cloned().collect();
-
-        let is_changed = networks != node.resources.networks;
-        if (is_changed || !lost.is_subset(&self.lost))
-            && self.differs_since.get_or_insert_with(Instant::now).elapsed() < GRACE
-        {
+        let is_changed = change.networks != *known;
+        if (is_changed || !change.lost.is_subset(&self.lost)) && !self.has_lasted(&change, Instant::now()) {
             return false;
         }
 
+        if gives_up {
+            self.awaited_until = None;
+            self.left = known.first().filter(|own| is_gone(&own.ip, &interfaces)).cloned();
+        }
+        self.left.take_if(|left| change.networks.first().is_some_and(|own| own.device == left.device));
         if is_changed {
-            take(shared, engine, networks).await;
+            take(shared, engine, change.networks).await;
         }
-        shared.conditions.retain(ConditionKind::Address, |ip| lost.contains(ip));
-        for ip in &lost {
-            let failure =
-                format!("this node no longer has the address {ip}, so services there cannot be reached");
-            shared.conditions.report(ConditionKind::Address, ip, Some(failure));
-        }
-        (self.lost, self.differs_since) = (lost, None);
+        report(shared, &change.lost);
+        (self.lost, self.pending) = (change.lost, None);
         self.lost.is_empty()
     }
+
+    /// Whether this very change has been seen for long enough.
+    fn has_lasted(&mut self, change: &Change, now: Instant) -> bool {
+        self.pending.take_if(|(pending, _)| pending != change);
+        let (_, since) = self.pending.get_or_insert_with(|| (change.clone(), now));
+        now - *since >= GRACE
+    }
+}
+
+/// Returns the addresses in use that others cannot reach.
+fn lost(shared: &Shared, networks: &[NodeNetwork], interfaces: &[Interface]) -> BTreeSet<Name> {
+    let live = shared.allocs.live();
+    let ports = || live.iter().flat_map(|context| &context.assigned.ports);
+    let left = ports().filter(|port| is_left_on_loopback(port, networks)).map(|port| &port.host_ip);
+    let used = ports().map(|port| &port.host_ip).chain(networks.first().map(|network| &network.ip));
+    used.filter(|ip| is_gone(ip, interfaces)).chain(left).cloned().collect()
+}
+
+fn report(shared: &Shared, lost: &BTreeSet<Name>) {
+    shared.conditions.retain(ConditionKind::Address, |ip| lost.contains(ip));
+    for ip in lost {
+        let failure =
+            format!("this node no longer has the address {ip}, so services there cannot be reached");
+        shared.conditions.report(ConditionKind::Address, ip, Some(failure));
+    }
+}
+
+/// Returns the host networks on which allocations with a sticky disk have ports. One that has failed still has its disk here.
+fn of_sticky_disks(shared: &Shared) -> BTreeSet<Name> {
+    let contexts: Vec<_> = shared.allocs.all().into_iter().filter_map(|view| view.context).collect();
+    let sticky = contexts.iter().filter(|context| context.has_sticky_disk());
+    sticky.flat_map(|context| &context.assigned.ports).map(|port| Name::clone(&port.host_network)).collect()
 }
 
 /// Gives a node that has only its loopback a real address at once, if there is one. Work that has waited for the node would otherwise
@@ -103,7 +146,7 @@ pub(crate) async fn await_addresses(shared: &Shared, context: &AllocContext) {
         UdpSocket::bind((*ip, 0)).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
     };
     let Some(ip) = addresses.iter().find(|ip| is_missing(ip)) else { return };
-    tracing::warn!(alloc = %context.id, "waiting up to a minute for the address {ip}, which this host lacks");
+    tracing::warn!(alloc = %context.id, "waiting for the address {ip}, which this host lacks");
 
     let limit = Instant::now() + LONGEST_WAIT;
     while addresses.iter().any(is_missing) && Instant::now() < limit && !shared.allocs.is_stopping(context.id)
@@ -141,6 +184,15 @@ fn is_left_on_loopback(port: &AssignedPort, networks: &[NodeNetwork]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_change_does_not_inherit_the_time_of_the_one_before() {
+        let change = |ip: &str| Change { networks: Vec::new(), lost: [Name::from(ip)].into() };
+        let (mut addresses, start) = (Addresses::new(), Instant::now());
+        assert!(!addresses.has_lasted(&change("10.0.0.1"), start));
+        assert!(!addresses.has_lasted(&change("10.0.0.2"), start + GRACE));
+        assert!(addresses.has_lasted(&change("10.0.0.2"), start + GRACE * 2));
+    }
 
     #[test]
     fn a_port_on_loopback_is_left_behind_unless_its_network_is_there() {

@@ -23,15 +23,16 @@ pub(crate) fn options(config: &Config) -> Options {
     options
 }
 
-/// Fingerprints the host. A configured interface may lack its address if the node has had one there, which may only be late.
+/// Fingerprints the host. A configured interface may be missing if the node has used it last: the node then keeps that address.
 pub(crate) fn collect(config: &Config, db: &StateDb) -> Result<Fingerprint, FingerprintError> {
     let found = fingerprint::collect(&options(config));
-    let Err(FingerprintError::NoSuchInterface { device, .. }) = &found else { return found };
-
-    let without = fingerprint::collect(&Options { interface: None, ..options(config) })?;
-    let is_late =
-        |last: &NodeNetwork| *last.device == **device && networks::is_gone(&last.ip, &without.interfaces);
-    if db.networks().first().is_some_and(is_late) { Ok(without) } else { found }
+    if let Err(error @ FingerprintError::NoSuchInterface { device, .. }) = &found
+        && db.networks().first().is_some_and(|last| *last.device == **device)
+    {
+        tracing::warn!("{error}; this node keeps its last address");
+        return fingerprint::collect(&Options { interface: None, ..options(config) });
+    }
+    found
 }
 
 /// Puts the address first that the node has had.
@@ -47,7 +48,10 @@ pub(crate) fn order_addresses(interfaces: &mut [Interface], db: &StateDb, identi
 /// Gives a starting node those of its last addresses that may only be late.
 pub(crate) fn keep_late_networks(config: &Config, node: &mut Node, db: &StateDb, interfaces: &[Interface]) {
     let route = fingerprint::default_route(&options(config).sources);
-    let (found, last) = (&node.resources.networks, db.networks());
+    let (found, mut last) = (&node.resources.networks, db.networks());
+    if last.is_empty() && !config.resources.host_networks.is_empty() {
+        last = networks::of_ports(db.read().iter().flat_map(|alloc| &alloc.assignment.assigned.ports));
+    }
     let kept = networks::with_late(config, found, &last, db.address(), interfaces, route.as_deref());
     set_networks(node, kept);
 }

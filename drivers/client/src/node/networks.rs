@@ -1,9 +1,10 @@
 //! The choice of a node's addresses, from those that it has had and those that its host has now.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use fingerprint::{Address, Interface};
-use model::NodeNetwork;
+use model::{AssignedPort, Name, NodeNetwork};
 
 use super::host;
 use crate::Config;
@@ -29,7 +30,8 @@ pub(crate) fn with_late(
     let is_late = |alias: &str| {
         of(last, alias).next().is_some_and(|first| {
             let has_moved = alias == DEFAULT && chosen.is_some_and(|device| *device != *first.device);
-            !has_moved && is_gone(&first.ip, interfaces)
+            let held_on = address(first).and_then(|ip| holder(interfaces, ip)).map(|holder| &*holder.device);
+            !has_moved && held_on != Some(&*first.device)
         })
     };
     if !aliases(config).any(is_late) {
@@ -42,20 +44,58 @@ pub(crate) fn with_late(
     wanted(config, &known, recorded, interfaces)
 }
 
+/// Returns the named networks that these ports are on, for a node whose earlier release has recorded none.
+pub(crate) fn of_ports<'a>(ports: impl Iterator<Item = &'a AssignedPort>) -> Vec<NodeNetwork> {
+    let mut networks: Vec<NodeNetwork> = Vec::new();
+    for port in ports.filter(|port| !matches!(&*port.host_network, "" | DEFAULT)) {
+        if let Ok(ip) = port.host_ip.parse()
+            && of(&networks, &port.host_network).next().is_none()
+        {
+            networks.push(NodeNetwork {
+                mode: Name::from("host"),
+                device: Name::default(),
+                ip: Name::clone(&port.host_ip),
+                cidr: Name::from(Address { ip }.cidr()),
+                mbits: 0,
+                alias: Name::clone(&port.host_network),
+            });
+        }
+    }
+    networks
+}
+
 /// Returns the networks once late addresses are given up. The node keeps them if it would have no address of its own otherwise.
+/// It also keeps the named networks that are `needed`: without them the next allocation of a sticky disk would go to another node.
 pub(crate) fn without_late(
     config: &Config,
     known: &[NodeNetwork],
+    needed: &BTreeSet<Name>,
     recorded: Option<IpAddr>,
     interfaces: &[Interface],
 ) -> Vec<NodeNetwork> {
-    let present: Vec<_> = known.iter().filter(|network| !is_gone(&network.ip, interfaces)).cloned().collect();
+    let stays = |network: &&NodeNetwork| {
+        !is_gone(&network.ip, interfaces) || (*network.alias != *DEFAULT && needed.contains(&network.alias))
+    };
+    let present: Vec<_> = known.iter().filter(stays).cloned().collect();
     let networks = wanted(config, &present, recorded, interfaces);
     if of(&networks, DEFAULT).next().is_some() {
         networks
     } else {
         wanted(config, known, recorded, interfaces)
     }
+}
+
+/// Returns the networks of a node that goes back to the interface of an address that it has `left`, once that interface has one.
+pub(crate) fn back_on(
+    config: &Config,
+    known: &[NodeNetwork],
+    left: &NodeNetwork,
+    interfaces: &[Interface],
+) -> Option<Vec<NodeNetwork>> {
+    let others = known.iter().filter(|network| *network.alias != *DEFAULT);
+    let known: Vec<_> = [left].into_iter().chain(others).cloned().collect();
+    let networks = wanted(config, &known, address(left), interfaces);
+    (!is_gone(&networks.first()?.ip, interfaces)).then_some(networks)
 }
 
 /// Returns the node's networks for these interfaces. A host network without a usable address keeps its `known` ones.
@@ -137,6 +177,7 @@ mod tests {
         config: Config,
         networks: Vec<NodeNetwork>,
         recorded: Option<IpAddr>,
+        needed: BTreeSet<Name>,
     }
 
     /// Without a route, the default interface is the first that has an address.
@@ -162,7 +203,7 @@ mod tests {
                 reserved_ports: "".into(),
             }];
             let networks = host::host_networks(&config.resources, &interfaces(lan, storage));
-            Self { recorded: address(&networks[0]), config, networks }
+            Self { recorded: address(&networks[0]), config, networks, needed: BTreeSet::new() }
         }
 
         fn boot(&mut self, lan: &[&str], storage: &[&str], route: Option<&str>) -> String {
@@ -176,7 +217,13 @@ mod tests {
         }
 
         fn give_up(&mut self, lan: &[&str], storage: &[&str]) -> String {
-            self.take(without_late(&self.config, &self.networks, self.recorded, &interfaces(lan, storage)))
+            self.take(without_late(
+                &self.config,
+                &self.networks,
+                &self.needed,
+                self.recorded,
+                &interfaces(lan, storage),
+            ))
         }
 
         /// Returns the first address of each network.
@@ -205,6 +252,38 @@ mod tests {
         let mut site = Site::new(&["10.0.0.1"], &["10.9.0.1"]);
         assert_eq!(site.boot(&["10.0.0.2"], &[], Some("eth0")), "10.0.0.2 10.9.0.1");
         assert_eq!(site.give_up(&["10.0.0.2"], &[]), "10.0.0.2");
+    }
+
+    #[test]
+    fn a_host_network_that_a_sticky_disk_needs_is_not_given_up() {
+        let mut site = Site { needed: ["storage".into()].into(), ..Site::new(&["10.0.0.1"], &["10.9.0.1"]) };
+        assert_eq!(site.give_up(&["10.0.0.1"], &[]), "10.0.0.1 10.9.0.1");
+    }
+
+    #[test]
+    fn the_ports_of_an_earlier_release_show_a_late_host_network() {
+        let port = AssignedPort {
+            label: "db".into(),
+            value: 5432,
+            to: 0,
+            host_ip: "10.9.0.1".into(),
+            host_network: "storage".into(),
+            reserved: true,
+        };
+        let mut site = Site { networks: of_ports([&port].into_iter()), ..Site::new(&["10.0.0.1"], &[]) };
+        assert_eq!(site.boot(&["10.0.0.1"], &[], None), "10.0.0.1 10.9.0.1");
+        assert_eq!(site.follow(&["10.0.0.1"], &["10.9.0.2"]), "10.0.0.1 10.9.0.2");
+    }
+
+    #[test]
+    fn a_node_goes_back_to_the_interface_that_it_has_given_up() {
+        let mut site = Site::new(&["10.0.0.1"], &["10.9.0.1"]);
+        let left = site.networks[0].clone();
+        assert_eq!(site.give_up(&[], &["10.9.0.1"]), "10.9.0.1 10.9.0.1");
+
+        let back = |lan| back_on(&site.config, &site.networks, &left, &interfaces(lan, &["10.9.0.1"]));
+        assert_eq!(back(&[]), None);
+        assert_eq!(&*back(&["10.0.0.2"]).unwrap()[0].ip, "10.0.0.2");
     }
 
     #[test]
