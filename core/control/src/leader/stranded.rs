@@ -3,10 +3,9 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, AssignedPort, ConditionKind, Node, NodeNetwork, Timestamp};
+use model::{Alloc, AssignedPort, ConditionKind, Node, NodeNetwork, TaskGroup, Timestamp};
 
 use super::Leader;
-use crate::rebalance::has_local_data;
 use crate::request::{StopAlloc, stop_alloc};
 use crate::server::Action;
 
@@ -38,16 +37,16 @@ impl Leader {
 
 /// Whether an allocation is a system job's, or would leave data behind on its node.
 fn is_tied_to_node(alloc: &Alloc) -> bool {
-    alloc.job.kind().is_system() || alloc.task_group().is_none_or(has_local_data)
+    alloc.job.kind().is_system() || alloc.task_group().is_none_or(TaskGroup::has_local_data)
 }
 
 /// Whether a replacement can have a usable address for this port, and lose nothing.
 fn can_replace(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
+    let is_given_up = |port| addresses(node, port).is_empty();
     if is_tied_to_node(alloc) {
-        node.is_ready() && has_substitute(node, port)
+        node.is_ready() && has_substitute(node, port) && !alloc.assigned.ports.iter().any(is_given_up)
     } else {
-        // A node that lists no address of the network has given it up.
-        has_substitute(node, port) || addresses(node, port).is_empty()
+        has_substitute(node, port) || is_given_up(port)
     }
 }
 
@@ -98,6 +97,11 @@ mod tests {
         assert_eq!(replaced(true, "default"), [true, true, true]);
         assert_eq!(replaced(false, "default"), [true, false, false]);
         assert_eq!(replaced(true, "given-up"), [true, false, false]);
+
+        let node = testkit::node(1);
+        let mut on_both = testkit::alloc(&jobs[1], 0, &node);
+        on_both.assigned.ports = [port("default"), port("given-up")].into();
+        assert!(!can_replace(&node, &on_both, &port("default")));
     }
 
     #[test]

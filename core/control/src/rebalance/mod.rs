@@ -16,7 +16,6 @@ mod plan;
 mod spread;
 
 pub use gain::{GroupKey, Risk, SpreadChange};
-pub(crate) use movable::has_local_data;
 pub use movable::{Movable, Pin};
 pub(crate) use mover::Mover;
 pub use plan::{RebalanceError, RebalancePlan, RebalanceRequest, occupied_nodes, plan_rebalance, search};

@@ -1,6 +1,6 @@
 //! The allocations that a rebalance may move.
 
-use model::{Alloc, JobKind, TaskGroup, Timestamp, VolumeType};
+use model::{Alloc, JobKind, Timestamp};
 use state::State;
 use state::availability::{Condition, HealthBlock};
 
@@ -67,7 +67,7 @@ impl Movable {
             || (kind == JobKind::Service && crate::drainer::max_parallel(state, alloc) == 0)
         {
             Some(Pin::OptedOut)
-        } else if has_local_data(group) {
+        } else if group.has_local_data() {
             Some(Pin::Data)
         } else if !self.gangs && alloc.gang().is_some() {
             Some(Pin::Gang)
@@ -81,14 +81,6 @@ impl Movable {
             None
         }
     }
-}
-
-pub(crate) fn has_local_data(group: &TaskGroup) -> bool {
-    group.sticky_disk().is_some_and(|disk| !disk.migrate)
-        || group
-            .volumes
-            .values()
-            .any(|volume| volume.volume_type != VolumeType::Csi && (!volume.read_only || volume.sticky))
 }
 
 /// Whether an allocation has ended, or is the business of an update, a restart or a drain.

@@ -157,6 +157,15 @@ impl crate::TaskGroup {
         self.volumes.values().any(|volume| volume.per_alloc || volume.sticky)
     }
 
+    /// Whether an instance would leave data behind if it went to another node.
+    #[must_use]
+    pub fn has_local_data(&self) -> bool {
+        let is_local = |volume: &crate::VolumeRequest| {
+            volume.volume_type != VolumeType::Csi && (!volume.read_only || volume.sticky)
+        };
+        self.sticky_disk().is_some_and(|disk| !disk.migrate) || self.volumes.values().any(is_local)
+    }
+
     /// Whether each instance has data of its own, so that one cannot stand in for another.
     #[must_use]
     pub fn is_stateful(&self) -> bool {
