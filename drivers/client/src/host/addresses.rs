@@ -8,7 +8,7 @@ use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
 use fingerprint::{Interface, Options};
-use model::{AssignedPort, ConditionKind, Name, NodeNetwork};
+use model::{AssignedPort, ConditionKind, Name, NodeNetwork, TaskGroup};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -30,8 +30,9 @@ pub(super) struct Addresses {
     lost: BTreeSet<Name>,
     /// What waits to be confirmed, and since when.
     pending: Option<(Change, Instant)>,
-    /// Set until the host has had all of the node's addresses, or the node has given them up.
-    awaited_until: Option<Instant>,
+    started: Instant,
+    /// The node's addresses that the host has lacked ever since; unknown before the first look.
+    late: Option<BTreeSet<Name>>,
     /// The address on the node's own interface, while another interface stands in.
     left: Option<NodeNetwork>,
 }
@@ -44,31 +45,15 @@ struct Change {
 
 impl Addresses {
     pub(super) fn new() -> Self {
-        Self {
-            lost: BTreeSet::new(),
-            pending: None,
-            awaited_until: Some(Instant::now() + LATEST),
-            left: None,
-        }
+        Self { lost: BTreeSet::new(), pending: None, started: Instant::now(), late: None, left: None }
     }
 
     /// Returns false while a change waits to be confirmed, or an address is lost.
     pub(super) async fn follow(&mut self, shared: &Shared, engine: &mpsc::Sender<Message>) -> bool {
         let Some(interfaces) = interfaces(shared).await else { return true };
         let node = shared.node.current();
-        let (config, known, recorded) = (&shared.config, &node.resources.networks, shared.db.address());
-        if !known.iter().any(|network| is_gone(&network.ip, &interfaces)) {
-            self.awaited_until = None;
-        }
-
-        let gives_up = self.awaited_until.is_some_and(|until| until <= Instant::now());
-        let networks = if gives_up {
-            networks::without_late(config, known, &of_sticky_disks(shared), recorded, &interfaces)
-        } else {
-            let back =
-                self.left.as_ref().and_then(|left| networks::back_on(config, known, left, &interfaces));
-            back.unwrap_or_else(|| networks::wanted(config, known, recorded, &interfaces))
-        };
+        let known = &node.resources.networks;
+        let networks = self.choose(shared, known, &interfaces);
         let change = Change { lost: lost(shared, &networks, &interfaces), networks };
 
         let is_changed = change.networks != *known;
@@ -76,9 +61,8 @@ impl Addresses {
             return false;
         }
 
-        if gives_up {
-            self.awaited_until = None;
-            self.left = known.first().filter(|own| is_gone(&own.ip, &interfaces)).cloned();
+        if let Some(own) = known.first().filter(|own| self.late.iter().any(|late| late.contains(&own.ip))) {
+            self.left.get_or_insert_with(|| own.clone());
         }
         self.left.take_if(|left| change.networks.first().is_some_and(|own| own.device == left.device));
         if is_changed {
@@ -87,6 +71,29 @@ impl Addresses {
         report(shared, &change.lost);
         (self.lost, self.pending) = (change.lost, None);
         self.lost.is_empty()
+    }
+
+    /// Returns the networks that the node should announce instead of the `known` ones.
+    fn choose(
+        &mut self,
+        shared: &Shared,
+        known: &[NodeNetwork],
+        interfaces: &[Interface],
+    ) -> Vec<NodeNetwork> {
+        let missing = networks::missing(known, interfaces);
+        let late = self.late.get_or_insert_with(|| missing.clone());
+        late.retain(|ip| missing.contains(ip));
+
+        let (config, recorded) = (&shared.config, shared.db.address());
+        if let Some(back) =
+            self.left.as_ref().and_then(|left| networks::back_on(config, known, left, interfaces))
+        {
+            back
+        } else if late.is_empty() || self.started.elapsed() < LATEST {
+            networks::wanted(config, known, recorded, interfaces)
+        } else {
+            networks::without_late(config, known, late, &of_local_data(shared), recorded, interfaces)
+        }
     }
 
     /// Whether this very change has been seen for long enough.
@@ -115,11 +122,11 @@ fn report(shared: &Shared, lost: &BTreeSet<Name>) {
     }
 }
 
-/// Returns the host networks on which allocations with a sticky disk have ports. One that has failed still has its disk here.
-fn of_sticky_disks(shared: &Shared) -> BTreeSet<Name> {
+/// Returns the host networks on which allocations with local data have ports. One that has failed still has its data here.
+fn of_local_data(shared: &Shared) -> BTreeSet<Name> {
     let contexts: Vec<_> = shared.allocs.all().into_iter().filter_map(|view| view.context).collect();
-    let sticky = contexts.iter().filter(|context| context.has_sticky_disk());
-    sticky.flat_map(|context| &context.assigned.ports).map(|port| Name::clone(&port.host_network)).collect()
+    let tied = contexts.iter().filter(|context| context.task_group().is_some_and(TaskGroup::has_local_data));
+    tied.flat_map(|context| &context.assigned.ports).map(|port| Name::clone(&port.host_network)).collect()
 }
 
 /// Gives a node that has only its loopback a real address at once, if there is one. Work that has waited for the node would otherwise

@@ -16,6 +16,11 @@ pub(crate) fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
     ip.parse().is_ok_and(|ip: IpAddr| !ip.is_loopback() && holder(interfaces, ip).is_none())
 }
 
+/// Returns the addresses of these networks that the host lacks.
+pub(crate) fn missing(networks: &[NodeNetwork], interfaces: &[Interface]) -> BTreeSet<Name> {
+    networks.iter().map(|network| &network.ip).filter(|ip| is_gone(ip, interfaces)).cloned().collect()
+}
+
 /// Returns the networks to start with: those `found`, except where an address from the `last` run may only be late, as after a boot.
 /// `route` is the device of the default route.
 pub(crate) fn with_late(
@@ -64,17 +69,18 @@ pub(crate) fn of_ports<'a>(ports: impl Iterator<Item = &'a AssignedPort>) -> Vec
     networks
 }
 
-/// Returns the networks once late addresses are given up. The node keeps them if it would have no address of its own otherwise.
-/// It also keeps the named networks that are `needed`: without them the next allocation of a sticky disk would go to another node.
+/// Returns the networks once the `late` addresses are given up. The node keeps them if it would have no address of its own otherwise.
+/// It also keeps the named networks that are `needed`: without them the next allocation with local data would go to another node.
 pub(crate) fn without_late(
     config: &Config,
     known: &[NodeNetwork],
+    late: &BTreeSet<Name>,
     needed: &BTreeSet<Name>,
     recorded: Option<IpAddr>,
     interfaces: &[Interface],
 ) -> Vec<NodeNetwork> {
     let stays = |network: &&NodeNetwork| {
-        !is_gone(&network.ip, interfaces) || (*network.alias != *DEFAULT && needed.contains(&network.alias))
+        !late.contains(&network.ip) || (*network.alias != *DEFAULT && needed.contains(&network.alias))
     };
     let present: Vec<_> = known.iter().filter(stays).cloned().collect();
     let networks = wanted(config, &present, recorded, interfaces);
@@ -217,13 +223,9 @@ mod tests {
         }
 
         fn give_up(&mut self, lan: &[&str], storage: &[&str]) -> String {
-            self.take(without_late(
-                &self.config,
-                &self.networks,
-                &self.needed,
-                self.recorded,
-                &interfaces(lan, storage),
-            ))
+            let interfaces = interfaces(lan, storage);
+            let (known, late) = (&self.networks, missing(&self.networks, &interfaces));
+            self.take(without_late(&self.config, known, &late, &self.needed, self.recorded, &interfaces))
         }
 
         /// Returns the first address of each network.
@@ -255,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_network_that_a_sticky_disk_needs_is_not_given_up() {
+    fn a_host_network_that_local_data_needs_is_not_given_up() {
         let mut site = Site { needed: ["storage".into()].into(), ..Site::new(&["10.0.0.1"], &["10.9.0.1"]) };
         assert_eq!(site.give_up(&["10.0.0.1"], &[]), "10.0.0.1 10.9.0.1");
     }
