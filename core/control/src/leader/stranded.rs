@@ -3,17 +3,16 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, AssignedPort, ConditionKind, Node, NodeNetwork, TaskGroup, Timestamp};
+use model::{Alloc, AssignedPort, Node, NodeNetwork, TaskGroup, Timestamp};
 
 use super::Leader;
-use crate::request::{StopAlloc, stop_alloc};
+use crate::request::{StopAlloc, lost_addresses, stop_alloc};
 use crate::server::Action;
 
 impl Leader {
     /// Nobody can reach them, so no limit on disruptions applies.
     pub(super) fn replace_stranded(&mut self, now: Timestamp, node: &Node, actions: &mut Vec<Action>) {
-        let lost = node.conditions.iter().filter(|condition| condition.kind == ConditionKind::Address);
-        for address in lost.map(|condition| &condition.subject) {
+        for address in lost_addresses(node) {
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
                 let mut ports = alloc.assigned.ports.iter().filter(|port| port.host_ip == *address);

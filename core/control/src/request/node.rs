@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    DrainNote, DrainStrategy, Eval, EvalTrigger, HostVolume, Job, JobKey, JobKind, Name, Nanos, Node,
-    NodeEvent, NodeId, NodeStatus, Timestamp,
+    ConditionKind, DrainNote, DrainStrategy, Eval, EvalTrigger, HostVolume, Job, JobKey, JobKind, Name,
+    Nanos, Node, NodeEvent, NodeId, NodeStatus, Timestamp,
 };
 use state::{Command, State};
 
@@ -91,7 +91,7 @@ pub fn register_node(
     node.drop_epoch_claim();
     let evals = match known {
         Some(known) if known.status != NodeStatus::Ready => evals_of_return(state, now, ids, &node),
-        Some(known) if !offers_more(known, &node) => Vec::new(),
+        Some(known) if !offers_more(known, &node) && !regains_address(known, &node) => Vec::new(),
         Some(_) | None => evals_of_system_jobs(state, now, ids, &node),
     };
     Ok(Command::RegisterNode { node: Box::new(node), evals })
@@ -360,6 +360,17 @@ fn offers_more(known: &Node, node: &Node) -> bool {
             .iter()
             .any(|(id, plugin)| plugin.healthy && known.csi_plugins.get(id) != Some(plugin))
         || !same_volumes(&known.host_volumes, &node.host_volumes)
+}
+
+/// Returns the addresses that a node's client reports as lost.
+pub(crate) fn lost_addresses(node: &Node) -> impl Iterator<Item = &Name> {
+    let lost = node.conditions.iter().filter(|condition| condition.kind == ConditionKind::Address);
+    lost.map(|condition| &condition.subject)
+}
+
+/// Whether an address is back, for lack of which a system job's tasks may have failed.
+fn regains_address(known: &Node, node: &Node) -> bool {
+    lost_addresses(known).any(|address| lost_addresses(node).all(|lost| lost != address))
 }
 
 /// Whether a node has the same volumes as before; who may use them is the servers' knowledge.

@@ -390,3 +390,25 @@ fn a_claim_costs_no_log_entry_and_reveals_no_epoch_without_the_secret() {
     let impostor = model::Node { secret: model::SecretId(1), ..claiming([30, 10, 15]) };
     assert_eq!(request::missed_epoch(&state, &impostor), None);
 }
+
+#[test]
+fn system_jobs_are_evaluated_when_an_address_is_back() {
+    let lost = model::AgentCondition {
+        kind: model::ConditionKind::Address,
+        subject: "10.0.0.1".into(),
+        message: "".into(),
+        since: NOW,
+    };
+    let lacking = || model::Node { conditions: vec![lost.clone()], ..node(0) };
+    let evals = |known, announced| {
+        let state = Builder::new().node(known).job(testkit::system_job("logs")).build();
+        match request::register_node(&state, NOW, &mut EvalIds::new(1), announced) {
+            Ok(Command::RegisterNode { evals, .. }) => evals.len(),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(
+        [evals(node(0), lacking()), evals(lacking(), lacking()), evals(lacking(), node(0))],
+        [0, 0, 1]
+    );
+}
