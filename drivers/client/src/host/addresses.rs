@@ -35,6 +35,8 @@ pub(super) struct Addresses {
     late: Option<BTreeSet<Name>>,
     /// The address on the node's own interface, while another interface stands in.
     left: Option<NodeNetwork>,
+    /// The address that the node last had on such an interface.
+    stand_in: Option<Name>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -45,7 +47,14 @@ struct Change {
 
 impl Addresses {
     pub(super) fn new() -> Self {
-        Self { lost: BTreeSet::new(), pending: None, started: Instant::now(), late: None, left: None }
+        Self {
+            lost: BTreeSet::new(),
+            pending: None,
+            started: Instant::now(),
+            late: None,
+            left: None,
+            stand_in: None,
+        }
     }
 
     /// Returns false while a change waits to be confirmed, or an address is lost.
@@ -54,7 +63,11 @@ impl Addresses {
         let node = shared.node.current();
         let known = &node.resources.networks;
         let networks = self.choose(shared, known, &interfaces);
-        let change = Change { lost: lost(shared, &networks, &interfaces), networks };
+        if self.left.is_some() {
+            self.stand_in = known.first().map(|own| Name::clone(&own.ip));
+        }
+        let change =
+            Change { lost: lost(shared, &networks, self.stand_in.as_deref(), &interfaces), networks };
 
         let is_changed = change.networks != *known;
         if (is_changed || !change.lost.is_subset(&self.lost)) && !self.has_lasted(&change, Instant::now()) {
@@ -105,10 +118,15 @@ impl Addresses {
 }
 
 /// Returns the addresses in use that others cannot reach.
-fn lost(shared: &Shared, networks: &[NodeNetwork], interfaces: &[Interface]) -> BTreeSet<Name> {
+fn lost(
+    shared: &Shared,
+    networks: &[NodeNetwork],
+    stand_in: Option<&str>,
+    interfaces: &[Interface],
+) -> BTreeSet<Name> {
     let live = shared.allocs.live();
     let ports = || live.iter().flat_map(|context| &context.assigned.ports);
-    let left = ports().filter(|port| is_left_on_loopback(port, networks)).map(|port| &port.host_ip);
+    let left = ports().filter(|port| is_left_behind(port, networks, stand_in)).map(|port| &port.host_ip);
     let used = ports().map(|port| &port.host_ip).chain(networks.first().map(|network| &network.ip));
     used.filter(|ip| is_gone(ip, interfaces)).chain(left).cloned().collect()
 }
@@ -179,13 +197,13 @@ async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<Nod
     }
 }
 
-/// Whether a port was assigned while the node had only its loopback, which it has given up for a real address since.
-fn is_left_on_loopback(port: &AssignedPort, networks: &[NodeNetwork]) -> bool {
-    let is_loopback = |ip: &str| ip.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+/// Whether a port was assigned while the loopback or `stand_in` took the place of the address that the node has now.
+fn is_left_behind(port: &AssignedPort, networks: &[NodeNetwork], stand_in: Option<&str>) -> bool {
+    let stands_in = |ip: &str| Some(ip) == stand_in || ip.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     let default = networks.iter().find(|network| &*network.alias == "default");
     matches!(&*port.host_network, "" | "default")
-        && is_loopback(&port.host_ip)
-        && default.is_some_and(|network| !is_loopback(&network.ip))
+        && stands_in(&port.host_ip)
+        && default.is_some_and(|network| !stands_in(&network.ip))
 }
 
 #[cfg(test)]
@@ -202,20 +220,22 @@ mod tests {
     }
 
     #[test]
-    fn a_port_on_loopback_is_left_behind_unless_its_network_is_there() {
-        let port = |alias: &str| AssignedPort {
-            label: "http".into(),
-            value: 80,
-            to: 0,
-            host_ip: "127.0.0.1".into(),
-            host_network: alias.into(),
-            reserved: true,
-        };
-        let mut networks = testkit::node(1).resources.networks;
-        assert!(is_left_on_loopback(&port("default"), &networks));
-        assert!(!is_left_on_loopback(&port("local"), &networks));
+    fn a_port_on_a_stand_in_is_left_behind_unless_its_network_is_there() {
+        for (ip, stand_in) in [("127.0.0.1", None), ("10.9.0.1", Some("10.9.0.1"))] {
+            let port = |alias: &str| AssignedPort {
+                label: "http".into(),
+                value: 80,
+                to: 0,
+                host_ip: ip.into(),
+                host_network: alias.into(),
+                reserved: true,
+            };
+            let mut networks = testkit::node(1).resources.networks;
+            assert!(is_left_behind(&port("default"), &networks, stand_in));
+            assert!(!is_left_behind(&port("local"), &networks, stand_in));
 
-        networks[0].ip = "127.0.0.1".into();
-        assert!(!is_left_on_loopback(&port("default"), &networks));
+            networks[0].ip = ip.into();
+            assert!(!is_left_behind(&port("default"), &networks, stand_in));
+        }
     }
 }
