@@ -52,7 +52,7 @@ impl Networks {
         let contents = self.contents();
         let text = rules::wanted(settings, contents.as_ref());
         if contents.is_some() {
-            rules::load(&format!("{text}add chain ip {} {}\n", settings.bridge, rules::version(&text)))?;
+            rules::load(&text)?;
             *self.written.lock() = WrittenRules { text, listing: None };
             return Ok(());
         }

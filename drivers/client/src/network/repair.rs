@@ -49,30 +49,34 @@ fn repair_all(shared: &Shared) -> Result<Vec<String>, MakeError> {
 
 fn repair_rules(shared: &Shared, contents: &Contents) -> io::Result<()> {
     let settings = &shared.config.network;
-    let (wanted, found) = (rules::wanted(settings, Some(contents)), rules::listing(settings));
-    {
-        let mut written = shared.networks.written.lock();
-        if written.text == wanted {
-            if found.contains(&rules::version(&wanted))
-                && *written.listing.get_or_insert_with(|| found.clone()) == found
-            {
-                return Ok(());
-            }
-            tracing::warn!(
-                "somebody changed or removed the rules of bridge {}: they are written again",
-                settings.bridge
-            );
+    let wanted = rules::wanted(settings, Some(contents));
+    if shared.networks.written.lock().text == wanted {
+        if are_intact(shared, &wanted)? {
+            return Ok(());
         }
+        tracing::warn!(
+            "somebody changed or removed the rules of bridge {}: they are written again",
+            settings.bridge
+        );
     }
-
     shared.networks.write_rules(settings)?;
-    let listing = rules::listing(settings);
-    shared.networks.written.lock().listing = Some(listing);
 
     // Senders by UDP would stay on the path that they took meanwhile.
     make::forget_senders(&contents.ports);
     host::forget_queries_to(settings.resolver()).ok();
     Ok(())
+}
+
+/// Whether the kernel has the rules that were written last, as this `text`.
+fn are_intact(shared: &Shared, text: &str) -> io::Result<bool> {
+    let settings = &shared.config.network;
+    let found = rules::listing(settings);
+    if found.is_empty() {
+        return Ok(false);
+    }
+    let known = shared.networks.written.lock().listing.clone();
+    let intact = known.map_or_else(|| rules::intact_listing(settings, text), Ok)?;
+    Ok(rules::are_alike(&found, shared.networks.written.lock().listing.insert(intact)))
 }
 
 fn repair_links(shared: &Shared, resolves: bool) -> Result<(), MakeError> {

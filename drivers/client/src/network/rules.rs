@@ -1,7 +1,6 @@
 //! The rules of all networks of the bridge as one text, which takes the place of the one before at once.
 
 use std::fmt::{Display, Write};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
@@ -49,13 +48,6 @@ pub(super) fn wanted(settings: &NetworkSettings, contents: Option<&Contents>) ->
     text(settings, contents, files::resolver_of_host())
 }
 
-/// Returns the name of an empty chain that tells these rules from an older copy, such as one in a saved ruleset.
-pub(super) fn version(text: &str) -> String {
-    let mut hasher = DefaultHasher::new();
-    text.hash(&mut hasher);
-    format!("version_{:016x}", hasher.finish())
-}
-
 /// Has the kernel take a text of rules, in the network namespace of this thread. Blocks for milliseconds.
 pub(super) fn load(text: &str) -> io::Result<()> {
     let program =
@@ -67,6 +59,23 @@ pub(super) fn load(text: &str) -> io::Result<()> {
 pub(super) fn listing(settings: &NetworkSettings) -> String {
     let list = |family| tools::run(&program()?, &["list", "table", family, &settings.bridge], "").ok();
     ["ip"].into_iter().chain(settings.subnet_v6.map(|_| "ip6")).filter_map(list).collect()
+}
+
+/// Returns the listing that a text of rules has while nobody has changed them. Blocks for milliseconds.
+///
+/// It comes from an empty network namespace: in the host's, a firewall may be reloaded between loading and listing.
+pub(super) fn intact_listing(settings: &NetworkSettings, text: &str) -> io::Result<String> {
+    sandbox::network::inside_new(|| load(text).map(|()| listing(settings)))
+}
+
+/// Whether two listings have the same rules. Older versions of `nft` list a set in the order of its hash table.
+pub(super) fn are_alike(one: &str, other: &str) -> bool {
+    fn sorted(between_braces: &str) -> Vec<&str> {
+        let mut elements = Vec::from_iter(between_braces.split(',').map(str::trim));
+        elements.sort_unstable();
+        elements
+    }
+    one.split(['{', '}']).map(sorted).eq(other.split(['{', '}']).map(sorted))
 }
 
 /// The resolver is one on the host's loopback, which networks reach by the address of the bridge.
@@ -298,6 +307,18 @@ mod tests {
         }
         assert_eq!(super::text(&settings, None, None), "add table ip nomad\ndelete table ip nomad\n");
     }
+
+    #[test]
+    fn listings_may_differ_only_in_the_order_of_elements() {
+        let listing = |elements: &str, rule: &str| {
+            format!("map own {{\n elements = {{ {elements} }}\n}}\nchain ports {{\n{rule}}}\n")
+        };
+        let intact = listing("80 : 1,\n 81 : 2", " accept\n");
+        assert!(are_alike(&intact, &listing("81 : 2,\n 80 : 1", " accept\n")));
+        assert!(!are_alike(&intact, &listing("80 : 2,\n 81 : 1", " accept\n")));
+        assert!(!are_alike(&intact, &listing("80 : 1,\n 81 : 2", "")));
+    }
+
     #[test]
     fn ports_of_ipv6_lead_to_the_same_place() {
         let first = "fd00:1::".parse().unwrap();

@@ -84,7 +84,7 @@ pub(crate) struct FetcherSearch {
 #[derive(Debug, Default)]
 pub(crate) struct WrittenRules {
     pub(crate) text: String,
-    /// The same in the words of `nft`, once it has been asked.
+    /// Their listing while they are intact, once it has been needed.
     pub(crate) listing: Option<String>,
 }
 

@@ -39,7 +39,7 @@ pub use {
         add_bridge_address, add_bridge_address6, attach, has_link, is_bridge_intact, make_bridge, ports_of,
         remove_link,
     },
-    namespace::{create, enter_new, exists, inside, remove},
+    namespace::{create, enter_new, exists, inside, inside_new, remove},
     tracked::{forget_queries_to, forget_udp},
 };
 

@@ -75,6 +75,17 @@ pub fn inside<T: Send>(namespace: &File, work: impl FnOnce() -> io::Result<T> + 
     })
 }
 
+/// Does something within an empty namespace that ends with it, on a thread of its own.
+///
+/// # Errors
+/// The namespace cannot be made, or the work fails.
+pub fn inside_new<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
+    on_a_thread(|| {
+        leave()?;
+        work()
+    })
+}
+
 /// Runs something on a thread that ends with it, so that no other thread changes its namespace.
 pub(super) fn on_a_thread<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
     std::thread::scope(|scope| {

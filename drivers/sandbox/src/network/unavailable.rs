@@ -56,6 +56,10 @@ pub fn enter_new() -> io::Result<()> {
     unavailable()
 }
 
+pub fn inside_new<T: Send>(_work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
+    unavailable()
+}
+
 pub fn inside<T: Send>(_namespace: &File, _work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
     unavailable()
 }
