@@ -10,13 +10,14 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::CertificateDer;
-use ureq::Agent;
 use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
 use ureq::http::StatusCode;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::typestate::AgentScope;
+use ureq::typestate::{AgentScope, WithoutBody};
+use ureq::{Agent, RequestBuilder};
 
 use super::content_encoding::Decoding;
+use super::proxy::Tunnel;
 use crate::error::FetchError;
 use crate::progress::Meter;
 use crate::request::Request;
@@ -31,13 +32,15 @@ const MAX_TEXT: u64 = 4 << 20;
 /// Makes requests.
 pub(super) struct Http {
     agent: Agent,
+    tunnel: Option<Tunnel>,
     meter: Meter,
 }
 
 impl Http {
     pub(super) fn new(request: &Request, timeout: Duration, cas: &[CertificateDer<'_>]) -> Self {
         let agent = settings(request.insecure, timeout, cas).build().new_agent();
-        Self { agent, meter: Meter::default() }
+        let tunnel = agent.config().proxy().and_then(Tunnel::from_environment);
+        Self { agent, tunnel, meter: Meter::default() }
     }
 
     /// Downloads to a file of at most `limit` bytes.
@@ -84,20 +87,12 @@ impl Http {
         headers: &BTreeMap<String, String>,
         decoding: Decoding,
     ) -> Result<Box<dyn Read>, FetchError> {
-        let mut request = self.agent.get(address.without_user().to_string());
-        // Only this host hears the password: a redirect to another one goes without.
-        if let Some(mut user) = address.user()
-            && !headers.keys().any(|name| name.eq_ignore_ascii_case("authorization"))
-        {
-            if !user.contains(&b':') {
-                user.push(b':');
-            }
-            request = request.header("authorization", format!("Basic {}", STANDARD.encode(user)));
-        }
-        for (name, value) in headers {
-            request = request.header(name, value.as_bytes());
-        }
-        let response = request.call().map_err(|error| match error {
+        let request = || self.request(address, headers);
+        let response = match &self.tunnel {
+            Some(tunnel) => tunnel.call(request),
+            None => request().call(),
+        };
+        let response = response.map_err(|error| match error {
             ureq::Error::Http(_) | ureq::Error::BadUri(_) => FetchError::Unusable(error.to_string()),
             error => FetchError::Unavailable(error.to_string()),
         })?;
@@ -114,6 +109,23 @@ impl Http {
             .content(response)
             .map(|body| self.meter.measure(body, length))
             .map_err(|error| FetchError::Unavailable(format!("the download broke off: {error}")))
+    }
+
+    fn request(&self, address: &Address, headers: &BTreeMap<String, String>) -> RequestBuilder<WithoutBody> {
+        let mut request = self.agent.get(address.without_user().to_string());
+        // Only this host hears the password: a redirect to another one goes without.
+        if let Some(mut user) = address.user()
+            && !headers.keys().any(|name| name.eq_ignore_ascii_case("authorization"))
+        {
+            if !user.contains(&b':') {
+                user.push(b':');
+            }
+            request = request.header("authorization", format!("Basic {}", STANDARD.encode(user)));
+        }
+        for (name, value) in headers {
+            request = request.header(name, value.as_bytes());
+        }
+        request
     }
 }
 
@@ -141,35 +153,7 @@ fn delivers_content(status: StatusCode) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufRead as _, BufReader, Write as _};
-    use std::net::TcpListener;
-
-    use ureq::Proxy;
-
     use super::*;
-
-    /// Most proxies grant a tunnel to port 443 only.
-    #[test]
-    fn a_proxy_gets_the_whole_url_and_its_credentials() {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let proxy = Proxy::new(&format!("http://ann:secret@{}", listener.local_addr().unwrap())).unwrap();
-        let server = std::thread::spawn(move || {
-            let (mut stream, _) = listener.accept().unwrap();
-            let lines = BufReader::new(&stream).lines().map(Result::unwrap);
-            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-            stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi").unwrap();
-            head
-        });
-
-        let agent = settings(false, Duration::from_mins(1), &[]).proxy(Some(proxy)).build().new_agent();
-        let body = agent.get("http://files.test:81/a?b").call().unwrap().body_mut().read_to_string().unwrap();
-
-        assert_eq!(body, "hi");
-        let head = server.join().unwrap();
-        assert_eq!(head[0], "GET http://files.test:81/a?b HTTP/1.1");
-        let credentials = "proxy-authorization: Basic YW5uOnNlY3JldA==";
-        assert!(head.iter().any(|line| line.eq_ignore_ascii_case(credentials)), "{head:?}");
-    }
 
     #[test]
     fn a_success_without_the_file_is_not_a_download() {

@@ -11,6 +11,7 @@ mod content_encoding;
 mod git;
 mod http;
 mod local;
+mod proxy;
 mod s3;
 mod sign;
 mod subdir;
