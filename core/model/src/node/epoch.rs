@@ -53,6 +53,14 @@ impl Node {
         self.attributes.remove(MISSED);
     }
 
+    /// Takes the epoch of another record of this node, or its lack of one.
+    pub fn take_epoch_of(&mut self, other: &Self) {
+        match other.attributes.get(CURRENT) {
+            Some(epoch) => self.attributes.insert(CURRENT.into(), Name::clone(epoch)),
+            None => self.attributes.remove(CURRENT),
+        };
+    }
+
     /// Returns its attributes without the epoch, which changes nothing about what it can run.
     pub fn lasting_attributes(&self) -> impl Iterator<Item = (&Name, &Name)> {
         self.attributes.iter().filter(|(key, _)| ***key != *CURRENT)

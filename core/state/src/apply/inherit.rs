@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use model::{RootKey, RootKeyId, RootKeyState, Sealed, Variable};
+use model::{Node, RootKey, RootKeyId, RootKeyState, Sealed, Variable};
 
 use crate::State;
 
@@ -22,6 +22,7 @@ impl State {
             self.inherit_root_keys(present);
             self.inherit_variables(present, is_held, seal_empty);
             self.inherit_launches(present);
+            self.inherit_epochs(present);
         }
     }
 
@@ -73,6 +74,20 @@ impl State {
             let has_ended = children.is_none_or(|children| children.pending + children.running == 0);
             if has_ended && self.job(&key).is_some() && self.last_launch(&key) < slot {
                 self.change_record(&key, |record| record.last_launch = slot);
+            }
+        }
+    }
+
+    /// A client's directories are not restored, so a copy of them that was outdated stays so.
+    fn inherit_epochs(&mut self, present: &Self) {
+        for live in present.nodes() {
+            if let Some(saved) = self.node(live.id)
+                && saved.secret == live.secret
+                && saved.epoch() != live.epoch()
+            {
+                let mut node = Node::clone(saved);
+                node.take_epoch_of(live);
+                self.put_node(node);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Replacing the whole state by a saved one.
 
-use model::{ClientStatus, Timestamp};
+use model::{ClientStatus, EpochClaim, Timestamp};
 use state::apply::{PIECE_BYTES, Piece};
 use state::snapshot_format::census;
 use state::{ApplyError, Command, Entry, Reply, State, Table};
@@ -133,4 +133,26 @@ fn a_census_counts_what_a_snapshot_holds() {
     assert_eq!((rows("Node"), rows("JobVersion"), rows("Alloc"), rows("NodePool")), (2, 2, 2, 2));
     assert!(counts.is_sorted_by(|left, right| left.bytes >= right.bytes));
     assert!(census(&mut &bytes[..bytes.len() / 2]).is_err());
+}
+
+#[test]
+fn a_restore_keeps_the_epochs_of_clients() {
+    let register = |world: &mut World, epoch| {
+        let mut node = testkit::node(0);
+        node.claim_epoch(EpochClaim { current: epoch, ..EpochClaim::default() });
+        node.drop_epoch_claim();
+        world.done(Command::RegisterNode { node: Box::new(node), evals: Vec::new() });
+    };
+    // A client that has gone back to an earlier release has none.
+    let (none, first, second) = (Timestamp::NEVER, Timestamp(10), Timestamp(20));
+    for (then, now) in [(first, second), (none, second), (first, none)] {
+        let mut world = World::new();
+        register(&mut world, then);
+        let mut saved = world.state.clone();
+        register(&mut world, now);
+
+        saved.inherit(&world.state, |_| true, |_| None);
+        apply(&mut world.state, &saved.restore_commands(1).unwrap()).unwrap();
+        assert_eq!(world.state.node(node_id(0)).unwrap().epoch(), now);
+    }
 }
