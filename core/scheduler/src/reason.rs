@@ -49,7 +49,7 @@ pub enum Reason {
     PortCollision,
     /// The node has no network in mode `host`.
     NetworkMissing,
-    /// The node has no address in a host network.
+    /// The node has no address in a host network, or has lost it.
     AddressMissing {
         /// Name of the network.
         network: String,

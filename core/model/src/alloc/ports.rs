@@ -12,6 +12,18 @@ impl AssignedPort {
         Name::from(format!("{task}/{label}"))
     }
 
+    /// Returns the name of its host network.
+    #[must_use]
+    pub fn network(&self) -> &str {
+        if self.host_network.is_empty() { crate::DEFAULT_NETWORK } else { &self.host_network }
+    }
+
+    /// Whether it is on the node's own address, and not on a named host network.
+    #[must_use]
+    pub fn is_on_default_network(&self) -> bool {
+        self.network() == crate::DEFAULT_NETWORK
+    }
+
     /// Its label as the job writes it, if it is a port of this task's own network.
     fn label_in(&self, task: &Task) -> Option<&str> {
         let network = task.own_network()?;

@@ -41,8 +41,8 @@ struct BaseOffer<'n, Drivers, Networks> {
 
 /// The name of a driver, whether it is detected, and whether it is healthy.
 type OfferedDriver<'n> = (&'n Name, bool, bool);
-/// The mode and alias of a network, and whether it lacks an address.
-type OfferedNetwork<'n> = (&'n Name, &'n Name, bool);
+/// The mode and alias of a network, whether it lacks an address, and whether its address is lost.
+type OfferedNetwork<'n> = (&'n Name, &'n Name, bool, bool);
 
 #[inline]
 fn base_offer(
@@ -55,7 +55,9 @@ fn base_offer(
     let has = &node.resources;
     BaseOffer {
         drivers: node.drivers.iter().map(|(name, driver)| (name, driver.detected, driver.healthy)),
-        networks: has.networks.iter().map(|network| (&network.mode, &network.alias, network.ip.is_empty())),
+        networks: has.networks.iter().map(|network| {
+            (&network.mode, &network.alias, network.ip.is_empty(), node.has_lost(&network.ip))
+        }),
         dynamic_ports: has.dynamic_ports,
         reserved_ports: &node.reserved.ports,
         keeps_none: has.host_networks.iter().all(|network| network.reserved_ports.is_empty()),
@@ -90,10 +92,10 @@ pub fn offer_class(node: &Node) -> u64 {
         hash.number(u64::from(detected) | u64::from(healthy) << 1);
     }
     hash.number(networks.len() as u64);
-    for (mode, alias, lacks_address) in networks {
+    for (mode, alias, lacks_address, is_lost) in networks {
         hash.text(mode);
         hash.text(alias);
-        hash.number(u64::from(lacks_address));
+        hash.number(u64::from(lacks_address) | u64::from(is_lost) << 1);
     }
     hash.number(u64::from(dynamic_ports.min) << 16 | u64::from(dynamic_ports.max));
     hash.number(reserved_ports.len() as u64);

@@ -337,6 +337,6 @@ fn missing_ports(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
         return Lack::Plain;
     };
     let asked: u64 = networks().map(|network| network.dynamic_ports.len() as u64).sum();
-    let free = free_ports(node, used, network);
+    let free = free_ports(node, used, group, network);
     Lack::Short { by: asked.saturating_sub(free).max(1), asked, unit: "ports".into() }
 }

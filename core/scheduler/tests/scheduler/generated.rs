@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Core, Job, Name, Node, NodeId};
+use model::{AgentCondition, ConditionKind, Core, Job, Name, Node, NodeId, Timestamp};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use state::{Builder, Snapshot};
@@ -29,7 +29,7 @@ fn node() -> impl Strategy<Value = (u32, u64, u64, u32, u32, u32, bool)> {
     (1_u32..9, 1_u64..9, 1_u64..9, 0_u32..12, 0_u32..4, 0_u32..6, prop::bool::weighted(0.2))
 }
 
-/// Node `i`; a quarter of the nodes takes few allocations only.
+/// Node `i`; a quarter of the nodes takes few allocations only, and a twelfth has lost its address.
 fn made(i: u32, shape: (u32, u64, u64, u32, u32, u32, bool)) -> Node {
     let (cores, memory, disk, max, gpus, rack, kept) = shape;
     let mut node = bench::node(if gpus == 3 { i * 8 } else { i * 8 + 1 });
@@ -45,6 +45,14 @@ fn made(i: u32, shape: (u32, u64, u64, u32, u32, u32, bool)) -> Node {
     node.attributes.insert("size".into(), cores.to_string().into());
     if kept {
         node.reserved.ports.push(8_080);
+    }
+    if max == 3 {
+        node.conditions.push(AgentCondition {
+            kind: ConditionKind::Address,
+            subject: node.resources.networks[0].ip.clone(),
+            message: "".into(),
+            since: Timestamp::NEVER,
+        });
     }
     if rack == 5 {
         node.meta.remove("rack");

@@ -45,3 +45,33 @@ fn two_host_networks_do_not_share_a_port_on_a_common_address() {
         ["m=10.9.1.1:84 n=10.9.1.2:84"]
     );
 }
+
+#[test]
+fn a_lost_address_gives_out_no_port() {
+    let port = |name: &str| json!({ "ReservedPorts": [{ "Label": "p", "Value": 80, "HostNetwork": name }] });
+    assert_eq!(assigned_ports("net.m=10.9.1.1,10.9.1.2 lost=10.9.1.1", &port("m")), ["p=10.9.1.2:80"]);
+    assert!(assigned_ports("net.default=fd00::1 lost=10.0.0.1", &port("default")).is_empty());
+}
+
+#[test]
+fn only_local_data_brings_a_port_to_a_lost_address() {
+    let placed_on = |nodes: &str, group: Value| {
+        let job = json!({ "Group": group });
+        let decided = decisions(&format!("{nodes}\njob web service count=4 {job}\neval web job-register"));
+        ["a", "b"].map(|node| {
+            let placements = decided.lines().filter(|line| line.starts_with("place "));
+            placements.filter(|line| line.split(' ').any(|word| word == node)).count()
+        })
+    };
+    let networks = json!([{ "DynamicPorts": [{ "Label": "p" }] }]);
+    assert_eq!(placed_on("node a lost=10.0.0.1\nnode b", json!({ "Networks": networks })), [0, 4]);
+    assert_eq!(placed_on("node a\nnode b lost=10.0.0.1", json!({ "Networks": networks })), [4, 0]);
+
+    let sticky = json!({ "Networks": networks, "EphemeralDisk": { "Sticky": true } });
+    assert_eq!(placed_on("node a lost=10.0.0.1", sticky), [4, 0]);
+    assert_eq!(
+        placed_on("node a lost=10.0.0.1", json!({})),
+        [4, 0],
+        "a group without ports needs no address"
+    );
+}

@@ -41,6 +41,10 @@ fn has_fixed_port(job: &Job) -> bool {
     job.task_groups[0].networks.iter().any(|network| !network.reserved_ports.is_empty())
 }
 
+fn has_ports(job: &Job) -> bool {
+    has_fixed_port(job) || job.task_groups[0].networks.iter().any(|network| !network.dynamic_ports.is_empty())
+}
+
 /// CPU in MHz; every core of the generated clusters has 1,000.
 fn cpu_of(ask: GroupAsk) -> u64 {
     ask.cpu_mhz + 1_000 * u64::from(ask.cores)
@@ -165,6 +169,7 @@ impl<'a> Reference<'a> {
             && held.mbits + self.ask.mbits <= u64::from(has.networks[0].mbits)
             && (has.max_allocs == 0 || held.allocs < has.max_allocs)
             && !(has_fixed_port(self.job) && (kept || held.port > 0))
+            && (node.conditions.is_empty() || !has_ports(self.job))
             && held.gpus + gpus_of(self.job) <= gpus
     }
 

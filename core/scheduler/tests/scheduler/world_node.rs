@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use model::{
-    Core, DeviceInstance, DrainStrategy, DriverInfo, HostVolume, Name, Nanos, Node, NodeDevice, NodeNetwork,
-    SecretId, Timestamp, TypedValue,
+    AgentCondition, ConditionKind, Core, DeviceInstance, DrainStrategy, DriverInfo, HostVolume, Name, Nanos,
+    Node, NodeDevice, NodeNetwork, SecretId, Timestamp, TypedValue,
 };
 
 use crate::world::{Words, node_id};
@@ -75,6 +75,13 @@ fn of_node(node: &mut Node, key: &str, value: &str) {
         node.host_volumes.insert(name.into(), volume);
     } else if key == "mode" {
         node.resources.networks.push(network(value, "", ""));
+    } else if key == "lost" {
+        node.conditions.push(AgentCondition {
+            kind: ConditionKind::Address,
+            subject: value.into(),
+            message: "".into(),
+            since: Timestamp::NEVER,
+        });
     } else if key == "keep" {
         node.reserved.ports = value.split(',').map(|port| port.parse().unwrap()).collect();
     } else if key == "ports" {
