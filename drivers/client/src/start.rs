@@ -251,10 +251,15 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
         Ok::<_, StartError>((opened, found))
     })
     .await??;
-    node::host::order_addresses(&mut found.interfaces, &opened.db, &opened.identity);
-    let mut node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
-    node::host::keep_late_networks(config, &mut node, &opened.db, &found.interfaces);
-    node::host::record_start(config, &node, &opened.db, &opened.identity);
+    let (owned, drivers) = (config.clone(), drivers.fingerprint().await);
+    let (opened, node) = tokio::task::spawn_blocking(move || {
+        node::host::order_addresses(&mut found.interfaces, &opened.db, &opened.identity);
+        let mut node = node::host::node(&owned, &opened.identity, &found, drivers);
+        node::host::keep_late_networks(&owned, &mut node, &opened.db, &found.interfaces);
+        node::host::record_start(&owned, &node, &opened.db, &opened.identity);
+        (opened, node)
+    })
+    .await?;
     for warning in node::host::excess_reservations(&node) {
         tracing::warn!("{warning}");
     }

@@ -3,16 +3,16 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use model::{Alloc, AssignedPort, Node, NodeNetwork, TaskGroup, Timestamp};
+use model::{Alloc, AssignedPort, Node, TaskGroup, Timestamp};
 
 use super::Leader;
-use crate::request::{StopAlloc, lost_addresses, stop_alloc};
+use crate::request::{StopAlloc, stop_alloc};
 use crate::server::Action;
 
 impl Leader {
     /// Nobody can reach them, so no limit on disruptions applies.
     pub(super) fn replace_stranded(&mut self, now: Timestamp, node: &Node, actions: &mut Vec<Action>) {
-        for address in lost_addresses(node) {
+        for address in node.lost_addresses() {
             let is_stranded = |alloc: &Alloc| {
                 let stays = !alloc.is_terminal() && !alloc.transition().should_migrate();
                 let mut ports = alloc.assigned.ports.iter().filter(|port| port.host_ip == *address);
@@ -41,7 +41,7 @@ fn is_tied_to_node(alloc: &Alloc) -> bool {
 
 /// Whether a replacement can have a usable address for this port, and lose nothing.
 fn can_replace(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
-    let is_given_up = |port| addresses(node, port).is_empty();
+    let is_given_up = |port: &AssignedPort| node.addresses_in(port.network()).next().is_none();
     if is_tied_to_node(alloc) {
         node.is_ready() && has_substitute(node, port) && !alloc.assigned.ports.iter().any(is_given_up)
     } else {
@@ -49,26 +49,19 @@ fn can_replace(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
     }
 }
 
-/// Returns the node's addresses in the port's host network.
-fn addresses(node: &Node, port: &AssignedPort) -> Vec<IpAddr> {
-    let alias = if port.host_network.is_empty() { "default" } else { &port.host_network };
-    let networks = node.resources.networks.iter().filter(|network| *network.alias == *alias);
-    networks.filter_map(|network| network.ip.parse().ok()).collect()
-}
-
-/// Whether the port's host network has a real address of its family. Without one, the old address may only be late after a boot.
-/// For the loopback either family will do.
+/// Whether the port's host network gives out a real address in place of the lost one. The client decides how long to wait for an
+/// address that may only be late, and announces another after that.
 fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
-    let Ok(lost) = port.host_ip.parse::<IpAddr>() else { return false };
-    let addresses = addresses(node, port);
-    // While the network lists the old address, a replacement could get it again.
-    !addresses.contains(&lost)
-        && addresses.iter().any(|ip| !ip.is_loopback() && NodeNetwork::can_stand_in(lost, *ip))
+    // The default network lists all addresses of its interface, and gives out only the first.
+    let limit = if port.is_on_default_network() { 1 } else { usize::MAX };
+    let given_out = || node.addresses_in(port.network()).take(limit);
+    let is_real = |ip: &str| ip.parse().is_ok_and(|ip: IpAddr| !ip.is_loopback()) && !node.has_lost(ip);
+    given_out().all(|ip| *ip != port.host_ip) && given_out().any(|ip| is_real(ip))
 }
 
 #[cfg(test)]
 mod tests {
-    use model::EphemeralDisk;
+    use model::{AgentCondition, ConditionKind, EphemeralDisk, NodeNetwork};
 
     use super::*;
 
@@ -111,5 +104,27 @@ mod tests {
             assert_eq!(has_substitute(&node, &port("default")), stands_in, "{ip}");
             assert!(!has_substitute(&node, &port("local")));
         }
+    }
+
+    #[test]
+    fn the_first_address_of_the_default_network_takes_over_unless_it_is_lost_too() {
+        let on_stand_in = AssignedPort { host_ip: "fd00::1".into(), ..port("default") };
+        let has = |announced: &[&str], lost: &str| {
+            let mut node = testkit::node(1);
+            let own = node.resources.networks[0].clone();
+            node.resources.networks =
+                announced.iter().map(|&ip| NodeNetwork { ip: ip.into(), ..own.clone() }).collect();
+            node.conditions = vec![AgentCondition {
+                kind: ConditionKind::Address,
+                subject: lost.into(),
+                message: "".into(),
+                since: Timestamp::NEVER,
+            }];
+            has_substitute(&node, &on_stand_in)
+        };
+        assert!(has(&["10.0.0.1", "fd00::1"], "fd00::1"));
+        assert!(has(&["10.0.0.1"], "fd00::1"));
+        assert!(!has(&["fd00::1", "10.0.0.1"], "fd00::1"));
+        assert!(!has(&["10.0.0.1"], "10.0.0.1"));
     }
 }

@@ -29,7 +29,6 @@ pub use error::RequestError;
 pub use job::{DeregisterJob, EvaluateJob, RegisterJob, deregister_job, evaluate_job, register_job};
 pub use job_version::{RevertJob, revert_job, set_stability, start_job};
 pub use launch::{Dispatch, DispatchJob, LaunchError, MAX_PAYLOAD, dispatch_job, force_launch};
-pub(crate) use node::lost_addresses;
 pub use node::{
     DrainNode, drain_node, evaluate_node, is_registered, missed_epoch, purge_node, register_node,
     set_eligibility, set_status,

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    ConditionKind, DrainNote, DrainStrategy, Eval, EvalTrigger, HostVolume, Job, JobKey, JobKind, Name,
-    Nanos, Node, NodeEvent, NodeId, NodeStatus, Timestamp,
+    DrainNote, DrainStrategy, Eval, EvalTrigger, HostVolume, Job, JobKey, JobKind, Name, Nanos, Node,
+    NodeEvent, NodeId, NodeStatus, Timestamp,
 };
 use state::{Command, State};
 
@@ -362,15 +362,9 @@ fn offers_more(known: &Node, node: &Node) -> bool {
         || !same_volumes(&known.host_volumes, &node.host_volumes)
 }
 
-/// Returns the addresses that a node's client reports as lost.
-pub(crate) fn lost_addresses(node: &Node) -> impl Iterator<Item = &Name> {
-    let lost = node.conditions.iter().filter(|condition| condition.kind == ConditionKind::Address);
-    lost.map(|condition| &condition.subject)
-}
-
 /// Whether an address is back, for lack of which a system job's tasks may have failed.
 fn regains_address(known: &Node, node: &Node) -> bool {
-    lost_addresses(known).any(|address| lost_addresses(node).all(|lost| lost != address))
+    known.lost_addresses().any(|address| !node.has_lost(address))
 }
 
 /// Whether a node has the same volumes as before; who may use them is the servers' knowledge.

@@ -8,7 +8,7 @@ use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
 use fingerprint::{Interface, Options};
-use model::{AssignedPort, ConditionKind, Name, NodeNetwork, TaskGroup};
+use model::{AssignedPort, ConditionKind, DEFAULT_NETWORK, Name, NodeNetwork, TaskGroup};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -35,7 +35,7 @@ pub(super) struct Addresses {
     late: Option<BTreeSet<Name>>,
     /// The address on the node's own interface, while another interface stands in.
     left: Option<NodeNetwork>,
-    /// The address that the node last had on such an interface.
+    /// The address that the node last had on such an interface, or of the other family.
     stand_in: Option<Name>,
 }
 
@@ -46,14 +46,14 @@ struct Change {
 }
 
 impl Addresses {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(stand_in: Option<Name>) -> Self {
         Self {
             lost: BTreeSet::new(),
             pending: None,
             started: Instant::now(),
             late: None,
             left: None,
-            stand_in: None,
+            stand_in,
         }
     }
 
@@ -63,9 +63,6 @@ impl Addresses {
         let node = shared.node.current();
         let known = &node.resources.networks;
         let networks = self.choose(shared, known, &interfaces);
-        if self.left.is_some() {
-            self.stand_in = known.first().map(|own| Name::clone(&own.ip));
-        }
         let change =
             Change { lost: lost(shared, &networks, self.stand_in.as_deref(), &interfaces), networks };
 
@@ -81,6 +78,7 @@ impl Addresses {
         if is_changed {
             take(shared, engine, change.networks).await;
         }
+        self.note_stand_in(shared);
         report(shared, &change.lost);
         (self.lost, self.pending) = (change.lost, None);
         self.lost.is_empty()
@@ -106,6 +104,25 @@ impl Addresses {
             networks::wanted(config, known, recorded, interfaces)
         } else {
             networks::without_late(config, known, late, &of_local_data(shared), recorded, interfaces)
+        }
+    }
+
+    /// Records the node's address if it only stands in, and forgets a stand-in that has become its own.
+    fn note_stand_in(&mut self, shared: &Shared) {
+        let Some(own) = host::address(&shared.node.current()).filter(|own| !own.is_loopback()) else {
+            return;
+        };
+        let is_of_other_family =
+            shared.db.address().is_some_and(|recorded| !NodeNetwork::can_stand_in(recorded, own));
+        let own = Name::from(own.to_string());
+        let stand_in = if self.left.is_some() || is_of_other_family {
+            Some(own)
+        } else {
+            self.stand_in.clone().filter(|ip| *ip != own)
+        };
+        if stand_in != self.stand_in {
+            shared.db.put_stand_in(stand_in.as_deref());
+            self.stand_in = stand_in;
         }
     }
 
@@ -200,8 +217,8 @@ async fn take(shared: &Shared, engine: &mpsc::Sender<Message>, networks: Vec<Nod
 /// Whether a port was assigned while the loopback or `stand_in` took the place of the address that the node has now.
 fn is_left_behind(port: &AssignedPort, networks: &[NodeNetwork], stand_in: Option<&str>) -> bool {
     let stands_in = |ip: &str| Some(ip) == stand_in || ip.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    let default = networks.iter().find(|network| &*network.alias == "default");
-    matches!(&*port.host_network, "" | "default")
+    let default = networks.iter().find(|network| &*network.alias == DEFAULT_NETWORK);
+    port.is_on_default_network()
         && stands_in(&port.host_ip)
         && default.is_some_and(|network| !stands_in(&network.ip))
 }
@@ -213,7 +230,7 @@ mod tests {
     #[test]
     fn a_change_does_not_inherit_the_time_of_the_one_before() {
         let change = |ip: &str| Change { networks: Vec::new(), lost: [Name::from(ip)].into() };
-        let (mut addresses, start) = (Addresses::new(), Instant::now());
+        let (mut addresses, start) = (Addresses::new(None), Instant::now());
         assert!(!addresses.has_lasted(&change("10.0.0.1"), start));
         assert!(!addresses.has_lasted(&change("10.0.0.2"), start + GRACE));
         assert!(addresses.has_lasted(&change("10.0.0.2"), start + GRACE * 2));

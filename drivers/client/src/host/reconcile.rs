@@ -29,7 +29,7 @@ const LONGEST_REST: Duration = Duration::from_secs(1);
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let (interfaces, firewall, files) =
         (HostEvents::of_interfaces(), HostEvents::of_firewall(), HostEvents::of_files());
-    let mut addresses = Addresses::new();
+    let mut addresses = Addresses::new(shared.db.stand_in());
     let (mut due, mut has_network_changed) = (Instant::now(), true);
     loop {
         let began = Instant::now();

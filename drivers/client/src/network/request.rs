@@ -139,7 +139,7 @@ fn ports(
     bridged: bool,
 ) -> Result<Vec<(Option<IpAddr>, u16, u16)>, MakeError> {
     let port = |port: &model::AssignedPort| {
-        let everywhere = settings.wildcard && matches!(&*port.host_network, "" | "default");
+        let everywhere = settings.wildcard && port.is_on_default_network();
         let host = if everywhere {
             None
         } else {

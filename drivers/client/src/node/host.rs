@@ -49,8 +49,12 @@ pub(crate) fn order_addresses(interfaces: &mut [Interface], db: &StateDb, identi
 pub(crate) fn keep_late_networks(config: &Config, node: &mut Node, db: &StateDb, interfaces: &[Interface]) {
     let route = fingerprint::default_route(&options(config).sources);
     let (found, mut last) = (&node.resources.networks, db.networks());
-    if last.is_empty() && !config.resources.host_networks.is_empty() {
-        last = networks::of_ports(db.read().iter().flat_map(|alloc| &alloc.assignment.assigned.ports));
+    if last.is_empty() {
+        let allocs = db.read();
+        last = networks::of_ports(
+            allocs.iter().flat_map(|alloc| &alloc.assignment.assigned.ports),
+            found.first(),
+        );
     }
     let kept = networks::with_late(config, found, &last, db.address(), interfaces, route.as_deref());
     set_networks(node, kept);

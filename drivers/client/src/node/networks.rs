@@ -4,12 +4,10 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use fingerprint::{Address, Interface};
-use model::{AssignedPort, Name, NodeNetwork};
+use model::{AssignedPort, DEFAULT_NETWORK, Name, NodeNetwork};
 
 use super::host;
 use crate::Config;
-
-const DEFAULT: &str = "default";
 
 /// Whether the host lacks an address.
 pub(crate) fn is_gone(ip: &str, interfaces: &[Interface]) -> bool {
@@ -34,7 +32,7 @@ pub(crate) fn with_late(
     let chosen = config.resources.network_interface.as_deref().or(route);
     let is_late = |alias: &str| {
         of(last, alias).next().is_some_and(|first| {
-            let has_moved = alias == DEFAULT && chosen.is_some_and(|device| *device != *first.device);
+            let has_moved = alias == DEFAULT_NETWORK && chosen.is_some_and(|device| *device != *first.device);
             let held_on = address(first).and_then(|ip| holder(interfaces, ip)).map(|holder| &*holder.device);
             !has_moved && held_on != Some(&*first.device)
         })
@@ -49,20 +47,29 @@ pub(crate) fn with_late(
     wanted(config, &known, recorded, interfaces)
 }
 
-/// Returns the named networks that these ports are on, for a node whose earlier release has recorded none.
-pub(crate) fn of_ports<'a>(ports: impl Iterator<Item = &'a AssignedPort>) -> Vec<NodeNetwork> {
+/// Returns the networks that these ports are on, for a node whose earlier release has recorded none. Its `own` one is taken as it is
+/// found, unless that has only IPv6 while the ports show an IPv4 address.
+pub(crate) fn of_ports<'a>(
+    ports: impl Iterator<Item = &'a AssignedPort>,
+    own: Option<&NodeNetwork>,
+) -> Vec<NodeNetwork> {
+    let only_ipv6 = own.filter(|own| address(own).is_some_and(|ip| ip.is_ipv6()));
     let mut networks: Vec<NodeNetwork> = Vec::new();
-    for port in ports.filter(|port| !matches!(&*port.host_network, "" | DEFAULT)) {
-        if let Ok(ip) = port.host_ip.parse()
-            && of(&networks, &port.host_network).next().is_none()
-        {
+    for port in ports {
+        let Ok(ip) = port.host_ip.parse::<IpAddr>() else { continue };
+        let device = match only_ipv6 {
+            _ if !port.is_on_default_network() => Name::default(),
+            Some(own) if ip.is_ipv4() && !ip.is_loopback() => Name::clone(&own.device),
+            Some(_) | None => continue,
+        };
+        if of(&networks, port.network()).next().is_none() {
             networks.push(NodeNetwork {
                 mode: Name::from("host"),
-                device: Name::default(),
+                device,
                 ip: Name::clone(&port.host_ip),
                 cidr: Name::from(Address { ip }.cidr()),
                 mbits: 0,
-                alias: Name::clone(&port.host_network),
+                alias: Name::from(port.network()),
             });
         }
     }
@@ -80,11 +87,11 @@ pub(crate) fn without_late(
     interfaces: &[Interface],
 ) -> Vec<NodeNetwork> {
     let stays = |network: &&NodeNetwork| {
-        !late.contains(&network.ip) || (*network.alias != *DEFAULT && needed.contains(&network.alias))
+        !late.contains(&network.ip) || (*network.alias != *DEFAULT_NETWORK && needed.contains(&network.alias))
     };
     let present: Vec<_> = known.iter().filter(stays).cloned().collect();
     let networks = wanted(config, &present, recorded, interfaces);
-    if of(&networks, DEFAULT).next().is_some() {
+    if of(&networks, DEFAULT_NETWORK).next().is_some() {
         networks
     } else {
         wanted(config, known, recorded, interfaces)
@@ -98,7 +105,7 @@ pub(crate) fn back_on(
     left: &NodeNetwork,
     interfaces: &[Interface],
 ) -> Option<Vec<NodeNetwork>> {
-    let others = known.iter().filter(|network| *network.alias != *DEFAULT);
+    let others = known.iter().filter(|network| *network.alias != *DEFAULT_NETWORK);
     let known: Vec<_> = [left].into_iter().chain(others).cloned().collect();
     let networks = wanted(config, &known, address(left), interfaces);
     (!is_gone(&networks.first()?.ip, interfaces)).then_some(networks)
@@ -111,7 +118,7 @@ pub(crate) fn wanted(
     recorded: Option<IpAddr>,
     interfaces: &[Interface],
 ) -> Vec<NodeNetwork> {
-    let own = of(known, DEFAULT).next();
+    let own = of(known, DEFAULT_NETWORK).next();
     let announced = own.and_then(address);
     let holder = recorded.into_iter().chain(announced).find_map(|ip| holder(interfaces, ip));
     let held_on = holder.filter(|holder| !holder.loopback).map(|holder| &*holder.device);
@@ -131,7 +138,7 @@ pub(crate) fn wanted(
             let [old, new] = [known, &found].map(|all| Vec::from_iter(of(all, alias).filter_map(address)));
             let is_usable = new.first().is_some_and(|&first| {
                 old.first().is_none_or(|old| new.contains(old) || NodeNetwork::can_stand_in(*old, first))
-                    || (alias == DEFAULT && is_of_own_family(config, recorded, first))
+                    || (alias == DEFAULT_NETWORK && is_of_own_family(config, recorded, first))
             });
             networks.extend(of(if is_usable { &found } else { known }, alias).cloned());
         }
@@ -156,7 +163,7 @@ fn is_of_own_family(config: &Config, recorded: Option<IpAddr>, ip: IpAddr) -> bo
 }
 
 fn aliases(config: &Config) -> impl Iterator<Item = &str> {
-    [DEFAULT].into_iter().chain(config.resources.host_networks.iter().map(|network| &*network.name))
+    [DEFAULT_NETWORK].into_iter().chain(config.resources.host_networks.iter().map(|network| &*network.name))
 }
 
 fn of<'a>(networks: &'a [NodeNetwork], alias: &str) -> impl Iterator<Item = &'a NodeNetwork> {
@@ -262,17 +269,28 @@ mod tests {
         assert_eq!(site.give_up(&["10.0.0.1"], &[]), "10.0.0.1 10.9.0.1");
     }
 
-    #[test]
-    fn the_ports_of_an_earlier_release_show_a_late_host_network() {
-        let port = AssignedPort {
+    fn port(ip: &str, host_network: &str) -> AssignedPort {
+        AssignedPort {
             label: "db".into(),
             value: 5432,
             to: 0,
-            host_ip: "10.9.0.1".into(),
-            host_network: "storage".into(),
+            host_ip: ip.into(),
+            host_network: host_network.into(),
             reserved: true,
-        };
-        let mut site = Site { networks: of_ports([&port].into_iter()), ..Site::new(&["10.0.0.1"], &[]) };
+        }
+    }
+
+    #[test]
+    fn the_ports_of_an_earlier_release_show_that_ipv4_is_late() {
+        let mut site = Site { recorded: None, ..Site::new(&["fd00::1"], &[]) };
+        site.networks = of_ports([&port("10.0.0.1", "default")].into_iter(), site.networks.first());
+        assert_eq!(site.boot(&["fd00::1"], &[], Some("eth0")), "10.0.0.1");
+    }
+
+    #[test]
+    fn the_ports_of_an_earlier_release_show_a_late_host_network() {
+        let networks = of_ports([&port("10.9.0.1", "storage")].into_iter(), None);
+        let mut site = Site { networks, ..Site::new(&["10.0.0.1"], &[]) };
         assert_eq!(site.boot(&["10.0.0.1"], &[], None), "10.0.0.1 10.9.0.1");
         assert_eq!(site.follow(&["10.0.0.1"], &["10.9.0.2"]), "10.0.0.1 10.9.0.2");
     }

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use model::{AllocId, EpochClaim, Nanos, NodeNetwork, Now, Timestamp};
+use model::{AllocId, EpochClaim, Name, Nanos, NodeNetwork, Now, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::write::{StateDb, encode};
@@ -127,6 +127,15 @@ impl StateDb {
 
     pub(crate) fn address(&self) -> Option<IpAddr> {
         self.get::<String>("address")?.parse().ok()
+    }
+
+    /// Records the address that has last taken the place of the node's own, which was late.
+    pub(crate) fn put_stand_in(&self, ip: Option<&str>) {
+        self.put("stand_in".to_owned(), ip.as_ref().and_then(encode));
+    }
+
+    pub(crate) fn stand_in(&self) -> Option<Name> {
+        self.get("stand_in")
     }
 
     pub(crate) fn put_networks(&self, networks: &[NodeNetwork]) {
