@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use model::{NetworkAsk, Node, PortAsk, TaskGroup};
+use model::{DEFAULT_NETWORK, NetworkAsk, Node, PortAsk, TaskGroup};
 
 use super::target::Target;
 
@@ -51,7 +51,7 @@ fn port_reason(node: &Node, port: &PortAsk) -> Option<String> {
         let (network, label) = (&port.host_network, &port.label);
         return Some(format!("invalid host network {network:?} template for port {label:?}"));
     };
-    if name == "default" || node.resources.networks.iter().any(|network| *network.alias == *name) {
+    if name == DEFAULT_NETWORK || node.resources.networks.iter().any(|network| *network.alias == *name) {
         return None;
     }
     Some(format!("missing host network {name:?} for port {:?}", port.label))
@@ -60,7 +60,7 @@ fn port_reason(node: &Node, port: &PortAsk) -> Option<String> {
 /// The host network that a port is taken from; none when its template names nothing of the node.
 pub(crate) fn host_network<'p>(node: &Node, port: &'p PortAsk) -> Option<Cow<'p, str>> {
     match port.host_network.as_str() {
-        "" => Some(Cow::Borrowed("default")),
+        "" => Some(Cow::Borrowed(DEFAULT_NETWORK)),
         name if !name.starts_with("${") => Some(Cow::Borrowed(name)),
         template => Target::parse(template).resolve(node).map(|name| Cow::Owned(name.into_owned())),
     }

@@ -88,6 +88,7 @@ pub(super) fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) ->
         && groups.0.affinities == groups.1.affinities
         && groups.0.spreads == groups.1.spreads
         && groups.0.networks == groups.1.networks
+        && groups.0.has_local_data() == groups.1.has_local_data()
         && groups.0.volumes == groups.1.volumes
         && (groups.0.volumes.is_empty() || jobs.0.namespace == jobs.1.namespace)
         && (&jobs.0.gang, &groups.0.gang) == (&jobs.1.gang, &groups.1.gang)

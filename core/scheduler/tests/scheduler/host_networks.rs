@@ -75,3 +75,25 @@ fn only_local_data_brings_a_port_to_a_lost_address() {
         "a group without ports needs no address"
     );
 }
+
+#[test]
+fn a_group_does_not_take_over_the_right_to_a_lost_address_from_one_like_it() {
+    let group = |name: &str, sticky: bool| {
+        json!({
+            "Name": name,
+            "Count": 1,
+            "EphemeralDisk": { "Sticky": sticky },
+            "Networks": [{ "DynamicPorts": [{ "Label": "p" }] }],
+            "Tasks": [{ "Name": "t", "Driver": "exec" }],
+        })
+    };
+    let prefers_a = json!({ "LTarget": "${node.class}", "Operand": "=", "RTarget": "a", "Weight": 100 });
+    let job = json!({ "Affinities": [prefers_a], "TaskGroups": [group("db", true), group("web", false)] });
+    let decided = decisions(&format!(
+        "node a class=a lost=10.0.0.1\nnode b\njob app service {job}\neval app job-register"
+    ));
+
+    let nodes =
+        decided.lines().filter_map(|line| line.strip_prefix("place ")?.split_once(" on ")?.1.get(..1));
+    assert_eq!(nodes.collect::<Vec<_>>(), ["a", "b"], "{decided}");
+}
