@@ -51,12 +51,11 @@ impl Networks {
     pub(super) fn write_rules(&self, settings: &NetworkSettings) -> io::Result<()> {
         let contents = self.contents();
         let text = rules::wanted(settings, contents.as_ref());
+        rules::load(&text)?;
         if contents.is_some() {
-            rules::load(&text)?;
             *self.written.lock() = WrittenRules { text, listing: None };
             return Ok(());
         }
-        rules::load(&text)?;
         let closed = forward::close(settings);
         host::remove_link(&settings.bridge).and(closed)
     }

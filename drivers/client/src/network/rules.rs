@@ -63,9 +63,11 @@ pub(super) fn listing(settings: &NetworkSettings) -> String {
 
 /// Returns the listing that a text of rules has while nobody has changed them. Blocks for milliseconds.
 ///
-/// It comes from an empty network namespace: in the host's, a firewall may be reloaded between loading and listing.
+/// It comes from an empty network namespace: in the host's, a firewall may be reloaded between loading and listing. The host's is used only
+/// if no other can be made.
 pub(super) fn intact_listing(settings: &NetworkSettings, text: &str) -> io::Result<String> {
-    sandbox::network::inside_new(|| load(text).map(|()| listing(settings)))
+    let load_and_list = || load(text).map(|()| listing(settings));
+    sandbox::network::inside_new(load_and_list).or_else(|_| load_and_list())
 }
 
 /// Whether two listings have the same rules. Older versions of `nft` list a set in the order of its hash table.
