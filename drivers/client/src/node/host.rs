@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 use fingerprint::{Fingerprint, FingerprintError, Interface, Options};
-use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
+use model::{Core, DEFAULT_NETWORK, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::{host_networks, networks};
 use crate::identity::Identity;
@@ -51,10 +51,8 @@ pub(crate) fn keep_late_networks(config: &Config, node: &mut Node, db: &StateDb,
     let (found, mut last) = (&node.resources.networks, db.networks());
     if last.is_empty() {
         let allocs = db.read();
-        last = networks::of_ports(
-            allocs.iter().flat_map(|alloc| &alloc.assignment.assigned.ports),
-            found.first(),
-        );
+        let ports = Vec::from_iter(allocs.iter().flat_map(|alloc| &alloc.assignment.assigned.ports));
+        last = networks::of_ports(&ports, found.first(), interfaces);
     }
     let kept = networks::with_late(config, found, &last, db.address(), interfaces, route.as_deref());
     set_networks(node, kept);
@@ -252,7 +250,7 @@ fn default_networks(interfaces: &[Interface], family: Option<AddressFamily>) -> 
         ip: Name::from(address.ip.to_string()),
         cidr: Name::from(address.cidr()),
         mbits: interface.mbits,
-        alias: Name::from("default"),
+        alias: Name::from(DEFAULT_NETWORK),
     };
     let is_other =
         |address: &fingerprint::Address| family.is_some_and(|family| family != family_of(address.ip));

@@ -47,22 +47,28 @@ pub(crate) fn with_late(
     wanted(config, &known, recorded, interfaces)
 }
 
-/// Returns the networks that these ports are on, for a node whose earlier release has recorded none. Its `own` one is taken as it is
-/// found, unless that has only IPv6 while the ports show an IPv4 address.
-pub(crate) fn of_ports<'a>(
-    ports: impl Iterator<Item = &'a AssignedPort>,
+/// Returns the networks that these ports are on, for a node whose earlier release has recorded none. Its `own` one is left out, and so
+/// taken as it is found, unless all its ports are on missing addresses of the other family.
+pub(crate) fn of_ports(
+    ports: &[&AssignedPort],
     own: Option<&NodeNetwork>,
+    interfaces: &[Interface],
 ) -> Vec<NodeNetwork> {
-    let only_ipv6 = own.filter(|own| address(own).is_some_and(|ip| ip.is_ipv6()));
+    let addressed = || ports.iter().filter_map(|port| Some((port, port.host_ip.parse::<IpAddr>().ok()?)));
+    let lacks_family = |own: IpAddr| {
+        let mut used = addressed().filter(|(port, _)| port.is_on_default_network());
+        used.all(|(port, ip)| ip.is_ipv4() != own.is_ipv4() && is_gone(&port.host_ip, interfaces))
+    };
+    let own_device = own
+        .filter(|own| address(own).is_some_and(|ip| !ip.is_loopback() && lacks_family(ip)))
+        .map(|own| &own.device);
+
     let mut networks: Vec<NodeNetwork> = Vec::new();
-    for port in ports {
-        let Ok(ip) = port.host_ip.parse::<IpAddr>() else { continue };
-        let device = match only_ipv6 {
-            _ if !port.is_on_default_network() => Name::default(),
-            Some(own) if ip.is_ipv4() && !ip.is_loopback() => Name::clone(&own.device),
-            Some(_) | None => continue,
-        };
-        if of(&networks, port.network()).next().is_none() {
+    for (port, ip) in addressed() {
+        let device = if port.is_on_default_network() { own_device.cloned() } else { Some(Name::default()) };
+        if let Some(device) = device
+            && of(&networks, port.network()).next().is_none()
+        {
             networks.push(NodeNetwork {
                 mode: Name::from("host"),
                 device,
@@ -281,15 +287,23 @@ mod tests {
     }
 
     #[test]
-    fn the_ports_of_an_earlier_release_show_that_ipv4_is_late() {
-        let mut site = Site { recorded: None, ..Site::new(&["fd00::1"], &[]) };
-        site.networks = of_ports([&port("10.0.0.1", "default")].into_iter(), site.networks.first());
-        assert_eq!(site.boot(&["fd00::1"], &[], Some("eth0")), "10.0.0.1");
+    fn the_ports_of_an_earlier_release_show_a_late_family() {
+        let boot = |found: &str, used: &[&str]| {
+            let mut site = Site { recorded: None, ..Site::new(&[found], &[]) };
+            let ports = Vec::from_iter(used.iter().map(|ip| port(ip, "default")));
+            site.networks =
+                of_ports(&Vec::from_iter(&ports), site.networks.first(), &interfaces(&[found], &[]));
+            site.boot(&[found], &[], Some("eth0"))
+        };
+        assert_eq!(boot("fd00::1", &["10.0.0.1"]), "10.0.0.1");
+        assert_eq!(boot("10.0.0.1", &["fd00::1"]), "fd00::1");
+        assert_eq!(boot("fd00::1", &["10.0.0.1", "fd00::1"]), "fd00::1");
+        assert_eq!(boot("10.0.0.2", &["10.0.0.1"]), "10.0.0.2");
     }
 
     #[test]
     fn the_ports_of_an_earlier_release_show_a_late_host_network() {
-        let networks = of_ports([&port("10.9.0.1", "storage")].into_iter(), None);
+        let networks = of_ports(&[&port("10.9.0.1", "storage")], None, &[]);
         let mut site = Site { networks, ..Site::new(&["10.0.0.1"], &[]) };
         assert_eq!(site.boot(&["10.0.0.1"], &[], None), "10.0.0.1 10.9.0.1");
         assert_eq!(site.follow(&["10.0.0.1"], &["10.9.0.2"]), "10.0.0.1 10.9.0.2");

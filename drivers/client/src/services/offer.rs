@@ -288,10 +288,8 @@ impl Owned<'_> {
     }
 
     fn host_address(&self, port: &AssignedPort) -> String {
-        match (self.place.advertised_host, &*port.host_network) {
-            (Some(address), "" | "default") => address.to_string(),
-            _ => port.host_ip.to_string(),
-        }
+        let advertised = self.place.advertised_host.filter(|_| port.is_on_default_network());
+        advertised.map_or_else(|| port.host_ip.to_string(), |address| address.to_string())
     }
 
     /// Resolves the address of a port within the allocation's network.
