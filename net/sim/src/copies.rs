@@ -6,6 +6,7 @@
 //! - A copy is refused once an agent has started after it was made, and has registered.
 //! - Once a refused copy has joined, the original is refused.
 //! - A refusal that the client has recorded lasts until a consent, whatever the servers forget.
+//! - A restore changes none of this if the servers know the node both before and after it.
 //!
 //! Limits: the client always holds data, has no allocations, and gets a consent only while it runs and has been refused.
 
@@ -197,8 +198,13 @@ impl World {
     /// Restores a snapshot or purges the node.
     fn make_servers_forget(&mut self) {
         let mut is_foreign = false;
-        if let Some(backup) = self.backup.take() {
-            (self.servers, is_foreign) = backup;
+        if let Some((mut saved, is_of_other_dir)) = self.backup.take() {
+            let stays_known = [&saved, &self.servers].iter().all(|state| state.nodes().next().is_some());
+            saved.inherit(&self.servers, |_| true, |_| None);
+            (self.servers, is_foreign) = (saved, is_of_other_dir);
+            if stays_known {
+                return;
+            }
         } else if let Ok(purge) =
             request::purge_node(&self.servers, self.now, &mut self.ids, testkit::node(0).id)
         {
