@@ -1,9 +1,13 @@
 //! Requests through an HTTP proxy. Some proxies allow nothing but `CONNECT`, and most allow that only to port 443, so a request
 //! asks for a tunnel first, and then sends an `http://` URL to the proxy itself.
 
-use ureq::http::Response;
+use ureq::http::{Response, StatusCode};
 use ureq::typestate::WithoutBody;
 use ureq::{Body, Error, Proxy, ProxyProtocol, RequestBuilder};
+
+/// The answers of a proxy that allows nothing but tunnels.
+const REFUSALS: [StatusCode; 3] =
+    [StatusCode::FORBIDDEN, StatusCode::METHOD_NOT_ALLOWED, StatusCode::NOT_IMPLEMENTED];
 
 /// A proxy that is asked for a tunnel whatever the URL's scheme.
 pub(super) struct Tunnel(Proxy);
@@ -40,7 +44,15 @@ impl Tunnel {
         request: impl Fn() -> RequestBuilder<WithoutBody>,
     ) -> Result<Response<Body>, Error> {
         match request().config().proxy(Some(self.0.clone())).build().call() {
-            Err(Error::ConnectProxyFailed(_) | Error::Io(_) | Error::Protocol(_)) => request().call(),
+            Err(Error::ConnectProxyFailed(reason)) => match request().call()? {
+                // Either answer may be the one that tells the cause.
+                refusal if REFUSALS.contains(&refusal.status()) => Err(Error::ConnectProxyFailed(format!(
+                    "{reason}; without a tunnel, bad response code: {}",
+                    refusal.status().as_u16()
+                ))),
+                response => Ok(response),
+            },
+            Err(Error::Io(_) | Error::Protocol(_)) => request().call(),
             outcome => outcome,
         }
     }
@@ -82,11 +94,16 @@ mod tests {
         (address, heads)
     }
 
-    fn fetch(url: &str, proxy: SocketAddr, no_proxy: &str) -> String {
+    fn call(url: &str, proxy: SocketAddr, no_proxy: &str) -> Result<Response<Body>, Error> {
         let proxy = Proxy::new(&format!("http://ann:s%40cret@{proxy}")).unwrap();
         let tunnel = Tunnel::new(&proxy, no_proxy).unwrap();
-        let agent = Agent::config_builder().proxy(Some(proxy)).build().new_agent();
-        tunnel.call(|| agent.get(url)).unwrap().body_mut().read_to_string().unwrap()
+        let agent =
+            Agent::config_builder().http_status_as_error(false).proxy(Some(proxy)).build().new_agent();
+        tunnel.call(|| agent.get(url))
+    }
+
+    fn fetch(url: &str, proxy: SocketAddr, no_proxy: &str) -> String {
+        call(url, proxy, no_proxy).unwrap().body_mut().read_to_string().unwrap()
     }
 
     fn has_credentials(head: &[String]) -> bool {
@@ -115,6 +132,13 @@ mod tests {
             assert_eq!(last[0], "GET http://files.test:81/a?b HTTP/1.1");
             assert!(has_credentials(&last), "{last:?}");
         }
+    }
+
+    #[test]
+    fn a_refusal_does_not_hide_why_the_tunnel_failed() {
+        let (proxy, _) = serve(&[&["HTTP/1.1 503 Service Unavailable\r\n\r\n"], &[REFUSED]]);
+        let error = call("http://files.test/a", proxy, "").unwrap_err().to_string();
+        assert!(error.contains("503") && error.ends_with("bad response code: 403"), "{error}");
     }
 
     #[test]
